@@ -10,8 +10,8 @@ from urllib.parse import urlsplit
 
 import attrs
 
-from fivespot.adapters.kube.kubeconfig import KubeconfigRejected, entries_in_use, parse
-from fivespot.adapters.kube.service_account import in_cluster
+from fivespot.adapters.kube.client.kubeconfig import KubeconfigRejected, entries_in_use, parse
+from fivespot.adapters.kube.client.service_account import in_cluster
 from fivespot.agent.settings import file_stamp
 from fivespot.core.errors import FivespotError
 

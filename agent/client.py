@@ -6,7 +6,7 @@ from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnec
 from typing import Any, Final, TypeVar
 from urllib.parse import quote, urlsplit
 
-from fivespot.adapters.kube.errors import Asked, Unavailable, error_of
+from fivespot.adapters.kube.client.errors import Asked, Unavailable, error_of
 from fivespot.agent.access import Access
 from fivespot.core.agent.node import NodeState, node_state
 

@@ -9,8 +9,8 @@ from random import Random
 from typing import Final, NoReturn
 from urllib.parse import quote
 
-from fivespot.adapters.kube.backoff import STREAM
-from fivespot.adapters.kube.errors import ApiError, Asked
+from fivespot.adapters.kube.client.backoff import STREAM
+from fivespot.adapters.kube.client.errors import ApiError, Asked
 from fivespot.agent.access import Access, NoAccess
 from fivespot.agent.client import ApiClient
 from fivespot.agent.status import Status

@@ -8,8 +8,8 @@ from typing import Final
 
 import attrs
 
-from fivespot.adapters.kube.backoff import Backoff
-from fivespot.adapters.kube.errors import ApiError, Conflict, NotFound
+from fivespot.adapters.kube.client.backoff import Backoff
+from fivespot.adapters.kube.client.errors import ApiError, Conflict, NotFound
 from fivespot.agent.access import NoAccess
 from fivespot.agent.client import NodeClient
 from fivespot.agent.status import Status

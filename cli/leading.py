@@ -17,9 +17,9 @@ from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import SYSTEM_NAMESPACE
 
 if TYPE_CHECKING:
-    from fivespot.adapters.kube.election_state import Timing
-    from fivespot.adapters.kube.elector import Elector
-    from fivespot.adapters.kube.gateway import Gateway
+    from fivespot.adapters.kube.client.gateway import Gateway
+    from fivespot.adapters.kube.runtime.election.election_state import Timing
+    from fivespot.adapters.kube.runtime.election.elector import Elector
     from fivespot.adapters.telemetry.metrics import Metrics
     from fivespot.cli.serving import Process
 
@@ -169,7 +169,7 @@ def _refuse_shares(_context: click.Context, _option: click.Parameter, value: str
 
 
 def _timing(lease_duration: float, renew_deadline: float, retry_period: float) -> "Timing":
-    from fivespot.adapters.kube.election_state import Timing  # noqa: PLC0415 - not for --help
+    from fivespot.adapters.kube.runtime.election.election_state import Timing  # noqa: PLC0415 - not for --help
 
     try:
         return Timing(lease_duration=lease_duration, renew_deadline=renew_deadline, retry_period=retry_period)
@@ -252,7 +252,7 @@ def _describe(metrics: "Metrics", who: str, elector: "Elector | None") -> None:
 
 def _elector(gateway: "Gateway", election: Election, default_name: str, who: str) -> "Elector":
     from fivespot.adapters.clock import BootClock  # noqa: PLC0415 - only when it runs
-    from fivespot.adapters.kube.elector import Elector  # noqa: PLC0415
+    from fivespot.adapters.kube.runtime.election.elector import Elector  # noqa: PLC0415
 
     elector = Elector(
         gateway.unfenced,
@@ -277,7 +277,7 @@ def _alone(
     if elector is None:
         return no_election, asyncio.Event().wait
     from fivespot.adapters.clock import BootClock  # noqa: PLC0415 - only when it runs
-    from fivespot.adapters.kube.installations import OtherInstallations  # noqa: PLC0415
+    from fivespot.adapters.kube.runtime.election.installations import OtherInstallations  # noqa: PLC0415
 
     others = OtherInstallations(
         gateway.unfenced,

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 import click
 
-from fivespot.cli.objects import NAMESPACE
+from fivespot.cli.options.objects import NAMESPACE
 from fivespot.core.api.kinds import SCHEDULED_MACHINE
 from fivespot.core.api.scheduled_machine import Decider
 from fivespot.core.decision.context import context_of
@@ -16,8 +16,8 @@ from fivespot.core.decision.policy import DEFAULT_POLICY
 from fivespot.core.decision.reading import read_machine
 
 if TYPE_CHECKING:
-    from fivespot.adapters.kube.gateway import Gateway
-    from fivespot.adapters.kube.resources import Resource
+    from fivespot.adapters.kube.client.gateway import Gateway
+    from fivespot.adapters.kube.client.resources import Resource
 
 namespace_option: Final = click.option(
     "--namespace",
@@ -39,7 +39,7 @@ _ORDINARY: Final = (Decider.OVERRIDE, Decider.PROVIDER, Decider.HELD, Decider.NE
 
 def machines() -> "Resource":
     """Return the resource of ScheduledMachines."""
-    from fivespot.adapters.kube.resources import Resource  # noqa: PLC0415 - not for --help
+    from fivespot.adapters.kube.client.resources import Resource  # noqa: PLC0415 - not for --help
 
     kind = SCHEDULED_MACHINE
     return Resource(kind.group, kind.version, kind.plural, kind.name, namespaced=True)
@@ -80,7 +80,7 @@ def stronger_rule(machine: MachineView) -> str:
 
 @contextlib.contextmanager
 def _naming_the_namespace(namespace: str, name: str) -> Iterator[None]:
-    from fivespot.adapters.kube.errors import NotFound  # noqa: PLC0415 - not for --help
+    from fivespot.adapters.kube.client.errors import NotFound  # noqa: PLC0415 - not for --help
 
     try:
         yield

@@ -14,11 +14,11 @@ from typing import TYPE_CHECKING, Any, Protocol, TypeVar, cast
 import attrs
 import click
 
-from fivespot.cli.kubeconfigs import ClusterAccess, cluster_options
+from fivespot.cli.options.cluster import ClusterAccess, cluster_options
 from fivespot.core.errors import FivespotError
 
 if TYPE_CHECKING:
-    from fivespot.adapters.kube.gateway import Gateway
+    from fivespot.adapters.kube.client.gateway import Gateway
     from fivespot.adapters.telemetry.health import Check
     from fivespot.adapters.telemetry.logs import Format
     from fivespot.adapters.telemetry.metrics import Metrics
@@ -164,14 +164,14 @@ def serve(run: "Callable[[Process], Awaitable[None]]", options: ProcessOptions) 
 
 
 def _told(error: BaseException) -> str:
-    from fivespot.adapters.kube.errors import KindNotServed  # noqa: PLC0415 - it is loaded by now
+    from fivespot.adapters.kube.client.errors import KindNotServed  # noqa: PLC0415 - it is loaded by now
 
     return f"{error}: 5spot crds | kubectl apply -f -" if isinstance(error, KindNotServed) else str(error)
 
 
 async def _version(gateway: "Gateway") -> str:
     """Return the server's version. This is the first request, so it also tests the connection."""
-    from fivespot.adapters.kube.errors import Unavailable  # noqa: PLC0415 - it is loaded by now
+    from fivespot.adapters.kube.client.errors import Unavailable  # noqa: PLC0415 - it is loaded by now
 
     try:
         return str((await gateway.version()).get("gitVersion"))
@@ -228,7 +228,7 @@ async def _checks(process: Process) -> "Sequence[Check]":
 
 async def _reached(gateway: "Gateway") -> "Check":
     """Check whether the API server is reachable. A quiet cluster sends something only once a minute, so ask if necessary."""
-    from fivespot.adapters.kube.errors import ApiError  # noqa: PLC0415 - it is loaded by now
+    from fivespot.adapters.kube.client.errors import ApiError  # noqa: PLC0415 - it is loaded by now
     from fivespot.adapters.telemetry.health import Check  # noqa: PLC0415
 
     if gateway.silence < _REACHED_SECONDS:

@@ -18,7 +18,7 @@ import attrs
 from fivespot.adapters.apiserver.answering import ADMIN
 from fivespot.adapters.apiserver.refusals import Cause, Object
 from fivespot.adapters.apiserver.server import ApiServer
-from fivespot.adapters.kube.gateway import Gateway
+from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.sandbox.clusterapi import ClusterApi
 from fivespot.adapters.sandbox.crds import CLUSTER_API, crd
 from fivespot.adapters.sandbox.kubelets import Kubelets

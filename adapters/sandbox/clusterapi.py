@@ -8,9 +8,9 @@ import contextlib
 from collections.abc import Mapping
 from typing import Any, Final
 
-from fivespot.adapters.kube.errors import KindNotServed, NotFound
-from fivespot.adapters.kube.gateway import Gateway
-from fivespot.adapters.kube.resources import NODES, Object, Resource
+from fivespot.adapters.kube.client.errors import KindNotServed, NotFound
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import NODES, Object, Resource
 from fivespot.adapters.sandbox.kubelets import Hosts
 from fivespot.adapters.sandbox.worker import Worker
 from fivespot.core.names import NODE_CLUSTER_NAMESPACE, NODE_MACHINE

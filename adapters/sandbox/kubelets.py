@@ -4,9 +4,9 @@ import contextlib
 from typing import Final, Protocol
 
 from fivespot.adapters.apiserver.evicting import is_ready
-from fivespot.adapters.kube.errors import AlreadyExists, NotFound
-from fivespot.adapters.kube.gateway import Gateway
-from fivespot.adapters.kube.resources import NODES, PODS, Object, Resource
+from fivespot.adapters.kube.client.errors import AlreadyExists, NotFound
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import NODES, PODS, Object, Resource
 from fivespot.adapters.sandbox.worker import Worker
 from fivespot.core.ports import Clock
 

@@ -5,12 +5,12 @@ from abc import ABC, abstractmethod
 from functools import partial
 from typing import TypeAlias
 
-from fivespot.adapters.kube.errors import ApiError
-from fivespot.adapters.kube.gateway import Gateway
-from fivespot.adapters.kube.reflector import Reflector
-from fivespot.adapters.kube.resources import Object, Resource
-from fivespot.adapters.kube.watch_state import whole
-from fivespot.adapters.kube.workqueue import WorkQueue
+from fivespot.adapters.kube.client.errors import ApiError
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import Object, Resource
+from fivespot.adapters.kube.runtime.reflector import Reflector
+from fivespot.adapters.kube.runtime.watch_state import whole
+from fivespot.adapters.kube.runtime.workqueue import WorkQueue
 from fivespot.core.ports import Clock
 
 Item: TypeAlias = tuple[Resource, str, str]

@@ -11,8 +11,8 @@ from click.core import ParameterSource
 from fivespot.adapters.calendars.exchanges import ExchangeCalendar, exchange_calendar
 from fivespot.adapters.calendars.ics import EventFile, event_file
 from fivespot.cli.fleets import load_fleet, require_sound
-from fivespot.cli.instants import ZONE
-from fivespot.cli.objects import NAMESPACE, OBJECT
+from fivespot.cli.options.instants import ZONE
+from fivespot.cli.options.objects import NAMESPACE, OBJECT
 from fivespot.cli.output import echo_yaml
 from fivespot.core.api.kinds import CAPITAL_MARKETS, SCHEDULE_KINDS, TIME_BASED, Kind
 from fivespot.core.calendar.events import EventCalendar, spec_of_events

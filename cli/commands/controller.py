@@ -7,10 +7,10 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 import click
 
-from fivespot.cli.groups import group_options
-from fivespot.cli.instants import SPAN
-from fivespot.cli.kubeconfigs import local_child_option
 from fivespot.cli.leading import Election, election_options, lead
+from fivespot.cli.options.cluster import local_child_option
+from fivespot.cli.options.groups import group_options
+from fivespot.cli.options.instants import SPAN
 from fivespot.cli.serving import Process, ProcessOptions, process_options, serve
 from fivespot.core.names import LEADER_LEASE
 
@@ -105,7 +105,7 @@ def run(
     takes over at once.
     """
     from fivespot.adapters.clock import SystemClock  # noqa: PLC0415 - only when it runs
-    from fivespot.adapters.kube.control.machines import MachineController  # noqa: PLC0415
+    from fivespot.adapters.kube.control.machine.controller import MachineController  # noqa: PLC0415
     from fivespot.adapters.kube.doctor.examination import examine_kind  # noqa: PLC0415
     from fivespot.core.api.kinds import scheduled_machine  # noqa: PLC0415
     from fivespot.core.decision.caps import Caps, Stage  # noqa: PLC0415

@@ -7,7 +7,7 @@ import click
 import yaml
 
 from fivespot.cli.files import write
-from fivespot.cli.groups import group_options
+from fivespot.cli.options.groups import group_options
 from fivespot.core.api.kinds import Kind, crd, kinds
 
 if TYPE_CHECKING:

@@ -8,13 +8,13 @@ import click
 
 from fivespot.cli.commands.simulate import verdict_text
 from fivespot.cli.fleets import load_fleet, require_sound
-from fivespot.cli.groups import group_options
-from fivespot.cli.instants import INSTANT, ZONE
-from fivespot.cli.objects import is_machine_kind
+from fivespot.cli.options.groups import group_options
+from fivespot.cli.options.instants import INSTANT, ZONE
+from fivespot.cli.options.objects import is_machine_kind
 from fivespot.cli.output import clock, columns, echo_json, instant_or_null, output_option, span
 from fivespot.core.api.codec import encode
 from fivespot.core.api.scheduled_machine import Decider, Reclaim, ReclaimState, Shutdown
-from fivespot.core.decision.down.manual_reclaim import release_command
+from fivespot.core.decision.manual_reclaim import release_command
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.explanation import Explanation, explain
 from fivespot.core.fleet import Fleet

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 import click
 
 from fivespot.cli.fleets import load_fleet, paths_argument, require_something
-from fivespot.cli.groups import group_options
+from fivespot.cli.options.groups import group_options
 from fivespot.cli.output import echo_json, output_option
 from fivespot.core.errors import plain
 from fivespot.core.linting import Finding, Level, lint

@@ -5,10 +5,10 @@ from datetime import UTC, datetime, timedelta
 
 import click
 
-from fivespot.cli.instants import INSTANT_OR_SPAN
-from fivespot.cli.kubeconfigs import ClusterAccess, acting_as_option, cluster_options
 from fivespot.cli.machines import annotate_machine, namespace_option, stronger_rule
-from fivespot.cli.objects import MACHINE_NAME
+from fivespot.cli.options.cluster import ClusterAccess, acting_as_option, cluster_options
+from fivespot.cli.options.instants import INSTANT_OR_SPAN
+from fivespot.cli.options.objects import MACHINE_NAME
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.override import Override
 from fivespot.core.instant import format_instant, later

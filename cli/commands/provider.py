@@ -91,7 +91,7 @@ def run(
         raise click.UsageError(message)
     from fivespot._version import BUILT  # noqa: PLC0415 - only when it runs
     from fivespot.adapters.clock import SystemClock  # noqa: PLC0415
-    from fivespot.adapters.kube.control.providers import provider_controllers  # noqa: PLC0415
+    from fivespot.adapters.kube.control.provider.controller import provider_controllers  # noqa: PLC0415
     from fivespot.adapters.prometheus.client import Prometheus  # noqa: PLC0415
 
     chosen = [entry for entry in PROVIDER_KINDS if entry.name in (names or _NAMES)]

@@ -5,7 +5,6 @@ from datetime import UTC, datetime
 
 import click
 
-from fivespot.cli.kubeconfigs import ClusterAccess, acting_as_option, cluster_options
 from fivespot.cli.machines import (
     all_namespaces_option,
     annotate_machine,
@@ -14,10 +13,11 @@ from fivespot.cli.machines import (
     namespace_option,
     stronger_rule,
 )
-from fivespot.cli.objects import MACHINE_NAME
+from fivespot.cli.options.cluster import ClusterAccess, acting_as_option, cluster_options
+from fivespot.cli.options.objects import MACHINE_NAME
 from fivespot.cli.output import columns
 from fivespot.core.agent.node import request_patch
-from fivespot.core.decision.down.manual_reclaim import (
+from fivespot.core.decision.manual_reclaim import (
     ReclaimedMachine,
     node_to_ask,
     reclaimed,
@@ -79,8 +79,8 @@ def request(
     joined.check()
 
     async def ask() -> None:
-        from fivespot.adapters.kube.errors import Invalid, NotFound  # noqa: PLC0415 - not for --help
-        from fivespot.adapters.kube.resources import NODES  # noqa: PLC0415
+        from fivespot.adapters.kube.client.errors import Invalid, NotFound  # noqa: PLC0415 - not for --help
+        from fivespot.adapters.kube.client.resources import NODES  # noqa: PLC0415
 
         async with await cluster.connect() as management:
             found = await get_machine(management, namespace or management.namespace, machine)

@@ -8,8 +8,8 @@ import attrs
 import click
 
 from fivespot.cli.fleets import paths_argument, require_sound
-from fivespot.cli.groups import group_options
-from fivespot.cli.instants import INSTANT, SPAN
+from fivespot.cli.options.groups import group_options
+from fivespot.cli.options.instants import INSTANT, SPAN
 
 if TYPE_CHECKING:
     from fivespot.core.api.allowed import AllowedGroups
@@ -60,8 +60,8 @@ def command(
     says, 2 if the command line is wrong.
     """
     try:
+        from fivespot.cli.sandbox.controllers import Manifests  # noqa: PLC0415 - likewise
         from fivespot.cli.sandbox.run import Options, run  # noqa: PLC0415 - only when it runs
-        from fivespot.cli.sandbox.running import Manifests  # noqa: PLC0415 - likewise
     except ModuleNotFoundError as error:
         package = (error.name or "").partition(".")[0]
         if package not in ("anyio", "cryptography", "rich"):

@@ -7,8 +7,8 @@ import click
 from click.core import ParameterSource
 
 from fivespot.cli.fleets import load_fleet, paths_argument, require_sound
-from fivespot.cli.groups import group_options
-from fivespot.cli.instants import INSTANT, INSTANT_OR_SPAN, SPAN, ZONE
+from fivespot.cli.options.groups import group_options
+from fivespot.cli.options.instants import INSTANT, INSTANT_OR_SPAN, SPAN, ZONE
 from fivespot.cli.output import (
     clock,
     columns,

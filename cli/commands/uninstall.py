@@ -5,16 +5,16 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from fivespot.cli.kubeconfigs import ClusterAccess, acting_as_option, cluster_options
 from fivespot.cli.machines import all_namespaces_option
+from fivespot.cli.options.cluster import ClusterAccess, acting_as_option, cluster_options
 from fivespot.cli.output import columns
 from fivespot.core.api.kinds import SCHEDULED_MACHINE
 from fivespot.core.names import FINALIZER
 from fivespot.core.text import counted
 
 if TYPE_CHECKING:
-    from fivespot.adapters.kube.gateway import Gateway
-    from fivespot.adapters.kube.resources import Object, Resource
+    from fivespot.adapters.kube.client.gateway import Gateway
+    from fivespot.adapters.kube.client.resources import Object, Resource
 
 _PATIENCE = 60
 """Seconds in which Kubernetes' garbage collector has to release the machines. It takes less than one."""
@@ -63,7 +63,7 @@ def command(yes: bool, namespace: str | None, cluster: ClusterAccess) -> None:
 
 async def _release(gateway: "Gateway", resource: "Resource", machine: "Object") -> None:
     """Delete the object without its dependents, and remove our finalizer; the controller may do the same just now."""
-    from fivespot.adapters.kube.errors import Conflict, NotFound  # noqa: PLC0415 - not for --help
+    from fivespot.adapters.kube.client.errors import Conflict, NotFound  # noqa: PLC0415 - not for --help
 
     meta = machine["metadata"]
     namespace, name = meta["namespace"], meta["name"]

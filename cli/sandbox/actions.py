@@ -3,12 +3,12 @@
 from collections.abc import Mapping
 from typing import Any, Final
 
-from fivespot.adapters.kube.gateway import Gateway
-from fivespot.adapters.kube.resources import NODES, Object, Resource
-from fivespot.adapters.kube.watch_state import Key
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import NODES, Object, Resource
+from fivespot.adapters.kube.runtime.watch_state import Key
 from fivespot.cli.machines import machines
 from fivespot.core.agent.node import request_patch
-from fivespot.core.decision.down.manual_reclaim import node_to_ask, reclaimed
+from fivespot.core.decision.manual_reclaim import node_to_ask, reclaimed
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.names import PROVIDER_GROUP, RECLAIM_RELEASE, group_of
 from fivespot.core.ports import Clock

@@ -14,8 +14,8 @@ import click
 from fivespot.adapters.sandbox.virtual_time import IdleSelector, VirtualClock
 from fivespot.adapters.sandbox.virtual_time import run as run_loop
 from fivespot.cli.output import hours
+from fivespot.cli.sandbox.controllers import Manifests, Sandbox, sandbox
 from fivespot.cli.sandbox.phases import Phases
-from fivespot.cli.sandbox.running import Manifests, Sandbox, sandbox
 from fivespot.cli.sandbox.screen import Screen
 from fivespot.cli.sandbox.story import Story, names_by_kind
 from fivespot.core.instant import later

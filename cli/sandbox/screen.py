@@ -14,11 +14,11 @@ from rich.console import Console
 from rich.live import Live
 
 from fivespot.adapters.apiserver.store import Change
-from fivespot.adapters.kube.watch_state import Key
+from fivespot.adapters.kube.runtime.watch_state import Key
 from fivespot.adapters.sandbox.virtual_time import IdleSelector, VirtualClock
 from fivespot.adapters.sandbox.workloads import EVENTS
 from fivespot.cli.sandbox.actions import Actions
-from fivespot.cli.sandbox.running import Sandbox
+from fivespot.cli.sandbox.controllers import Sandbox
 from fivespot.cli.sandbox.table import View
 from fivespot.core.errors import FivespotError
 

@@ -13,7 +13,7 @@ from rich.text import Text
 
 from fivespot.adapters.apiserver.refusals import Object
 from fivespot.adapters.apiserver.store import Store
-from fivespot.adapters.kube.watch_state import Key
+from fivespot.adapters.kube.runtime.watch_state import Key
 from fivespot.cli.output import span
 from fivespot.cli.sandbox.phases import MACHINES
 from fivespot.core.api.kinds import kind_of

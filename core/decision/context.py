@@ -16,9 +16,9 @@ from fivespot.core.api.scheduled_machine import (
     ScheduledMachineStatus,
     SpotScheduleStatus,
 )
+from fivespot.core.decision import reclaim as reclaims
 from fivespot.core.decision import target as targets
 from fivespot.core.decision.actions import Part, Role
-from fivespot.core.decision.down import reclaim as reclaims
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, gone, value_of
 from fivespot.core.decision.observation import (
     CapiMachineView,

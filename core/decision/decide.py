@@ -19,12 +19,12 @@ from fivespot.core.decision.actions import (
     Severity,
 )
 from fivespot.core.decision.context import ReconcileContext, context_of, has_no_controller, reference
-from fivespot.core.decision.down.reclaim import hold_until
 from fivespot.core.decision.down.removal import plan_down
 from fivespot.core.decision.knowledge import Present
 from fivespot.core.decision.observation import Observation, owned_by
 from fivespot.core.decision.plan import Plan, best_effort, required
 from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
+from fivespot.core.decision.reclaim import hold_until
 from fivespot.core.decision.status.report import report
 from fivespot.core.decision.up.provisioning import plan_up
 from fivespot.core.instant import later, require_aware

@@ -22,6 +22,7 @@ from fivespot.core.api.scheduled_machine import (
     SecretKeyReference,
 )
 from fivespot.core.api.validate import problems_of
+from fivespot.core.decision.manifest import host_of, made_of
 from fivespot.core.decision.observation import (
     AgentConfigView,
     CapiMachineView,
@@ -34,7 +35,6 @@ from fivespot.core.decision.observation import (
     PodView,
     ProviderView,
 )
-from fivespot.core.decision.up.manifest import host_of, made_of
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import (
     AGENT_CONFIG_KEY,

@@ -10,8 +10,7 @@ from typing import Final
 import attrs
 
 from fivespot.core.api.scheduled_machine import Decider, Manner
-from fivespot.core.decision import messages
-from fivespot.core.decision.down import reclaim
+from fivespot.core.decision import messages, reclaim
 from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.observation import Observation
 from fivespot.core.decision.override import Override

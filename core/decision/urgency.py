@@ -3,7 +3,7 @@
 from enum import IntEnum
 
 from fivespot.core.api.scheduled_machine import Manner
-from fivespot.core.decision.down import reclaim as reclaims
+from fivespot.core.decision import reclaim as reclaims
 from fivespot.core.decision.observation import MachineView, NodeView
 
 

@@ -7,10 +7,10 @@ import asyncio
 import sys
 
 from fivespot.adapters.clock import SystemClock
-from fivespot.adapters.kube.gateway import Gateway
-from fivespot.adapters.kube.reflector import Reflector
-from fivespot.adapters.kube.resources import NODES, PODS, Object
-from fivespot.adapters.kube.watch_state import whole
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import NODES, PODS, Object
+from fivespot.adapters.kube.runtime.reflector import Reflector
+from fivespot.adapters.kube.runtime.watch_state import whole
 from fivespot.adapters.sandbox.clusterapi import MACHINES as CAPI_MACHINES
 from fivespot.core.names import RECLAIM_REQUESTED
 from tests.bench.fleets import SM

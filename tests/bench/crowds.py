@@ -8,10 +8,10 @@ from contextlib import asynccontextmanager
 import attrs
 
 from fivespot.adapters.clock import SystemClock
-from fivespot.adapters.kube.gateway import Gateway
-from fivespot.adapters.kube.reflector import Reflector
-from fivespot.adapters.kube.resources import Object
-from fivespot.adapters.kube.watch_state import whole
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import Object
+from fivespot.adapters.kube.runtime.reflector import Reflector
+from fivespot.adapters.kube.runtime.watch_state import whole
 from fivespot.adapters.sandbox.clusterapi import MACHINES as CAPI_MACHINES
 from tests.bench import fleets
 from tests.support.controlplane.controlplane import ControlPlane

@@ -14,8 +14,8 @@ from pathlib import Path
 import attrs
 import httpx
 
-from fivespot.adapters.kube.gateway import Gateway
-from fivespot.adapters.kube.resources import NAMESPACES, NODES, SECRETS, Object, Resource
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import NAMESPACES, NODES, SECRETS, Object, Resource
 from fivespot.adapters.sandbox.clusterapi import MACHINES as CAPI_MACHINES
 from fivespot.core.instant import format_instant
 from tests.live.product import ADMINS, CONTROLLER, IN_CHILD, PROVIDER, Process

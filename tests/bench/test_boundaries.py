@@ -23,8 +23,8 @@ from typing import Any
 
 import pytest
 
-from fivespot.adapters.kube.gateway import Gateway
-from fivespot.adapters.kube.resources import NAMESPACES
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import NAMESPACES
 from fivespot.core.instant import format_instant, parse_instant
 from fivespot.core.names import SYSTEM_NAMESPACE
 from tests.bench.fleets import PROVIDERS, Fleet, Running, in_parallel, provider

@@ -10,9 +10,9 @@ import pytest
 from pytest_benchmark.fixture import BenchmarkFixture
 
 from fivespot.adapters.clock import SystemClock
-from fivespot.adapters.kube.gateway import Gateway
-from fivespot.adapters.kube.reflector import Reflector
-from fivespot.adapters.kube.watch_state import whole
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.runtime.reflector import Reflector
+from fivespot.adapters.kube.runtime.watch_state import whole
 from fivespot.adapters.sandbox.clusterapi import MACHINES
 from tests.live import product
 from tests.live.product import World

@@ -10,9 +10,9 @@ from typing import Any
 
 from pytest_benchmark.fixture import BenchmarkFixture
 
-from fivespot.adapters.kube import frames
-from fivespot.adapters.kube.operations import PAGE
-from fivespot.adapters.kube.resources import CONFIG_MAPS
+from fivespot.adapters.kube.client import frames
+from fivespot.adapters.kube.client.operations import PAGE
+from fivespot.adapters.kube.client.resources import CONFIG_MAPS
 from tests.adapters.kube.scripted import Reply, Request, connected, scripted
 
 OBJECTS = 10_000

@@ -16,8 +16,8 @@ from datetime import UTC, datetime
 
 import pytest
 
-from fivespot.adapters.kube.gateway import Gateway
-from fivespot.adapters.kube.resources import NODES, PODS, Object, Resource
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import NODES, PODS, Object, Resource
 from fivespot.adapters.sandbox.clusterapi import MACHINES as CAPI_MACHINES
 from fivespot.core.names import RECLAIM_REASON, RECLAIM_REQUESTED
 from tests.bench import crowds, fleets

@@ -12,8 +12,8 @@ from pathlib import Path
 import psutil
 import pytest
 
-from fivespot.adapters.kube.gateway import Gateway
-from fivespot.adapters.kube.resources import PODS as POD_RESOURCE
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import PODS as POD_RESOURCE
 from tests.adapters.node.started import unique
 from tests.bench.fleets import in_parallel
 from tests.live.desk import NAMESPACE, Desk, desk

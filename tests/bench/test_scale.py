@@ -14,7 +14,7 @@ from pathlib import Path
 
 import pytest
 
-from fivespot.adapters.kube.gateway import Gateway
+from fivespot.adapters.kube.client.gateway import Gateway
 from tests.bench import crowds, fleets
 from tests.bench.fleets import SM, Fleet, Running, in_parallel
 from tests.live import product

@@ -10,8 +10,8 @@ from typing import Any
 import pytest
 from click.testing import CliRunner
 
-from fivespot.adapters.kube.election_state import Timing
-from fivespot.adapters.kube.errors import LeadershipLost
+from fivespot.adapters.kube.client.errors import LeadershipLost
+from fivespot.adapters.kube.runtime.election.election_state import Timing
 from fivespot.adapters.telemetry.health import Check
 from fivespot.adapters.telemetry.metrics import Metrics
 from fivespot.cli.leading import FINISH_SECONDS, Election, identity, lead

@@ -6,10 +6,10 @@ from pathlib import Path
 from fivespot.core.api.kinds import SCHEDULED_MACHINE
 from fivespot.core.names import FINALIZER, MACHINE_API_VERSION
 from tests.cli.running import run
-from tests.faults.setting import NAMESPACE, install
-from tests.faults.site import CAPI, MACHINES
 from tests.support import builders
 from tests.support.faultyapi import FakeApi, fake_api
+from tests.support.site.scenario import NAMESPACE, install
+from tests.support.site.site import CAPI, MACHINES
 
 
 def _machine(server: FakeApi, name: str) -> None:

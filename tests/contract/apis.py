@@ -15,8 +15,8 @@ from uuid import uuid4
 
 import httpx
 
-from fivespot.adapters.kube.gateway import Gateway
-from fivespot.adapters.kube.resources import NAMESPACES, Object, Resource
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import NAMESPACES, Object, Resource
 from tests.contract.definitions import BEACONS, CRDS, OLD_WIDGETS, WIDGETS
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.faultyapi import FakeApi, fake_api

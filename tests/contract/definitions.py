@@ -7,7 +7,7 @@ from typing import Any
 
 import yaml
 
-from fivespot.adapters.kube.resources import Resource
+from fivespot.adapters.kube.client.resources import Resource
 from tests.support.standins.crds import KINDS, crd
 
 GROUP = "contract.5spot.test"

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from fivespot.adapters.kube.errors import Forbidden, Unauthorized
-from fivespot.adapters.kube.resources import LEASES, NODES, PODS
+from fivespot.adapters.kube.client.errors import Forbidden, Unauthorized
+from fivespot.adapters.kube.client.resources import LEASES, NODES, PODS
 from tests.contract.apis import Given, contract
 from tests.contract.definitions import WIDGETS
 

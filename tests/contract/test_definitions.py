@@ -10,8 +10,15 @@ from typing import Any
 import pytest
 import yaml
 
-from fivespot.adapters.kube.errors import Conflict, Forbidden, Invalid, KindNotServed, NotFound, Throttled
-from fivespot.adapters.kube.resources import CRDS, Object, Resource
+from fivespot.adapters.kube.client.errors import (
+    Conflict,
+    Forbidden,
+    Invalid,
+    KindNotServed,
+    NotFound,
+    Throttled,
+)
+from fivespot.adapters.kube.client.resources import CRDS, Object, Resource
 from tests.contract.apis import SECONDS, Given, contract, until
 from tests.contract.definitions import CRDS as INSTALLED
 from tests.contract.definitions import definition

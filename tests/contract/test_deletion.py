@@ -8,8 +8,8 @@ from uuid import uuid4
 
 import pytest
 
-from fivespot.adapters.kube.errors import AlreadyExists, Conflict, Forbidden, Invalid, NotFound
-from fivespot.adapters.kube.resources import CONFIG_MAPS, NAMESPACES, PODS, Object
+from fivespot.adapters.kube.client.errors import AlreadyExists, Conflict, Forbidden, Invalid, NotFound
+from fivespot.adapters.kube.client.resources import CONFIG_MAPS, NAMESPACES, PODS, Object
 from tests.contract.apis import Given, contract, until
 from tests.contract.definitions import WIDGETS
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from fivespot.adapters.kube.errors import KindNotServed, NotFound
-from fivespot.adapters.kube.resources import (
+from fivespot.adapters.kube.client.errors import KindNotServed, NotFound
+from fivespot.adapters.kube.client.resources import (
     CONFIG_MAPS,
     CRDS,
     EVENTS,

@@ -7,8 +7,8 @@ from uuid import uuid4
 
 import pytest
 
-from fivespot.adapters.kube.errors import ApiError, Conflict, NotFound, Throttled
-from fivespot.adapters.kube.resources import PODS, Object
+from fivespot.adapters.kube.client.errors import ApiError, Conflict, NotFound, Throttled
+from fivespot.adapters.kube.client.resources import PODS, Object
 from tests.contract.apis import BUDGETS, Given, contract
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
-from fivespot.adapters.kube.resources import CONFIG_MAPS, EVENTS, NODES, Object, Resource
+from fivespot.adapters.kube.client.resources import CONFIG_MAPS, EVENTS, NODES, Object, Resource
 from tests.contract.apis import Given, contract
 from tests.contract.definitions import BEACONS, GROUP, WIDGETS
 

@@ -9,8 +9,16 @@ from uuid import uuid4
 
 import pytest
 
-from fivespot.adapters.kube.errors import AlreadyExists, Conflict, Invalid, NotFound
-from fivespot.adapters.kube.resources import CONFIG_MAPS, EVENTS, LEASES, NAMESPACES, NODES, PODS, SECRETS
+from fivespot.adapters.kube.client.errors import AlreadyExists, Conflict, Invalid, NotFound
+from fivespot.adapters.kube.client.resources import (
+    CONFIG_MAPS,
+    EVENTS,
+    LEASES,
+    NAMESPACES,
+    NODES,
+    PODS,
+    SECRETS,
+)
 from tests.contract.apis import BUDGETS, Given, contract
 from tests.contract.definitions import BEACONS, GROUP, OLD_WIDGETS, WIDGETS
 

@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from fivespot.adapters.kube.errors import Conflict, Invalid, NotFound
-from fivespot.adapters.kube.resources import CONFIG_MAPS, Object
+from fivespot.adapters.kube.client.errors import Conflict, Invalid, NotFound
+from fivespot.adapters.kube.client.resources import CONFIG_MAPS, Object
 from tests.contract.apis import Given, contract
 from tests.contract.definitions import WIDGETS
 

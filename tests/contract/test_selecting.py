@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
-from fivespot.adapters.kube.errors import Invalid
-from fivespot.adapters.kube.resources import CONFIG_MAPS, NODES, PODS
+from fivespot.adapters.kube.client.errors import Invalid
+from fivespot.adapters.kube.client.resources import CONFIG_MAPS, NODES, PODS
 from tests.contract.apis import Given, contract
 from tests.contract.definitions import BEACONS, WIDGETS
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from fivespot.adapters.kube.errors import Conflict, NotFound
-from fivespot.adapters.kube.resources import NAMESPACES, NODES, PODS
+from fivespot.adapters.kube.client.errors import Conflict, NotFound
+from fivespot.adapters.kube.client.resources import NAMESPACES, NODES, PODS
 from tests.contract.apis import BUDGETS, Given, contract
 from tests.contract.definitions import BEACONS, OLD_WIDGETS, WIDGETS
 

@@ -12,9 +12,9 @@ from typing import Any
 
 import pytest
 
-from fivespot.adapters.kube.errors import Gone, Invalid
-from fivespot.adapters.kube.frames import WatchEvent
-from fivespot.adapters.kube.resources import CONFIG_MAPS, NODES, PODS, Resource
+from fivespot.adapters.kube.client.errors import Gone, Invalid
+from fivespot.adapters.kube.client.frames import WatchEvent
+from fivespot.adapters.kube.client.resources import CONFIG_MAPS, NODES, PODS, Resource
 from tests.contract.apis import SECONDS, Given, contract
 from tests.contract.definitions import OLD_WIDGETS, WIDGETS
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from typing import Any
 
-from fivespot.adapters.kube.resources import Object
+from fivespot.adapters.kube.client.resources import Object
 from fivespot.core.names import (
     AGENT_LABEL,
     MACHINE_LABEL,
@@ -15,11 +15,11 @@ from fivespot.core.names import (
     RECLAIM_REQUESTED_AT,
     SYSTEM_NAMESPACE,
 )
-from tests.faults.lives import Lab
-from tests.faults.others import CLUSTERS, MADE
-from tests.faults.setting import DESK, NAMESPACE, our_crds
-from tests.faults.site import CAPI, CLUSTER, MACHINES, SCHEDULES
 from tests.support import builders
+from tests.support.site.lab import Lab
+from tests.support.site.scenario import DESK, NAMESPACE, our_crds
+from tests.support.site.site import CAPI, CLUSTER, MACHINES, SCHEDULES
+from tests.support.site.standins import CLUSTERS, MADE
 
 PROVIDERS = "spotschedules.5spot.finos.org/v1alpha1"
 

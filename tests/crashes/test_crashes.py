@@ -16,8 +16,8 @@ from typing import Any, NamedTuple
 import pytest
 
 from tests.crashes.stories import STORIES
-from tests.faults.lives import Call, Death, Lab, deaths, ending, lab
-from tests.faults.virtual import VirtualClock, run_virtually
+from tests.support.site.lab import Call, Death, Lab, deaths, ending, lab
+from tests.support.site.virtual_time import VirtualClock, run_virtually
 
 STRIDE = 3
 

@@ -9,14 +9,14 @@ from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
-from fivespot.adapters.kube.control.providers import ProviderController
-from fivespot.adapters.kube.resources import Object
+from fivespot.adapters.kube.client.resources import Object
+from fivespot.adapters.kube.control.provider.controller import ProviderController
 from fivespot.cli.leading import no_election
 from fivespot.core.provider.kinds import BY_KIND
-from tests.faults.setting import NAMESPACE, HandClock, gateway_to, install, until_open
-from tests.faults.site import SCHEDULES
 from tests.support import builders
 from tests.support.faultyapi import FakeApi, fake_api
+from tests.support.site.scenario import NAMESPACE, HandClock, gateway_to, install, until_open
+from tests.support.site.site import SCHEDULES
 
 MORNING = datetime(2026, 3, 2, 11, 30, tzinfo=UTC)
 SECOND = 1.0

@@ -12,7 +12,7 @@ import yaml
 
 from fivespot.adapters.apiserver.requests import Asked
 from fivespot.core.doctor.permissions import kubeconfig_roles
-from tests.faults.setting import NAMESPACE
+from tests.support.site.scenario import NAMESPACE
 
 DEPLOY = Path(__file__).parents[2] / "deploy"
 MANAGEMENT = DEPLOY / "controller" / "rbac.yaml"

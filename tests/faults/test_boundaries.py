@@ -5,8 +5,8 @@ import asyncio
 import pytest
 
 from tests.faults.publishing import DAY, HOUR, MINUTE, SECOND, Publishing, publishing
-from tests.faults.setting import run
 from tests.support.faultyapi.faults import Answer, Cut, Hold, MuteStream, RequestEffect
+from tests.support.site.scenario import run
 
 TO_NOON = 30 * MINUTE
 WORKERS = 8

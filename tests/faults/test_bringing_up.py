@@ -2,13 +2,13 @@
 
 from typing import Any
 
-from fivespot.adapters.kube.control.machines import MachineController
+from fivespot.adapters.kube.control.machine.controller import MachineController
 from fivespot.core.decision.caps import Caps, Stage
-from tests.faults.lives import lab
-from tests.faults.setting import NAMESPACE
-from tests.faults.site import CAPI, HOSTS, MACHINES
-from tests.faults.virtual import VirtualClock, run_virtually
 from tests.support.faultyapi.faults import Answer, CutStream
+from tests.support.site.lab import lab
+from tests.support.site.scenario import NAMESPACE
+from tests.support.site.site import CAPI, HOSTS, MACHINES
+from tests.support.site.virtual_time import VirtualClock, run_virtually
 
 GROUP = "infrastructure.cluster.x-k8s.io"
 

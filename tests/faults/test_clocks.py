@@ -7,9 +7,9 @@ import pytest
 
 from fivespot.core.names import OVERRIDE
 from tests.faults.publishing import HOUR, publishing
-from tests.faults.setting import DESK, NOON, WATCHED, put, run, until_open
-from tests.faults.site import CAPI, MACHINES, site
 from tests.support.faultyapi.faults import Answer, CutStream
+from tests.support.site.scenario import DESK, NOON, WATCHED, put, run, until_open
+from tests.support.site.site import CAPI, MACHINES, site
 
 
 def test_transition_is_published_at_its_time() -> None:

@@ -10,13 +10,13 @@ from datetime import timedelta
 from typing import Any
 
 from fivespot.adapters.apiserver.store import Change
-from fivespot.adapters.kube.control.providers import ProviderController
+from fivespot.adapters.kube.control.provider.controller import ProviderController
 from fivespot.core.provider.kinds import PROVIDER_KINDS
-from tests.faults.setting import NAMESPACE, gateway_to, install
-from tests.faults.virtual import VirtualClock, run_virtually
 from tests.support import builders
 from tests.support.faultyapi import FakeApi, fake_api
 from tests.support.faultyapi.faults import Answer, Hold
+from tests.support.site.scenario import NAMESPACE, gateway_to, install
+from tests.support.site.virtual_time import VirtualClock, run_virtually
 
 GROUP = "spotschedules.5spot.finos.org"
 MANUALS, COMPOSITES = f"manualspotschedules.{GROUP}", f"compositespotschedules.{GROUP}"

@@ -6,15 +6,15 @@ from collections import Counter
 import pytest
 
 from fivespot.adapters.apiserver.requests import Asked
-from fivespot.adapters.kube.resources import Object
+from fivespot.adapters.kube.client.resources import Object
 from fivespot.adapters.telemetry.metrics import Metrics
 from fivespot.cli.leading import no_election
 from fivespot.core.names import RECLAIM_REQUESTED
-from tests.faults.setting import DESK, NAMESPACE, WATCHED, run, until_open
-from tests.faults.site import BOOTSTRAPS, CAPI, HOSTS, MACHINES, SCHEDULES, SECRET, Site, site
-from tests.faults.virtual import VirtualClock, run_virtually
 from tests.support.faultyapi import FakeApi
 from tests.support.faultyapi.faults import Answer, Cut, CutStream, EndStream, ErrorEvent, Hold, RequestEffect
+from tests.support.site.scenario import DESK, NAMESPACE, WATCHED, run, until_open
+from tests.support.site.site import BOOTSTRAPS, CAPI, HOSTS, MACHINES, SCHEDULES, SECRET, Site, site
+from tests.support.site.virtual_time import VirtualClock, run_virtually
 
 GONE: Object = {"kind": "Status", "code": 410, "reason": "Expired"}
 STREAMS = (

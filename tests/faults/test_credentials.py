@@ -12,12 +12,12 @@ from typing import Any
 import pytest
 
 from fivespot.adapters.apiserver.certs import Credential
-from fivespot.adapters.kube.errors import Unauthorized
-from fivespot.adapters.kube.gateway import Gateway
-from fivespot.adapters.kube.resources import CONFIG_MAPS
+from fivespot.adapters.kube.client.errors import Unauthorized
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import CONFIG_MAPS
 from tests.adapters.kube.scripted import Reply, Request, Scripted, scripted
-from tests.faults.setting import NAMESPACE, run
 from tests.support.certs import CertificateAuthority
+from tests.support.site.scenario import NAMESPACE, run
 
 CONFIG_MAP = {"metadata": {"name": "a", "namespace": NAMESPACE, "resourceVersion": "2"}}
 

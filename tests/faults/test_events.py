@@ -8,15 +8,15 @@ from dataclasses import dataclass
 
 import pytest
 
-from fivespot.adapters.kube.errors import LeadershipLost
-from fivespot.adapters.kube.gateway import Gateway
-from fivespot.adapters.kube.recorder import SERIES, EventRecorder
-from fivespot.adapters.kube.resources import Object
+from fivespot.adapters.kube.client.errors import LeadershipLost
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import Object
+from fivespot.adapters.kube.runtime.recorder import SERIES, EventRecorder
 from fivespot.core.api.common import Metadata
 from fivespot.core.decision.actions import Event, Severity
-from tests.faults.setting import DESK, NAMESPACE, HandClock, gateway_to, install, run
 from tests.support.faultyapi import FakeApi, fake_api
 from tests.support.faultyapi.faults import Answer, Cut, Hold, RequestEffect
+from tests.support.site.scenario import DESK, NAMESPACE, HandClock, gateway_to, install, run
 
 EVENTS = "events.events.k8s.io"
 CONTROLLER = "5spot.finos.org/controller"

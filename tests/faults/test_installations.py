@@ -7,19 +7,19 @@ from typing import Any
 import pytest
 
 from fivespot.adapters.apiserver.store import Change, Key
-from fivespot.adapters.kube.control.providers import ProviderController
-from fivespot.adapters.kube.election_state import Timing
-from fivespot.adapters.kube.errors import LeadershipLost
-from fivespot.adapters.kube.installations import OtherInstallations
-from fivespot.adapters.kube.lease import micro_time
+from fivespot.adapters.kube.client.errors import LeadershipLost
+from fivespot.adapters.kube.control.provider.controller import ProviderController
+from fivespot.adapters.kube.runtime.election.election_state import Timing
+from fivespot.adapters.kube.runtime.election.installations import OtherInstallations
+from fivespot.adapters.kube.runtime.election.lease import micro_time
 from fivespot.cli.leading import no_election
 from fivespot.core.provider.kinds import BY_KIND
-from tests.faults.lives import lab
-from tests.faults.setting import NOON, gateway_to
-from tests.faults.site import MACHINES, SCHEDULES
-from tests.faults.virtual import VirtualClock, run_virtually
 from tests.support.faultyapi import FakeApi, fake_api
 from tests.support.faultyapi.faults import Answer
+from tests.support.site.lab import lab
+from tests.support.site.scenario import NOON, gateway_to
+from tests.support.site.site import MACHINES, SCHEDULES
+from tests.support.site.virtual_time import VirtualClock, run_virtually
 
 NAME, OURS, THEIRS = "5spot-leader", "blue", "green"
 LEASES = "leases.coordination.k8s.io"

@@ -5,9 +5,9 @@ from datetime import timedelta
 import pytest
 
 from tests.crashes.stories import ask_for_the_host, up
-from tests.faults.lives import lab
-from tests.faults.virtual import VirtualClock, run_virtually
 from tests.support.faultyapi.faults import Silence
+from tests.support.site.lab import lab
+from tests.support.site.virtual_time import VirtualClock, run_virtually
 
 PATIENCE = timedelta(seconds=4)
 

@@ -8,10 +8,10 @@ import pytest
 from fivespot.core.instant import parse_instant
 from fivespot.core.names import RECLAIM_REQUESTED
 from tests.crashes.stories import ask_for_the_host, has_pod, up
-from tests.faults.lives import lab
-from tests.faults.setting import DESK, run
-from tests.faults.site import CAPI, Site, site
-from tests.faults.virtual import VirtualClock, run_virtually
+from tests.support.site.lab import lab
+from tests.support.site.scenario import DESK, run
+from tests.support.site.site import CAPI, Site, site
+from tests.support.site.virtual_time import VirtualClock, run_virtually
 
 PHASES: dict[str, Callable[[Site], bool]] = {
     "request": lambda here: (

@@ -9,10 +9,12 @@ from pathlib import Path
 
 import pytest
 
-from fivespot.adapters.kube.errors import Forbidden, Throttled, Unauthorized
-from fivespot.adapters.kube.gateway import Gateway
-from fivespot.adapters.kube.resources import CONFIG_MAPS, EVENTS, LEASES, NODES, PODS, Object
-from tests.faults.setting import (
+from fivespot.adapters.kube.client.errors import Forbidden, Throttled, Unauthorized
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import CONFIG_MAPS, EVENTS, LEASES, NODES, PODS, Object
+from tests.support.faultyapi import FakeApi, fake_api
+from tests.support.faultyapi.faults import Answer, EndStream, Hold
+from tests.support.site.scenario import (
     LONGEST_PAUSE,
     NAMESPACE,
     WATCHED,
@@ -25,8 +27,6 @@ from tests.faults.setting import (
     noted,
     run,
 )
-from tests.support.faultyapi import FakeApi, fake_api
-from tests.support.faultyapi.faults import Answer, EndStream, Hold
 
 
 @asynccontextmanager

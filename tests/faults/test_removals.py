@@ -10,12 +10,12 @@ import pytest
 
 from fivespot.adapters.apiserver import definitions
 from fivespot.adapters.apiserver.store import Change
-from fivespot.adapters.kube.resources import EVENTS, Object
+from fivespot.adapters.kube.client.resources import EVENTS, Object
 from fivespot.core.api import kinds
 from fivespot.core.names import RECLAIM_REQUESTED
-from tests.faults.setting import DESK, NAMESPACE, our_crds, run
-from tests.faults.site import CAPI, MACHINES, Site, running, site
 from tests.support.faultyapi.faults import Hold
+from tests.support.site.scenario import DESK, NAMESPACE, our_crds, run
+from tests.support.site.site import CAPI, MACHINES, Site, running, site
 from tests.support.standins import crds
 
 

@@ -14,12 +14,12 @@ import pytest
 
 from fivespot.core.names import SYSTEM_NAMESPACE
 from tests.crashes.stories import PROVIDERS, STORIES
-from tests.faults.lives import LEASE, Lab, lab
 from tests.faults.roles import Right, authorizer, rights
-from tests.faults.setting import NAMESPACE
-from tests.faults.site import CAPI, MACHINES
-from tests.faults.virtual import VirtualClock, run_virtually
 from tests.support import builders
+from tests.support.site.lab import LEASE, Lab, lab
+from tests.support.site.scenario import NAMESPACE
+from tests.support.site.site import CAPI, MACHINES
+from tests.support.site.virtual_time import VirtualClock, run_virtually
 
 CALM = "calm"
 PATIENCE = 200

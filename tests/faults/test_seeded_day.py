@@ -18,21 +18,21 @@ from tempfile import TemporaryDirectory
 import pytest
 
 from fivespot.adapters.apiserver.requests import Asked
-from fivespot.adapters.kube.control.machines import MachineController
-from fivespot.adapters.kube.election_state import Timing
-from fivespot.adapters.kube.elector import Elector
-from fivespot.adapters.kube.errors import ApiError, LeadershipLost
-from fivespot.adapters.kube.gateway import Gateway
+from fivespot.adapters.kube.client.errors import ApiError, LeadershipLost
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.control.machine.controller import MachineController
+from fivespot.adapters.kube.runtime.election.election_state import Timing
+from fivespot.adapters.kube.runtime.election.elector import Elector
 from fivespot.core.names import SYSTEM_NAMESPACE
-from tests.faults.lives import DOWN_FOR, LEASE, Lab, lab
-from tests.faults.others import MADE
-from tests.faults.setting import NAMESPACE
-from tests.faults.site import CLUSTER, MACHINES
-from tests.faults.virtual import VirtualClock, run_virtually
-from tests.faults.weather import Weather, forecast
+from tests.faults.random_faults import Weather, forecast
 from tests.support import builders
 from tests.support.faultyapi import FakeApi, fake_api
 from tests.support.faultyapi.server import WRITES
+from tests.support.site.lab import DOWN_FOR, LEASE, Lab, lab
+from tests.support.site.scenario import NAMESPACE
+from tests.support.site.site import CLUSTER, MACHINES
+from tests.support.site.standins import MADE
+from tests.support.site.virtual_time import VirtualClock, run_virtually
 
 MACHINE_COUNT, PROVIDER_COUNT = 100, 20
 OTHER = "island"

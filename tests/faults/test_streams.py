@@ -6,11 +6,23 @@ from typing import Any
 
 import pytest
 
-from fivespot.adapters.kube.errors import ApiError
-from fivespot.adapters.kube.frames import encode
-from fivespot.adapters.kube.gateway import Gateway
-from fivespot.adapters.kube.reflector import Reflector
-from tests.faults.setting import (
+from fivespot.adapters.kube.client.errors import ApiError
+from fivespot.adapters.kube.client.frames import encode
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.runtime.reflector import Reflector
+from tests.support.faultyapi import FakeApi, fake_api
+from tests.support.faultyapi.faults import (
+    Answer,
+    Cut,
+    CutStream,
+    EndStream,
+    ErrorEvent,
+    MuteStream,
+    Pieces,
+    RawBytes,
+    Split,
+)
+from tests.support.site.scenario import (
     LONGEST_PAUSE,
     WATCHED,
     Following,
@@ -23,18 +35,6 @@ from tests.faults.setting import (
     noted,
     put,
     run,
-)
-from tests.support.faultyapi import FakeApi, fake_api
-from tests.support.faultyapi.faults import (
-    Answer,
-    Cut,
-    CutStream,
-    EndStream,
-    ErrorEvent,
-    MuteStream,
-    Pieces,
-    RawBytes,
-    Split,
 )
 
 

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from fivespot.adapters.kube.resources import Object
+from fivespot.adapters.kube.client.resources import Object
 from fivespot.core.names import FINALIZER, MACHINE_LABEL
-from tests.faults.lives import Lab, lab
-from tests.faults.others import BOOTSTRAPS, MADE
-from tests.faults.setting import DESK, NAMESPACE
-from tests.faults.site import CAPI, CLUSTER, HOSTS, MACHINES
-from tests.faults.virtual import VirtualClock, run_virtually
+from tests.support.site.lab import Lab, lab
+from tests.support.site.scenario import DESK, NAMESPACE
+from tests.support.site.site import CAPI, CLUSTER, HOSTS, MACHINES
+from tests.support.site.standins import BOOTSTRAPS, MADE
+from tests.support.site.virtual_time import VirtualClock, run_virtually
 
 
 def _create_as_finos(here: Lab) -> None:

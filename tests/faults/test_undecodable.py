@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from fivespot.core.decision.knowledge import Present, Unknown
-from tests.faults.setting import WATCHED, Following, Watched, everywhere, following, run
+from tests.support.site.scenario import WATCHED, Following, Watched, everywhere, following, run
 
 ANYTHING: tuple[Any, ...] = (
     7,

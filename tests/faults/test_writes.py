@@ -4,15 +4,15 @@ import asyncio
 
 import pytest
 
-from fivespot.adapters.kube.election_state import Timing
-from fivespot.adapters.kube.elector import Elector
+from fivespot.adapters.kube.runtime.election.election_state import Timing
+from fivespot.adapters.kube.runtime.election.elector import Elector
 from fivespot.core.names import RECLAIM_REQUESTED, RECLAIM_REQUESTED_AT
-from tests.faults.lives import lab
-from tests.faults.setting import DESK, NAMESPACE, HandClock, gateway_to, install, run, until_open
-from tests.faults.site import BOOTSTRAPS, CAPI, HOSTS, MACHINES, Site, site
-from tests.faults.virtual import VirtualClock, run_virtually
 from tests.support.faultyapi import fake_api
 from tests.support.faultyapi.faults import Answer, Cut, MuteStream, RequestEffect
+from tests.support.site.lab import lab
+from tests.support.site.scenario import DESK, NAMESPACE, HandClock, gateway_to, install, run, until_open
+from tests.support.site.site import BOOTSTRAPS, CAPI, HOSTS, MACHINES, Site, site
+from tests.support.site.virtual_time import VirtualClock, run_virtually
 
 LOST = {
     "500": Answer(500, "InternalError", after=True),

@@ -11,11 +11,11 @@ from typing import Any, Final
 from urllib.parse import urlsplit
 
 from fivespot.adapters.clock import SystemClock
-from fivespot.adapters.kube.errors import Gone
-from fivespot.adapters.kube.gateway import Gateway
-from fivespot.adapters.kube.reflector import Reflector
-from fivespot.adapters.kube.resources import Object, Resource
-from fivespot.adapters.kube.watch_state import Key, version_of, whole
+from fivespot.adapters.kube.client.errors import Gone
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import Object, Resource
+from fivespot.adapters.kube.runtime.reflector import Reflector
+from fivespot.adapters.kube.runtime.watch_state import Key, version_of, whole
 from fivespot.core.ports import Clock
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.relay import Relay

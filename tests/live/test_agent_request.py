@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 import yaml
 
-from fivespot.adapters.kube.errors import ApiError
+from fivespot.adapters.kube.client.errors import ApiError
 from fivespot.adapters.node.host import host_identity
 from fivespot.agent.access import find_access
 from fivespot.agent.client import NodeClient

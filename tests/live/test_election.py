@@ -12,9 +12,9 @@ from pathlib import Path
 import attrs
 import pytest
 
-from fivespot.adapters.kube.errors import LeadershipLost
-from fivespot.adapters.kube.gateway import Gateway
-from fivespot.adapters.kube.resources import NODES
+from fivespot.adapters.kube.client.errors import LeadershipLost
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import NODES
 from fivespot.core.instant import parse_instant
 from tests.cli.running import run
 from tests.live import product

@@ -15,7 +15,7 @@ from uuid import uuid4
 import pytest
 
 from fivespot.adapters.clock import SystemClock
-from fivespot.adapters.kube.errors import (
+from fivespot.adapters.kube.client.errors import (
     AlreadyExists,
     ApiError,
     Conflict,
@@ -28,11 +28,10 @@ from fivespot.adapters.kube.errors import (
     Unauthorized,
     Unavailable,
 )
-from fivespot.adapters.kube.frames import WatchEvent
-from fivespot.adapters.kube.gateway import Gateway
-from fivespot.adapters.kube.kubeconfig import KubeconfigRejected
-from fivespot.adapters.kube.reflector import Reflector
-from fivespot.adapters.kube.resources import (
+from fivespot.adapters.kube.client.frames import WatchEvent
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.kubeconfig import KubeconfigRejected
+from fivespot.adapters.kube.client.resources import (
     CONFIG_MAPS,
     CRDS,
     EVENTS,
@@ -44,7 +43,8 @@ from fivespot.adapters.kube.resources import (
     Object,
     Resource,
 )
-from fivespot.adapters.kube.watch_state import whole
+from fivespot.adapters.kube.runtime.reflector import Reflector
+from fivespot.adapters.kube.runtime.watch_state import whole
 from tests.live.following import tried, until
 from tests.support.applying import apply
 from tests.support.controlplane.controlplane import ControlPlane

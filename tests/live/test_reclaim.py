@@ -8,8 +8,8 @@ from functools import partial
 
 import pytest
 
-from fivespot.adapters.kube.gateway import Gateway
-from fivespot.adapters.kube.resources import NODES, PODS
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import NODES, PODS
 from fivespot.core.names import RECLAIM_REQUESTED
 from tests.bench import fleets
 from tests.live import managed, product

@@ -20,8 +20,7 @@ from uuid import uuid4
 import attrs
 import pytest
 
-from fivespot.adapters.kube.control.watches import Watches, WatchSpec
-from fivespot.adapters.kube.errors import (
+from fivespot.adapters.kube.client.errors import (
     AlreadyExists,
     ApiError,
     Forbidden,
@@ -29,9 +28,10 @@ from fivespot.adapters.kube.errors import (
     Unauthorized,
     Unavailable,
 )
-from fivespot.adapters.kube.gateway import Gateway
-from fivespot.adapters.kube.resources import CONFIG_MAPS, CRDS, NAMESPACES, SECRETS, Object, Resource
-from fivespot.adapters.kube.watch_state import Key, version_of, whole
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import CONFIG_MAPS, CRDS, NAMESPACES, SECRETS, Object, Resource
+from fivespot.adapters.kube.runtime.watch_state import Key, version_of, whole
+from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
 from tests.live import product
 from tests.live.following import (
     GONE,

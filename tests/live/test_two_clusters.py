@@ -9,9 +9,9 @@ from typing import Any
 
 import pytest
 
-from fivespot.adapters.kube.control.children import Child, ChildKey, Children
-from fivespot.adapters.kube.gateway import Gateway
-from fivespot.adapters.kube.resources import SECRETS
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import SECRETS
+from fivespot.adapters.kube.control.machine.children import Child, ChildKey, Children
 from fivespot.core.instant import parse_instant
 from tests.live import product
 from tests.live.following import HurriedClock, port_of, through, until

@@ -7,8 +7,8 @@ import pytest
 
 from fivespot.adapters.files.fleet import read_documents
 from fivespot.adapters.sandbox.virtual_time import IdleSelector, VirtualClock, run
+from fivespot.cli.sandbox.controllers import Manifests, sandbox
 from fivespot.cli.sandbox.phases import Phases
-from fivespot.cli.sandbox.running import Manifests, sandbox
 from fivespot.core.api.allowed import DEFAULT_GROUPS
 from fivespot.core.fleet import Document, Fleet
 from fivespot.core.simulation.delays import Delays

@@ -3,8 +3,8 @@
 from collections.abc import Mapping
 from typing import Any
 
-from fivespot.adapters.kube.operations import Operations, _typed
-from fivespot.adapters.kube.resources import Object, Resource
+from fivespot.adapters.kube.client.operations import Operations, _typed
+from fivespot.adapters.kube.client.resources import Object, Resource
 from fivespot.core.names import FIELD_MANAGER
 
 

@@ -8,9 +8,9 @@ import logging
 from collections.abc import Callable, Iterable
 from typing import Any, Final, TypeVar
 
-from fivespot.adapters.kube.control.watches import WatchSpec
-from fivespot.adapters.kube.resources import Object
-from fivespot.adapters.kube.watch_state import Read, whole
+from fivespot.adapters.kube.client.resources import Object
+from fivespot.adapters.kube.runtime.watch_state import Read, whole
+from fivespot.adapters.kube.runtime.watches import WatchSpec
 from fivespot.core.api import reasons
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
 from fivespot.core.api.kinds import scheduled_machine
@@ -18,6 +18,7 @@ from fivespot.core.decision import reading
 from fivespot.core.decision.actions import Role
 from fivespot.core.decision.context import CAPI_MACHINE_KIND
 from fivespot.core.decision.knowledge import Known, Present, Unknown, value_of
+from fivespot.core.decision.manifest import V1BETA2
 from fivespot.core.decision.observation import (
     AgentConfigView,
     CapiMachineView,
@@ -29,7 +30,6 @@ from fivespot.core.decision.observation import (
     ProviderView,
     machine_named_by,
 )
-from fivespot.core.decision.up.manifest import V1BETA2
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import AGENT_LABEL, CAPI_GROUP, MACHINE_LABEL, SYSTEM_NAMESPACE
 

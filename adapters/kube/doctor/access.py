@@ -8,9 +8,9 @@ from collections.abc import Iterable
 from typing import Final
 from urllib.parse import urlsplit
 
-from fivespot.adapters.kube.errors import ApiError, Forbidden, NotFound, Unauthorized, Unavailable
-from fivespot.adapters.kube.gateway import Gateway
-from fivespot.adapters.kube.resources import Resource
+from fivespot.adapters.kube.client.errors import ApiError, Forbidden, NotFound, Unauthorized, Unavailable
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import Resource
 from fivespot.core.doctor.checks import Finding, failed, ok, warning
 from fivespot.core.doctor.permissions import Right, denials
 

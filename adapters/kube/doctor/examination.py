@@ -11,12 +11,15 @@ from typing import Any, Final, TypeVar
 
 import attrs
 
-from fivespot.adapters.kube.control.children import (
+from fivespot.adapters.kube.client.errors import ApiError, Forbidden, KindNotServed, NotFound
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import CRDS, LEASES, SECRETS, Resource
+from fivespot.adapters.kube.control.machine.children import (
     ChildKey,
     child_key,
     unreachable,
 )
-from fivespot.adapters.kube.control.secrets import SecretMissing, text_in
+from fivespot.adapters.kube.control.machine.secrets import SecretMissing, text_in
 from fivespot.adapters.kube.control.streams import (
     CAPI_MACHINES,
     CLUSTERS,
@@ -24,13 +27,10 @@ from fivespot.adapters.kube.control.streams import (
     provider_stream,
     secret_stream,
 )
-from fivespot.adapters.kube.control.watches import WatchSpec
 from fivespot.adapters.kube.doctor.access import connection, permissions
-from fivespot.adapters.kube.errors import ApiError, Forbidden, KindNotServed, NotFound
-from fivespot.adapters.kube.gateway import Gateway
-from fivespot.adapters.kube.lease import read_lease
-from fivespot.adapters.kube.resources import CRDS, LEASES, SECRETS, Resource
-from fivespot.adapters.kube.watch_state import Key, key_of
+from fivespot.adapters.kube.runtime.election.lease import read_lease
+from fivespot.adapters.kube.runtime.watch_state import Key, key_of
+from fivespot.adapters.kube.runtime.watches import WatchSpec
 from fivespot.core.api import reasons
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
 from fivespot.core.api.kinds import KINDS, SCHEDULED_MACHINE, Kind, kinds

@@ -8,6 +8,7 @@ import attrs
 from fivespot.core.api import reasons
 from fivespot.core.api.scheduled_machine import Manner, Reclaim, Shutdown
 from fivespot.core.decision import messages
+from fivespot.core.decision import reclaim as reclaims
 from fivespot.core.decision.actions import AnnotateMachine, Cordon, Delete, Event, Group, Role
 from fivespot.core.decision.context import (
     ReconcileContext,
@@ -16,10 +17,9 @@ from fivespot.core.decision.context import (
     reclaim_record,
     reference,
 )
-from fivespot.core.decision.down import reclaim as reclaims
 from fivespot.core.decision.down.finalize import drop_finalizer, finish
-from fivespot.core.decision.down.orphaned_dependents import remains
 from fivespot.core.decision.knowledge import Unknown, value_of
+from fivespot.core.decision.leftovers.orphaned_dependents import remains
 from fivespot.core.decision.observation import CapiMachineView, NodeView
 from fivespot.core.decision.phase import RESTING_VALUES, Phase
 from fivespot.core.decision.plan import Plan, ask, best_effort, groups_of, required

@@ -10,6 +10,7 @@ import attrs
 from fivespot.core.api import reasons
 from fivespot.core.api.scheduled_machine import Decider, Manner, Reclaim
 from fivespot.core.decision import messages
+from fivespot.core.decision import reclaim as reclaims
 from fivespot.core.decision.actions import (
     Action,
     AnnotateMachine,
@@ -22,9 +23,8 @@ from fivespot.core.decision.actions import (
     Uncordon,
 )
 from fivespot.core.decision.context import ReconcileContext, cordoned_by_us, reclaim_record, reference
-from fivespot.core.decision.down import reclaim as reclaims
-from fivespot.core.decision.down.orphaned_node import Settlement, is_ours, settle
 from fivespot.core.decision.knowledge import Unknown, gone, value_of
+from fivespot.core.decision.leftovers.orphaned_node import Settlement, is_ours, settle
 from fivespot.core.decision.observation import owned_by
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.plan import Plan, ask, best_effort, groups_of, required

@@ -19,7 +19,7 @@ from fivespot.core.decision.down.common import (
     until_gone,
     waiting_message,
 )
-from fivespot.core.decision.down.drain import Drain, drain_of
+from fivespot.core.decision.drain import Drain, drain_of
 from fivespot.core.decision.knowledge import Absent, Present, Unknown, gone, value_of
 from fivespot.core.decision.observation import CapiMachineView, NodeView, PodView
 from fivespot.core.decision.plan import Plan, ask, best_effort, required

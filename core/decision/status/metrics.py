@@ -12,7 +12,7 @@ from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.api.scheduled_machine import Decider, ScheduledMachineStatus
 from fivespot.core.decision.actions import Decision, Delete, DeleteNode, Event, Role
-from fivespot.core.decision.down.reclaim import in_progress
+from fivespot.core.decision.reclaim import in_progress
 
 DRAINED = "drained"
 TIMED_OUT = "timed_out"

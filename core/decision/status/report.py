@@ -15,10 +15,10 @@ from fivespot.core.api.scheduled_machine import (
     Taint,
 )
 from fivespot.core.decision import messages
+from fivespot.core.decision import reclaim as reclaims
 from fivespot.core.decision import verdict as verdicts
 from fivespot.core.decision.actions import Event, Severity
 from fivespot.core.decision.context import ReconcileContext, reference
-from fivespot.core.decision.down import reclaim as reclaims
 from fivespot.core.decision.knowledge import CHILD_OUT_OF_REACH, Absent, Present, Unknown, value_of
 from fivespot.core.decision.observation import CapiMachineView, DependentView, Failure
 from fivespot.core.decision.phase import Phase

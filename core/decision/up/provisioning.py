@@ -23,13 +23,13 @@ from fivespot.core.decision.context import (
     reclaim_record,
     reference,
 )
-from fivespot.core.decision.down import orphaned_node
-from fivespot.core.decision.down.orphaned_dependents import remains
 from fivespot.core.decision.knowledge import Absent, Present, Unknown, value_of
+from fivespot.core.decision.leftovers import orphaned_node
+from fivespot.core.decision.leftovers.orphaned_dependents import remains
+from fivespot.core.decision.manifest import creations, drift
 from fivespot.core.decision.observation import CapiMachineView, DependentView, NodeView, Slot
 from fivespot.core.decision.phase import RESTING_VALUES, Phase
 from fivespot.core.decision.plan import Plan, ask, best_effort, groups_of, required
-from fivespot.core.decision.up.manifest import creations, drift
 from fivespot.core.decision.up.sync import (
     machine_actions,
     node_upkeep,

@@ -15,6 +15,7 @@ from fivespot.core.api.scheduled_machine import (
     Taint,
 )
 from fivespot.core.decision import messages
+from fivespot.core.decision import reclaim as reclaims
 from fivespot.core.decision.actions import (
     Action,
     AnnotateMachine,
@@ -26,11 +27,10 @@ from fivespot.core.decision.actions import (
     Uncordon,
 )
 from fivespot.core.decision.context import ReconcileContext, cordoned_by_us, reclaim_record, reference
-from fivespot.core.decision.down import reclaim as reclaims
 from fivespot.core.decision.knowledge import Unknown
+from fivespot.core.decision.manifest import template_keys
 from fivespot.core.decision.observation import CapiMachineView, NodeView
 from fivespot.core.decision.plan import ConditionState, Taints
-from fivespot.core.decision.up.manifest import template_keys
 from fivespot.core.decision.up.node_agent import set_up_agent
 from fivespot.core.decision.up.taints import TaintPlan, applied_taints, plan_taints
 from fivespot.core.names import (

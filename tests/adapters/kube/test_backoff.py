@@ -6,8 +6,16 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from fivespot.adapters.kube.backoff import REQUEST, STREAM, WORK, Backoff, before_retry
-from fivespot.adapters.kube.errors import ApiError, Asked, Forbidden, Gone, NotFound, Throttled, Unavailable
+from fivespot.adapters.kube.client.backoff import REQUEST, STREAM, WORK, Backoff, before_retry
+from fivespot.adapters.kube.client.errors import (
+    ApiError,
+    Asked,
+    Forbidden,
+    Gone,
+    NotFound,
+    Throttled,
+    Unavailable,
+)
 
 GET = Asked("get", "pods", "ns", "p")
 

@@ -10,9 +10,9 @@ import pytest
 import yaml
 
 from fivespot.adapters.apiserver.certs import CertificateAuthority
-from fivespot.adapters.kube.errors import Unavailable
-from fivespot.adapters.kube.gateway import Gateway
-from fivespot.adapters.kube.resources import CONFIG_MAPS
+from fivespot.adapters.kube.client.errors import Unavailable
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import CONFIG_MAPS
 from tests.adapters.kube.scripted import Reply, Request, scripted
 
 CONFIG_MAP = {"metadata": {"name": "a"}}

@@ -11,8 +11,8 @@ from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, precondition, rule
 
-from fivespot.adapters.kube.election_state import Electing, Read, Step, Timing, Wait, Write
-from fivespot.adapters.kube.lease import Record, lease_body, read_lease
+from fivespot.adapters.kube.runtime.election.election_state import Electing, Read, Step, Timing, Wait, Write
+from fivespot.adapters.kube.runtime.election.lease import Record, lease_body, read_lease
 from fivespot.core.errors import InvalidSpec
 
 AT = datetime(2026, 3, 2, 9, tzinfo=UTC)

@@ -12,11 +12,11 @@ from typing import Any
 import attrs
 import pytest
 
-from fivespot.adapters.kube.election_state import Timing
-from fivespot.adapters.kube.elector import Elector, LeaseNamespaceMissing
-from fivespot.adapters.kube.errors import LeadershipLost, Unavailable
-from fivespot.adapters.kube.gateway import Gateway
-from fivespot.adapters.kube.resources import CONFIG_MAPS, LEASES
+from fivespot.adapters.kube.client.errors import LeadershipLost, Unavailable
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import CONFIG_MAPS, LEASES
+from fivespot.adapters.kube.runtime.election.election_state import Timing
+from fivespot.adapters.kube.runtime.election.elector import Elector, LeaseNamespaceMissing
 from tests.adapters.kube.leases import NAME, NAMESPACE, LeaseServer
 from tests.adapters.kube.scripted import Reply, Request, Scripted, connected, scripted
 from tests.support.clock import FakeClock

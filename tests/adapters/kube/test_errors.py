@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from fivespot.adapters.kube.errors import (
+from fivespot.adapters.kube.client.errors import (
     AlreadyExists,
     ApiError,
     Asked,

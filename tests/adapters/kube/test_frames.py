@@ -4,8 +4,15 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from fivespot.adapters.kube.frames import BadAnswer, Frames, decode_event, decode_object, decode_page, encode
-from fivespot.adapters.kube.resources import CONFIG_MAPS
+from fivespot.adapters.kube.client.frames import (
+    BadAnswer,
+    Frames,
+    decode_event,
+    decode_object,
+    decode_page,
+    encode,
+)
+from fivespot.adapters.kube.client.resources import CONFIG_MAPS
 
 
 @given(st.lists(st.binary(min_size=1).filter(lambda b: b"\n" not in b and b.strip())), st.data())

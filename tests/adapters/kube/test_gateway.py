@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 
 from fivespot.adapters.clock import SystemClock
-from fivespot.adapters.kube.errors import (
+from fivespot.adapters.kube.client.errors import (
     ApiError,
     Asked,
     Forbidden,
@@ -25,14 +25,14 @@ from fivespot.adapters.kube.errors import (
     Unauthorized,
     Unavailable,
 )
-from fivespot.adapters.kube.frames import WatchEvent
-from fivespot.adapters.kube.gateway import Gateway
-from fivespot.adapters.kube.http import Exchange
-from fivespot.adapters.kube.reflector import Reflector
-from fivespot.adapters.kube.resources import CONFIG_MAPS, PODS
-from fivespot.adapters.kube.watch_state import whole
+from fivespot.adapters.kube.client.frames import WatchEvent
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.http import Exchange
+from fivespot.adapters.kube.client.resources import CONFIG_MAPS, PODS
+from fivespot.adapters.kube.runtime.reflector import Reflector
+from fivespot.adapters.kube.runtime.watch_state import whole
 from tests.adapters.kube.scripted import Reply, Request, connected, scripted
-from tests.faults.setting import HandClock
+from tests.support.site.scenario import HandClock
 
 GET = Asked("get", "configmaps", "ns", "a")
 

@@ -10,7 +10,7 @@ import yaml
 from hypothesis import given
 from hypothesis import strategies as st
 
-from fivespot.adapters.kube.kubeconfig import MAX_BYTES, KubeconfigRejected, inline_kubeconfig
+from fivespot.adapters.kube.client.kubeconfig import MAX_BYTES, KubeconfigRejected, inline_kubeconfig
 from fivespot.adapters.network.addresses import is_local
 
 

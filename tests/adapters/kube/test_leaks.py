@@ -14,10 +14,10 @@ import attrs
 import psutil
 import pytest
 
-from fivespot.adapters.kube.control.watches import Watches, WatchSpec
-from fivespot.adapters.kube.reflector import Reflector
-from fivespot.adapters.kube.resources import Object, Resource
-from fivespot.adapters.kube.watch_state import Key, whole
+from fivespot.adapters.kube.client.resources import Object, Resource
+from fivespot.adapters.kube.runtime.reflector import Reflector
+from fivespot.adapters.kube.runtime.watch_state import Key, whole
+from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
 from tests.adapters.kube.kinds import GROUP, KindServer, serving
 from tests.adapters.kube.scripted import Reply, Request, connected, scripted
 from tests.support.clock import FakeClock

@@ -4,8 +4,8 @@ import asyncio
 
 import pytest
 
-from fivespot.adapters.kube.http import Precedence
-from tests.faults.virtual import VirtualClock, run_virtually
+from fivespot.adapters.kube.client.http import Precedence
+from tests.support.site.virtual_time import VirtualClock, run_virtually
 
 
 def test_request_waits_until_urgent_work_ends() -> None:

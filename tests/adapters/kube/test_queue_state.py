@@ -5,8 +5,8 @@ from random import Random
 import pytest
 from hypothesis import strategies as st
 
-from fivespot.adapters.kube.backoff import Backoff
-from fivespot.adapters.kube.queue_state import FAIR, Queue
+from fivespot.adapters.kube.client.backoff import Backoff
+from fivespot.adapters.kube.runtime.queue_state import FAIR, Queue
 from fivespot.core.decision.urgency import Urgency
 
 KEYS = st.sampled_from("abcd")

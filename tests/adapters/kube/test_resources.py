@@ -2,8 +2,8 @@
 
 import pytest
 
-from fivespot.adapters.kube.discovery import resource_of, versions_of
-from fivespot.adapters.kube.resources import LEASES, NODES, PODS, Resource
+from fivespot.adapters.kube.client.discovery import resource_of, versions_of
+from fivespot.adapters.kube.client.resources import LEASES, NODES, PODS, Resource
 
 MACHINES = Resource("cluster.x-k8s.io", "v1beta2", "machines", "Machine", namespaced=True)
 

@@ -14,9 +14,9 @@ import yaml
 
 from fivespot.adapters.apiserver.connections import kubeconfig as trusting
 from fivespot.adapters.apiserver.connections import tls_server
-from fivespot.adapters.kube.errors import Unavailable
-from fivespot.adapters.kube.gateway import Gateway
-from fivespot.adapters.kube.resources import CONFIG_MAPS
+from fivespot.adapters.kube.client.errors import Unavailable
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import CONFIG_MAPS
 from fivespot.adapters.network.addresses import is_local
 
 

@@ -7,8 +7,8 @@ from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, precondition, rule
 
-from fivespot.adapters.kube.frames import WatchEvent
-from fivespot.adapters.kube.watch_state import Change, Key, Watching, whole
+from fivespot.adapters.kube.client.frames import WatchEvent
+from fivespot.adapters.kube.runtime.watch_state import Change, Key, Watching, whole
 
 A: Key = ("ns", "a")
 

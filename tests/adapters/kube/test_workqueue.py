@@ -5,7 +5,7 @@ from collections.abc import Coroutine
 from datetime import UTC, datetime
 from typing import Any
 
-from fivespot.adapters.kube.workqueue import WorkQueue
+from fivespot.adapters.kube.runtime.workqueue import WorkQueue
 from fivespot.core.decision.urgency import Urgency
 from tests.support.clock import FakeClock
 

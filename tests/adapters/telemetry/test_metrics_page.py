@@ -5,9 +5,9 @@ import re
 from datetime import UTC, datetime
 from pathlib import Path
 
-from fivespot.adapters.kube.control.machines import MachineController
-from fivespot.adapters.kube.control.providers import ProviderController
-from fivespot.adapters.kube.election_state import Timing
+from fivespot.adapters.kube.control.machine.controller import MachineController
+from fivespot.adapters.kube.control.provider.controller import ProviderController
+from fivespot.adapters.kube.runtime.election.election_state import Timing
 from fivespot.adapters.telemetry.metrics import Metrics
 from fivespot.cli.leading import Election, lead
 from fivespot.cli.serving import Process

@@ -14,6 +14,7 @@ from fivespot.core.api.scheduled_machine import Manner, ScheduledMachineStatus, 
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.decide import decide
 from fivespot.core.decision.knowledge import Absent, Present, Unknown
+from fivespot.core.decision.manifest import made_of
 from fivespot.core.decision.observation import (
     CapiMachineView,
     ClusterView,
@@ -27,7 +28,6 @@ from fivespot.core.decision.observation import (
 )
 from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
 from fivespot.core.decision.reading import read_machine
-from fivespot.core.decision.up.manifest import made_of
 from fivespot.core.names import (
     CORDONED_BY,
     CREATED_FROM,

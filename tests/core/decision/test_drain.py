@@ -5,7 +5,7 @@ from datetime import timedelta
 import pytest
 
 from fivespot.core.decision.actions import EvictPod
-from fivespot.core.decision.down.drain import Drain, DrainHistory, drain_of
+from fivespot.core.decision.drain import Drain, DrainHistory, drain_of
 from fivespot.core.decision.observation import BlockedEviction, NodeView, PodView
 from tests.core.decision.observations import NOW, node, pod
 

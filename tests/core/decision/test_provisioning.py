@@ -8,8 +8,8 @@ import pytest
 
 from fivespot.core.api.scheduled_machine import Manner, Provisioning
 from fivespot.core.decision.actions import Create, Delete, Role
+from fivespot.core.decision.manifest import drift
 from fivespot.core.decision.observation import Failure, Observation, Slot
-from fivespot.core.decision.up.manifest import drift
 from fivespot.core.names import (
     CREATED_FROM,
     EXCLUDE_NODE_DRAINING,

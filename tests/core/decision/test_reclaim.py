@@ -15,8 +15,8 @@ from fivespot.core.api.scheduled_machine import (
     ReclaimRecord,
     ReclaimState,
 )
+from fivespot.core.decision import reclaim as reclaims
 from fivespot.core.decision.actions import ClearReclaimRequest, Delete, DeleteNode
-from fivespot.core.decision.down import reclaim as reclaims
 from fivespot.core.decision.knowledge import Present, Unknown
 from fivespot.core.decision.observation import NodeView, Observation
 from fivespot.core.instant import format_instant

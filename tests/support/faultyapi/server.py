@@ -21,7 +21,7 @@ from fivespot.adapters.apiserver.refusals import Refused, forbidden
 from fivespot.adapters.apiserver.requests import Asked
 from fivespot.adapters.apiserver.server import ApiServer
 from fivespot.adapters.apiserver.world import Target
-from fivespot.adapters.kube.gateway import Gateway
+from fivespot.adapters.kube.client.gateway import Gateway
 from tests.support.controlplane.ports import free_ports
 from tests.support.faultyapi.faults import (
     Answer,

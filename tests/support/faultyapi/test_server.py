@@ -11,9 +11,16 @@ from typing import Any
 import httpx
 import pytest
 
-from fivespot.adapters.kube.errors import Forbidden, Gone, NotFound, Throttled, Unauthorized, Unavailable
-from fivespot.adapters.kube.gateway import Gateway
-from fivespot.adapters.kube.resources import CONFIG_MAPS, CRDS, NODES, PODS, Resource
+from fivespot.adapters.kube.client.errors import (
+    Forbidden,
+    Gone,
+    NotFound,
+    Throttled,
+    Unauthorized,
+    Unavailable,
+)
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import CONFIG_MAPS, CRDS, NODES, PODS, Resource
 from tests.support.faultyapi import fake_api
 from tests.support.faultyapi.faults import EndStream
 

@@ -6,7 +6,7 @@
 import asyncio
 
 from fivespot.adapters.clock import SystemClock
-from fivespot.adapters.kube.gateway import Gateway
+from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.sandbox.clusterapi import ClusterApi
 from fivespot.adapters.sandbox.kubelets import Hosts
 from fivespot.adapters.sandbox.worker import Worker

@@ -5,9 +5,9 @@ import contextlib
 from datetime import UTC, datetime
 
 from fivespot.adapters.clock import SystemClock
-from fivespot.adapters.kube.errors import ApiError, NotFound
-from fivespot.adapters.kube.gateway import Gateway
-from fivespot.adapters.kube.resources import LEASES
+from fivespot.adapters.kube.client.errors import ApiError, NotFound
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import LEASES
 from fivespot.adapters.sandbox.kubelets import Kubelets
 
 LEASE_NAMESPACE = "kube-node-lease"

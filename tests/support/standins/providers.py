@@ -9,9 +9,9 @@ import contextlib
 from typing import Any
 
 from fivespot.adapters.clock import SystemClock
-from fivespot.adapters.kube.errors import AlreadyExists, NotFound
-from fivespot.adapters.kube.gateway import Gateway
-from fivespot.adapters.kube.resources import SECRETS, Object, Resource
+from fivespot.adapters.kube.client.errors import AlreadyExists, NotFound
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import SECRETS, Object, Resource
 from fivespot.adapters.sandbox.clusterapi import provider_id
 from fivespot.adapters.sandbox.kubelets import Hosts
 from fivespot.adapters.sandbox.worker import Worker

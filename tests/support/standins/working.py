@@ -5,7 +5,7 @@ import sys
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
-from fivespot.adapters.kube.gateway import Gateway
+from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.sandbox.worker import Worker
 
 Makes = Callable[[Gateway, Gateway], Sequence[Worker]]

@@ -9,14 +9,14 @@ from typing import Any
 import attrs
 import pytest
 
-from fivespot.adapters.kube.control.children import Child, ChildKey, Children
+from fivespot.adapters.kube.control.machine.children import Child, ChildKey, Children
 from fivespot.adapters.kube.control.streams import NODES, pods_stream
-from fivespot.adapters.kube.control.watches import WatchSpec
-from fivespot.adapters.kube.watch_state import Key
+from fivespot.adapters.kube.runtime.watch_state import Key
+from fivespot.adapters.kube.runtime.watches import WatchSpec
 from fivespot.core.decision.knowledge import Present, Unknown
-from tests.faults.setting import LONGEST_PAUSE, HandClock, gateway_to, run
 from tests.support.faultyapi import FakeApi, fake_api
 from tests.support.faultyapi.faults import Answer, CutStream, Hold
+from tests.support.site.scenario import LONGEST_PAUSE, HandClock, gateway_to, run
 
 GRID = ChildKey(namespace="ns", secret="grid", entry="value")
 OTHER_ENTRY = attrs.evolve(GRID, entry="other")

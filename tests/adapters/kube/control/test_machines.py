@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from fivespot.adapters.kube.control.machines import MachineController
+from fivespot.adapters.kube.control.machine.controller import MachineController
 from fivespot.cli.leading import no_election
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
 from fivespot.core.names import FINALIZER

@@ -6,10 +6,10 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from fivespot.adapters.clock import SystemClock
-from fivespot.adapters.kube.control.children import Children
-from fivespot.adapters.kube.control.perform import Outcome, Performer
-from fivespot.adapters.kube.control.watches import Watches
-from fivespot.adapters.kube.resources import Resource
+from fivespot.adapters.kube.client.resources import Resource
+from fivespot.adapters.kube.control.machine.children import Children
+from fivespot.adapters.kube.control.machine.perform import Outcome, Performer
+from fivespot.adapters.kube.runtime.watches import Watches
 from fivespot.core.decision.actions import Create, Group, Role
 from fivespot.core.decision.reading import read_machine
 from tests.adapters.kube.scripted import Reply, Request, connected, scripted

@@ -7,14 +7,14 @@ from contextlib import asynccontextmanager
 import attrs
 import pytest
 
-from fivespot.adapters.kube.control.providers import ProviderController
-from fivespot.adapters.kube.control.query_poller import QueryPoller
+from fivespot.adapters.kube.control.provider.controller import ProviderController
+from fivespot.adapters.kube.control.provider.query_poller import QueryPoller
 from fivespot.adapters.telemetry.metrics import Metrics
 from fivespot.core.provider.kinds import BY_KIND
 from fivespot.core.provider.query import Query, QueryError, QueryResult
-from tests.faults.setting import NOON, HandClock, gateway_to, install, run
 from tests.support import builders
 from tests.support.faultyapi import fake_api
+from tests.support.site.scenario import NOON, HandClock, gateway_to, install, run
 
 DOWN = QueryError("QueryFailed", "no answer")
 KEY = "ns/a"

@@ -9,7 +9,7 @@ from typing import Any
 import attrs
 import pytest
 
-from fivespot.adapters.kube.control.slots import Slots
+from fivespot.adapters.kube.control.machine.slots import Slots
 from fivespot.core.api.scheduled_machine import Provisioning, ScheduledMachineStatus
 from fivespot.core.decision.caps import Caps, Stage
 from fivespot.core.decision.observation import MachineView, Slot

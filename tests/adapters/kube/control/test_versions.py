@@ -5,8 +5,8 @@ from collections.abc import Coroutine
 from datetime import UTC, datetime
 from typing import Any
 
-from fivespot.adapters.kube.control.watches import Watches, WatchSpec
-from fivespot.adapters.kube.watch_state import whole
+from fivespot.adapters.kube.runtime.watch_state import whole
+from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
 from tests.support.clock import FakeClock
 from tests.support.faultyapi import fake_api
 

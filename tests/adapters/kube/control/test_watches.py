@@ -6,15 +6,15 @@ from contextlib import asynccontextmanager
 from datetime import UTC, datetime
 from typing import Any
 
-from fivespot.adapters.kube.control.watches import Watches, WatchSpec
-from fivespot.adapters.kube.gateway import Gateway
-from fivespot.adapters.kube.resources import Object
-from fivespot.adapters.kube.watch_state import Key, whole
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import Object
+from fivespot.adapters.kube.runtime.watch_state import Key, whole
+from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
 from tests.adapters.kube.scripted import Reply, Request, connected, scripted
-from tests.faults.setting import HandClock, gateway_to
 from tests.support.clock import FakeClock
 from tests.support.faultyapi import fake_api
 from tests.support.faultyapi.faults import Answer, EndStream
+from tests.support.site.scenario import HandClock, gateway_to
 
 NOON = datetime(2026, 3, 2, 12, tzinfo=UTC)
 MAPS = WatchSpec(group="", kind="ConfigMap", version="v1", label="ours", read=whole)

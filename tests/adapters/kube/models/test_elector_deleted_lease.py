@@ -4,8 +4,8 @@ from datetime import UTC, datetime
 
 import attrs
 
-from fivespot.adapters.kube.election_state import Electing, Timing, Write
-from fivespot.adapters.kube.lease import Record
+from fivespot.adapters.kube.runtime.election.election_state import Electing, Timing, Write
+from fivespot.adapters.kube.runtime.election.lease import Record
 
 AT = datetime(2026, 3, 2, 9, tzinfo=UTC)
 

@@ -27,8 +27,8 @@ from hypothesis import HealthCheck, settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, precondition, rule
 
-from fivespot.adapters.kube.election_state import Electing, Read, Timing, Wait, Write
-from fivespot.adapters.kube.lease import Record
+from fivespot.adapters.kube.runtime.election.election_state import Electing, Read, Timing, Wait, Write
+from fivespot.adapters.kube.runtime.election.lease import Record
 
 AT = datetime(2026, 3, 2, 9, tzinfo=UTC)
 TIMINGS = (

@@ -12,9 +12,9 @@ from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, rule
 
-from fivespot.adapters.kube.backoff import Backoff
-from fivespot.adapters.kube.queue_state import FAIR, Queue
-from fivespot.adapters.kube.workqueue import WorkQueue
+from fivespot.adapters.kube.client.backoff import Backoff
+from fivespot.adapters.kube.runtime.queue_state import FAIR, Queue
+from fivespot.adapters.kube.runtime.workqueue import WorkQueue
 from fivespot.core.decision.urgency import Urgency
 from tests.support.clock import FakeClock
 

@@ -2,9 +2,9 @@
 
 from typing import Any
 
-from fivespot.adapters.kube.frames import WatchEvent
-from fivespot.adapters.kube.resources import Object
-from fivespot.adapters.kube.watch_state import Key, Watching, whole
+from fivespot.adapters.kube.client.frames import WatchEvent
+from fivespot.adapters.kube.client.resources import Object
+from fivespot.adapters.kube.runtime.watch_state import Key, Watching, whole
 
 A: Key = ("ns", "a")
 

@@ -14,9 +14,9 @@ from hypothesis import HealthCheck, settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, precondition, rule
 
-from fivespot.adapters.kube.frames import WatchEvent
-from fivespot.adapters.kube.resources import Object
-from fivespot.adapters.kube.watch_state import Change, Key, Watching
+from fivespot.adapters.kube.client.frames import WatchEvent
+from fivespot.adapters.kube.client.resources import Object
+from fivespot.adapters.kube.runtime.watch_state import Change, Key, Watching
 
 NAMES = st.sampled_from("ab")
 TOKENS = st.sampled_from(("", "t1", "t2"))

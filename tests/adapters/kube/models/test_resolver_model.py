@@ -17,9 +17,9 @@ from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, rule
 
-from fivespot.adapters.kube.discovery import Resolver
-from fivespot.adapters.kube.errors import ApiError, Asked, KindNotServed, NotFound, Unavailable
-from fivespot.adapters.kube.resources import Object, Resource, group_path, group_version_path
+from fivespot.adapters.kube.client.discovery import Resolver
+from fivespot.adapters.kube.client.errors import ApiError, Asked, KindNotServed, NotFound, Unavailable
+from fivespot.adapters.kube.client.resources import Object, Resource, group_path, group_version_path
 
 GROUPS = st.sampled_from(("a.example.com", ""))
 KINDS = st.sampled_from(("Sheep", "Tide"))

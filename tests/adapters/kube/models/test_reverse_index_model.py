@@ -15,10 +15,10 @@ from hypothesis import HealthCheck, settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, rule
 
-from fivespot.adapters.kube.control.watches import Watches, WatchSpec
-from fivespot.adapters.kube.index import ReverseIndex
-from fivespot.adapters.kube.resources import Object, Resource
-from fivespot.adapters.kube.watch_state import Key, whole
+from fivespot.adapters.kube.client.resources import Object, Resource
+from fivespot.adapters.kube.runtime.index import ReverseIndex
+from fivespot.adapters.kube.runtime.watch_state import Key, whole
+from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
 from tests.adapters.kube.kinds import GROUP, KindServer, serving
 from tests.adapters.kube.scripted import connected
 from tests.support.clock import FakeClock

@@ -1,0 +1,56 @@
+"""Back-off: how long to wait before a retry. It is pure: the random generator is an argument.
+
+Reads (`REQUEST`), watches (`STREAM`) and keys that failed (`WORK`) use it. With jitter, they do not all retry at the same
+moment.
+"""
+
+from random import Random
+
+import attrs
+
+from fivespot.adapters.kube.client.errors import ApiError, Throttled, Unavailable
+
+
+@attrs.frozen
+class Backoff:
+    """Doubling delays with jitter.
+
+    Attributes:
+        first: seconds of the first delay, before jitter.
+        most: seconds that no delay exceeds.
+    """
+
+    first: float
+    most: float
+
+    def delay(self, failures: int, random: Random) -> float:
+        """Return the seconds to wait after `failures` failures in a row (1 or more): between half and all of the step."""
+        # 2 ** 64 times any first step is beyond every bound; larger powers overflow a float.
+        step = min(self.most, self.first * 2.0 ** min(max(failures - 1, 0), 64))
+        return step * random.uniform(0.5, 1.0)
+
+
+REQUEST = Backoff(first=0.2, most=2.0)
+STREAM = Backoff(first=0.8, most=30.0)
+WORK = Backoff(first=0.5, most=300.0)
+
+_TRIES = 4
+_PATIENCE = 10.0
+"""Seconds within which a read is retried. After that, its caller has to handle the unreachable server."""
+
+
+def before_retry(error: ApiError, tries: int, elapsed: float, random: Random) -> float | None:
+    """Return the seconds to wait before a *read* is retried; None if it must not be retried.
+
+    Args:
+        error: how the last try ended.
+        tries: how many there were, at least 1.
+        elapsed: seconds since the first one began.
+        random: for the jitter.
+    """
+    if tries >= _TRIES or not isinstance(error, Throttled | Unavailable):
+        return None
+    delay = REQUEST.delay(tries, random)
+    if error.retry_after is not None:
+        delay += error.retry_after
+    return delay if elapsed + delay <= _PATIENCE else None

@@ -1,0 +1,166 @@
+"""Decodes the server's bytes: objects, pages of a list, and watch events.
+
+Watch events are split only at the line feed byte. JSON escapes a line feed inside a string, but not U+0085 or U+2028, at
+which `str.splitlines` would cut an event in two.
+"""
+
+from collections.abc import Iterator
+from typing import Any
+
+import attrs
+import msgspec
+
+from fivespot.adapters.kube.client.resources import Object, Resource
+
+FRAME_BYTES = 64 * 1024 * 1024
+"""The most bytes of a watch event. It has one object, and etcd's default limit for an object is 1.5 MB."""
+
+
+class BadAnswer(Exception):  # noqa: N818
+    """The answer cannot be decoded or is too large: an API server does not send it."""
+
+
+@attrs.frozen
+class WatchEvent:
+    """One change: `ADDED`, `MODIFIED` or `DELETED` with the object, or `BOOKMARK`, whose object is only a version."""
+
+    type: str
+    object: Object
+
+    @property
+    def resource_version(self) -> str:
+        """The version that a watch resumes from after this event; empty if the object names none."""
+        metadata = self.object.get("metadata")
+        return str(metadata.get("resourceVersion") or "") if isinstance(metadata, dict) else ""
+
+
+@attrs.frozen
+class Page:
+    """One page of a list. Its objects are not decoded yet. `more` is the token of the next page, empty on the last."""
+
+    items: list[msgspec.Raw]
+    resource: Resource
+    resource_version: str
+    more: str
+
+    def each(self) -> Iterator[Object]:
+        """Decode and yield the objects. Add apiVersion and kind, which lists of built-in kinds leave out.
+
+        Raises:
+            BadAnswer: an item is not a JSON object.
+        """
+        for raw in self.items:
+            item = decode_object(raw)
+            item.setdefault("apiVersion", self.resource.api_version)
+            item.setdefault("kind", self.resource.kind)
+            yield item
+
+
+class Frames:
+    """Splits a byte stream into lines. A line may arrive in several chunks."""
+
+    def __init__(self, bound: int = FRAME_BYTES) -> None:
+        self._bound = bound
+        self._pieces: list[bytes] = []
+        self._held = 0
+
+    def feed(self, chunk: bytes) -> list[bytes]:
+        """Return the lines that `chunk` completes, without line feeds and without empty lines.
+
+        Raises:
+            BadAnswer: a line is longer than the limit.
+        """
+        *whole, rest = chunk.split(b"\n")
+        if whole:
+            whole[0] = b"".join((*self._pieces, whole[0]))
+            self._pieces, self._held = [], 0
+        if rest:
+            # Join the pieces only when the line is complete, because a large object arrives in many chunks.
+            self._pieces.append(rest)
+            self._held += len(rest)
+        if self._held > self._bound:
+            message = f"a watch event longer than {self._bound} bytes"
+            raise BadAnswer(message)
+        return [line for line in whole if line.strip()]
+
+
+class _Frame(msgspec.Struct):
+    type: str
+    object: dict[str, Any]
+
+
+class _ListMeta(msgspec.Struct):
+    resource_version: str = msgspec.field(default="", name="resourceVersion")
+    more: str = msgspec.field(default="", name="continue")
+
+
+class _List(msgspec.Struct):
+    metadata: _ListMeta
+    items: list[msgspec.Raw] | None = None
+
+
+_FRAME = msgspec.json.Decoder(_Frame)
+_LIST = msgspec.json.Decoder(_List)
+_OBJECT = msgspec.json.Decoder(dict[str, Any])
+
+
+def encode(body: object) -> bytes:
+    """Encode a body as JSON."""
+    return msgspec.json.encode(body)
+
+
+def decode_event(line: bytes) -> WatchEvent:
+    """Decode one watch event.
+
+    Raises:
+        BadAnswer: the line is not a watch event.
+    """
+    try:
+        frame = _FRAME.decode(line)
+    except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError) as error:
+        message = f"a watch event that cannot be read: {error}"
+        raise BadAnswer(message) from error
+    return WatchEvent(frame.type, _slim(frame.object))
+
+
+def decode_object(body: bytes | msgspec.Raw) -> Object:
+    """Decode a Kubernetes object, or any other JSON object.
+
+    Raises:
+        BadAnswer: the body is not a JSON object.
+    """
+    try:
+        return _slim(_OBJECT.decode(body))
+    except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError) as error:
+        message = f"an answer that cannot be read: {error}"
+        raise BadAnswer(message) from error
+
+
+def decode_error(body: bytes) -> Object | str:
+    """Return the Status in an answer, or its text if something else has answered, such as a proxy."""
+    try:
+        return _OBJECT.decode(body)
+    except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError):
+        return body.decode(errors="replace")
+
+
+def decode_page(body: bytes, resource: Resource) -> Page:
+    """Decode one page of a list.
+
+    Raises:
+        BadAnswer: the body is not a list.
+    """
+    try:
+        page = _LIST.decode(body)
+    except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError) as error:
+        message = f"a list that cannot be read: {error}"
+        raise BadAnswer(message) from error
+    return Page(page.items or [], resource, page.metadata.resource_version, page.metadata.more)
+
+
+def _slim(body: Object) -> Object:
+    """Remove managedFields, which are half of an object's size and affect no decision."""
+    metadata = body.get("metadata")
+    if isinstance(metadata, dict):
+        metadata.pop("managedFields", None)
+    return body

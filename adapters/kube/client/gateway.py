@@ -1,0 +1,381 @@
+"""The client for one API server: it connects, renews the credentials, and refuses local addresses of child clusters.
+
+aiohttp sends the requests (ADR/0029). Three of its defaults are turned off here: it would repeat a PUT or DELETE when a
+reused connection drops, follow redirects, and end a watch after five minutes.
+"""
+
+import asyncio
+import contextlib
+import errno
+import logging
+import os
+import socket
+import time
+import weakref
+from collections.abc import AsyncIterator, Awaitable, Callable, Mapping
+from pathlib import Path
+from types import TracebackType
+from typing import Any, Final, Self
+
+import aiohttp
+
+from fivespot._version import VERSION
+from fivespot.adapters.kube.client.credentials import Credentials, Token, TokenFile
+from fivespot.adapters.kube.client.errors import NoCluster
+from fivespot.adapters.kube.client.http import (
+    Answered,
+    Exchange,
+    Fence,
+    Params,
+    Precedence,
+    uncounted,
+    unfenced,
+)
+from fivespot.adapters.kube.client.kubeconfig import KubeconfigRejected, inline_kubeconfig
+from fivespot.adapters.kube.client.operations import Operations
+from fivespot.adapters.kube.client.service_account import SERVICE_ACCOUNT, in_cluster
+from fivespot.adapters.network.addresses import LOCAL, is_local
+
+_LOG: Final = logging.getLogger(__name__)
+
+IN_FLIGHT: Final = 8
+"""The most requests in flight. With 16, a real API server does no more work than with 8."""
+RESERVED: Final = 16
+"""More requests in flight, for urgent machines only. 16 delete the 40 pods of a busy node in 1.2 s, 4 in 1.9 s."""
+ANSWER_BYTES: Final = 512 * 1024 * 1024
+CHILD_ANSWER_BYTES: Final = 64 * 1024 * 1024
+"""A tenant chooses the server of a child cluster, so its answers are limited."""
+
+_KEEP_ALIVE: Final = 45.0
+"""Seconds for which an idle connection is kept; the API server closes it after 90."""
+_TURNS_TO_CLOSE: Final = 10
+"""Turns of the event loop that asyncio may need to close a TLS connection whose socket is shut down. It needs 3."""
+_LOOK_SECONDS: Final = 10.0
+"""Seconds between checks of the kubeconfig's files for changes. Certificates are renewed long before they expire."""
+_UNAUTHORIZED: Final = 401
+
+
+class Gateway(Operations):
+    """A client for one cluster and one account. Create it with `connect` or `from_kubeconfig`, and close it.
+
+    Attributes:
+        server: the URL of the API server.
+        namespace: the default namespace: the pod's, or that of the kubeconfig's context.
+        reserved: the same operations with a separate limit on requests in flight; for urgent machines.
+        precedence: during its `urgent`, only the reserved and the unfenced operations start requests at once.
+        unfenced: the same operations without this limit and without the fence; for lease renewal.
+        fence: called before every write (`http.Fence`). The leader election sets it, so that only the leader writes.
+        answered: called with the verb and HTTP code of every request; for metrics.
+    """
+
+    def __init__(
+        self,
+        connection: "_Connection",
+        *,
+        namespace: str,
+        in_flight: int,
+        bound: int,
+        renew: "Callable[[], Awaitable[_Connection]] | None" = None,
+        fence: Fence = unfenced,
+        answered: Answered = uncounted,
+    ) -> None:
+        self.fence = fence
+        self.answered = answered
+        self._heard_at = float("-inf")
+        self._connection = connection
+        self._renew = renew
+        self._renewing = asyncio.Lock()
+        self._look_at = time.monotonic() + _LOOK_SECONDS
+        self._closed = False
+        self.server = connection.credentials.server
+        self.namespace = namespace
+        shared: dict[str, Any] = {
+            "bound": bound,
+            "server": self.server,
+            "answered": self._tell,
+            "heard": self._heard,
+        }
+        self.precedence = Precedence()
+        slots, turn = asyncio.Semaphore(in_flight), self.precedence.turn
+        super().__init__(Exchange(self._send, slots=slots, turn=turn, fence=self._fence, **shared))
+        reserved = Exchange(self._send, slots=asyncio.Semaphore(RESERVED), fence=self._fence, **shared)
+        self.reserved = Operations(reserved, self._resolver)
+        self.unfenced = Operations(Exchange(self._send, slots=None, **shared), self._resolver)
+
+    @classmethod
+    async def connect(
+        cls,
+        *,
+        kubeconfig: str | Path | None = None,
+        context: str | None = None,
+        acting_as: str | None = None,
+        in_flight: int = IN_FLIGHT,
+        service_account: Path = SERVICE_ACCOUNT,
+    ) -> Self:
+        """Return a client for the cluster of a kubeconfig.
+
+        Without `kubeconfig` and `context`, a pod uses its ServiceAccount and ignores $KUBECONFIG and ~/.kube/config.
+        Outside a pod these two count, as for kubectl. `acting_as` is a user to impersonate.
+
+        This sends no request. If the server is down, the first request fails.
+
+        Raises:
+            NoCluster: there is no kubeconfig, or it cannot be used.
+        """
+        here = in_cluster(service_account) if kubeconfig is None and context is None else None
+        token = TokenFile(here.token_file) if here is not None else None
+
+        async def connection() -> _Connection:
+            if here is not None:
+                shown = "the pod's ServiceAccount"
+                loaded = await Credentials.load(here.kubeconfig, shown, acting_as=acting_as, token=token)
+            else:
+                shown = str(kubeconfig or os.environ.get("KUBECONFIG") or "~/.kube/config")
+                path = None if kubeconfig is None else str(kubeconfig)
+                loaded = await Credentials.load(path, shown, context=context, acting_as=acting_as)
+            return _Connection(loaded)
+
+        first = await connection()
+        return cls(
+            first,
+            namespace=here.namespace if here is not None else first.credentials.namespace,
+            in_flight=in_flight,
+            bound=ANSWER_BYTES,
+            renew=connection,
+        )
+
+    @classmethod
+    async def from_kubeconfig(
+        cls,
+        text: str,
+        *,
+        allow_local: bool,
+        in_flight: int = IN_FLIGHT,
+        fence: Fence = unfenced,
+        answered: Answered = uncounted,
+    ) -> Self:
+        """Return a client for the child cluster of a kubeconfig from a Secret. This sends no request.
+
+        Raises:
+            KubeconfigRejected: the kubeconfig uses anything except inline credentials and https.
+        """
+        # In a thread: parsing the largest text that is allowed takes a second.
+        config = await asyncio.to_thread(inline_kubeconfig, text, allow_local=allow_local)
+        try:
+            credentials = await Credentials.load(config, "the Secret")
+        except NoCluster as error:
+            remedy = "certificate, key and authority must be readable, and match"
+            raise KubeconfigRejected("", remedy) from error
+        return cls(
+            _Connection(credentials, allow_local=allow_local),
+            namespace="default",
+            in_flight=in_flight,
+            bound=CHILD_ANSWER_BYTES,
+            fence=fence,
+            answered=answered,
+        )
+
+    @property
+    def silence(self) -> float:
+        """Seconds since the last byte from the server; infinite before the first."""
+        return time.monotonic() - self._heard_at
+
+    def operations(self, *, urgent: bool) -> Operations:
+        """Return the operations for one machine; those for urgent machines have reserved slots."""
+        return self.reserved if urgent else self
+
+    async def close(self) -> None:
+        """End all requests and watches; those in flight fail with Unavailable. A second call does nothing."""
+        self._closed = True
+        await self._connection.close()
+
+    async def retire(self) -> None:
+        """Close as soon as no request and no watch is in flight."""
+        self._closed = True
+        await self._connection.retire()
+
+    async def __aenter__(self) -> Self:
+        return self
+
+    async def __aexit__(
+        self, kind: type[BaseException] | None, error: BaseException | None, traceback: TracebackType | None
+    ) -> None:
+        await self.close()
+
+    def _fence(self) -> float:
+        return self.fence()
+
+    def _tell(self, verb: str, code: int) -> None:
+        if code == _UNAUTHORIZED:
+            # The credentials may have been replaced: check their files at the next request.
+            self._look_at = 0.0
+        self.answered(verb, code)
+
+    def _heard(self) -> None:
+        self._heard_at = time.monotonic()
+
+    @contextlib.asynccontextmanager
+    async def _send(
+        self,
+        method: str,
+        path: str,
+        *,
+        params: Params,
+        content: bytes | None,
+        headers: Mapping[str, str],
+        timeout: aiohttp.ClientTimeout,  # noqa: ASYNC109 - aiohttp's limits on connecting and silence
+    ) -> AsyncIterator[aiohttp.ClientResponse]:
+        connection = await self._current()
+        async with (
+            connection.use() as session,
+            session.request(
+                method,
+                connection.url(path),
+                params=params,
+                data=content,
+                headers=headers,
+                timeout=timeout,
+                allow_redirects=False,
+                proxy=connection.credentials.proxy,
+                server_hostname=connection.credentials.tls_server_name,
+            ) as response,
+        ):
+            yield response
+
+    async def _current(self) -> "_Connection":
+        """Return the connection for the next request: a new one if the files of the credentials have changed.
+
+        Requests and watches that are in flight continue on the old connection.
+        """
+        if self._renew is None or time.monotonic() < self._look_at:
+            return self._connection
+        async with self._renewing:
+            if time.monotonic() < self._look_at:
+                return self._connection
+            self._look_at = time.monotonic() + _LOOK_SECONDS
+            if self._connection.credentials.outdated():
+                try:
+                    new = await self._renew()
+                except NoCluster as error:
+                    # The file is probably being written. The next check follows in a few seconds.
+                    _LOG.warning("the new credentials cannot be used; keeping the previous ones: %s", error)
+                else:
+                    if self._closed:
+                        await new.close()
+                        return self._connection
+                    _LOG.info("the credentials have changed; using the new ones")
+                    before, self._connection = self._connection, new
+                    await before.retire()
+        return self._connection
+
+
+class _Connection:
+    """The HTTP session for one set of credentials. `allow_local` is False for servers that a tenant chooses."""
+
+    def __init__(self, credentials: Credentials, *, allow_local: bool = True) -> None:
+        self.credentials = credentials
+        self._base = credentials.server.rstrip("/")
+        # With a proxy, this process connects only to the proxy. The operator chose it, so it may be local.
+        self._guarded = not allow_local and credentials.proxy is None
+        self._sockets: weakref.WeakSet[socket.socket] = weakref.WeakSet()
+        self._session = aiohttp.ClientSession(
+            connector=aiohttp.TCPConnector(
+                ssl=credentials.tls,
+                # No limit: each watch keeps a connection, and `Exchange` limits the requests.
+                limit=0,
+                keepalive_timeout=_KEEP_ALIVE,
+                socket_factory=self._socket,
+            ),
+            headers=[("User-Agent", f"5spot/{VERSION}"), *credentials.headers],
+            cookie_jar=aiohttp.DummyCookieJar(),
+            middlewares=(_Authorized(credentials.token),),
+        )
+        self._uses = 0
+        self._retired = False
+
+    def url(self, path: str) -> str:
+        """Return the URL of a path. The server's own URL may have a path, too."""
+        return self._base + path
+
+    @contextlib.asynccontextmanager
+    async def use(self) -> AsyncIterator[aiohttp.ClientSession]:
+        """Yield the session. `retire` does not close it before the block ends."""
+        if self._session.closed:
+            message = "the gateway is closed"
+            raise aiohttp.ClientConnectionError(message)
+        self._uses += 1
+        try:
+            yield self._session
+        finally:
+            self._uses -= 1
+            if self._retired and not self._uses:
+                await self.close()
+
+    async def retire(self) -> None:
+        """Close as soon as the session is not in use."""
+        self._retired = True
+        if not self._uses:
+            await self.close()
+
+    async def close(self) -> None:
+        """Close now, without waiting for the server to end its TLS sessions."""
+        await self._session.close()
+        # After a cancelled request, asyncio waits up to 30 s for the server's close_notify, and a frozen server sends none.
+        lingering = [opened for opened in self._sockets if opened.fileno() >= 0]
+        for opened in lingering:
+            with contextlib.suppress(OSError):
+                opened.shutdown(socket.SHUT_RDWR)
+        for _ in range(_TURNS_TO_CLOSE):
+            if all(opened.fileno() < 0 for opened in lingering):
+                return
+            await asyncio.sleep(0)
+
+    def _socket(self, address: tuple[Any, ...]) -> socket.socket:
+        """Return a socket for an address.
+
+        Raises:
+            OSError: the address is local, and a tenant has chosen it.
+        """
+        family, kind, protocol, _, target = address
+        # The check of the kubeconfig sees only the host name. Its addresses are known only after the DNS lookup.
+        if self._guarded and is_local(str(target[0])):
+            raise OSError(errno.EACCES, f"its name resolves to {target[0]}, which is {LOCAL}")
+        opened = socket.socket(family, kind, protocol)
+        self._sockets.add(opened)
+        return opened
+
+
+class _Authorized:
+    """Adds the bearer token to each request. After a 401, repeats the request once if there is a new token.
+
+    A request is not repeated after a 403, nor when its connection drops. In the second case aiohttp would repeat it,
+    but this process may no longer be the leader.
+    """
+
+    def __init__(self, token: Token) -> None:
+        self._token = token
+
+    async def __call__(
+        self, request: aiohttp.ClientRequest, handler: aiohttp.ClientHandlerType
+    ) -> aiohttp.ClientResponse:
+        """See aiohttp's client middlewares."""
+        token = self._token.current()
+        response = await _once(request, handler, token)
+        if response.status != _UNAUTHORIZED or (renewed := await self._token.renewed(token)) == token:
+            return response
+        response.close()
+        return await _once(request, handler, renewed)
+
+
+async def _once(
+    request: aiohttp.ClientRequest, handler: aiohttp.ClientHandlerType, token: str | None
+) -> aiohttp.ClientResponse:
+    if token:
+        request.headers["Authorization"] = f"Bearer {token}"
+    try:
+        return await handler(request)
+    except aiohttp.ClientConnectorError:
+        raise
+    except (aiohttp.ClientOSError, aiohttp.ServerDisconnectedError) as error:
+        # aiohttp repeats PUT and DELETE after exactly these two errors.
+        raise aiohttp.ClientConnectionError(str(error)) from error

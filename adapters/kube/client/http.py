@@ -1,0 +1,275 @@
+"""HTTP requests to an API server, with limits on time, size and number. A failed request raises an exception of `errors`.
+
+This module knows no Kubernetes kinds. The gateway provides the function that sends a request (`Send`).
+"""
+
+import asyncio
+import random
+import time
+from collections.abc import AsyncGenerator, Awaitable, Callable, Iterator, Mapping
+from contextlib import AbstractAsyncContextManager, AsyncExitStack, contextmanager, nullcontext, suppress
+from http import HTTPStatus
+from typing import Protocol, TypeAlias
+
+import aiohttp
+
+from fivespot.adapters.kube.client import frames
+from fivespot.adapters.kube.client.backoff import before_retry
+from fivespot.adapters.kube.client.errors import ApiError, Asked, Unavailable, error_of
+
+CONNECT = 5.0
+"""Seconds to open a connection, with TCP and TLS, or to get a free one."""
+SILENCE = 30.0
+"""Seconds between two bytes of an answer."""
+DEADLINE = 60.0
+"""Seconds for a whole request. The API server's own limit is 60, too."""
+
+_YIELD = 1.0
+"""The most seconds for which a request waits for urgent work, which may itself wait for a silent child cluster."""
+
+JSON = "application/json"
+
+# A host name such as `a..b` raises UnicodeError.
+_TRANSPORT = (aiohttp.ClientError, OSError, UnicodeError, frames.BadAnswer)
+# These fail before the first byte of the request is sent.
+_NOT_SENT = (aiohttp.ClientConnectorError, aiohttp.ConnectionTimeoutError, aiohttp.InvalidURL, UnicodeError)
+
+Params = Mapping[str, str | int]
+
+Fence: TypeAlias = Callable[[], float]
+"""Returns for how many seconds this process may still write; raises LeadershipLost if it may not."""
+
+
+Answered: TypeAlias = Callable[[str, int], None]
+"""Called after each request with its verb and the HTTP code of the answer; the code is 0 if no answer came."""
+
+
+def uncounted(_verb: str, _code: int) -> None:
+    """Do not count requests."""
+
+
+def unfenced() -> float:
+    """No write deadline."""
+    return float("inf")
+
+
+class Send(Protocol):
+    """Sends a request and yields the response before its body is read."""
+
+    def __call__(
+        self,
+        method: str,
+        path: str,
+        *,
+        params: Params,
+        content: bytes | None,
+        headers: Mapping[str, str],
+        timeout: aiohttp.ClientTimeout,
+    ) -> AbstractAsyncContextManager[aiohttp.ClientResponse]:
+        """Raise aiohttp's transport errors only. An HTTP error code is an answer."""
+
+
+class Precedence:
+    """Lets ordinary requests wait while urgent work is in progress, so that it need not share the processor and the server."""
+
+    def __init__(self) -> None:
+        self._urgent = 0
+        self._clear = asyncio.Event()
+
+    @contextmanager
+    def urgent(self) -> Iterator[None]:
+        """Do urgent work during the block."""
+        self._urgent += 1
+        self._clear.clear()
+        try:
+            yield
+        finally:
+            self._urgent -= 1
+            if not self._urgent:
+                self._clear.set()
+
+    async def turn(self) -> None:
+        """Wait until no urgent work is in progress, but at most _YIELD seconds."""
+        if self._urgent:
+            with suppress(TimeoutError):
+                async with asyncio.timeout(_YIELD):
+                    await self._clear.wait()
+
+
+async def no_wait() -> None:
+    """Do not wait for other requests."""
+
+
+class Exchange:
+    """Sends requests through one `Send`.
+
+    Args:
+        send: the transport.
+        slots: limits the requests in flight; None for requests that must not wait for others.
+        bound: the most bytes of one answer.
+        server: the server's name in messages.
+        answered: see `Answered`.
+        heard: called whenever the server sends something.
+        turn: awaited before each request, but not before a watch.
+        fence: called immediately before each write. A write that is in flight for longer than the fence allows is
+            cancelled. Otherwise it could wait in a queue here and be applied while another process leads.
+    """
+
+    def __init__(
+        self,
+        send: Send,
+        *,
+        slots: asyncio.Semaphore | None,
+        bound: int,
+        server: str,
+        answered: Answered = uncounted,
+        heard: Callable[[], None] = lambda: None,
+        turn: Callable[[], Awaitable[None]] = no_wait,
+        fence: Fence = unfenced,
+    ) -> None:
+        self._send = send
+        self._turn = turn
+        self._answered = answered
+        self._heard = heard
+        self._fence = fence
+        self._server = server
+        self._slots: AbstractAsyncContextManager[None] = nullcontext() if slots is None else slots
+        self._bound = bound
+        self._random = random.Random()  # noqa: S311 - for jitter
+
+    async def read(self, asked: Asked, path: str, params: Params | None = None) -> bytes:
+        """Send a GET and return the answer. Retry a few times within seconds if the server is unavailable or throttles.
+
+        Raises:
+            ApiError: the server answered with an error, or not at all.
+        """
+        begun, tries = time.monotonic(), 0
+        while True:
+            tries += 1
+            try:
+                return await self.once(asked, "GET", path, params=params)
+            except ApiError as error:
+                delay = before_retry(error, tries, time.monotonic() - begun, self._random)
+                if delay is None:
+                    raise
+            await asyncio.sleep(delay)
+
+    async def once(
+        self,
+        asked: Asked,
+        method: str,
+        path: str,
+        *,
+        params: Params | None = None,
+        body: object = None,
+        content_type: str = JSON,
+    ) -> bytes:
+        """Send a request once and return the answer.
+
+        Raises:
+            ApiError: the server answered with an error, or not at all.
+            LeadershipLost: the request is a write, and this process does not lead. Nothing was sent.
+        """
+        content = None if body is None else frames.encode(body)
+        await self._turn()
+        async with self._slots:
+            deadline = min(DEADLINE, self._fence()) if asked.writes else DEADLINE
+            try:
+                async with (
+                    asyncio.timeout(deadline),
+                    self._send(
+                        method,
+                        path,
+                        params=params or {},
+                        content=content,
+                        headers={"Accept": JSON, "Content-Type": content_type},
+                        timeout=aiohttp.ClientTimeout(total=None, connect=CONNECT, sock_read=SILENCE),
+                    ) as response,
+                ):
+                    answer = await self._whole(response)
+            except _TRANSPORT as error:
+                self._answered(asked.verb, 0)
+                raise self._unavailable(asked, error) from error
+        self._told(asked, response)
+        if _succeeded(response):
+            return answer
+        raise _refused(asked, response, answer)
+
+    async def lines(
+        self,
+        asked: Asked,
+        path: str,
+        params: Params,
+        silence: float,
+        opened: Callable[[], None] = lambda: None,
+    ) -> AsyncGenerator[list[bytes], None]:
+        """Yield the lines of a stream in batches, as they arrive, until the server ends the stream.
+
+        Args:
+            asked: the request.
+            path: URL path.
+            params: query.
+            silence: seconds without a byte after which the connection counts as dead.
+            opened: called when the server accepts the request, which may be long before the first line.
+
+        Raises:
+            ApiError: the server refuses the request, or the connection breaks.
+        """
+        try:
+            async with AsyncExitStack() as stack:
+                # This limit ends with the headers. It detects a server that accepts connections but never answers.
+                async with asyncio.timeout(SILENCE):
+                    response = await stack.enter_async_context(
+                        self._send(
+                            "GET",
+                            path,
+                            params=params,
+                            content=None,
+                            # A proxy that compresses would hold events back until it has enough of them.
+                            headers={"Accept": JSON, "Accept-Encoding": "identity"},
+                            timeout=aiohttp.ClientTimeout(total=None, connect=CONNECT, sock_read=silence),
+                        )
+                    )
+                    self._told(asked, response)
+                    if not _succeeded(response):
+                        raise _refused(asked, response, await self._whole(response))
+                opened()
+                splitter = frames.Frames(min(self._bound, frames.FRAME_BYTES))
+                async for chunk in response.content.iter_any():
+                    self._heard()
+                    yield splitter.feed(chunk)
+        except _TRANSPORT as error:
+            self._answered(asked.verb, 0)
+            raise self._unavailable(asked, error) from error
+
+    def _told(self, asked: Asked, response: aiohttp.ClientResponse) -> None:
+        self._heard()
+        self._answered(asked.verb, response.status)
+
+    async def _whole(self, response: aiohttp.ClientResponse) -> bytes:
+        pieces, size = [], 0
+        async for piece in response.content.iter_any():
+            size += len(piece)
+            if size > self._bound:
+                message = f"the answer is larger than {self._bound} bytes"
+                raise frames.BadAnswer(message)
+            pieces.append(piece)
+        return b"".join(pieces)
+
+    def _unavailable(self, asked: Asked, error: Exception) -> Unavailable:
+        # The text of a ClientConnectorError is mostly about aiohttp; its `os_error` has the cause.
+        cause = error.os_error if isinstance(error, aiohttp.ClientConnectorError) else error
+        said = str(cause) or ("no answer in time" if isinstance(error, TimeoutError) else "")
+        kind = "" if isinstance(error, frames.BadAnswer) else f" ({type(error).__name__})"
+        message = f"{self._server}: {f'{said}{kind}'.strip()}"
+        return Unavailable(asked, sent=not isinstance(error, _NOT_SENT), message=message)
+
+
+def _succeeded(response: aiohttp.ClientResponse) -> bool:
+    """Whether the request succeeded. A redirect is an error, because redirects are not followed."""
+    return response.status < HTTPStatus.MULTIPLE_CHOICES
+
+
+def _refused(asked: Asked, response: aiohttp.ClientResponse, answer: bytes) -> ApiError:
+    retry_after = response.headers.get("Retry-After")
+    return error_of(asked, response.status, frames.decode_error(answer), retry_after)

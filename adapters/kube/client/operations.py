@@ -1,0 +1,410 @@
+"""The requests to an API server: get, list, watch, create, update, patch, delete and evict.
+
+The exceptions are in `errors`. NotFound says whether the object or its kind is missing. Any other error says nothing
+about the object.
+
+A write that follows from a decision needs a precondition: a resourceVersion in the body, a uid, or a `test` in a JSON
+patch. Writes are never retried. After Unavailable, a write may have been applied.
+"""
+
+import asyncio
+from collections.abc import AsyncGenerator, Callable, Iterator, Mapping, Sequence
+from contextlib import aclosing, contextmanager
+from typing import Any, Literal, TypeAlias
+
+import attrs
+
+from fivespot.adapters.kube.client import frames
+from fivespot.adapters.kube.client.discovery import Resolver
+from fivespot.adapters.kube.client.errors import (
+    Asked,
+    Conflict,
+    Gone,
+    Invalid,
+    NotFound,
+    Unavailable,
+    error_of,
+)
+from fivespot.adapters.kube.client.frames import Page, WatchEvent
+from fivespot.adapters.kube.client.http import Exchange
+from fivespot.adapters.kube.client.resources import PODS, Object, Resource
+from fivespot.core.names import FIELD_MANAGER
+
+Propagation: TypeAlias = Literal["Foreground", "Background", "Orphan"]
+
+PAGE = 500
+_GRACE_SECONDS = 10.0
+"""Added to a watch's timeout. A connection that is silent for longer than the sum counts as dead."""
+
+
+@attrs.frozen
+class ListResult:
+    """All pages of a list, and the resourceVersion from which to watch.
+
+    The objects are still encoded. Decoded objects are four times as large, and callers seldom need all at once.
+    """
+
+    asked: Asked
+    pages: tuple[Page, ...]
+    resource_version: str
+
+    def each(self) -> Iterator[Object]:
+        """Decode and yield the objects one by one.
+
+        Raises:
+            Unavailable: an item is not a JSON object.
+        """
+        try:
+            for page in self.pages:
+                yield from page.each()
+        except frames.BadAnswer as error:
+            raise Unavailable(self.asked, message=str(error)) from error
+
+    @property
+    def items(self) -> tuple[Object, ...]:
+        """All objects, decoded."""
+        return tuple(self.each())
+
+
+class Operations:
+    """The requests to one API server, sent through one `Exchange`."""
+
+    def __init__(self, exchange: Exchange, resolver: Resolver | None = None) -> None:
+        self._exchange = exchange
+        self._resolver = resolver or Resolver(self._document, _monotonic)
+
+    async def get(self, resource: Resource, namespace: str | None, name: str) -> Object:
+        """Return the current state of an object.
+
+        Raises:
+            NotFound: the object does not exist, or (`kind_not_served`) the server does not serve its kind.
+            ApiError: the request failed. The object may or may not exist.
+        """
+        asked = Asked("get", resource.label, namespace, name)
+        return decoded(asked, await self._one(asked, resource, namespace, name))
+
+    async def list(
+        self,
+        resource: Resource,
+        namespace: str | None = None,
+        label_selector: str | None = None,
+        field_selector: str | None = None,
+        *,
+        cached: bool = False,
+    ) -> ListResult:
+        """Return all objects of a namespace, or of all namespaces, read page by page at one resourceVersion.
+
+        If the pages expire before the last one is read, the list starts again. The third try has no pages.
+
+        With `cached`, the server answers from its cache, which may lag behind. Otherwise a busy server first waits about
+        50 ms until its cache is current.
+        """
+        asked = Asked("list", resource.label, namespace)
+        path = resource.path(namespace)
+        selectors = _selectors(label_selector, field_selector) | ({"resourceVersion": "0"} if cached else {})
+        for limit in (PAGE, PAGE, 0):
+            try:
+                with self._learning(resource):
+                    return await self._pages(asked, resource, path, selectors, limit)
+            except Gone:
+                if not limit:
+                    raise
+        raise AssertionError  # the last round returns or raises
+
+    async def watch(
+        self,
+        resource: Resource,
+        namespace: str | None = None,
+        label_selector: str | None = None,
+        field_selector: str | None = None,
+        *,
+        resource_version: str,
+        timeout_seconds: float,
+        opened: Callable[[], None] = lambda: None,
+    ) -> AsyncGenerator[WatchEvent, None]:
+        """Yield the changes after `resource_version`, and bookmarks, until the server ends the watch.
+
+        `opened` is called when the server accepts the watch: the first event may come a minute later.
+
+        Close the iterator (`contextlib.aclosing`) when leaving it early. The limit on requests in flight does not apply to watches.
+
+        Raises:
+            Gone: the version is too old; list again.
+            ApiError: the server refused the watch, or it broke; resume from the last version seen.
+        """
+        asked = Asked("watch", resource.label, namespace)
+        params: dict[str, str | int] = {
+            "watch": "true",
+            "allowWatchBookmarks": "true",
+            "resourceVersion": resource_version,
+            "timeoutSeconds": max(1, int(timeout_seconds)),
+            **_selectors(label_selector, field_selector),
+        }
+        path = resource.path(namespace)
+        async with aclosing(
+            self._exchange.lines(asked, path, params, timeout_seconds + _GRACE_SECONDS, opened)
+        ) as batches:
+            async for lines in batches:
+                for line in lines:
+                    yield _event(asked, line)
+
+    async def resolve(self, group: str, kind: str, version: str | None = None) -> Resource:
+        """Return the resource of a kind, in `version` if the server serves that, else in the group's preferred version.
+
+        Raises:
+            KindNotServed: no version of the group has the kind.
+            ApiError: the request failed. The kind may or may not exist.
+        """
+        return await self._resolver.resolve(group, kind, version)
+
+    async def version(self) -> Object:
+        """Return the server's version information: `gitVersion` and more."""
+        return await self._document("/version")
+
+    async def create(
+        self,
+        resource: Resource,
+        namespace: str | None,
+        body: Mapping[str, Any],
+        field_manager: str = FIELD_MANAGER,
+    ) -> Object:
+        """POST a new object; apiVersion and kind may be left out.
+
+        Raises:
+            AlreadyExists: an object has that name, perhaps another client's.
+            Invalid: the object is invalid.
+        """
+        metadata = body.get("metadata")
+        name = metadata.get("name") if isinstance(metadata, Mapping) else None
+        asked = Asked("create", resource.label, namespace, name)
+        query = {"fieldManager": field_manager}
+        with self._learning(resource):
+            return await self._write(asked, "POST", resource.path(namespace), _typed(resource, body), query)
+
+    async def update(
+        self,
+        resource: Resource,
+        namespace: str | None,
+        body: Mapping[str, Any],
+        field_manager: str = FIELD_MANAGER,
+    ) -> Object:
+        """PUT a whole object. The body needs the `metadata.resourceVersion` of the object that it replaces.
+
+        Raises:
+            ValueError: the body has no name or no resourceVersion. Such a PUT could overwrite changes that the caller
+                has not read.
+            Conflict: the object has another resourceVersion, or another uid.
+            NotFound: the object does not exist.
+        """
+        name, version = (body["metadata"].get(field) for field in ("name", "resourceVersion"))
+        if not name or not version:
+            message = f"an update of {resource.label} {name!r} needs the resourceVersion that it replaces"
+            raise ValueError(message)
+        asked = Asked("update", resource.label, namespace, name)
+        query = {"fieldManager": field_manager}
+        path = resource.path(namespace, name)
+        with self._learning(resource):
+            return await self._write(asked, "PUT", path, _typed(resource, body), query)
+
+    async def merge_patch(
+        self,
+        resource: Resource,
+        namespace: str | None,
+        name: str,
+        body: Mapping[str, Any],
+        subresource: str | None = None,
+        *,
+        field_manager: str = FIELD_MANAGER,
+    ) -> Object:
+        """Send a JSON merge patch (RFC 7386): None removes a field, a list replaces the whole list.
+
+        With a `metadata.resourceVersion` in the body, the patch applies to that version only.
+
+        Raises:
+            Conflict: the object has another resourceVersion.
+        """
+        content_type = "application/merge-patch+json"
+        query = {"fieldManager": field_manager}
+        return await self._patch((resource, namespace, name, subresource), query, body, content_type)
+
+    async def json_patch(
+        self,
+        resource: Resource,
+        namespace: str | None,
+        name: str,
+        operations: Sequence[Mapping[str, Any]],
+        subresource: str | None = None,
+        *,
+        field_manager: str = FIELD_MANAGER,
+    ) -> Object:
+        """Send a JSON patch (RFC 6902).
+
+        Raises:
+            Conflict: a `test` fails, or another operation does not apply to the object as it is.
+            Invalid: the patched object would be invalid.
+        """
+        content_type = "application/json-patch+json"
+        query = {"fieldManager": field_manager}
+        try:
+            return await self._patch(
+                (resource, namespace, name, subresource), query, operations, content_type
+            )
+        except Invalid as error:
+            # The server answers Invalid in both cases. Only for an invalid object do the details say what is wrong.
+            if error.details:
+                raise
+            raise Conflict(
+                error.asked, status=error.status, reason=error.reason, message=error.message
+            ) from error
+
+    async def delete(
+        self,
+        resource: Resource,
+        namespace: str | None,
+        name: str,
+        uid: str | None = None,
+        *,
+        propagation: Propagation | None = None,
+        grace_seconds: int | None = None,
+    ) -> Object | None:
+        """Delete an object. Finalizers and the grace period may keep it for a while.
+
+        Returns:
+            The object if the server returns it, terminating or in its last state; None if the answer is only a Status.
+
+        Raises:
+            NotFound: the object does not exist.
+            Conflict: the object of that name has another uid.
+        """
+        asked = Asked("delete", resource.label, namespace, name)
+        options = _delete_options(uid, grace_seconds)
+        if propagation is not None:
+            options["propagationPolicy"] = propagation
+        with self._learning(resource):
+            answer = await self._write(asked, "DELETE", resource.path(namespace, name), options)
+        return None if answer.get("kind") == "Status" else answer
+
+    async def evict(
+        self, namespace: str, name: str, uid: str | None = None, grace_seconds: int | None = None
+    ) -> None:
+        """Evict a pod, if its disruption budgets allow that.
+
+        Raises:
+            Throttled: a budget forbids it for now (`cause` is DisruptionBudget), or the server is overloaded.
+            NotFound: the pod does not exist.
+            Conflict: the pod of that name has another uid.
+        """
+        asked = Asked("create", f"{PODS.label}/eviction", namespace, name)
+        body = _eviction(namespace, name, uid, grace_seconds)
+        await self._write(asked, "POST", PODS.path(namespace, name, "eviction"), body)
+
+    async def _patch(
+        self,
+        target: tuple[Resource, str | None, str, str | None],
+        query: Mapping[str, str],
+        body: object,
+        content_type: str,
+    ) -> Object:
+        resource, namespace, name, subresource = target
+        label = f"{resource.label}/{subresource}" if subresource else resource.label
+        asked = Asked("patch", label, namespace, name)
+        path = resource.path(namespace, name, subresource)
+        with self._learning(resource):
+            answer = await self._exchange.once(
+                asked, "PATCH", path, params=query, body=body, content_type=content_type
+            )
+        return decoded(asked, answer)
+
+    async def _write(
+        self, asked: Asked, method: str, path: str, body: object, query: Mapping[str, str] | None = None
+    ) -> Object:
+        return decoded(asked, await self._exchange.once(asked, method, path, params=query, body=body))
+
+    async def _one(self, asked: Asked, resource: Resource, namespace: str | None, name: str) -> bytes:
+        with self._learning(resource):
+            return await self._exchange.read(asked, resource.path(namespace, name))
+
+    async def _document(self, path: str) -> Object:
+        asked = Asked("get", path)
+        return decoded(asked, await self._exchange.read(asked, path))
+
+    async def _pages(
+        self, asked: Asked, resource: Resource, path: str, selectors: Mapping[str, str], limit: int
+    ) -> ListResult:
+        pages: list[Page] = []
+        params: dict[str, str | int] = {**selectors, **({"limit": limit} if limit else {})}
+        while True:
+            answer = await self._exchange.read(asked, path, params)
+            try:
+                page = frames.decode_page(answer, resource)
+            except frames.BadAnswer as error:
+                raise Unavailable(asked, message=str(error)) from error
+            pages.append(page)
+            if not page.more:
+                return ListResult(asked, tuple(pages), page.resource_version)
+            params["continue"] = page.more
+
+    @contextmanager
+    def _learning(self, resource: Resource) -> Iterator[None]:
+        """When the server no longer serves the resource, remove its kind from the discovery cache."""
+        try:
+            yield
+        except NotFound as error:
+            if error.kind_not_served:
+                self._resolver.forget(resource)
+            raise
+
+
+def _monotonic() -> float:
+    """Return the event loop's time. Sleeps between retries use the same clock."""
+    return asyncio.get_running_loop().time()
+
+
+def decoded(asked: Asked, answer: bytes) -> Object:
+    """Return the object in an answer; raise Unavailable if it cannot be decoded."""
+    try:
+        return frames.decode_object(answer)
+    except frames.BadAnswer as error:
+        raise Unavailable(asked, message=str(error)) from error
+
+
+def _event(asked: Asked, line: bytes) -> WatchEvent:
+    try:
+        event = frames.decode_event(line)
+    except frames.BadAnswer as error:
+        raise Unavailable(asked, message=str(error)) from error
+    if event.type == "ERROR":
+        code = event.object.get("code")
+        raise error_of(asked, code if isinstance(code, int) else 0, event.object)
+    return event
+
+
+def _selectors(label: str | None, field: str | None) -> dict[str, str]:
+    """Return the query parameters of a list or a watch."""
+    named = {"labelSelector": label, "fieldSelector": field}
+    return {key: value for key, value in named.items() if value}
+
+
+def _typed(resource: Resource, body: Mapping[str, Any]) -> Object:
+    """Return the object with apiVersion and kind, which callers may leave out."""
+    return {"apiVersion": resource.api_version, "kind": resource.kind, **body}
+
+
+def _delete_options(uid: str | None, grace_seconds: int | None) -> Object:
+    """Return DeleteOptions with a uid precondition and a grace period, if they are given."""
+    options: Object = {"apiVersion": "v1", "kind": "DeleteOptions"}
+    if uid is not None:
+        options["preconditions"] = {"uid": uid}
+    if grace_seconds is not None:
+        options["gracePeriodSeconds"] = grace_seconds
+    return options
+
+
+def _eviction(namespace: str, name: str, uid: str | None, grace_seconds: int | None) -> Object:
+    """Return the body for a pod's sub-resource `eviction`."""
+    return {
+        "apiVersion": "policy/v1",
+        "kind": "Eviction",
+        "metadata": {"name": name, "namespace": namespace},
+        "deleteOptions": _delete_options(uid, grace_seconds),
+    }

@@ -1,0 +1,59 @@
+"""Finds the cluster of this pod, from the ServiceAccount that the kubelet mounts."""
+
+import os
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Final
+
+import attrs
+
+from fivespot.adapters.kube.client.resources import Object
+
+SERVICE_ACCOUNT: Final = Path("/var/run/secrets/kubernetes.io/serviceaccount")
+"""Where the kubelet mounts a pod's token, authority and namespace."""
+
+
+@attrs.frozen
+class InCluster:
+    """A pod's own access to its cluster.
+
+    Attributes:
+        kubeconfig: server and authority, without any credential.
+        token_file: replaced by the kubelet about once an hour.
+        namespace: the pod's own.
+    """
+
+    kubeconfig: Object
+    token_file: Path
+    namespace: str
+
+
+def in_cluster(folder: Path = SERVICE_ACCOUNT) -> InCluster | None:
+    """Return the pod's own access; None outside a pod, and in a pod without a ServiceAccount token.
+
+    kr8s has this function, too, but it would prefer a kubeconfig in the pod, and would not read the namespace.
+    """
+    host, port = os.environ.get("KUBERNETES_SERVICE_HOST"), os.environ.get("KUBERNETES_SERVICE_PORT")
+    token, authority = folder / "token", folder / "ca.crt"
+    if not host or not port or not token.is_file():
+        return None
+    cluster = {"server": f"https://{f'[{host}]' if ':' in host else host}:{port}"}
+    if authority.is_file():
+        cluster["certificate-authority"] = str(authority)
+    try:
+        namespace = (folder / "namespace").read_text().strip()
+    except OSError:
+        namespace = ""
+    return InCluster(single_context(cluster, {}), token, namespace or "default")
+
+
+def single_context(cluster: Mapping[str, str], user: Mapping[str, str]) -> Object:
+    """Return a kubeconfig with one cluster, one user, and a context for both."""
+    return {
+        "apiVersion": "v1",
+        "kind": "Config",
+        "clusters": [{"name": "cluster", "cluster": dict(cluster)}],
+        "users": [{"name": "user", "user": dict(user)}],
+        "contexts": [{"name": "context", "context": {"cluster": "cluster", "user": "user"}}],
+        "current-context": "context",
+    }

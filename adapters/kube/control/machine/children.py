@@ -1,0 +1,327 @@
+"""Connections to child clusters, which have the Nodes and pods: a client and a watch of Nodes for each kubeconfig in use.
+
+There is no fall-back. If a Secret is missing or rejected, the child cluster is unreachable; no other cluster is asked.
+"""
+
+import asyncio
+import functools
+import logging
+from collections.abc import Callable, Coroutine
+from typing import Any, Final
+
+import attrs
+
+from fivespot.adapters.clock import event_or_time
+from fivespot.adapters.kube.client.errors import ApiError, Forbidden, Unauthorized
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.kubeconfig import KubeconfigRejected
+from fivespot.adapters.kube.control.machine.secrets import ChildKey, SecretMissing, Secrets
+from fivespot.adapters.kube.control.streams import NODES
+from fivespot.adapters.kube.runtime.reflector import Reflector
+from fivespot.adapters.kube.runtime.watch_state import Key
+from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
+from fivespot.adapters.telemetry.metrics import Metrics
+from fivespot.core.api import reasons
+from fivespot.core.decision.knowledge import Known, Present, Unknown, value_of
+from fivespot.core.decision.observation import MachineView, NodeView, names_of
+from fivespot.core.doctor.permissions import PRINT_ROLES
+from fivespot.core.errors import FivespotError
+from fivespot.core.ports import Clock
+
+__all__ = ["Child", "ChildKey", "Children", "child_key", "unreachable"]
+
+_LOG: Final = logging.getLogger(__name__)
+_SWAP: Final = 5.0
+"""Seconds that a new connection gets to read the Nodes before it replaces the old one."""
+_SILENT: Final = 15.0
+"""Seconds for which the watch of Nodes may fail before the child cluster counts as unreachable."""
+_LISTEN: Final = 5.0
+"""Seconds between checks whether a child cluster is silent. A check sends no request."""
+
+
+def child_key(machine: MachineView) -> ChildKey:
+    """Return where the kubeconfig of a machine's cluster is."""
+    return _shared_key(machine.metadata.namespace, *machine.intent.kubeconfig_secret)
+
+
+@functools.lru_cache(maxsize=1024)
+def _shared_key(namespace: str, secret: str, entry: str) -> ChildKey:
+    """Return one shared key for all machines of a cluster. It saves memory: indexes hold several for each machine."""
+    return ChildKey(namespace=namespace, secret=secret, entry=entry)
+
+
+class Child:
+    """A child cluster: its client and its streams. `heard` is set once its Nodes have been read."""
+
+    def __init__(self, gateway: Gateway, watches: Watches, heard: asyncio.Event) -> None:
+        self.gateway = gateway
+        self.watches = watches
+        self.heard = heard
+
+    @property
+    def nodes(self) -> Reflector[Known[NodeView]] | None:
+        """Return the cache of Nodes; None until they are being read."""
+        return self.watches.reflector(NODES)
+
+    def node_of(self, machine: MachineView) -> NodeView | None:
+        """Return the Node that a machine's status records, else one that names the machine; None without one."""
+        recorded, nodes = machine.status.node_ref, self.nodes
+        if nodes is None:
+            return None
+        if recorded is not None:
+            return value_of(nodes.get(None, recorded.name))
+        # Status records no Node without a provider id.
+        named = (view for token in names_of(machine.metadata) for view in nodes.by_token(token))
+        return next((view.value for view in named if isinstance(view, Present)), None)
+
+    @property
+    def silence(self) -> ApiError | None:
+        """Return the error that has lasted so long that the cache is not reliable any more; None if there is none."""
+        nodes = self.nodes
+        return nodes.failing if nodes is not None and nodes.failing_for > _SILENT else None
+
+    async def close(self) -> None:
+        """Stop the streams and close the client."""
+        await self.watches.close()
+        await self.gateway.close()
+
+    async def retire(self) -> None:
+        """Stop the streams, and close the client when its requests in flight have ended.
+
+        A cancelled request may still have been applied.
+        """
+        await self.watches.close()
+        await self.gateway.retire()
+
+
+@attrs.define(kw_only=True, eq=False)
+class _Entry:
+    users: set[str] = attrs.field(factory=set)
+    task: "asyncio.Task[None] | None" = None
+    news: asyncio.Event = attrs.field(factory=asyncio.Event)
+    child: Child | None = None
+    text: str | None = None
+    told: bool = False
+    why: Unknown = Unknown(reasons.CHILD_CLUSTER_UNREACHABLE, "it is being connected")
+
+
+class Children:
+    """The child clusters in use, by the Secret of their kubeconfig. A change of the Secret replaces the connection."""
+
+    def __init__(
+        self,
+        gateway: Gateway,
+        clock: Clock,
+        *,
+        allow_local: bool,
+        on_change: Callable[[ChildKey, WatchSpec[Any], Key, Any, Any], None],
+        on_state: Callable[[ChildKey, frozenset[str]], None],
+        metrics: Metrics | None = None,
+    ) -> None:
+        self._gateway = gateway
+        self._metrics = metrics or Metrics()
+        self._clock = clock
+        self._allow_local = allow_local
+        self._on_change = on_change
+        self._on_state = on_state
+        self._entries: dict[ChildKey, _Entry] = {}
+        self._by_user: dict[str, ChildKey] = {}
+        self._secrets = Secrets(gateway, clock, on_news=self._secret_news, metrics=self._metrics)
+        self._ending: set[asyncio.Task[None]] = set()
+        self._closed = False
+
+    def want(self, user: str, key: ChildKey | None) -> None:
+        """Set the child cluster that a machine needs; None releases it."""
+        before = self._by_user.get(user)
+        if before == key or self._closed:
+            return
+        if before is not None:
+            self._leave(user, before)
+        if key is None:
+            self._by_user.pop(user, None)
+            return
+        self._by_user[user] = key
+        entry = self._entries.get(key)
+        if entry is None:
+            entry = self._entries[key] = _Entry()
+            if key.secret:
+                self._secrets.want(key)
+            entry.task = asyncio.get_running_loop().create_task(
+                self._keep(key, entry), name=f"child {key.namespace}/{key.secret}"
+            )
+        entry.users.add(user)
+
+    def get(self, key: ChildKey) -> Child | Unknown:
+        """Return the child cluster, or why it is unreachable."""
+        entry = self._entries.get(key)
+        if entry is None:
+            return Unknown(reasons.CHILD_CLUSTER_UNREACHABLE, "it is not connected")
+        return entry.child if entry.child is not None else entry.why
+
+    def pending(self, key: ChildKey) -> bool:
+        """Return whether a child cluster is still being connected, or its Nodes are still being read."""
+        entry = self._entries.get(key)
+        if entry is None or entry.told:
+            return False
+        return entry.child is None or entry.child.watches.pending(NODES)
+
+    async def close(self) -> None:
+        """Disconnect from every child cluster. Afterwards `want` has no effect."""
+        self._closed = True
+        entries = list(self._entries.values())
+        self._entries.clear()
+        self._by_user.clear()
+        await self._secrets.close()
+        stopping = (self._stop(entry) for entry in entries)
+        await asyncio.gather(*stopping, *self._ending, return_exceptions=True)
+
+    def _leave(self, user: str, key: ChildKey) -> None:
+        entry = self._entries[key]
+        entry.users.discard(user)
+        if entry.child is not None:
+            entry.child.watches.want(user, ())
+        if not entry.users:
+            del self._entries[key]
+            self._secrets.release(key)
+            self._end(self._stop(entry))
+
+    async def _stop(self, entry: _Entry) -> None:
+        if entry.task is not None:
+            entry.task.cancel()
+            await asyncio.gather(entry.task, return_exceptions=True)
+        if entry.child is not None:
+            await entry.child.close()
+
+    def _end(self, ending: Coroutine[Any, Any, None]) -> None:
+        task = asyncio.get_running_loop().create_task(ending)
+        self._ending.add(task)
+        task.add_done_callback(self._ending.discard)
+
+    def _secret_news(self, key: ChildKey) -> None:
+        if (entry := self._entries.get(key)) is not None:
+            entry.news.set()
+
+    async def _keep(self, key: ChildKey, entry: _Entry) -> None:
+        """Follow the Secret, and report when the child cluster falls silent or answers again, until cancelled."""
+        silent = False
+        while True:
+            entry.news.clear()
+            await self._follow(key, entry)
+            if entry.child is not None and (entry.child.silence is not None) is not silent:
+                # No watch event says that a child has fallen silent, or that it answers again without a change.
+                silent = not silent
+                self._on_state(key, frozenset(entry.users))
+            await event_or_time(entry.news, self._clock, self._clock.monotonic() + _LISTEN)
+
+    async def _follow(self, key: ChildKey, entry: _Entry) -> None:
+        """Connect with the kubeconfig that the Secret has now. On failure, `get` returns the reason.
+
+        Raise nothing: no code awaits this task, so an exception would end it unnoticed.
+        """
+        try:
+            text = self._kubeconfig(key)
+        except FivespotError as error:
+            self._refuse(key, entry, None, unreachable(error, ""))
+            return
+        # A kubeconfig that was rejected is not tried again until it changes.
+        if text is None or text == entry.text:
+            return
+        try:
+            gateway = await Gateway.from_kubeconfig(
+                text,
+                allow_local=self._allow_local,
+                fence=self._gateway.fence,
+                answered=self._gateway.answered,
+            )
+        except FivespotError as error:
+            self._refuse(key, entry, text, unreachable(error, ""))
+        except Exception as error:  # noqa: BLE001 - anything may be in a Secret
+            _LOG.exception(
+                "unexpected error while connecting to the child cluster",
+                extra={"secret": f"{key.namespace}/{key.secret}"},
+            )
+            why = str(error) or type(error).__name__
+            self._refuse(key, entry, text, Unknown(reasons.CHILD_CLUSTER_UNREACHABLE, why))
+        else:
+            self._metrics.child_resolved(None)
+            await self._swap(key, entry, self._made(key, entry, gateway), text)
+
+    def _refuse(self, key: ChildKey, entry: _Entry, text: str | None, found: Unknown) -> None:
+        grant = f"; run: {PRINT_ROLES}" if found.reason == reasons.PERMISSION_DENIED else ""
+        why = Unknown(found.reason, f"Secret {key.namespace}/{key.secret}: {found.why}{grant}")
+        before, entry.child, entry.text = entry.child, None, text
+        if why == entry.why and before is None:
+            return
+        self._metrics.child_resolved(why.reason)
+        entry.why, entry.told = why, True
+        if before is not None:
+            self._end(before.close())
+        self._on_state(key, frozenset(entry.users))
+
+    async def _swap(self, key: ChildKey, entry: _Entry, child: Child, text: str) -> None:
+        """Replace the previous connection once the new one has read the Nodes, or has had 5 s to do so.
+
+        So the child stays reachable while a token or certificate is renewed. A new kubeconfig that does not work still
+        replaces one that works: the Secret decides.
+        """
+        before = entry.child
+        if before is not None:
+            try:
+                await event_or_time(child.heard, self._clock, self._clock.monotonic() + _SWAP)
+            except asyncio.CancelledError:
+                await child.close()
+                raise
+            _LOG.info(
+                "the kubeconfig has changed; using the new one",
+                extra={"secret": f"{key.namespace}/{key.secret}"},
+            )
+        entry.child, entry.text, entry.told = child, text, False
+        if before is not None:
+            self._end(before.retire())
+        self._on_state(key, frozenset(entry.users))
+
+    def _made(self, key: ChildKey, entry: _Entry, gateway: Gateway) -> Child:
+        heard = asyncio.Event()
+
+        def state(stream: WatchSpec[Any], users: frozenset[str]) -> None:
+            # The Nodes concern all machines of the child; other streams concern only their users.
+            if stream == NODES:
+                heard.set()
+                users = frozenset(entry.users)
+            self._on_state(key, users)
+
+        watches = Watches(
+            gateway,
+            self._clock,
+            on_change=lambda stream, of, old, new: self._on_change(key, stream, of, old, new),
+            on_state=state,
+            metrics=self._metrics,
+        )
+        watches.want("nodes", [NODES])
+        return Child(gateway, watches, heard)
+
+    def _kubeconfig(self, key: ChildKey) -> str | None:
+        """Return the kubeconfig from the Secret; None while the Secret is being read.
+
+        Raises:
+            SecretMissing: the Secret or its key does not exist, or the value is not text.
+            FivespotError: the Secret cannot be read.
+        """
+        if not key.secret:
+            message = "spec.kubeconfigSecretRef cannot be read"
+            raise SecretMissing(message)
+        return self._secrets.text(key)
+
+
+def unreachable(fault: FivespotError | None, otherwise: str) -> Unknown:
+    """Return Unknown, with the condition reason for a child cluster, or a part of one, that cannot be read."""
+    known = (
+        (SecretMissing, reasons.KUBECONFIG_MISSING),
+        (KubeconfigRejected, reasons.KUBECONFIG_REJECTED),
+        (Unauthorized, reasons.KUBECONFIG_REJECTED),
+        (Forbidden, reasons.PERMISSION_DENIED),
+    )
+    found = next(
+        (reason for kind, reason in known if isinstance(fault, kind)), reasons.CHILD_CLUSTER_UNREACHABLE
+    )
+    return Unknown(found, str(fault or otherwise))

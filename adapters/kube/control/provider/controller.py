@@ -1,0 +1,359 @@
+"""The controller of a provider kind: publish the current answer of each object, and sleep until the answer changes.
+
+The code is the same for every kind. `core/provider` interprets the specs.
+"""
+
+import asyncio
+import contextlib
+import logging
+import re
+from collections.abc import Awaitable, Callable, Iterable
+from datetime import datetime
+from typing import Final
+
+import attrs
+
+from fivespot.adapters.clock import ClockRollback
+from fivespot.adapters.kube.client.errors import ApiError, Conflict, LeadershipLost, NotFound, Unavailable
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import Object, Resource
+from fivespot.adapters.kube.control.provider.members import MemberWatches
+from fivespot.adapters.kube.control.provider.query_poller import QueryPoller, RunQuery
+from fivespot.adapters.kube.runtime.recorder import EventRecorder
+from fivespot.adapters.kube.runtime.rewrites import Rewrites
+from fivespot.adapters.kube.runtime.watch_state import Key
+from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
+from fivespot.adapters.kube.runtime.workqueue import WorkQueue
+from fivespot.adapters.telemetry.health import Check
+from fivespot.adapters.telemetry.metrics import Metrics, Sample, State
+from fivespot.core.api.codec import encode
+from fivespot.core.api.common import Metadata
+from fivespot.core.api.kinds import Kind
+from fivespot.core.api.providers import ProviderStatus
+from fivespot.core.api.scheduled_machine import ScheduleReference
+from fivespot.core.decision.urgency import Urgency
+from fivespot.core.errors import InvalidSpec
+from fivespot.core.names import PROVIDER_FIELD_MANAGER
+from fivespot.core.ports import Clock
+from fivespot.core.provider.answer import Logic
+from fivespot.core.provider.kinds import ProviderKind
+from fivespot.core.provider.publish import Publication, publish, stored_status
+from fivespot.core.provider.query import Query
+
+_LOG: Final = logging.getLogger(__name__)
+_PATIENCE: Final = 5.0
+"""Seconds between checks whether the first answer about a member has arrived."""
+
+
+@attrs.frozen(kw_only=True)
+class _Known:
+    """What the cache keeps of an object. Its spec is parsed once for each generation."""
+
+    metadata: Metadata
+    logic: Logic | InvalidSpec
+    status: ProviderStatus
+
+    @property
+    def references(self) -> tuple[ScheduleReference, ...]:
+        """The providers that a composite combines."""
+        return () if isinstance(self.logic, InvalidSpec) else self.logic.references
+
+    @property
+    def query(self) -> Query | None:
+        """Its query to Prometheus."""
+        return None if isinstance(self.logic, InvalidSpec) else self.logic.query
+
+
+class ProviderController:
+    """Publishes the `status` of every object of one provider kind. It never writes a spec.
+
+    Args:
+        clock_trusted_from: a clock before this instant is wrong.
+        run_query: sends a query to Prometheus; None if no server is configured.
+        workers: number of statuses that are written in parallel.
+    """
+
+    def __init__(
+        self,
+        gateway: Gateway,
+        clock: Clock,
+        of: ProviderKind,
+        *,
+        clock_trusted_from: datetime,
+        run_query: RunQuery | None = None,
+        workers: int = 8,
+        metrics: Metrics | None = None,
+    ) -> None:
+        kind = of.kind
+        self._gateway = gateway
+        self._metrics = metrics or Metrics()
+        self._clock = clock
+        self._asked = ClockRollback(clock)
+        self._kind = kind
+        self._logic_of = of.read
+        self._trusted_from = clock_trusted_from
+        self._workers = workers
+        self._queue: WorkQueue[str] = WorkQueue(
+            clock, waited=lambda seconds: self._metrics.waited(kind.name, seconds)
+        )
+        self._known: dict[str, _Known] = {}
+        # Writes whose response was lost, each with the status before it.
+        self._unheard: dict[str, tuple[ProviderStatus, Publication]] = {}
+        self._rewrites: dict[str, Rewrites] = {}
+        self._stream = WatchSpec(group=kind.group, kind=kind.name, version=kind.version, read=self._read)
+        self._watches = Watches(
+            gateway,
+            clock,
+            on_change=self._changed,
+            on_state=lambda _stream, _users: None,
+            metrics=self._metrics,
+        )
+        self._members = MemberWatches(
+            gateway,
+            clock,
+            own=self._stream,
+            on_news=self._enqueue,
+            logic_of=self._logic_of_known,
+            metrics=self._metrics,
+        )
+        self._queries = QueryPoller(clock, run_query, on_result=self._enqueue, metrics=self._metrics)
+        self._events = EventRecorder(
+            gateway,
+            clock,
+            PROVIDER_FIELD_MANAGER,
+            on_dropped=self._metrics.event_dropped,
+            turn=self._queue.quiet,
+        )
+        self._metrics.watch_queue(kind.name, self._queue.__len__)
+        name = _metric_name(kind)
+        self._transitions = self._metrics.counter(
+            f"{name}_transitions", "Changes of the provider's answer.", "namespace", "name"
+        )
+        self._metrics.watch_state(
+            State(f"{name}_active", "1 if the provider is active.", ("namespace", "name"), self._active),
+        )
+
+    async def run(self, won: Callable[[], Awaitable[object]]) -> None:
+        """Start the watches, wait until `won()` returns, then publish until `stop` is called.
+
+        Raises:
+            LeadershipLost: this process may not write any more.
+            KindNotServed: the CRD is not installed.
+        """
+        resource = await self._gateway.resolve(self._stream.group, self._stream.kind, self._stream.version)
+        self._watches.want("controller", [self._stream])
+        try:
+            await won()
+            # Now leader: requeue all cached objects.
+            self._ask_all()
+            self._queries.start()
+            async with asyncio.TaskGroup() as group:
+                telling = group.create_task(self._events.run(), name="events")
+                looking = group.create_task(self._look_back(), name="clock")
+                workers = [
+                    group.create_task(self._work(resource), name=f"{self._kind.name} worker {number}")
+                    for number in range(self._workers)
+                ]
+                await asyncio.wait(workers)
+                await self._events.finish()
+                telling.cancel()
+                looking.cancel()
+        finally:
+            await self._watches.close()
+            await self._members.close()
+            await self._queries.close()
+
+    def checks(self) -> list[Check]:
+        """Return the readiness checks."""
+        return self._watches.checks(required=[self._stream])
+
+    def _active(self) -> Iterable[Sample]:
+        return [
+            Sample((known.metadata.namespace, known.metadata.name), known.status.active is True)
+            for known in self._known.values()
+        ]
+
+    def stop(self) -> None:
+        """Start no new reconcile. `run` returns when those in progress have ended."""
+        self._queue.close()
+        self._events.stop()
+
+    async def _look_back(self) -> None:
+        """Requeue all objects each time the wall clock has been set back."""
+        while True:
+            await self._asked.happened()
+            _LOG.warning(
+                "the clock was set back; computing all schedules again", extra={"kind": self._kind.name}
+            )
+            self._ask_all()
+
+    def _ask_all(self) -> None:
+        for key in self._known:
+            self._queue.add(key, Urgency.ROUTINE)
+
+    def _enqueue(self, keys: Iterable[str]) -> None:
+        for key in keys:
+            if key in self._known:
+                self._queue.add(key)
+
+    def _logic_of_known(self, namespace: str, reference: ScheduleReference) -> Logic | None:
+        """Return the logic of another object of this kind. This cache is newer than that of the members' stream."""
+        found = self._known.get(f"{namespace}/{reference.name}")
+        return found.logic if found is not None and not isinstance(found.logic, InvalidSpec) else None
+
+    def _changed(self, _stream: WatchSpec[_Known], of: Key, old: _Known | None, new: _Known | None) -> None:
+        key, references = "/".join(of), new.references if new is not None else ()
+        self._members.want(key, of[0], references)
+        self._queries.want(key, new.query if new is not None else None)
+        if new is None:
+            self._known.pop(key, None)
+            self._unheard.pop(key, None)
+            self._rewrites.pop(key, None)
+            self._queue.forget(key)
+            # The label values do not exist before the first transition.
+            with contextlib.suppress(KeyError):
+                self._transitions.remove(*of)
+        else:
+            self._known[key] = new
+            self._queue.add(key)
+        if references != (old.references if old is not None else ()):
+            # For composites above, the nesting may now be too deep or circular. No watch event reports that.
+            self._enqueue(self._members.above(self._stream, *of))
+
+    def _read(self, body: Object, before: _Known | None) -> _Known:
+        found = body["metadata"]
+        metadata = Metadata(
+            name=str(found["name"]),
+            namespace=str(found.get("namespace")),
+            uid=str(found.get("uid") or ""),
+            resource_version=str(found.get("resourceVersion") or ""),
+            generation=int(found.get("generation") or 0),
+        )
+        # The same name may come back as another object with the same generation.
+        same = before is not None and (before.metadata.uid, before.metadata.generation) == (
+            metadata.uid,
+            metadata.generation,
+        )
+        return _Known(
+            metadata=metadata,
+            logic=before.logic if before is not None and same else self._logic(body),
+            status=stored_status(body.get("status")),
+        )
+
+    def _logic(self, body: Object) -> Logic | InvalidSpec:
+        spec = body.get("spec")
+        try:
+            return self._logic_of(spec if isinstance(spec, dict) else {})
+        except InvalidSpec as error:
+            return error.below("spec")
+        except Exception as error:  # noqa: BLE001 - one object's unexpected error must not stop the others
+            _LOG.exception("unexpected error while reading a spec", extra={"kind": self._kind.name})
+            return InvalidSpec("spec", type(error).__name__, f"it cannot be read: {error}")
+
+    async def _work(self, resource: Resource) -> None:
+        while (key := await self._queue.get()) is not None:
+            try:
+                await self._publish(resource, key)
+                self._queue.forget(key)
+            except (NotFound, Conflict):
+                # The object is gone or has changed. The watch reports that and requeues the key.
+                pass
+            except LeadershipLost:
+                raise
+            except ApiError as error:
+                _LOG.warning("%s", error, extra={"kind": self._kind.name, "schedule": key})
+                self._queue.retry(key, error.retry_after)
+            except Exception:  # noqa: BLE001 - one schedule's unexpected error must not stop the others
+                _LOG.exception("reconcile failed", extra={"kind": self._kind.name, "schedule": key})
+                self._queue.retry(key)
+            finally:
+                self._queue.done(key)
+
+    async def _publish(self, resource: Resource, key: str) -> None:
+        known = self._known.get(key)
+        if known is None:
+            return
+        if self._members.pending(key):
+            # The first answer requeues this object, but a failure to get it does not. So check again later.
+            self._queue.add_at(key, self._clock.monotonic() + _PATIENCE)
+            return
+        stored, meta = known.status, known.metadata
+        if (unheard := self._unheard.get(key)) is not None and unheard[1].status == stored:
+            # The write whose response was lost has been applied.
+            self._tell(key, meta, *self._unheard.pop(key))
+        made = publish(
+            known.logic,
+            self._members.of(meta.namespace),
+            meta.generation,
+            stored,
+            self._asked.now(),
+            query_history=self._queries.history(key),
+            clock_trusted_from=self._trusted_from,
+        )
+        if made.status != stored:
+            rewrites, begun = self._rewrites.setdefault(key, Rewrites()), self._clock.monotonic()
+            if (due := rewrites.next_write(stored, begun)) > begun:
+                self._queue.add_at(key, due)
+                return
+            patch = {
+                "metadata": {"resourceVersion": meta.resource_version},
+                "status": encode(made.status, nulls=True),
+            }
+            try:
+                body = await self._gateway.merge_patch(
+                    resource,
+                    meta.namespace,
+                    meta.name,
+                    patch,
+                    subresource="status",
+                    field_manager=PROVIDER_FIELD_MANAGER,
+                )
+            except Unavailable as error:
+                if error.outcome_unknown:
+                    self._unheard[key] = (stored, made)
+                raise
+            self._unheard.pop(key, None)
+            self._watches.feed(self._stream, body)
+            rewrites.wrote(key, stored, made.status, self._clock.monotonic())
+            self._tell(key, meta, stored, made)
+        if made.wake_at is not None:
+            self._queue.add_at(key, made.wake_at)
+
+    def _tell(self, key: str, meta: Metadata, stored: ProviderStatus, made: Publication) -> None:
+        """Report a written status as Events, metrics and a log line; `stored` is the status before it."""
+        for event in made.events:
+            self._events.record(meta, self._kind.api_version, self._kind.name, event)
+        if made.status.active is not stored.active:
+            if stored.active is not None and made.status.active is not None:
+                self._transitions.labels(meta.namespace, meta.name).inc()
+            answer = "active" if made.status.active else "inactive"
+            _LOG.info("%s", answer, extra={"kind": self._kind.name, "schedule": key})
+
+
+def _metric_name(kind: Kind) -> str:
+    """Return the name that finos/5-spot uses: `capital_markets` for CapitalMarketsSchedule."""
+    words = re.findall("[A-Z][a-z0-9]*", kind.name)
+    return "_".join(word.lower() for word in words if word not in ("Spot", "Schedule"))
+
+
+def provider_controllers(
+    kinds: Iterable[ProviderKind],
+    gateway: Gateway,
+    clock: Clock,
+    *,
+    clock_trusted_from: datetime,
+    run_query: RunQuery | None = None,
+    metrics: Metrics | None = None,
+) -> list[ProviderController]:
+    """Return a controller for each kind."""
+    return [
+        ProviderController(
+            gateway,
+            clock,
+            of,
+            clock_trusted_from=clock_trusted_from,
+            run_query=run_query,
+            metrics=metrics,
+        )
+        for of in kinds
+    ]

@@ -1,0 +1,155 @@
+"""Watches the members of composite providers, with one stream for each kind of member."""
+
+import contextlib
+import functools
+from collections.abc import Callable, Iterable
+from datetime import datetime
+from typing import Any
+
+import attrs
+
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import Object
+from fivespot.adapters.kube.control.machine.observe import seen_provider
+from fivespot.adapters.kube.control.streams import providers_stream
+from fivespot.adapters.kube.runtime.index import ReverseIndex
+from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
+from fivespot.adapters.telemetry.metrics import Metrics
+from fivespot.core.api.scheduled_machine import ScheduleReference
+from fivespot.core.decision.knowledge import Known, Present, value_of
+from fivespot.core.decision.observation import ProviderView
+from fivespot.core.errors import InvalidSpec
+from fivespot.core.ports import Clock
+from fivespot.core.provider.answer import Logic, Members
+from fivespot.core.provider.kinds import BY_KIND, ProviderKind
+
+_Place = tuple[WatchSpec[Any], str, str]
+LogicOf = Callable[[str, ScheduleReference], Logic | None]
+"""Returns the logic of a provider in a namespace."""
+
+
+@attrs.frozen(kw_only=True)
+class _Member(ProviderView):
+    """What a member publishes, and the logic of its spec."""
+
+    uid: str
+    logic: Logic | None
+
+
+@functools.lru_cache(maxsize=256)
+def _members_stream(api_version: str, kind: str) -> WatchSpec[Known[ProviderView]]:
+    """Return the stream of a provider kind. If the kind is one of ours, the cache also has the logic of each spec."""
+    stream, known = providers_stream(api_version, kind), BY_KIND.get(kind)
+    if known is None or known.kind.api_version != api_version:
+        return stream
+
+    def read(item: Object, before: Known[ProviderView] | None) -> Known[ProviderView]:
+        found, old = stream.read(item, None), value_of(before)
+        if not isinstance(found, Present):
+            return found
+        uid = str(item["metadata"].get("uid"))
+        same = isinstance(old, _Member) and (old.uid, old.generation) == (uid, found.value.generation)
+        logic = old.logic if isinstance(old, _Member) and same else _logic(known, item)
+        return Present(
+            _Member(
+                generation=found.value.generation,
+                status=found.value.status,
+                uid=uid,
+                logic=logic,
+            )
+        )
+
+    return attrs.evolve(stream, read=read)
+
+
+def _logic(known: ProviderKind, item: Object) -> Logic | None:
+    with contextlib.suppress(InvalidSpec):
+        return known.read(item.get("spec") or {})
+    return None
+
+
+class MemberWatches:
+    """The members of each composite, and what they publish.
+
+    Args:
+        own: the stream of the controller's own kind.
+        on_news: called with the keys of composites whose members have changed, directly or through other composites.
+        logic_of: returns the logic of an object of that kind.
+    """
+
+    def __init__(
+        self,
+        gateway: Gateway,
+        clock: Clock,
+        *,
+        own: WatchSpec[Any],
+        on_news: Callable[[Iterable[str]], None],
+        logic_of: LogicOf,
+        metrics: Metrics,
+    ) -> None:
+        self._clock = clock
+        self._own = own
+        self._logic_of = logic_of
+        self._users: ReverseIndex[str, _Place] = ReverseIndex()
+        self._stale: dict[_Place, datetime] = {}
+        self._watches = Watches(
+            gateway,
+            clock,
+            on_change=lambda stream, of, _old, _new: on_news(self.above(stream, *of)),
+            on_state=lambda _stream, users: on_news(users),
+            metrics=metrics,
+        )
+
+    def want(self, key: str, namespace: str, references: Iterable[ScheduleReference]) -> None:
+        """Set the members of a provider; none if it was deleted."""
+        places = [
+            (_members_stream(reference.api_version, reference.kind), namespace, reference.name)
+            for reference in references
+        ]
+        self._users.put(key, places)
+        self._stale = {place: since for place, since in self._stale.items() if self._users.of(place)}
+        self._watches.want(key, [stream for stream, _, _ in places])
+
+    def above(self, of: WatchSpec[Any], namespace: str, name: str) -> frozenset[str]:
+        """Return the keys of the composites that contain a provider, directly or through others."""
+        found: frozenset[str] = frozenset()
+        due: list[_Place] = [(of, namespace, name)]
+        while due:
+            users = frozenset(self._users.of(due.pop())) - found
+            found |= users
+            due += [(self._own, namespace, user.partition("/")[2]) for user in users]
+        return found
+
+    def pending(self, key: str) -> bool:
+        """Return whether the first answer about a member is still missing."""
+        return self._watches.pending_for(key)
+
+    def of(self, namespace: str) -> Members:
+        """Return the providers of a namespace, as its composites see them."""
+        return Members(
+            functools.partial(self.seen, namespace),
+            functools.partial(self.logic, namespace),
+        )
+
+    async def close(self) -> None:
+        """Stop every stream."""
+        await self._watches.close()
+
+    def seen(self, namespace: str, reference: ScheduleReference) -> Known[ProviderView]:
+        """Return what a member publishes, and since when that has been stale."""
+        place = (_members_stream(reference.api_version, reference.kind), namespace, reference.name)
+        found, since = seen_provider(self._watches, *place, self._stale.get(place), self._clock.now())
+        if since is None:
+            self._stale.pop(place, None)
+        else:
+            self._stale[place] = since
+        return found
+
+    def logic(self, namespace: str, reference: ScheduleReference) -> Logic | None:
+        """Return the logic of a member's spec."""
+        stream = _members_stream(reference.api_version, reference.kind)
+        if stream == self._own:
+            return self._logic_of(namespace, reference)
+        reflector = self._watches.reflector(stream)
+        found = value_of(reflector.get(namespace, reference.name)) if reflector is not None else None
+        return found.logic if isinstance(found, _Member) else None

@@ -1,0 +1,123 @@
+"""Repeats the queries of providers, and keeps their results."""
+
+import asyncio
+import logging
+from collections.abc import Awaitable, Callable, Iterable
+from random import Random
+from typing import Final, TypeAlias
+
+import attrs
+
+from fivespot.adapters.kube.client.backoff import Backoff
+from fivespot.adapters.telemetry.metrics import ANSWERED, FAILED, Metrics
+from fivespot.core.api import reasons
+from fivespot.core.ports import Clock
+from fivespot.core.provider.query import Query, QueryError, QueryHistory, QueryResult, add_result
+
+_LOG: Final = logging.getLogger(__name__)
+_NO_SERVER: Final = QueryResult(
+    None,
+    reasons.PROMETHEUS_NOT_CONFIGURED,
+    "no Prometheus server is configured: the operator starts the provider with --prometheus-url",
+)
+
+RunQuery: TypeAlias = Callable[[str], Awaitable[bool]]
+"""Returns the truth of a PromQL query, or raises QueryError."""
+
+
+@attrs.define(eq=False)
+class _Poll:
+    query: Query
+    task: "asyncio.Task[None]"
+    history: QueryHistory | None = None
+
+
+class QueryPoller:
+    """The queries of the providers of one kind, each repeated by a task of its own.
+
+    Args:
+        run_query: None if no server is configured.
+        on_result: called with the key of a provider after each attempt.
+    """
+
+    def __init__(
+        self,
+        clock: Clock,
+        run_query: RunQuery | None,
+        *,
+        on_result: Callable[[Iterable[str]], None],
+        metrics: Metrics,
+    ) -> None:
+        self._clock = clock
+        self._run_query = run_query
+        self._on_result = on_result
+        self._metrics = metrics
+        self._random = Random()  # noqa: S311 - jitter, not a secret
+        self._polls: dict[str, _Poll] = {}
+        self._started = asyncio.Event()
+
+    def start(self) -> None:
+        """Send the first queries. A standby does not call this: it would double the load of the server."""
+        self._started.set()
+
+    def want(self, key: str, query: Query | None) -> None:
+        """Set the query of a provider; None stops it. Another query starts without a history."""
+        before = self._polls.get(key)
+        if before is not None:
+            if before.query == query:
+                return
+            before.task.cancel()
+            del self._polls[key]
+        if query is not None:
+            task = asyncio.create_task(self._repeat(key), name=f"query of {key}")
+            self._polls[key] = _Poll(query, task)
+
+    def history(self, key: str) -> QueryHistory | None:
+        """Return the results of a provider's query; None before the first one."""
+        poll = self._polls.get(key)
+        return poll.history if poll is not None else None
+
+    async def close(self) -> None:
+        """Stop all queries."""
+        tasks = [poll.task for poll in self._polls.values()]
+        for task in tasks:
+            task.cancel()
+        await asyncio.gather(*tasks, return_exceptions=True)
+
+    async def _repeat(self, key: str) -> None:
+        await self._started.wait()
+        poll = self._polls[key]
+        while True:
+            result = await self._result(poll.query)
+            now, before = self._clock.monotonic(), poll.history
+            poll.history = history = add_result(before, result, now)
+            if history.result.active is None and (before is None or before.result != history.result):
+                _LOG.warning("query failed: %s", history.result.text, extra={"schedule": key})
+            self._on_result([key])
+            await self._clock.sleep_until(now + self._delay(poll.query, history))
+
+    def _delay(self, query: Query, history: QueryHistory) -> float:
+        """Return the seconds until the next attempt."""
+        if history.failures:
+            longest = min(max(query.interval, 30.0), 300.0)
+            return Backoff(first=1.0, most=longest).delay(history.failures, self._random)
+        # Jitter spreads the queries of many schedules.
+        delay = query.interval * self._random.uniform(0.9, 1.1)
+        # If `interval` is longer than `hold`, ask again as soon as the result can be published.
+        remaining = query.hold - history.lasted
+        return min(delay, remaining) if remaining > 0 else delay
+
+    async def _result(self, query: Query) -> QueryResult:
+        if self._run_query is None:
+            return _NO_SERVER
+        try:
+            result = QueryResult(await self._run_query(query.text))
+        except QueryError as error:
+            result = error.result
+        except Exception as error:  # noqa: BLE001 - the last answer must not stay valid after an unexpected error
+            _LOG.exception("unexpected error in a query")
+            result = QueryResult(
+                None, reasons.QUERY_FAILED, f"unexpected {type(error).__name__}; see the log"
+            )
+        self._metrics.queried(FAILED if result.active is None else ANSWERED)
+        return result

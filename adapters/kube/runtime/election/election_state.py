@@ -1,0 +1,227 @@
+"""The state of a leader election: a pure state machine over one Lease. The time is an argument.
+
+Clocks of two machines are never compared. Each candidate measures with its own monotonic clock, and assumes the worst case
+for itself:
+
+    holder       leads from before it SENT its last successful write, for renew_deadline
+    contender    may take over from when it SAW the Lease change last, after lease_duration without another change
+
+The server applies the holder's write after it was sent and before a contender sees it, and renew_deadline is shorter than
+lease_duration. So the holder has always stopped before a contender leads, however slow the network is and however long
+either process was paused. A write replaces only the version that its author has seen. So a take-over fails if the
+contender has missed a renewal, and a late renewal fails after a take-over.
+
+    unknown --seen--> free ------write------> ours --write--> ours, longer
+       ^               ^ time, or released
+       |             theirs <--seen-- any
+       +-- conflict, or outcome unknown: read again; `leads_until` stays as it is
+
+No two processes ever have the same identity. So a Lease with our identity was written by this process.
+"""
+
+import math
+from datetime import datetime
+from typing import TypeAlias
+
+import attrs
+
+from fivespot.adapters.kube.runtime.election.lease import Record
+from fivespot.adapters.kube.runtime.watch_state import older
+from fivespot.core.errors import InvalidSpec
+
+_NEVER = float("-inf")
+_JITTER = 1.2
+"""A renewal may be late by this factor of retry_period, and still has to be in time for renew_deadline."""
+
+
+@attrs.frozen(kw_only=True)
+class Timing:
+    """How long leadership lasts without a renewal; all in seconds. The defaults are Kubernetes' own.
+
+    Attributes:
+        lease_duration: others take over when the Lease has not changed for so long.
+        renew_deadline: the leader stops so long after it sent its last successful renewal.
+        retry_period: between renewals, and between tries to become leader.
+    """
+
+    lease_duration: float = 15.0
+    renew_deadline: float = 10.0
+    retry_period: float = 2.0
+
+    def __attrs_post_init__(self) -> None:
+        """Check that the durations fit together.
+
+        Raises:
+            InvalidSpec: names the field, its value and the remedy.
+        """
+        for name, value in attrs.asdict(self).items():
+            if not 0 < value < math.inf:
+                raise InvalidSpec(name, value, "write a positive number of seconds")
+        if self.lease_duration <= self.renew_deadline:
+            remedy = (
+                f"it has to be longer than renew_deadline ({self.renew_deadline:g} s), "
+                "so that a leader has stopped before another one begins"
+            )
+            raise InvalidSpec("lease_duration", self.lease_duration, remedy)
+        if self.renew_deadline <= _JITTER * self.retry_period:
+            remedy = (
+                f"it has to be longer than {_JITTER:g} times retry_period ({self.retry_period:g} s), "
+                "so that a leader can renew in time"
+            )
+            raise InvalidSpec("renew_deadline", self.renew_deadline, remedy)
+
+
+@attrs.frozen
+class Read:
+    """The Lease has to be read."""
+
+
+@attrs.frozen
+class Write:
+    """The Lease has to be written, now.
+
+    Attributes:
+        record: what to write. The write replaces the record's version; without a version, it creates the Lease.
+        sent: the reading of the monotonic clock before the write is sent.
+    """
+
+    record: Record
+    sent: float
+
+
+@attrs.frozen
+class Wait:
+    """There is nothing to do until this reading of the monotonic clock, unless the Lease changes."""
+
+    until: float
+
+
+Step: TypeAlias = Read | Write | Wait
+
+
+class Electing:
+    """One candidate. At most one write is in flight at a time.
+
+    Args:
+        identity: unique to this process; no earlier or later process has the same.
+        timing: how long leadership lasts, and how often it is renewed.
+
+    Attributes:
+        record: the Lease as last seen; None if it does not exist or was never seen.
+        led: whether this candidate has ever led.
+        leads_until: the reading of the monotonic clock at which leadership ends without a renewal.
+    """
+
+    def __init__(self, identity: str, timing: Timing) -> None:
+        self.identity = identity
+        self.timing = timing
+        self.record: Record | None = None
+        self.led = False
+        self.leads_until = _NEVER
+        # The latest version seen. It stays when the Lease is deleted, because another candidate may create it again.
+        self._newest = ""
+        # Whether `record` may be current. If not, the next step is a read.
+        self._known = False
+        self._free_at = _NEVER
+        self._next_read = _NEVER
+        self._next_write = _NEVER
+        # Whether the Lease was seen without us as its holder since the last write was sent.
+        self._overtaken = False
+
+    def leads(self, now: float) -> bool:
+        """Whether this candidate leads at this reading of its monotonic clock."""
+        return now < self.leads_until
+
+    def step(self, now: float, at: datetime) -> Step:
+        """Return the next step. The caller has to send a Write, and report its result, before the next call.
+
+        Args:
+            now: the monotonic clock.
+            at: the wall clock, for the times in the Lease. They are for people only.
+        """
+        if not self._known:
+            return Read() if now >= self._next_read else Wait(self._next_read)
+        when = max(self._free_at, self._next_write)
+        if now < when:
+            return Wait(when)
+        self._next_write = now + self.timing.retry_period
+        self._overtaken = False
+        return Write(self._claim(at), now)
+
+    def seen(self, record: Record | None, now: float) -> None:
+        """Report the Lease as a read, a watch or the answer to a write has returned it.
+
+        Args:
+            record: the Lease; None if it does not exist. A version older than the latest one seen is ignored.
+            now: the monotonic clock *after* the Lease was received.
+        """
+        before = self.record
+        if record is not None:
+            if older(record.version, self._newest):
+                return
+            self._newest = record.version
+        self._known = True
+        if record is None:
+            if before is not None:
+                self._vanished(before, now)
+        elif before is None or record.version != before.version:
+            self._changed(record, now)
+
+    def written(self, write: Write, record: Record, now: float) -> None:
+        """Report a successful write; `record` is the server's answer."""
+        overtaken = self._overtaken
+        self.seen(record, now)
+        if overtaken:
+            # Another candidate updated the Lease before our response arrived.
+            self._known = False
+            return
+        self.leads_until = write.sent + self.timing.renew_deadline
+        self.led = True
+
+    def doubted(self) -> None:
+        """Report a write that met another version, or may have been applied: the Lease is read before the next write."""
+        self._known = False
+
+    def unread(self, now: float) -> None:
+        """Report a failed read: it is retried after `retry_period`."""
+        self._next_read = now + self.timing.retry_period
+
+    def resign(self, now: float) -> Write | None:
+        """Stop leading. Return the write that releases the Lease; None if this process does not hold it."""
+        self.leads_until = _NEVER
+        if self.record is None or self.record.holder != self.identity:
+            return None
+        return Write(attrs.evolve(self.record, holder=""), now)
+
+    def _claim(self, at: datetime) -> Record:
+        before = self.record or Record()
+        mine = before.holder == self.identity
+        first = self.record is None
+        return attrs.evolve(
+            before,
+            holder=self.identity,
+            duration=math.ceil(self.timing.lease_duration),
+            transitions=before.transitions + (0 if mine or first else 1),
+            acquired=before.acquired if mine and before.acquired is not None else at,
+            renewed=at,
+        )
+
+    def _changed(self, record: Record, now: float) -> None:
+        self.record = record
+        if record.holder == self.identity:
+            self._free_at = _NEVER
+            return
+        self.leads_until = _NEVER
+        self._overtaken = True
+        self._free_at = now + self._patience(record) if record.holder else _NEVER
+
+    def _vanished(self, before: Record, now: float) -> None:
+        """Handle a deleted Lease. Its holder may not know about the deletion yet, so other candidates have to wait."""
+        self.record = None
+        # Wait also if the Lease was free when last seen: another candidate may have acquired it since.
+        held = before.holder != self.identity
+        self._free_at = now + self._patience(before) if held else _NEVER
+
+    def _patience(self, record: Record) -> float:
+        # The holder may have another lease_duration than this process; the longer one counts.
+        return max(float(record.duration), self.timing.lease_duration)

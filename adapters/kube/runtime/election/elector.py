@@ -1,0 +1,255 @@
+"""Leader election: acquires, renews and releases a Lease. `election_state` decides each step.
+
+The Lease is also watched, so that a released Lease is acquired at once. It is written by PUT, not by patch: the API
+server refuses a PUT of a Lease without a resourceVersion, but would apply such a patch.
+"""
+
+import asyncio
+import contextlib
+import logging
+
+from fivespot.adapters.clock import event_or_time
+from fivespot.adapters.kube.client.errors import (
+    AlreadyExists,
+    ApiError,
+    Conflict,
+    Forbidden,
+    LeadershipLost,
+    NotFound,
+    Unauthorized,
+    Unavailable,
+)
+from fivespot.adapters.kube.client.operations import Operations
+from fivespot.adapters.kube.client.resources import LEASES, Object
+from fivespot.adapters.kube.runtime.election.election_state import Electing, Read, Timing, Wait, Write
+from fivespot.adapters.kube.runtime.election.lease import Record, lease_body, read_lease
+from fivespot.adapters.kube.runtime.reflector import Reflector
+from fivespot.adapters.kube.runtime.watch_state import Key, whole
+from fivespot.core.errors import FivespotError
+from fivespot.core.ports import Clock
+
+_LOG = logging.getLogger(__name__)
+_RELEASE_SECONDS = 2.0
+"""Seconds for releasing the Lease. If that fails, the Lease expires, and the next leader starts later."""
+
+
+class LeaseNamespaceMissing(FivespotError):  # noqa: N818 - a fact about the cluster
+    """The namespace of the Lease does not exist."""
+
+
+class Elector:
+    """One candidate for one Lease. After it has lost leadership, the process has to restart.
+
+    Args:
+        gateway: operations that do not wait for other requests (`Gateway.unfenced`).
+        clock: its `monotonic` should advance while the machine is suspended, because others take over meanwhile.
+        identity: unique to this process.
+        namespace: of the Lease.
+        name: of the Lease.
+        timing: how long leadership lasts, and how often it is renewed.
+    """
+
+    def __init__(
+        self,
+        gateway: Operations,
+        clock: Clock,
+        *,
+        identity: str,
+        namespace: str,
+        name: str,
+        timing: Timing,
+    ) -> None:
+        self._gateway = gateway
+        self._clock = clock
+        self._namespace, self._name = namespace, name
+        self._electing = Electing(identity, timing)
+        self._standing = asyncio.Event()
+        self._won = asyncio.Event()
+        self._news = asyncio.Event()
+        self._leader = ""
+        self._fault = ""
+        self._reflector: Reflector[Object] = Reflector(
+            gateway,
+            LEASES,
+            clock=clock,
+            read=whole,
+            namespace=namespace,
+            field_selector=f"metadata.name={name}",
+            on_change=self._changed,
+        )
+
+    def leads(self) -> bool:
+        """Whether this process is the leader now."""
+        return self._electing.leads(self._clock.monotonic())
+
+    def left(self) -> float:
+        """Return the seconds of leadership that are left. This is the fence for writes (`http.Fence`).
+
+        Raises:
+            LeadershipLost: this process does not lead.
+        """
+        left = self._electing.leads_until - self._clock.monotonic()
+        if left <= 0:
+            raise self._lost()
+        return left
+
+    async def won(self) -> None:
+        """Stand for election, and return when this process leads. `run` does nothing before this is called."""
+        self._standing.set()
+        await self._won.wait()
+
+    async def run(self) -> None:
+        """Acquire the Lease, and renew it until cancelled.
+
+        If a permission is missing or the server does not answer, log that and retry.
+
+        Raises:
+            LeadershipLost: this process led, and no longer does.
+            LeaseNamespaceMissing: the namespace does not exist.
+        """
+        await self._standing.wait()
+        _LOG.info("trying to acquire the Lease as %s", self._electing.identity, extra={"lease": self._shown})
+        following = asyncio.create_task(self._reflector.run(), name=f"follow Lease {self._shown}")
+        try:
+            while True:
+                self._news.clear()
+                until = await self._step()
+                if self.leads():
+                    until = min(until, self._electing.leads_until)
+                elif self._electing.led:
+                    raise self._lost()
+                await self._wait(until)
+        finally:
+            following.cancel()
+            await asyncio.gather(following, return_exceptions=True)
+
+    async def release(self) -> None:
+        """Release the Lease, so that the next leader starts at once. `run` and all writes must have ended."""
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(_RELEASE_SECONDS):
+                while (write := self._electing.resign(self._clock.monotonic())) is not None:
+                    try:
+                        await self._put(write)
+                    except Conflict:
+                        # A cancelled renewal was applied after all: read the new version and try again.
+                        await self._read()
+                    except ApiError as error:
+                        _LOG.info(
+                            "the Lease could not be released, and expires by itself: %s",
+                            error,
+                            extra={"lease": self._shown},
+                        )
+                        return
+                    else:
+                        _LOG.info("leadership is released", extra={"lease": self._shown})
+                        return
+
+    @property
+    def _shown(self) -> str:
+        return f"{self._namespace}/{self._name}"
+
+    def _changed(self, _key: Key, _old: Object | None, new: Object | None) -> None:
+        self._seen(read_lease(new) if new is not None else None)
+        self._news.set()
+
+    def _seen(self, record: Record | None) -> None:
+        self._electing.seen(record, self._clock.monotonic())
+        self._tell()
+
+    async def _step(self) -> float:
+        """Do the next step of the election. Return when the following one is due, on the monotonic clock."""
+        match step := self._electing.step(self._clock.monotonic(), self._clock.now()):
+            case Wait():
+                return step.until
+            case Read():
+                await self._read()
+            case Write():
+                await self._write(step)
+        return self._clock.monotonic()
+
+    async def _read(self) -> None:
+        try:
+            async with asyncio.timeout(self._patience()):
+                body = await self._gateway.get(LEASES, self._namespace, self._name)
+        except NotFound:
+            self._seen(None)
+        except (ApiError, TimeoutError) as error:
+            self._electing.unread(self._clock.monotonic())
+            self._failed(error)
+        else:
+            self._seen(read_lease(body))
+
+    async def _write(self, write: Write) -> None:
+        try:
+            async with asyncio.timeout(self._patience()):
+                answer = await self._put(write)
+        except (Conflict, AlreadyExists):
+            self._electing.doubted()
+        except NotFound as error:
+            if not write.record.version:
+                message = (
+                    f"Lease {self._shown} cannot be created: {error.message}; create the namespace, "
+                    "or name another one with --lease-namespace"
+                )
+                raise LeaseNamespaceMissing(message) from error
+            self._electing.doubted()
+        except (Unavailable, TimeoutError) as error:
+            self._electing.doubted()
+            self._failed(error)
+        except ApiError as error:
+            self._failed(error)
+        else:
+            self._fault = ""
+            self._electing.written(write, read_lease(answer), self._clock.monotonic())
+            self._tell()
+
+    async def _put(self, write: Write) -> Object:
+        body = lease_body(write.record, self._namespace, self._name)
+        if write.record.version:
+            return await self._gateway.update(LEASES, self._namespace, body)
+        return await self._gateway.create(LEASES, self._namespace, body)
+
+    def _patience(self) -> float:
+        """Return the timeout of one request in seconds. After a dead connection, there must be time for a second try."""
+        half = self._electing.timing.renew_deadline / 2
+        left = self._electing.leads_until - self._clock.monotonic()
+        return min(half, left) if left > 0 else half
+
+    async def _wait(self, until: float) -> None:
+        if until <= self._clock.monotonic():
+            return
+        await event_or_time(self._news, self._clock, until)
+
+    def _tell(self) -> None:
+        """Log a change of leader, and wake `won` if this process leads."""
+        if self.leads():
+            if not self._won.is_set():
+                _LOG.info("leading", extra={"lease": self._shown})
+            self._won.set()
+        holder = self._electing.record.holder if self._electing.record is not None else ""
+        if holder not in ("", self._leader, self._electing.identity):
+            _LOG.info("standby: %s is the leader", holder, extra={"lease": self._shown})
+        self._leader = holder
+
+    def _failed(self, error: ApiError | TimeoutError) -> None:
+        said = str(error) or "the API server did not respond in time"
+        # A person has to fix missing permissions, so warn about them. A standby retries every few seconds, so log a
+        # repeated error only at DEBUG.
+        level = logging.WARNING if isinstance(error, Forbidden | Unauthorized) else logging.INFO
+        _LOG.log(level if said != self._fault else logging.DEBUG, "%s", said, extra={"lease": self._shown})
+        self._fault = said
+
+    def _lost(self) -> LeadershipLost:
+        record, deadline = self._electing.record, self._electing.timing.renew_deadline
+        if not self._electing.led:
+            why = "it was never acquired"
+        elif record is not None and record.holder not in ("", self._electing.identity):
+            why = f"{record.holder} is the leader now"
+        elif record is not None and not record.holder:
+            why = "it was released"
+        else:
+            why = f"it could not be renewed within {deadline:g} s"
+            why += f": {self._fault}" if self._fault else ""
+        return LeadershipLost(
+            f"leadership is lost (Lease {self._shown}): {why}; restart this process to make it a standby"
+        )

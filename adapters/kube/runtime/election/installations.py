@@ -1,0 +1,93 @@
+"""Detects another installation of 5-Spot: a Lease of the same name in another namespace, which its holder renews.
+
+Each release of a Helm chart has a Lease in its own namespace, but every leader acts on all machines of the cluster. Two
+would rewrite each other's statuses without end.
+"""
+
+import logging
+from random import Random
+from typing import Final
+
+from fivespot.adapters.kube.client.errors import ApiError, Forbidden, LeadershipLost
+from fivespot.adapters.kube.client.operations import Operations
+from fivespot.adapters.kube.client.resources import LEASES
+from fivespot.adapters.kube.runtime.election.election_state import Timing
+from fivespot.adapters.kube.runtime.election.lease import read_lease
+from fivespot.core.ports import Clock
+
+_LOG: Final = logging.getLogger(__name__)
+_REMEDY: Final = "5-Spot is installed twice; uninstall one of the two"
+
+
+class OtherInstallations:
+    """The Leases of one name in all namespaces but ours.
+
+    Args:
+        gateway: operations that do not wait for other requests (`Gateway.unfenced`).
+        clock: measures for how long a Lease has not been renewed.
+        namespace: ours.
+        name: of the Leases.
+        timing: of our Lease.
+    """
+
+    def __init__(
+        self, gateway: Operations, clock: Clock, *, namespace: str, name: str, timing: Timing
+    ) -> None:
+        self._gateway = gateway
+        self._clock = clock
+        self._namespace, self._name = namespace, name
+        self._period = timing.renew_deadline / 2
+        # Longer than a standby of the other installation needs to take over. Random, so that two installations differ.
+        self._patience = timing.lease_duration * (2 + Random().random())  # noqa: S311 - jitter, not a secret
+        self._seen: dict[str, tuple[str, float]] = {}
+        self._told = ""
+
+    async def stand_by(self) -> None:
+        """Return when no other installation leads."""
+        while True:
+            try:
+                leader = await self._leader()
+            except ApiError as error:
+                _LOG.info("%s", error)
+            else:
+                if not leader:
+                    return
+                if leader != self._told:
+                    _LOG.warning("standby: %s. %s", leader, _REMEDY)
+                self._told = leader
+            await self._clock.sleep_until(self._clock.monotonic() + self._period)
+
+    async def refuse_second(self) -> None:
+        """Check again after this process has acquired its Lease.
+
+        If two installations start at the same time, at least one of them sees the other now.
+
+        Raises:
+            LeadershipLost: another installation leads.
+        """
+        if leader := await self._leader():
+            message = f"{leader}. {_REMEDY}"
+            raise LeadershipLost(message)
+
+    async def _leader(self) -> str:
+        """Return a sentence that names another installation's leader; empty if there is none.
+
+        A Lease that has not changed for `_patience` seconds has no leader.
+        """
+        try:
+            listed = await self._gateway.list(LEASES, field_selector=f"metadata.name={self._name}")
+        except Forbidden as error:
+            _LOG.warning("could not check whether 5-Spot is installed twice: %s", error)
+            return ""
+        now, found = self._clock.monotonic(), ""
+        for item in listed.each():
+            namespace, record = str(item["metadata"].get("namespace")), read_lease(item)
+            if namespace == self._namespace or not record.holder:
+                continue
+            version, since = self._seen.get(namespace, ("", now))
+            if version != record.version:
+                since = now
+            self._seen[namespace] = (record.version, since)
+            if now - since < self._patience:
+                found = f"{record.holder} is the leader, by Lease {namespace}/{self._name}"
+        return found

@@ -1,0 +1,232 @@
+"""Publishes Kubernetes Events about our objects.
+
+`record` never blocks and never raises. The queue is bounded: an Event that does not fit is dropped. An Event that the server
+refuses is logged and dropped. An Event that repeats within SERIES seconds becomes one Event with a count, as in client-go.
+"""
+
+import asyncio
+import logging
+import secrets
+import socket
+from collections.abc import Awaitable, Callable
+from datetime import datetime
+from typing import Final
+
+import attrs
+
+from fivespot.adapters.kube.client.errors import ApiError, LeadershipLost, NotFound
+from fivespot.adapters.kube.client.operations import Operations
+from fivespot.adapters.kube.client.resources import EVENTS, Object
+from fivespot.adapters.kube.runtime.election.lease import micro_time
+from fivespot.core.api.common import Metadata
+from fivespot.core.decision.actions import Event
+from fivespot.core.ports import Clock
+
+_LOG: Final = logging.getLogger(__name__)
+SERIES: Final = 360.0
+"""Seconds after which an equal Event starts a new series (client-go, `tools/events/event_broadcaster.go`)."""
+_WAITING: Final = 20_000
+"""The most Events in the queue, of a few KB each. A whole fleet may report within one second."""
+FINISH_SECONDS: Final = 2.0
+"""Seconds for which waiting Events are published at shutdown. Limited so that the Lease is released promptly."""
+# Bounds of the API server (pkg/apis/core/validation/events.go), in bytes.
+_NOTE_BYTES: Final = 1024
+_INSTANCE_BYTES: Final = 128
+# Leaves room for the random part in a name of at most 253 characters.
+_NAME_LENGTH: Final = 220
+_SWEEP: Final = 1024
+
+
+@attrs.frozen(kw_only=True)
+class _Said:
+    """The fields that make two Events equal."""
+
+    uid: str
+    type: str
+    reason: str
+    note: str
+
+
+@attrs.define(kw_only=True, eq=False)
+class _Series:
+    """One Event and its repetitions.
+
+    Attributes:
+        name: of the Event.
+        count: how often it has happened.
+        last: when it last happened, by the monotonic clock.
+        first, at: when it first and last happened, as instants.
+        stored: whether the server has it.
+        waiting: whether it is in the queue. A repetition then only increases `count`.
+    """
+
+    said: _Said
+    about: Metadata
+    api_version: str
+    kind: str
+    name: str
+    last: float
+    first: datetime
+    at: datetime
+    count: int = 0
+    stored: bool = False
+    waiting: bool = False
+
+
+class EventRecorder:
+    """Publishes Events from a bounded queue.
+
+    Args:
+        gateway: sends the requests.
+        clock: `now` for the times in Events, `monotonic` to find repetitions.
+        controller: the name of the reporting controller, and of the field manager.
+        on_dropped: called for each Event that did not fit into the queue, or still waited at the end.
+        turn: awaited before each is published, so that more urgent writes go first.
+    """
+
+    def __init__(
+        self,
+        gateway: Operations,
+        clock: Clock,
+        controller: str,
+        *,
+        on_dropped: Callable[[], None] | None = None,
+        turn: Callable[[], Awaitable[object]] | None = None,
+    ) -> None:
+        self._gateway = gateway
+        self._clock = clock
+        self._controller = controller
+        self._queue: asyncio.Queue[_Series] = asyncio.Queue(_WAITING)
+        self._turn = turn
+        self._series: dict[_Said, _Series] = {}
+        self._sweep_at = _SWEEP
+        self._on_dropped = on_dropped or (lambda: None)
+        self._ends: float | None = None
+
+    def record(self, about: Metadata, api_version: str, kind: str, event: Event) -> None:
+        """Enqueue an Event about an object. `kubectl describe` finds it by the object's uid."""
+        note = _cut(event.message, _NOTE_BYTES)
+        said = _Said(uid=about.uid, type=event.severity.value, reason=event.reason, note=note)
+        now, at = self._clock.monotonic(), self._clock.now()
+        series = self._series.get(said)
+        if series is None or now - series.last >= SERIES:
+            self._sweep(now)
+            series = self._series[said] = _Series(
+                said=said,
+                about=about,
+                api_version=api_version,
+                kind=kind,
+                name=f"{about.name[:_NAME_LENGTH]}.{secrets.token_hex(8)}",
+                last=now,
+                first=at,
+                at=at,
+            )
+        series.count += 1
+        series.last, series.at = now, at
+        if series.waiting:
+            return
+        try:
+            self._queue.put_nowait(series)
+            series.waiting = True
+        except asyncio.QueueFull:
+            self._on_dropped()
+
+    def _sweep(self, now: float) -> None:
+        """Remove ended series, each time the number of series has doubled."""
+        if len(self._series) >= self._sweep_at:
+            self._series = {said: found for said, found in self._series.items() if now - found.last < SERIES}
+            self._sweep_at = max(_SWEEP, 2 * len(self._series))
+
+    def stop(self) -> None:
+        """Publish waiting Events for at most FINISH_SECONDS from now."""
+        self._ends = asyncio.get_running_loop().time() + FINISH_SECONDS
+
+    async def finish(self) -> None:
+        """Wait until `run` has published all waiting Events. When the time after `stop` is up, drop the rest."""
+        try:
+            async with asyncio.timeout_at(self._ends):
+                await self._queue.join()
+        except TimeoutError:
+            waiting = self._queue.qsize()
+            _LOG.warning("dropped %d Events that were not published before the shutdown", waiting)
+            for _ in range(waiting):
+                self._queue.get_nowait()
+                self._on_dropped()
+
+    async def run(self) -> None:
+        """Publish until cancelled.
+
+        Raises:
+            LeadershipLost: this process no longer leads.
+        """
+        while True:
+            series = await self._queue.get()
+            if self._turn is not None:
+                await self._turn()
+            series.waiting = False
+            try:
+                await self._publish(series)
+            except LeadershipLost:
+                raise
+            except ApiError as error:
+                _LOG.warning("an Event could not be published: %s", error)
+                self._forget(series)
+            except Exception:  # noqa: BLE001 - an Event must not stop the work that it reports
+                _LOG.exception("unexpected error while publishing an Event")
+                self._forget(series)
+            self._queue.task_done()
+
+    def _forget(self, series: _Series) -> None:
+        """End a series, because the server may not have the Event. The next repetition starts a new one."""
+        if self._series.get(series.said) is series:
+            del self._series[series.said]
+
+    async def _publish(self, series: _Series) -> None:
+        body = self._body(series)
+        namespace = body["metadata"]["namespace"]
+        # An Event that happened once has no series.
+        repeated = (
+            {"count": series.count, "lastObservedTime": micro_time(series.at)} if series.count > 1 else None
+        )
+        if series.stored:
+            try:
+                await self._gateway.merge_patch(
+                    EVENTS, namespace, series.name, {"series": repeated}, field_manager=self._controller
+                )
+            except NotFound:
+                # The server deletes Events after an hour, and users may delete them: create the Event again.
+                pass
+            else:
+                return
+        if repeated is not None:
+            body["series"] = repeated
+        await self._gateway.create(EVENTS, namespace, body, field_manager=self._controller)
+        series.stored = True
+
+    def _body(self, series: _Series) -> Object:
+        said, about = series.said, series.about
+        return {
+            "apiVersion": EVENTS.api_version,
+            "kind": EVENTS.kind,
+            # The Events of a cluster-wide object are in this namespace (client-go).
+            "metadata": {"name": series.name, "namespace": about.namespace or "default"},
+            "eventTime": micro_time(series.first),
+            "reportingController": self._controller,
+            "reportingInstance": _cut(socket.gethostname(), _INSTANCE_BYTES),
+            "action": said.reason,
+            "reason": said.reason,
+            "type": said.type,
+            "note": said.note,
+            "regarding": {
+                "apiVersion": series.api_version,
+                "kind": series.kind,
+                "namespace": about.namespace,
+                "name": about.name,
+                "uid": about.uid,
+            },
+        }
+
+
+def _cut(text: str, size: int) -> str:
+    """Return at most `size` bytes of the text in UTF-8, without a partial character."""
+    return text.encode()[:size].decode(errors="ignore")

@@ -1,0 +1,275 @@
+"""A cache of one resource, kept current by a list and then by watches.
+
+The reflector never waits for the users of the cache: it updates the cache and calls `on_change`, which enqueues a key and
+returns. `watch_state` decides how an event changes the cache. This module sends the requests, waits between them and calls
+the callbacks. `control` chooses the resources.
+"""
+
+import logging
+from asyncio import Event
+from collections import Counter
+from collections.abc import Callable
+from contextlib import aclosing
+from random import Random
+from typing import Generic
+
+from fivespot.adapters.kube.client.backoff import STREAM
+from fivespot.adapters.kube.client.errors import ApiError, Forbidden, Gone, NotFound, Unauthorized
+from fivespot.adapters.kube.client.operations import Operations
+from fivespot.adapters.kube.client.resources import Object, Resource
+from fivespot.adapters.kube.runtime.watch_state import Change, Key, Read, Tokens, V, Watching, no_tokens
+from fivespot.core.ports import Clock
+
+_LOG = logging.getLogger(__name__)
+
+SHORTEST, LONGEST = 120.0, 240.0
+"""Limits of a watch's timeout in seconds. Each watch has a random timeout, so that they do not all end together."""
+LOOK_AGAIN = 30.0
+"""Seconds, plus or minus 20 %, after which a kind that is not served is listed again."""
+_PATIENCE = 60.0
+"""The longest Retry-After that is respected, in seconds: a wrong header must not stop the reflector for good."""
+_MOMENT = 0.5
+"""Seconds before the watch of a `brief` reflector. It saves a connection if the cache is not needed any more by then."""
+_SETTLED = 30.0
+"""A watch that lasted so many seconds was healthy, even if no event came."""
+
+
+class Reflector(Generic[V]):
+    """A cache of the objects of one resource, or of those that selectors match.
+
+    Args:
+        gateway: sends the requests.
+        resource: what to list and watch.
+        clock: for pauses and for `age`.
+        read: returns what the cache keeps of an object (`watch_state.whole`: all of it).
+        tokens: returns the tokens by which `by_token` finds an object.
+        namespace: one namespace; None for all.
+        label_selector: such as `app=web`.
+        field_selector: such as `metadata.name=web`.
+        on_change: called after the cache has changed, with the key, the old value and the new value; must not block.
+        on_served_change: called with the new value when `served` changes; must not block.
+        on_end: called with the reason when a watch has ended.
+        on_failing: called after each failure, and after the first success that follows.
+        random: for jitter.
+        lasting: the shortest and the longest timeout of a watch, in seconds.
+        brief: whether the cache is needed at once, and perhaps only for a moment. Then the first list comes from the
+            server's cache, and the watch begins half a second later.
+
+    Attributes:
+        synced: set after the first list, or when the kind is not served.
+        failing: the error of the last try; None if it succeeded.
+        restart_reasons: how many watches have ended, by reason: `end`, `gone`, `error`.
+    """
+
+    def __init__(
+        self,
+        gateway: Operations,
+        resource: Resource,
+        *,
+        clock: Clock,
+        read: Read[V],
+        on_change: Callable[[Key, V | None, V | None], None],
+        on_served_change: Callable[[bool], None] | None = None,
+        on_end: Callable[[str], None] | None = None,
+        on_failing: Callable[[], None] | None = None,
+        namespace: str | None = None,
+        label_selector: str | None = None,
+        field_selector: str | None = None,
+        tokens: Tokens[V] = no_tokens,
+        random: Random | None = None,
+        lasting: tuple[float, float] = (SHORTEST, LONGEST),
+        brief: bool = False,
+    ) -> None:
+        self.resource = resource
+        self.synced = Event()
+        self.failing: ApiError | None = None
+        self.restart_reasons: Counter[str] = Counter()
+        self._gateway = gateway
+        self._clock = clock
+        self._selection = (namespace, label_selector, field_selector)
+        self._on_change = on_change
+        self._on_served_change = on_served_change or (lambda _: None)
+        self._on_end = on_end or (lambda _: None)
+        self._on_failing = on_failing or (lambda: None)
+        self._random = random or Random()  # noqa: S311 - for jitter
+        self._lasting = lasting
+        self._brief = brief
+        self._state = Watching(read, tokens, labelled=label_selector is not None)
+        self._failures = 0
+        # Whether the last watch ended because its version was too old, and none has been healthy since.
+        self._outdated = False
+        self._heard = float("-inf")
+        self._failing_since = float("inf")
+
+    async def run(self) -> None:
+        """List and watch until cancelled."""
+        while True:
+            delay = await self.step()
+            await self._clock.sleep_until(self._clock.monotonic() + delay)
+
+    async def step(self) -> float:
+        """Send one list, or follow one watch until it ends.
+
+        Returns:
+            Seconds to wait before the next step.
+        """
+        if self._state.version is None:
+            return await self._list()
+        return await self._watch(self._state.version)
+
+    @property
+    def served(self) -> bool:
+        """False if the server does not serve the kind. The empty cache then does not mean that no objects exist."""
+        return self._state.served
+
+    @property
+    def age(self) -> float:
+        """Seconds since the server last answered about this resource: a list, an event or a bookmark; infinite before."""
+        return self._clock.monotonic() - self._heard
+
+    @property
+    def failing_for(self) -> float:
+        """Seconds since the first of the failures in a row; 0 if the last try succeeded."""
+        return max(0.0, self._clock.monotonic() - self._failing_since)
+
+    @property
+    def restarts(self) -> int:
+        """How many watches have ended."""
+        return self.restart_reasons.total()
+
+    def __len__(self) -> int:
+        return len(self._state.objects)
+
+    def get(self, namespace: str | None, name: str) -> V | None:
+        """Return the cached value of an object, or None. Do not modify it. It may be stale."""
+        return self._state.objects.get((namespace or "", name))
+
+    def items(self) -> list[V]:
+        """Return all cached values, in no order."""
+        return list(self._state.objects.values())
+
+    def by_token(self, token: str) -> list[V]:
+        """Return the cached values of the objects with a token."""
+        return self._state.by_token(token)
+
+    def feed(self, item: Object) -> None:
+        """Put the answer to our own write into the cache, unless the watch has already delivered a later version.
+
+        The object has to match the selectors: only the server evaluates them.
+        """
+        self._tell(self._state.fed(item))
+
+    def forget(self, namespace: str | None, name: str, uid: str | None = None) -> None:
+        """Remove an object that the server has reported as gone: by a 404, or by a deletion without finalizers."""
+        self._tell(self._state.forgotten((namespace or "", name), uid))
+
+    def is_gone(self, namespace: str | None, name: str) -> bool:
+        """Whether the server has reported the object of this name as deleted. A live read is then unnecessary."""
+        return self._state.is_gone((namespace or "", name))
+
+    def expect(self, namespace: str | None, name: str) -> None:
+        """Discard an earlier deletion of this name, because an object is about to be created."""
+        self._state.expect((namespace or "", name))
+
+    def forget_deletions(self) -> None:
+        """Discard all deletions that were reported so far."""
+        self._state.forget_deletions()
+
+    async def _list(self) -> float:
+        was_served, brief = self._state.served, self._brief and not self.synced.is_set()
+        try:
+            result = await self._gateway.list(self.resource, *self._selection, cached=brief)
+            changes = self._state.listed(result.each(), result.resource_version)
+        except NotFound as error:
+            return self._not_served(error)
+        except ApiError as error:
+            return self._failed(error)
+        self._alive()
+        if not was_served:
+            _LOG.info("the API server now serves this kind", extra={"resource": self.resource.label})
+            self._on_served_change(True)  # noqa: FBT003 - the callback's only argument
+        for change in changes:
+            self._tell(change)
+        self.synced.set()
+        return _MOMENT if brief else 0.0
+
+    async def _watch(self, version: str) -> float:
+        seconds = self._random.uniform(*self._lasting)
+        begun = self._clock.monotonic()
+        delivered, error = False, None
+        try:
+            async with aclosing(
+                self._gateway.watch(
+                    self.resource,
+                    *self._selection,
+                    resource_version=version,
+                    timeout_seconds=seconds,
+                    opened=self._alive,
+                )
+            ) as events:
+                async for event in events:
+                    delivered = True
+                    self._alive()
+                    self._tell(self._state.event(event))
+        except ApiError as raised:
+            error = raised
+        settled = self._clock.monotonic() - begun >= _SETTLED
+        # Events followed by "too old" are no progress, so the back-off must not start again.
+        if settled or (delivered and not isinstance(error, Gone | NotFound)):
+            self._failures, self._outdated = 0, False
+        return self._ended(error)
+
+    def _ended(self, error: ApiError | None) -> float:
+        # A 404 may mean that the kind is no longer served. The next list will tell. The version is useless in both cases.
+        if isinstance(error, Gone | NotFound):
+            self._count("gone")
+            self._state.expired()
+            again, self._outdated = self._outdated, True
+            delay = self._failed(error)
+            # List at once after the first "too old". A server that always answers this must not be asked without a pause.
+            return delay if again else 0.0
+        if error is not None:
+            self._count("error")
+            return self._failed(error)
+        self._count("end")
+        self._failures += 1
+        return STREAM.delay(self._failures, self._random)
+
+    def _count(self, reason: str) -> None:
+        self.restart_reasons[reason] += 1
+        self._on_end(reason)
+
+    def _not_served(self, error: NotFound) -> float:
+        if self._state.unserved():
+            _LOG.warning("%s", error, extra={"resource": self.resource.label})
+            self._on_served_change(False)  # noqa: FBT003 - the callback's only argument
+        self.failing, self._failures, self._failing_since = None, 0, float("inf")
+        self.synced.set()
+        return LOOK_AGAIN * self._random.uniform(0.8, 1.2)
+
+    def _failed(self, error: ApiError) -> float:
+        self._failures += 1
+        self.failing = error
+        self._failing_since = min(self._failing_since, self._clock.monotonic())
+        self._on_failing()
+        # A person has to fix missing permissions, so warn about them. A server that is down comes back without help.
+        # The first failure is no warning: a server that has just started forbids everything until it has read its roles.
+        for_people = isinstance(error, Forbidden | Unauthorized) and self._failures > 1
+        level = logging.WARNING if for_people else logging.INFO
+        _LOG.log(
+            level,
+            "%s; retrying",
+            error,
+            extra={"resource": self.resource.label, "failures": self._failures},
+        )
+        return max(STREAM.delay(self._failures, self._random), min(error.retry_after or 0.0, _PATIENCE))
+
+    def _alive(self) -> None:
+        self._heard = self._clock.monotonic()
+        failed, self.failing, self._failing_since = self.failing is not None, None, float("inf")
+        if failed:
+            self._on_failing()
+
+    def _tell(self, change: Change[V] | None) -> None:
+        if change is not None:
+            self._on_change(change.key, change.old, change.new)

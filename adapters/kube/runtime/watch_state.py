@@ -1,0 +1,292 @@
+"""The state of a reflector: a pure state machine over lists, watch events and our own writes.
+
+The state is a cache and an opaque version. Without a version, the next step is a list, which replaces the cache and
+returns the difference. With a version, the next step is a watch from there. Every event and bookmark advances the
+version. It is dropped when the server says that it is too old (`expired`) or that the kind is not served (`unserved`):
+
+    no version --listed--> version --event, bookmark--> later version
+        ^                     |
+        +-- expired, unserved +
+
+Our own writes enter the cache before the watch delivers them, so that the next reconcile sees them. Such a key is
+*ahead* of the watch until an event has caught up with it. Until then, older events about it are ignored. Versions of
+one resource can be compared as integers (KEP-5504, for Kubernetes 1.35 and later; true of etcd before that). If they
+are not decimal, the last event wins.
+
+The cache keeps what `read` returns for an object, with its uid and version. Ten thousand objects as decoded JSON would
+need 150 MB, and every user of the cache would have to parse them again and again.
+
+The result is a `Change` for each key. There is no I/O, no clock and no callback here.
+"""
+
+import sys
+from collections.abc import Callable, Iterable
+from typing import Any, Generic, NamedTuple, TypeAlias, TypeVar
+
+import attrs
+
+from fivespot.adapters.kube.client.frames import WatchEvent
+from fivespot.adapters.kube.client.resources import Object
+from fivespot.adapters.kube.runtime.index import ReverseIndex
+
+Key: TypeAlias = tuple[str, str]
+"""Namespace and name; the namespace of a cluster-wide object is empty."""
+
+V = TypeVar("V")
+Read: TypeAlias = Callable[[Object, V | None], V]
+"""Returns what the cache keeps of an object, given the previous value of that key. It must not raise."""
+
+
+Tokens: TypeAlias = Callable[[V], Iterable[str]]
+"""Returns the tokens by which an object can be found, in addition to its key; for example a Node's provider id."""
+
+
+_MOST_GONE = 50_000
+
+
+def whole(item: Object, _before: Object | None) -> Object:
+    """Return the whole object, for a cache that keeps everything."""
+    return item
+
+
+def no_tokens(_value: object) -> tuple[str, ...]:
+    """Return no tokens: objects are found by their keys only."""
+    return ()
+
+
+@attrs.frozen
+class Change(Generic[V]):
+    """The cached value of a key before and after a change; None if there is no object."""
+
+    key: Key
+    old: V | None
+    new: V | None
+
+
+class _Stamp(NamedTuple):
+    uid: str
+    version: str
+
+
+class Watching(Generic[V]):
+    """The cache of one resource, and the version that it has reached.
+
+    `labelled` says that the watch has a label selector.
+
+    Attributes:
+        objects: the cache; callers must not modify it.
+        version: where the next watch starts; None if the next step is a list.
+        served: False after the server has said that it does not serve the kind, until a list succeeds.
+    """
+
+    def __init__(self, read: Read[V], tokens: Tokens[V] = no_tokens, *, labelled: bool = False) -> None:
+        self.objects: dict[Key, V] = {}
+        self.version: str | None = None
+        self.served = True
+        self._read = read
+        self._tokens = tokens
+        self._labelled = labelled
+        self._by_token: ReverseIndex[Key, str] = ReverseIndex()
+        self._stamps: dict[Key, _Stamp] = {}
+        self._ahead: set[Key] = set()
+        # Names of objects that the server has reported as deleted. A lost entry costs a live read.
+        self._gone: set[Key] = set()
+        # Deleted objects whose deletion the watch has not delivered yet. A uid is never used again.
+        self._buried: dict[Key, _Stamp] = {}
+        # The last version that the watch has reached. It stays when `version` expires.
+        self._reached = ""
+
+    def listed(self, items: Iterable[Object], version: str) -> list[Change[V]]:
+        """Replace the cache by a list, and return the difference. Keys that are ahead of the list stay.
+
+        If `items` raises, nothing changes.
+        """
+        before, stamps = self.objects, self._stamps
+        after: dict[Key, V] = {}
+        stamped: dict[Key, _Stamp] = {}
+        buried = {key: stamp for key, stamp in self._buried.items() if older(version, stamp.version)}
+        for item in items:
+            if (key := key_of(item)) is None:
+                continue
+            stamp = _stamp(item)
+            if self._is_buried(key, stamp):
+                buried[key] = self._buried[key]
+                continue
+            stamped[key] = stamp
+            kept = key in before and _same(stamps[key], stamp)
+            after[key] = before[key] if kept else self._read(item, before.get(key))
+        ahead = {key for key in self._ahead if older(version, stamps[key].version)}
+        after.update({key: before[key] for key in ahead})
+        stamped.update({key: stamps[key] for key in ahead})
+        self.objects, self._stamps, self.version, self.served = after, stamped, version, True
+        self._ahead, self._buried, self._reached = ahead, buried, version
+        self._gone -= after.keys()
+        changes = [
+            Change(key, old, after.get(key))
+            for key, old in before.items()
+            if key not in after or not _same(stamps[key], stamped[key])
+        ]
+        changes += [Change(key, None, new) for key, new in after.items() if key not in before]
+        for change in changes:
+            self._by_token.put(change.key, self._tokens(change.new) if change.new is not None else ())
+        return changes
+
+    def by_token(self, token: str) -> list[V]:
+        """Return the cached values of the objects with a token."""
+        return [self.objects[key] for key in self._by_token.of(token)]
+
+    def is_gone(self, key: Key) -> bool:
+        """Whether the server has reported the object of this name as deleted, and no other of that name since."""
+        return key in self._gone
+
+    def expect(self, key: Key) -> None:
+        """Discard an earlier deletion: an object may exist from now on, even if the answer to its creation is lost."""
+        self._gone.discard(key)
+
+    def forget_deletions(self) -> None:
+        """Discard all deletions that were reported so far: another process may have created objects since."""
+        self._gone.clear()
+
+    def event(self, event: WatchEvent) -> Change[V] | None:
+        """Apply a watch event. Return None if the cache does not change."""
+        if version := event.resource_version:
+            self.version = self._reached = version
+        if event.type not in ("ADDED", "MODIFIED", "DELETED") or (key := key_of(event.object)) is None:
+            return None
+        if event.type == "DELETED":
+            return self._deleted(key, event.object)
+        return self._seen(key, event.object)
+
+    def fed(self, item: Object) -> Change[V] | None:
+        """Apply the answer to our own write. Return None if the cache does not change."""
+        if not self.served or (key := key_of(item)) is None:
+            return None
+        stamp, old = _stamp(item), self._stamps.get(key)
+        if old is not None and (older(stamp.version, old.version) or _same(old, stamp)):
+            return None
+        if self._is_buried(key, stamp):
+            return None
+        # The watch has passed this version and the cache has no such object: it has been deleted since.
+        if old is None and self._reached and not older(self._reached, stamp.version, unknown=True):
+            return None
+        self._ahead.add(key)
+        return self._put(key, stamp, item)
+
+    def forgotten(self, key: Key, uid: str | None) -> Change[V] | None:
+        """Remove an object that the server has reported as gone. Return None if no object of that name and uid is cached."""
+        stamp = self._stamps.get(key)
+        if stamp is not None and uid is not None and uid != stamp.uid:
+            return None
+        self._note_gone(key)
+        if stamp is None:
+            return None
+        self._buried[key] = stamp
+        return self._drop(key)
+
+    def expired(self) -> None:
+        """Drop the version, which is too old to resume from: the next step is a list. The cache stays until then."""
+        self.version = None
+
+    def unserved(self) -> bool:
+        """Empty the cache because the kind is not served. No `Change` results: the objects may still exist.
+
+        Returns:
+            Whether the kind counted as served before.
+        """
+        news = self.served
+        self.objects, self._stamps, self.version, self.served = {}, {}, None, False
+        self._by_token = ReverseIndex()
+        self._ahead, self._buried, self._reached = set(), {}, ""
+        self._gone.clear()
+        return news
+
+    def _seen(self, key: Key, item: Object) -> Change[V] | None:
+        stamp, old = _stamp(item), self._stamps.get(key)
+        if self._is_buried(key, stamp):
+            return None
+        if old is not None:
+            if key in self._ahead and older(stamp.version, old.version):
+                return None
+            self._ahead.discard(key)
+            if _same(old, stamp):
+                return None
+        self._buried.pop(key, None)
+        return self._put(key, stamp, item)
+
+    def _deleted(self, key: Key, item: Object) -> Change[V] | None:
+        stamp, old = _stamp(item), self._stamps.get(key)
+        if self._is_buried(key, stamp):
+            if self._buried[key].uid == stamp.uid:
+                del self._buried[key]
+            return None
+        if old is None or (key in self._ahead and older(stamp.version, old.version)):
+            return None
+        if not self._labelled or (item.get("metadata") or {}).get("deletionTimestamp"):
+            # The server also reports an object as deleted when it loses the label that the watch selects.
+            self._note_gone(key)
+        return self._drop(key)
+
+    def _note_gone(self, key: Key) -> None:
+        if len(self._gone) >= _MOST_GONE:
+            self._gone.clear()
+        self._gone.add(key)
+
+    def _is_buried(self, key: Key, stamp: _Stamp) -> bool:
+        """Whether a stamp belongs to an object that is known to be deleted, or to an earlier one of that name."""
+        buried = self._buried.get(key)
+        return buried is not None and (buried.uid == stamp.uid or older(stamp.version, buried.version))
+
+    def _put(self, key: Key, stamp: _Stamp, item: Object) -> Change[V]:
+        old = self.objects.get(key)
+        self._gone.discard(key)
+        new = self._read(item, old)
+        self.objects[key], self._stamps[key] = new, stamp
+        self._by_token.put(key, self._tokens(new))
+        return Change(key, old, new)
+
+    def _drop(self, key: Key) -> Change[V]:
+        self._ahead.discard(key)
+        del self._stamps[key]
+        self._by_token.put(key, ())
+        return Change(key, self.objects.pop(key), None)
+
+
+def key_of(item: Object) -> Key | None:
+    """Return the key of an object; None if it has no name. No API server sends such an object."""
+    metadata = item.get("metadata")
+    name = metadata.get("name") if isinstance(metadata, dict) else None
+    if not isinstance(metadata, dict) or not isinstance(name, str) or not name:
+        return None
+    namespace = metadata.get("namespace")
+    return (sys.intern(namespace) if isinstance(namespace, str) else "", sys.intern(name))
+
+
+def version_of(item: Object) -> str:
+    """Return the resourceVersion; empty if there is none."""
+    return _stamp(item).version
+
+
+def _stamp(item: Object) -> _Stamp:
+    metadata = item.get("metadata")
+    found: dict[str, Any] = metadata if isinstance(metadata, dict) else {}
+    uid, version = found.get("uid"), found.get("resourceVersion")
+    # Save memory: other objects refer to this one by the same uid.
+    return _Stamp(
+        sys.intern(uid) if isinstance(uid, str) else "", version if isinstance(version, str) else ""
+    )
+
+
+def older(one: str, other: str, *, unknown: bool = False) -> bool:
+    """Whether version `one` is older than `other`; `unknown` if they cannot be compared."""
+    if not (_decimal(one) and _decimal(other)):
+        return unknown
+    return int(one) < int(other)
+
+
+def _decimal(version: str) -> bool:
+    return version.isascii() and version.isdigit()
+
+
+def _same(old: _Stamp, new: _Stamp) -> bool:
+    """Whether two stamps are the same version of the same object."""
+    return bool(old.version) and old == new

@@ -1,0 +1,341 @@
+"""One stream per kind in use, whatever the number of machines: it starts with the first user and stops with the last."""
+
+import asyncio
+import contextlib
+import logging
+from collections.abc import Callable, Collection, Iterable, Mapping
+from random import Random
+from typing import Any, Final, Generic, TypeAlias
+
+import attrs
+
+from fivespot.adapters.clock import event_or_time
+from fivespot.adapters.kube.client.errors import ApiError, Forbidden, KindNotServed
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import Object, Resource
+from fivespot.adapters.kube.runtime.reflector import Reflector
+from fivespot.adapters.kube.runtime.watch_state import Key, Read, Tokens, V, no_tokens
+from fivespot.adapters.telemetry.health import Check
+from fivespot.adapters.telemetry.metrics import Metrics
+from fivespot.core.errors import FivespotError
+from fivespot.core.ports import Clock
+
+_LOG: Final = logging.getLogger(__name__)
+_LOOK_AGAIN: Final = 30.0
+_TRY_AGAIN: Final = 5.0
+_BETTER: Final = 300.0
+"""Seconds between checks whether the preferred version is served now. Kinds are upgraded once in months."""
+_DENIED: Final = 15.0
+"""Seconds for which a stream may be forbidden before its cache counts as unreliable."""
+_ALIVE: Final = 60.0
+"""Seconds for which a stream may fail before the health checks report it."""
+
+
+@attrs.frozen(kw_only=True)
+class WatchSpec(Generic[V]):
+    """A kind to watch, and which of its objects. Two versions of one kind are one stream.
+
+    Attributes:
+        version: the preferred version. If it is not served, another one is used. The first user's preference counts.
+        namespace: the only namespace to watch; None for all.
+        label: the label that an object must have, with any value.
+        fields: a field selector, as in a URL.
+        brief: see `Reflector`. The first user decides.
+        read: returns what the cache keeps of an object.
+        tokens: returns the index keys of an object, such as its provider id.
+    """
+
+    group: str
+    kind: str
+    version: str | None = attrs.field(default=None, eq=False)
+    namespace: str | None = None
+    label: str | None = None
+    fields: str | None = None
+    brief: bool = attrs.field(default=False, eq=False)
+    read: Read[V] = attrs.field(eq=False, repr=False)
+    tokens: Tokens[V] = attrs.field(default=no_tokens, eq=False, repr=False)
+
+
+Changed: TypeAlias = Callable[[WatchSpec[Any], Key, Any, Any], None]
+"""Called with the stream, an object's key, and its old and new value in the cache. Must not block."""
+StateChanged: TypeAlias = Callable[[WatchSpec[Any], frozenset[str]], None]
+"""Called with a stream and its users when the stream has been synced, or when `served` or `denied` has changed."""
+
+
+@attrs.define(kw_only=True, eq=False)
+class _Running:
+    users: set[str] = attrs.field(factory=set)
+    task: "asyncio.Task[None] | None" = None
+    reflector: Reflector[Any] | None = None
+    served: bool = True
+    denied: Forbidden | None = None
+    fault: FivespotError | None = None
+
+
+class Watches:
+    """The streams in use, with the reflector and the users of each. A kind that is not served is retried every 30 s."""
+
+    def __init__(
+        self,
+        gateway: Gateway,
+        clock: Clock,
+        *,
+        on_change: Changed,
+        on_state: StateChanged,
+        metrics: Metrics | None = None,
+        random: Random | None = None,
+    ) -> None:
+        self._gateway = gateway
+        self._metrics = metrics or Metrics()
+        self._clock = clock
+        self._on_change = on_change
+        self._on_state = on_state
+        self._random = random or Random()  # noqa: S311 - jitter, not a secret
+        self._running: dict[WatchSpec[Any], _Running] = {}
+        self._wanted: dict[str, frozenset[WatchSpec[Any]]] = {}
+        self._stopping: set[asyncio.Task[None]] = set()
+        self._closed = False
+
+    def want(self, user: str, streams: Iterable[WatchSpec[Any]]) -> None:
+        """Set the streams that a user needs from now on. Without streams, the user releases all."""
+        if self._closed:
+            # A stream may still report changes while it is being stopped. They must not start another stream.
+            return
+        wanted = frozenset(streams)
+        before = self._wanted.get(user, frozenset())
+        if wanted:
+            self._wanted[user] = wanted
+        else:
+            self._wanted.pop(user, None)
+        for stream in wanted - before:
+            self._join(user, stream)
+        for stream in before - wanted:
+            self._leave(user, stream)
+
+    def reflector(self, stream: WatchSpec[V]) -> Reflector[V] | None:
+        """Return the cache of a stream; None while its kind is not known to be served."""
+        running = self._running.get(stream)
+        return running.reflector if running is not None else None
+
+    def served(self, stream: WatchSpec[Any]) -> bool:
+        """Return False if the stream is not in use, or the API server has said that it does not serve the kind."""
+        running = self._running.get(stream)
+        if running is None or not running.served:
+            return False
+        return running.reflector is None or running.reflector.served
+
+    def feed(self, stream: WatchSpec[Any], body: Object) -> None:
+        """Put an object that was read or written by name into the cache, if it has the stream's label.
+
+        Without the label it would never leave the cache, because the watch does not report its deletion.
+        """
+        reflector = self.reflector(stream)
+        if reflector is not None and (stream.label is None or stream.label in labels_of(body)):
+            reflector.feed(body)
+
+    def forget_deletions(self) -> None:
+        """Forget the deletions reported so far: another leader may have created the objects again since then."""
+        for running in self._running.values():
+            if running.reflector is not None:
+                running.reflector.forget_deletions()
+
+    def pending(self, stream: WatchSpec[Any]) -> bool:
+        """Return whether the first list of a stream is still awaited, and no error has occurred."""
+        running = self._running.get(stream)
+        if running is None or running.fault or not running.served:
+            return False
+        reflector = running.reflector
+        return reflector is None or (not reflector.synced.is_set() and reflector.failing is None)
+
+    def pending_for(self, user: str) -> bool:
+        """Return whether any stream of a user is pending."""
+        return any(self.pending(stream) for stream in self._wanted.get(user, ()))
+
+    def fault(self, stream: WatchSpec[Any]) -> FivespotError | None:
+        """Return why a stream has no data, or no new data; None if there is no error."""
+        running = self._running.get(stream)
+        if running is None:
+            return None
+        return running.fault or (running.reflector.failing if running.reflector is not None else None)
+
+    def denied(self, stream: WatchSpec[Any]) -> Forbidden | None:
+        """Return the error if a stream has been forbidden for 15 s and does not work again yet, else None.
+
+        Then its cache is stale, and may stay so. A server that is down or too busy recovers by itself, a missing
+        permission does not.
+        """
+        running = self._running.get(stream)
+        return running.denied if running is not None else None
+
+    def checks(self, required: Collection[WatchSpec[Any]] = ()) -> list[Check]:
+        """Return a health check for every stream. A kind that is not served is a problem only if it is required."""
+        return [
+            Check(f"watch {stream.kind}{f'.{stream.group}' if stream.group else ''}", problem)
+            for stream in self._running
+            for problem in [self._problem(stream, required=stream in required)]
+        ]
+
+    def _problem(self, stream: WatchSpec[Any], *, required: bool) -> str:
+        if not self.served(stream):
+            return f"{self.fault(stream) or 'the kind is not served'}" if required else ""
+        if self.pending(stream):
+            return "it has not been read yet"
+        fault = self.fault(stream)
+        reflector = self.reflector(stream)
+        if fault is None or (reflector is not None and reflector.failing_for < _ALIVE):
+            return ""
+        return str(fault)
+
+    async def close(self) -> None:
+        """Stop every stream. Afterwards `want` has no effect."""
+        self._closed = True
+        for running in self._running.values():
+            self._stop(running)
+        self._running.clear()
+        self._wanted.clear()
+        await asyncio.gather(*self._stopping, return_exceptions=True)
+
+    def _join(self, user: str, stream: WatchSpec[Any]) -> None:
+        running = self._running.get(stream)
+        if running is None:
+            running = self._running[stream] = _Running()
+            running.task = asyncio.get_running_loop().create_task(
+                self._run(stream, running), name=f"watch {stream.kind}"
+            )
+        running.users.add(user)
+
+    def _leave(self, user: str, stream: WatchSpec[Any]) -> None:
+        running = self._running[stream]
+        running.users.discard(user)
+        if not running.users:
+            del self._running[stream]
+            self._stop(running)
+
+    def _stop(self, running: _Running) -> None:
+        if running.task is not None:
+            running.task.cancel()
+            self._stopping.add(running.task)
+            running.task.add_done_callback(self._stopping.discard)
+
+    async def _run(self, stream: WatchSpec[Any], running: _Running) -> None:
+        """Resolve the kind and watch its objects, until cancelled. If the kind is not served any more, start again.
+
+        Reuse nothing then: a CRD may come back with another version or another plural.
+        """
+        while True:
+            resource = await self._resolve(stream, running)
+            lost = asyncio.Event()
+            running.reflector = reflector = self._made(stream, running, resource, lost)
+            following = asyncio.get_running_loop().create_task(
+                self._follow(reflector), name=f"follow {resource.label}"
+            )
+            telling = asyncio.get_running_loop().create_task(
+                self._tell_when_synced(stream, running, reflector)
+            )
+            try:
+                await self._until_lost(stream, resource, lost)
+            finally:
+                for task in (following, telling):
+                    task.cancel()
+                await asyncio.gather(following, telling, return_exceptions=True)
+            running.reflector, running.served, running.denied = None, not lost.is_set(), None
+            self._tell(stream, running)
+
+    async def _until_lost(self, stream: WatchSpec[Any], resource: Resource, lost: asyncio.Event) -> None:
+        """Return when the kind is not served any more, or when the preferred version has replaced another one."""
+        while not lost.is_set():
+            if stream.version in (None, resource.version):
+                await lost.wait()
+                return
+            pause = _BETTER * self._random.uniform(0.8, 1.2)
+            await event_or_time(lost, self._clock, self._clock.monotonic() + pause)
+            with contextlib.suppress(ApiError, KindNotServed):
+                if await self._gateway.resolve(stream.group, stream.kind, stream.version) != resource:
+                    return
+
+    async def _follow(self, reflector: Reflector[Any]) -> None:
+        """Run the reflector. Log unexpected errors and run it again: otherwise the cache would become stale unnoticed."""
+        while True:
+            try:
+                await reflector.run()
+            except Exception:  # noqa: BLE001 - no code awaits this task, so an error would end it unnoticed
+                _LOG.exception(
+                    "unexpected error in a watch; restarting it", extra={"resource": reflector.resource.label}
+                )
+            await self._clock.sleep_until(self._clock.monotonic() + _TRY_AGAIN)
+
+    def _made(
+        self, stream: WatchSpec[V], running: _Running, resource: Resource, lost: asyncio.Event
+    ) -> Reflector[V]:
+        return Reflector(
+            self._gateway,
+            resource,
+            namespace=stream.namespace,
+            label_selector=stream.label,
+            field_selector=stream.fields,
+            brief=stream.brief,
+            clock=self._clock,
+            read=stream.read,
+            tokens=stream.tokens,
+            on_change=lambda key, old, new: self._change(stream, key, old, new),
+            on_served_change=lambda served: None if served else lost.set(),
+            on_end=lambda reason: self._metrics.restarted(stream.kind, reason),
+            on_failing=lambda: self._look_whether_denied(stream, running),
+        )
+
+    def _look_whether_denied(self, stream: WatchSpec[Any], running: _Running) -> None:
+        reflector, before = running.reflector, running.denied
+        if reflector is None or reflector.failing is None:
+            running.denied = None
+        elif isinstance(reflector.failing, Forbidden) and reflector.failing_for >= _DENIED:
+            running.denied = reflector.failing
+        if (before is None) is not (running.denied is None):
+            self._tell(stream, running)
+
+    def _change(self, stream: WatchSpec[V], key: Key, old: V | None, new: V | None) -> None:
+        """Report a change. Log unexpected errors: one object must not stop the changes of the others."""
+        try:
+            self._on_change(stream, key, old, new)
+        except Exception:  # noqa: BLE001 - see above
+            _LOG.exception(
+                "unexpected error while processing a change",
+                extra={"kind": stream.kind, "object": "/".join(filter(None, key))},
+            )
+
+    async def _tell_when_synced(
+        self, stream: WatchSpec[Any], running: _Running, reflector: Reflector[Any]
+    ) -> None:
+        await reflector.synced.wait()
+        self._tell(stream, running)
+
+    async def _resolve(self, stream: WatchSpec[Any], running: _Running) -> Resource:
+        fault: FivespotError
+        while True:
+            try:
+                resource = await self._gateway.resolve(stream.group, stream.kind, stream.version)
+            except KindNotServed as error:
+                wait, served, fault = _LOOK_AGAIN, False, error
+            except ApiError as error:
+                # Does not say whether the kind is served.
+                wait, served, fault = _TRY_AGAIN, running.served, error
+            except Exception as error:  # noqa: BLE001 - such as a group that is invalid in a URL path; see _follow
+                wait, served = _LOOK_AGAIN, running.served
+                fault = FivespotError(f"kind {stream.kind} cannot be looked for: {error!r}")
+            else:
+                running.served, running.fault = True, None
+                return resource
+            if (served, str(fault)) != (running.served, str(running.fault)):
+                _LOG.warning("%s", fault)
+                running.served, running.fault = served, fault
+                self._tell(stream, running)
+            # Not earlier: discovery caches for that long that a kind was not found.
+            jitter = self._random.uniform(1.01, 1.2)
+            await self._clock.sleep_until(self._clock.monotonic() + wait * jitter)
+
+    def _tell(self, stream: WatchSpec[Any], running: _Running) -> None:
+        self._on_state(stream, frozenset(running.users))
+
+
+def labels_of(body: Object) -> Mapping[str, str]:
+    """Return an object's labels."""
+    return (body.get("metadata") or {}).get("labels") or {}

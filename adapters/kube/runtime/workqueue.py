@@ -1,0 +1,164 @@
+"""The work queue: `queue_state` with a clock and an event loop.
+
+A worker gets a key with `get`, reconciles it, and calls `forget` after a success or `retry` after a failure. It repeats
+this while `again` is true, and always calls `done` at the end. It stops when `get` returns None.
+
+Only `get` and `quiet` wait. Callbacks may call the other methods. All calls have to come from one event loop.
+"""
+
+import asyncio
+from collections import defaultdict
+from collections.abc import Callable
+from datetime import datetime
+from random import Random
+from typing import Generic
+
+import attrs
+
+from fivespot.adapters.clock import event_or_time
+from fivespot.adapters.kube.client.backoff import WORK, Backoff
+from fivespot.adapters.kube.runtime.queue_state import K, Queue
+from fivespot.core.decision.urgency import Urgency
+from fivespot.core.ports import Clock
+
+
+class WorkQueue(Generic[K]):
+    """A queue of keys. Two workers never process the same key at once.
+
+    Args:
+        clock: `monotonic` and `now` decide when the times of `add_at` are due.
+        backoff: delays between failures of one key.
+        random: for jitter.
+        urgency: returns the urgency of a key that is added without one.
+        waited: called with the seconds that a ready key has waited for a worker.
+    """
+
+    def __init__(
+        self,
+        clock: Clock,
+        *,
+        backoff: Backoff = WORK,
+        random: Random | None = None,
+        urgency: Callable[[K], Urgency] = lambda _: Urgency.CHANGE,
+        waited: Callable[[float], None] | None = None,
+    ) -> None:
+        self._clock = clock
+        self._waited = waited or (lambda _: None)
+        self._since: dict[K, float] = {}
+        self._random = random or Random()  # noqa: S311 - for jitter
+        self._queue: Queue[K] = Queue(backoff, urgency)
+        # In each group of workers, one waits for the clock and for new keys. The others wait in order for its lock.
+        self._watchers: defaultdict[Urgency, _Watcher] = defaultdict(_Watcher)
+        self._closed = False
+        self._drained = asyncio.Event()
+
+    def __len__(self) -> int:
+        """The number of keys that wait for a worker."""
+        return len(self._queue)
+
+    @property
+    def processing(self) -> frozenset[K]:
+        """The keys that workers are processing."""
+        return self._queue.processing
+
+    def add(self, key: K, urgency: Urgency | None = None) -> None:
+        """Enqueue the key. If a worker is processing it, it runs once more afterwards."""
+        self._queue.add(key, urgency)
+        self._since.setdefault(key, self._clock.monotonic())
+        self._notify()
+
+    def add_at(self, key: K, when: float | datetime) -> None:
+        """Enqueue the key at a reading of the clock's `monotonic` (float) or at an instant of its `now` (datetime).
+
+        Of several readings the earliest counts, and of several instants, too. If the wall clock is set, instants follow it.
+        """
+        if isinstance(when, datetime):
+            self._queue.add_on(key, when)
+        else:
+            self._queue.add_at(key, when)
+        self._notify()
+
+    def retry(self, key: K, at_least: float | None = None) -> float:
+        """Requeue a failed key after a back-off that grows with each failure. Return the delay in seconds.
+
+        Args:
+            key: the key.
+            at_least: seconds that a server has asked to wait; limited to the longest back-off.
+        """
+        delay = self._queue.retry(key, self._clock.monotonic(), self._random, at_least or 0.0)
+        self._notify()
+        return delay
+
+    def forget(self, key: K) -> None:
+        """Reset the key's back-off after a success."""
+        self._queue.forget(key)
+
+    def done(self, key: K) -> None:
+        """End the processing of a key, after a success or a failure."""
+        self._queue.done(key)
+        self._notify()
+
+    def close(self) -> None:
+        """Hand out no more keys: waiting and later calls of `get` return None."""
+        self._closed = True
+        self._notify()
+        self._drained.set()
+
+    async def quiet(self) -> None:
+        """Wait until no key waits for a worker, or the queue is closed. For tasks that are less important than the keys."""
+        while len(self._queue) and not self._closed:
+            self._drained.clear()
+            await self._drained.wait()
+
+    def dirty(self, key: K) -> bool:
+        """Whether a key was added again while a worker is processing it."""
+        return self._queue.dirty(key)
+
+    def lower(self, key: K, urgency: Urgency) -> None:
+        """Make a key at most this urgent if it was added again while a worker is processing it."""
+        self._queue.lower(key, urgency)
+
+    def again(self, key: K, least: Urgency = Urgency.ROUTINE) -> bool:
+        """Whether the worker has to process its key again at once: it was added again, and no more urgent key waits.
+
+        `least` is the worker's, as in `get`.
+        """
+        if self._closed or not self._queue.again(key, least):
+            return False
+        self._since.pop(key, None)
+        return True
+
+    async def get(self, least: Urgency = Urgency.ROUTINE) -> K | None:
+        """Return the next key; None if the queue is closed. No other worker gets this key before `done`.
+
+        Keys that are less urgent than `least` are left to other workers, so that this one is free for urgent keys.
+        """
+        watcher = self._watchers[least]
+        async with watcher.turn:
+            while not self._closed:
+                now = self._clock.monotonic()
+                if (key := self._queue.take(now, self._clock.now(), least=least)) is not None:
+                    # A key whose time has just come has no entry in `_since`: it has not waited.
+                    self._waited(now - self._since.pop(key, now))
+                    if not len(self._queue):
+                        self._drained.set()
+                    return key
+                watcher.news.clear()
+                watcher.waits_for = self._queue.next_due(), self._queue.next_date()
+                times = [when for when in watcher.waits_for if when is not None]
+                await event_or_time(watcher.news, self._clock, *times)
+            return None
+
+    def _notify(self) -> None:
+        """Wake the groups of workers for which a key is ready, or whose next appointment has changed."""
+        times = self._queue.next_due(), self._queue.next_date()
+        for least, watcher in self._watchers.items():
+            if self._closed or self._queue.ready(least) or watcher.waits_for != times:
+                watcher.news.set()
+
+
+@attrs.define(eq=False)
+class _Watcher:
+    turn: asyncio.Lock = attrs.field(factory=asyncio.Lock)
+    news: asyncio.Event = attrs.field(factory=asyncio.Event)
+    waits_for: tuple[float | None, datetime | None] = (None, None)

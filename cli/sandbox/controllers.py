@@ -1,0 +1,139 @@
+"""Run the real controllers on the sandbox's cluster."""
+
+import asyncio
+import contextlib
+import os
+import tempfile
+from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
+from datetime import UTC, datetime
+from pathlib import Path
+from typing import Any, Final
+
+import attrs
+import click
+
+from fivespot.adapters.apiserver.refusals import Refused
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.control.machine.controller import MachineController
+from fivespot.adapters.kube.control.provider.controller import provider_controllers
+from fivespot.adapters.sandbox.cluster import Cluster, cluster, run_stand_ins
+from fivespot.adapters.sandbox.virtual_time import VirtualClock
+from fivespot.cli.leading import Controller, no_election
+from fivespot.core.api.allowed import AllowedGroups
+from fivespot.core.fleet import Fleet
+from fivespot.core.names import SYSTEM_NAMESPACE
+from fivespot.core.provider.kinds import PROVIDER_KINDS
+from fivespot.core.simulation.delays import Delays
+from fivespot.core.simulation.prerequisites import missing_objects
+
+_BEGIN: Final = datetime.min.replace(tzinfo=UTC)
+_SYSTEM: Final = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": SYSTEM_NAMESPACE}}
+
+
+@attrs.frozen(kw_only=True)
+class Manifests:
+    """What a sandbox begins with.
+
+    Attributes:
+        fleet: the machines and providers.
+        documents: all objects of the files.
+        allowed: the API groups of the objects that machines may embed.
+    """
+
+    fleet: Fleet
+    documents: Sequence[Mapping[str, Any]]
+    allowed: AllowedGroups
+
+
+@attrs.frozen(kw_only=True)
+class Sandbox:
+    """A cluster with running controllers.
+
+    Attributes:
+        gateway: a client for those who look at the cluster.
+        kubeconfig: the file for kubectl.
+        created: what the manifests lacked.
+        skipped: objects whose kind the server does not serve.
+        failed: ends with an exception if a controller does.
+    """
+
+    cluster: Cluster
+    gateway: Gateway
+    kubeconfig: Path
+    created: Sequence[Mapping[str, Any]]
+    skipped: Sequence[Mapping[str, Any]]
+    failed: "asyncio.Future[None]"
+
+
+@contextlib.asynccontextmanager
+async def sandbox(
+    clock: VirtualClock, manifests: Manifests, kubeconfig: Path | None, delays: Delays
+) -> AsyncIterator[Sandbox]:
+    """Apply the manifests to a new cluster, and run the controllers during the block.
+
+    Args:
+        clock: for the cluster and the controllers.
+        manifests: what to apply.
+        kubeconfig: the file to write; None for a temporary one. It is deleted at the end.
+        delays: how long hosts take to start and stop.
+    """
+    async with cluster(clock) as here:
+        here.serve_kinds(manifests.documents, manifests.allowed)
+        created = missing_objects(manifests.fleet, manifests.documents, here.kubeconfig)
+        here.apply([_SYSTEM, *created])
+        try:
+            skipped = here.apply(manifests.documents)
+        except Refused as refused:
+            raise click.ClickException(refused.status["message"]) from refused
+        with _written(kubeconfig, here.kubeconfig) as file:
+            async with (
+                await Gateway.connect(kubeconfig=file) as gateway,
+                await Gateway.connect(kubeconfig=file) as others,
+            ):
+                working = asyncio.ensure_future(_work(gateway, others, clock, manifests.allowed, delays))
+                try:
+                    yield Sandbox(
+                        cluster=here,
+                        gateway=others,
+                        kubeconfig=file,
+                        created=created,
+                        skipped=skipped,
+                        failed=working,
+                    )
+                finally:
+                    working.cancel()
+                    await asyncio.gather(working, return_exceptions=True)
+
+
+async def _work(
+    gateway: Gateway, others: Gateway, clock: VirtualClock, allowed: AllowedGroups, delays: Delays
+) -> None:
+    """Run the controllers of `5spot controller run` and `5spot provider run`, and the stand-ins, until cancelled."""
+    controllers: list[Controller] = [
+        MachineController(gateway, clock, allowed=allowed, allow_local_child=True),
+        # The user chooses the time, so every time is right.
+        *provider_controllers(PROVIDER_KINDS, gateway, clock, clock_trusted_from=_BEGIN),
+    ]
+    async with asyncio.TaskGroup() as group:
+        for controller in controllers:
+            group.create_task(controller.run(no_election))
+        group.create_task(run_stand_ins(others, clock, delays))
+
+
+@contextlib.contextmanager
+def _written(file: Path | None, text: str) -> Iterator[Path]:
+    """Write a new file that only this user can read, and delete it at the end."""
+    with contextlib.ExitStack() as stack:
+        if file is None:
+            file = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="5spot-"))) / "kubeconfig"
+        try:
+            handle = os.open(file, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
+        except FileExistsError as error:
+            message = f"{file} exists; name a new file with --write-kubeconfig"
+            raise click.ClickException(message) from error
+        except OSError as error:
+            raise click.FileError(str(file), error.strerror or str(error)) from error
+        stack.callback(file.unlink, missing_ok=True)
+        with os.fdopen(handle, "w", encoding="utf-8") as opened:
+            opened.write(text)
+        yield file

@@ -1,0 +1,73 @@
+"""The functions behind `5spot reclaim`: request a reclaim, release a machine, and list the machines that a reclaim keeps out."""
+
+from datetime import datetime
+
+import attrs
+
+from fivespot.core.decision.observation import MachineView
+from fivespot.core.decision.reclaim import held, hold_until, in_progress
+from fivespot.core.errors import FivespotError
+from fivespot.core.instant import format_instant
+
+
+@attrs.frozen(kw_only=True)
+class ReclaimedMachine:
+    """A machine that a reclaim keeps out of its cluster.
+
+    Attributes:
+        leaving: whether the removal has not finished yet.
+        reason: the reason in the request.
+        since: when the controller noticed the request.
+        until: when the hold ends by itself; None if only a release ends it.
+        release: the value of the annotation that releases the machine.
+    """
+
+    namespace: str
+    name: str
+    leaving: bool
+    reason: str
+    since: datetime
+    until: datetime | None
+    release: str
+
+
+def reclaimed(machine: MachineView) -> ReclaimedMachine | None:
+    """Return the reclaim that keeps a machine out of its cluster; None if there is none."""
+    stored, meta = machine.status.reclaim, machine.metadata
+    if stored is None or stored.observed_at is None or not (in_progress(stored) or held(stored)):
+        return None
+    return ReclaimedMachine(
+        namespace=meta.namespace,
+        name=meta.name,
+        leaving=in_progress(stored),
+        reason=stored.reason or "no reason given",
+        since=stored.observed_at,
+        until=hold_until(machine),
+        release=format_instant(stored.observed_at),
+    )
+
+
+def release_command(namespace: str, name: str) -> str:
+    """Return the command that releases a machine."""
+    return f"5spot reclaim release sm/{name} -n {namespace}"
+
+
+def node_to_ask(machine: MachineView) -> tuple[str, str]:
+    """Return name and uid of the Node on which to write a reclaim request for this machine.
+
+    Raises:
+        FivespotError: a request would have no effect; the message says why, and what to do.
+    """
+    meta, node = machine.metadata, machine.status.node_ref
+    found = reclaimed(machine)
+    if found is not None:
+        problem = f"{'is leaving' if found.leaving else 'has left'} the cluster already: {found.reason}"
+    elif not machine.intent.reclaim_enabled:
+        patch = f'kubectl patch sm {meta.name} -n {meta.namespace} --type=merge -p \'{{"spec":{{"reclaim":{{}}}}}}\''
+        problem = f"ignores requests, since it has neither spec.reclaim nor spec.killIfCommands; change that with: {patch}"
+    elif node is None or not node.uid:
+        problem = "has no Node: it is not in a cluster"
+    else:
+        return node.name, node.uid
+    message = f"sm/{meta.name} in namespace {meta.namespace} {problem}"
+    raise FivespotError(message)
