@@ -1,4 +1,4 @@
-# The name of the image, for all folders. docs/operating.md says how to build the image, and how to name it in an overlay.
+# The name of the image, for all folders. docs/installing.md says how to build the image, and how to name it in an overlay.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 images:

@@ -63,7 +63,7 @@ spec:
           initialDelaySeconds: 10
           timeoutSeconds: 5
           failureThreshold: 6
-        # docs/operating.md has the measurements. There is no CPU limit: it would delay changes.
+        # docs/installing.md has the measurements. There is no CPU limit: it would delay changes.
         resources:
           requests:
             cpu: 20m

@@ -32,7 +32,7 @@ def _build(report: Report) -> Path:
 
 
 def _build_image(report: Report) -> Path:
-    """Build the image as docs/operating.md says for a machine without an image registry."""
+    """Build the image as docs/installing.md says for a machine without an image registry."""
     for program in ("buildah", "debootstrap"):
         if shutil.which(program) is None:
             raise ProgramsUnavailable(
