@@ -15,6 +15,7 @@ pytest_plugins = [
     "tests.support.node.pytest_plugin",
     "tests.support.nodeagent.pytest_plugin",
     "tests.support.prometheus.pytest_plugin",
+    "tests.support.provider_crds",
 ]
 
 SLOW_FOLDERS = {"crashes", "live", "packaging", "models"}

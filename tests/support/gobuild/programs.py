@@ -6,7 +6,7 @@ import os
 import sys
 from collections.abc import Callable, Collection
 from contextlib import ExitStack
-from typing import Any, Generic, TypeVar
+from typing import Any, Generic, NoReturn, TypeVar
 
 import attrs
 import pytest
@@ -17,6 +17,13 @@ from tests.support.gobuild.errors import ProgramsUnavailable
 T = TypeVar("T")
 EVERY: list[Programs[Any]] = []
 """The programs of all tiers. A tier's plugin adds its own when it is loaded; `pytest_plugin` prepares them all."""
+
+
+def skip_or_fail(reason: str) -> NoReturn:
+    """Skip a test that this machine cannot run, or fail it if FIVESPOT_REQUIRE_LIVE=1."""
+    if os.environ.get("FIVESPOT_REQUIRE_LIVE") == "1":
+        pytest.fail(reason, pytrace=False)
+    pytest.skip(reason)
 
 
 @attrs.frozen(kw_only=True)
@@ -52,10 +59,7 @@ class Programs(Generic[T]):
         found = self._found(config)
         if not isinstance(found, ProgramsUnavailable):
             return found
-        reason = f"not {self.how} {self.what}: {found}"
-        if os.environ.get("FIVESPOT_REQUIRE_LIVE") == "1":
-            pytest.fail(reason, pytrace=False)
-        pytest.skip(reason)
+        return skip_or_fail(f"not {self.how} {self.what}: {found}")
 
     def _found(self, config: pytest.Config) -> T | ProgramsUnavailable:
         if self._key not in config.stash:

@@ -1,0 +1,49 @@
+"""The real CRDs of Cluster API's providers, from the folder in FIVESPOT_PROVIDER_CRDS. CONTRIBUTING.md says how to fill it.
+
+They have no conversion webhooks here, so write their objects in the version that is stored.
+"""
+
+import os
+from pathlib import Path
+from typing import Final
+
+import pytest
+
+from tests.support.controlplane.controlplane import ControlPlane
+from tests.support.gobuild.programs import skip_or_fail
+
+K0SMOTRON_1, K0SMOTRON_2, METAL3, TINKERBELL = "k0smotron-v1", "k0smotron-v2", "metal3", "tinkerbell"
+"""How the name of each provider's folder begins. A cluster can have only one k0smotron."""
+
+_VARIABLE: Final = "FIVESPOT_PROVIDER_CRDS"
+_CONTRACTS: Final = {
+    METAL3: ("cluster.x-k8s.io/v1beta1=v1beta1", "cluster.x-k8s.io/v1beta2=v1beta2"),
+    TINKERBELL: ("cluster.x-k8s.io/v1beta1=v1beta1", "cluster.x-k8s.io/v1beta2=v1beta1"),
+}
+"""Labels that these providers add only in their releases."""
+
+
+@pytest.fixture(scope="session")
+def real_crds() -> None:
+    """Skips a test without the CRDs before its servers start."""
+    folder(K0SMOTRON_2)
+
+
+def folder(provider: str) -> Path:
+    """Return the folder with a provider's CRDs. Without it, skip the test, or fail it if FIVESPOT_REQUIRE_LIVE=1."""
+    root = os.environ.get(_VARIABLE)
+    if root and (found := sorted(Path(root).resolve().glob(f"{provider}*"))):
+        return found[-1]
+    why = f"{_VARIABLE}={root} has no folder {provider}*" if root else f"{_VARIABLE} is not set"
+    return skip_or_fail(f"not with the real CRDs of providers: {why}; see CONTRIBUTING.md")
+
+
+def install(plane: ControlPlane, *providers: str) -> None:
+    """Install the CRDs of these providers, and wait until they are served."""
+    for provider in providers:
+        # Apply on the server: some CRDs are too long for the annotation that a client-side apply adds.
+        options = ("--server-side", "--force-conflicts", "--validate=false", "--output=name")
+        names = plane.kubectl("apply", *options, "-f", str(folder(provider))).split()
+        if labels := _CONTRACTS.get(provider):
+            plane.kubectl("label", "--overwrite", *names, *labels)
+        plane.kubectl("wait", "--for=condition=Established", "--timeout=300s", *names)
