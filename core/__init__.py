@@ -16,6 +16,7 @@ if TYPE_CHECKING:
     from fivespot.core.decision.policy import Policy
     from fivespot.core.decision.target import Step, Target
     from fivespot.core.decision.verdict import Verdict
+    from fivespot.core.deprecated.pace import Pace
     from fivespot.core.errors import FivespotError, InvalidSpec
     from fivespot.core.explanation import Answer, Explanation, answers, explain, verdicts
     from fivespot.core.fleet import Fleet, Machine, Problem, Provider
@@ -51,6 +52,7 @@ __all__ = [
     "Machine",
     "MachineStory",
     "Observation",
+    "Pace",
     "Phase",
     "PhaseInterval",
     "Policy",
@@ -82,6 +84,7 @@ _HOMES = {
     "decision.policy": ("Policy",),
     "decision.target": ("Step", "Target"),
     "decision.verdict": ("Verdict",),
+    "deprecated.pace": ("Pace",),
     "errors": ("FivespotError", "InvalidSpec"),
     "explanation": ("Answer", "Explanation", "answers", "explain", "verdicts"),
     "fleet": ("Fleet", "Machine", "Problem", "Provider"),

@@ -175,6 +175,9 @@ class Fleet:
             return f"no machine is called so; did you mean {near[0]}?"
         return f"no machine is called so; there are {listed(known, _NAMED) or 'none'}"
 
+    whom_else = suggest_names
+    """Deprecated name of `suggest_names`."""
+
 
 def _defines_ours(body: Mapping[str, Any], kind: str) -> bool:
     """Return whether the document is a CustomResourceDefinition in one of our groups."""

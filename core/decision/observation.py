@@ -20,6 +20,7 @@ from fivespot.core.api.scheduled_machine import (
     SecretKeyReference,
 )
 from fivespot.core.decision.knowledge import Absent, Known
+from fivespot.core.deprecated.fields import DeprecatedObservationFields
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import (
     CORDONED_BY,
@@ -253,7 +254,7 @@ class Failure:
 
 
 @attrs.frozen(kw_only=True)
-class Observation:
+class Observation(DeprecatedObservationFields):
     """One machine and all objects that matter to it. `knowledge.py` explains `Known`.
 
     Attributes:

@@ -4,9 +4,11 @@ from datetime import timedelta
 
 import attrs
 
+from fivespot.core.deprecated.fields import DeprecatedPolicyFields
+
 
 @attrs.frozen(kw_only=True)
-class Policy:
+class Policy(DeprecatedPolicyFields):
     """Settings that apply to all machines.
 
     Attributes:

@@ -1,7 +1,7 @@
 """Simulate a fleet, and return its changes, timelines and hours."""
 
 from collections.abc import Mapping, Sequence
-from datetime import datetime, timedelta
+from datetime import UTC, datetime, timedelta
 from typing import Any
 
 import attrs
@@ -50,13 +50,22 @@ class MachineStory:
     namespace: str
     name: str
     provider: tuple[str, str, str] | None
-    end: datetime
-    _group: MachineGroup
-    _history: History
+    _group: MachineGroup | None = None
+    _history: History | None = None
+    # The deprecated arguments `changes=` and `intervals=` replace the history.
+    _changes: tuple[Change, ...] | None = None
+    _intervals: tuple[PhaseInterval, ...] | None = None
+    end: datetime = attrs.field()
+
+    @end.default
+    def _end_of_intervals(self) -> datetime:
+        return self._intervals[-1].end if self._intervals else datetime.min.replace(tzinfo=UTC)
 
     @property
     def changes(self) -> tuple[Change, ...]:
         """Every change of phase, in order of time."""
+        if self._changes is not None or self._group is None or self._history is None:
+            return self._changes or ()
         key, with_name = f"{self.namespace}/{self.name}", self._group.with_name
         return tuple(
             attrs.evolve(change, cause=with_name(self.name, change.cause))
@@ -66,7 +75,7 @@ class MachineStory:
     @property
     def intervals(self) -> tuple[PhaseInterval, ...]:
         """The phases in order, without those of zero length."""
-        return _phases(self.changes, self.end)
+        return _phases(self.changes, self.end) if self._intervals is None else self._intervals
 
     @property
     def hours_active(self) -> float:
@@ -128,6 +137,8 @@ def simulate(
     end: datetime,
     policy: Policy = DEFAULT_POLICY,
     delays: Delays | None = None,
+    script: Sequence[object] = (),
+    pace: Delays | None = None,
 ) -> Run:
     """Run a fleet from `start` up to, but without, `end`, in virtual time.
 
@@ -137,17 +148,21 @@ def simulate(
         end: aware instant, where it ends, not included.
         policy: the operator's bounds.
         delays: how long hosts take to start and stop.
+        script: reserved; it must be empty.
+        pace: deprecated name of `delays`.
 
     Raises:
         TypeError: a naive datetime.
-        InvalidSpec: `end` is not after `start`.
+        InvalidSpec: `end` is not after `start`, or `script` is not empty.
     """
     start, end = require_aware(start), require_aware(end)
     if end <= start:
         raise InvalidSpec("end", format_instant(end), f"it must be after the start, {format_instant(start)}")
+    if script:
+        raise InvalidSpec("script", script, "this version runs no scripts; leave it empty")
     groups = group_machines(fleet.machines)
     lived = attrs.evolve(fleet, machines=tuple(group.representative for group in groups))
-    world = World.of(lived, start, policy=policy, delays=delays)
+    world = World.of(lived, start, policy=policy, delays=delays or pace)
     world.run(end)
     stories = [
         MachineStory(

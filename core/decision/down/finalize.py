@@ -61,7 +61,7 @@ def finish(context: ReconcileContext) -> Plan:
 def release(context: ReconcileContext) -> Plan:
     """Undo what a removal has begun, because the ScheduledMachine is deleted and its machine stays."""
     capi, node = value_of(context.capi), value_of(context.node)
-    marks = marks_of_removal(capi) if capi is not None else {}
+    marks = marks_of_removal(context, capi) if capi is not None else {}
     undo: list[Action] = []
     if capi is not None and marks:
         undo.append(AnnotateMachine(target=reference(capi), annotations=marks))

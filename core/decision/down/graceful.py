@@ -23,6 +23,7 @@ from fivespot.core.decision.drain import Drain, drain_of
 from fivespot.core.decision.knowledge import Absent, Present, Unknown, gone, value_of
 from fivespot.core.decision.observation import CapiMachineView, NodeView, PodView
 from fivespot.core.decision.plan import Plan, ask, best_effort, required
+from fivespot.core.deprecated.removal import WAITING_FOR_AGENT, agent_wait_ends
 from fivespot.core.instant import later
 from fivespot.core.names import SKIP_REMEDIATION
 
@@ -129,6 +130,8 @@ def _drain(context: ReconcileContext, shutdown: Shutdown, capi: CapiMachineView,
         blocked_by=drain.blocked_by,
         drained_at=(shutdown.drained_at or context.removal_time) if empty else None,
     )
+    if until := agent_wait_ends(context, shutdown):
+        return leaving(context, shutdown, reasons.NODE_DRAINED, WAITING_FOR_AGENT, wakes=(until,))
     if empty:
         return delete_machine(context, shutdown, capi, messages.NODE_EMPTY)
     over = shutdown.drain_deadline is not None and context.removal_time >= shutdown.drain_deadline

@@ -36,6 +36,7 @@ from fivespot.core.decision.up.sync import (
     stale_request,
     unpause,
 )
+from fivespot.core.deprecated.removal import cancelled_shutdown
 from fivespot.core.instant import later
 
 
@@ -439,6 +440,7 @@ def _existing(
         message=message + _changed_spec(context, capi),
         groups=tuple([best_effort(action) for action in actions]),
         events=events,
+        shutdown=cancelled_shutdown(context, capi),
         reclaim=record,
         provisioning=None if ready or _was_ready(context) else _provisioning_status(context, capi, node),
         last_node=last_node(context, node),

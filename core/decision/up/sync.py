@@ -33,6 +33,7 @@ from fivespot.core.decision.observation import CapiMachineView, NodeView
 from fivespot.core.decision.plan import ConditionState, Taints
 from fivespot.core.decision.up.node_agent import set_up_agent
 from fivespot.core.decision.up.taints import TaintPlan, applied_taints, plan_taints
+from fivespot.core.deprecated.removal import empty_marks
 from fivespot.core.names import (
     APPLIED_TAINTS,
     CORDONED_BY,
@@ -58,9 +59,10 @@ def unpause(context: ReconcileContext, capi: CapiMachineView) -> tuple[AnnotateM
     return (AnnotateMachine(target=reference(capi), annotations={UNPAUSED: wake}),)
 
 
-def marks_of_removal(capi: CapiMachineView) -> dict[str, str | None]:
+def marks_of_removal(context: ReconcileContext, capi: CapiMachineView) -> dict[str, str | None]:
     """Return the change that removes the annotations of a removal from the Machine. Those of a user stay."""
-    return {key: None for key in MARKS_OF_REMOVAL if capi.metadata.annotations.get(key) == FIELD_MANAGER}
+    ours = [key for key in MARKS_OF_REMOVAL if capi.metadata.annotations.get(key) == FIELD_MANAGER]
+    return dict.fromkeys([*ours, *empty_marks(context, capi)])
 
 
 def machine_actions(context: ReconcileContext, capi: CapiMachineView) -> tuple[Action, ...]:
@@ -68,7 +70,7 @@ def machine_actions(context: ReconcileContext, capi: CapiMachineView) -> tuple[A
     if context.paused_by is not None:
         return ()
     found: list[Action] = list(unpause(context, capi))
-    if undone := marks_of_removal(capi):
+    if undone := marks_of_removal(context, capi):
         found.append(AnnotateMachine(target=reference(capi), annotations=undone))
     if context.machine.spec is not None:
         template = context.machine.spec.machine_template or EmbeddedMetadata()

@@ -1,0 +1,47 @@
+"""Removals as the first release made them: annotations without a value, and a wait for the node agent."""
+
+from datetime import datetime
+from typing import Final
+
+from fivespot.core.api.scheduled_machine import Shutdown
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.observation import CapiMachineView
+from fivespot.core.instant import later
+from fivespot.core.names import CREATED_FROM, EXCLUDE_NODE_DRAINING, EXCLUDE_VOLUME_DETACH, SKIP_REMEDIATION
+
+WAITING_FOR_AGENT: Final = "waiting for the node agent to remove itself from the host"
+_FIRST_DIGEST: Final = "bootstrapSpec="
+"""How `created-from` begins on a Machine of the first release. Later releases begin with `clusterName`."""
+_BEFORE_DELETION: Final = (SKIP_REMEDIATION, EXCLUDE_NODE_DRAINING, EXCLUDE_VOLUME_DETACH)
+
+
+def empty_marks(context: ReconcileContext, capi: CapiMachineView) -> tuple[str, ...]:
+    """Return the annotations that a removal of the first release has set on the Machine.
+
+    They are empty, like those of most users. So they count as ours only on a Machine of that release, while a removal is stored, and
+    in the combinations that it wrote: `skip-remediation` for a drain, all three before the deletion.
+    """
+    found = capi.metadata.annotations
+    if context.status.shutdown is None or not found.get(CREATED_FROM, "").startswith(_FIRST_DIGEST):
+        return ()
+    keys = _BEFORE_DELETION if all(key in found for key in _BEFORE_DELETION) else (SKIP_REMEDIATION,)
+    template = context.machine.spec.machine_template if context.machine.spec else None
+    wanted = template.annotations if template else {}
+    return tuple(key for key in keys if found.get(key) == "" and key not in wanted)
+
+
+def cancelled_shutdown(context: ReconcileContext, capi: CapiMachineView) -> Shutdown | None:
+    """Return `status.shutdown` of a machine that is wanted again: it stays while `empty_marks` needs it.
+
+    It has no deadlines, so that the next removal gets new ones.
+    """
+    stored = context.status.shutdown
+    return Shutdown(cause=stored.cause) if stored is not None and empty_marks(context, capi) else None
+
+
+def agent_wait_ends(context: ReconcileContext, shutdown: Shutdown) -> datetime | None:
+    """Return until when `Observation.agent_present` keeps a drained Node; None if it does not."""
+    if not context.obs.agent_present or shutdown.drained_at is None:
+        return None
+    end = later(shutdown.drained_at, context.policy.agent_grace)
+    return end if context.removal_time < end else None
