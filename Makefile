@@ -11,7 +11,7 @@ LIVE_WORKERS ?= 4
 # The tests start hundreds of commands. Without stored byte code, each of them compiles the sources again.
 export PYTHONDONTWRITEBYTECODE :=
 
-.PHONY: demo test test-all lint bench format generate install agent image clean
+.PHONY: demo test test-all test-oldest lint bench format generate install agent image clean
 .DELETE_ON_ERROR:
 
 demo: $(VENV)/.installed ## a day of the examples, on a cluster in this process; on a terminal, a live table
@@ -23,6 +23,20 @@ test: lint ## lint, and the tests that need no real server: five minutes on a fr
 test-all: test ## also what takes a real Kubernetes, Cluster API, node or Prometheus, or minutes
 	$(BIN)/python -m tests.support.gobuild
 	$(PYTEST) -n $(LIVE_WORKERS) --dist loadgroup --timeout 1200 -m slow
+
+# The oldest Kubernetes that the README promises.
+OLDEST := 1.30
+
+test-oldest: $(VENV)/.installed build/kubernetes-$(OLDEST)/.ready ## installation, admission, a day and a reclaim on that Kubernetes
+	FIVESPOT_CONTROL_PLANE=build/kubernetes-$(OLDEST)/bin \
+	  $(PYTEST) -n 2 --dist loadgroup --timeout 1200 -m oldest tests/live
+
+build/kubernetes-%/.ready:
+	@command -v micromamba >/dev/null || { echo "install micromamba: Kubernetes $* comes from conda-forge" >&2; exit 1; }
+	rm -rf $(@D)
+	micromamba create --quiet --yes --prefix "$(abspath $(@D))" --override-channels --channel conda-forge \
+	  kubernetes-server=$* kubernetes-client=$* etcd
+	@touch $@
 
 lint: $(VENV)/.installed ## formatting, lint, import contracts, strict types
 	$(BIN)/ruff format --check .
@@ -41,7 +55,7 @@ generate: $(VENV)/.installed ## the committed files that are made from the model
 	$(BIN)/5spot crds --output deploy/crds
 	$(BIN)/5spot docs api --output docs/api.md
 
-install: $(VENV)/.installed
+install: $(VENV)/.installed ## the commands 5spot and 5spot-agent, in .venv/bin
 
 agent: build/5spot-agent ## the node agent as one static file; on Debian 12
 

@@ -41,6 +41,7 @@ def command(world: World, *arguments: str | Path) -> str:
     return done.out
 
 
+@pytest.mark.oldest
 def test_rack_is_lent_for_a_day(world: World) -> None:
     installed.add_cluster(world, RACK)
     world.apply(product.open_now(RACK), *(machine(RACK, name, killIfCommands=["java"]) for name in NAMES))

@@ -49,8 +49,9 @@ class Lab:
     def up(self, namespace: str, *names: str, **spec: Any) -> None:
         """Create machines in a new namespace, and wait until they are Active."""
         product.namespace_with_cluster(self.world, namespace, "grid")
-        self.world.plane.kubectl(
-            "wait", "--for=create", "serviceaccount/default", "-n", namespace, "--timeout=300s"
+        # kubectl 1.30 has no `wait --for=create`.
+        wait_until(
+            lambda: self.world.get(namespace, "sa", "default"), seconds=30, what="pods have an account"
         )
         self.world.apply(
             product.open_now(namespace), *(machine(namespace, name, **spec) for name in names or (namespace,))
@@ -159,6 +160,7 @@ def _static_pods(name: str) -> list[dict[str, Any]]:
     return [pod(STATIC, "static")] if name == "life" else []
 
 
+@pytest.mark.oldest
 def test_machine_joins_and_is_drained_with_its_schedule(lab: Lab) -> None:
     lab.up("life")
     node = lab.world.get("life", "node", "life")
@@ -461,6 +463,7 @@ def test_pods_of_a_dead_kubelet_are_not_awaited(lab: Lab) -> None:
     lab.is_gone("silent", "silent")
 
 
+@pytest.mark.oldest
 def test_reclaim_stops_containers_before_the_host(lab: Lab) -> None:
     """Hooks, grace periods and budgets are ignored. The host stays up until its kubelet has killed the containers."""
     lab.up("owner", killIfCommands=["java"])

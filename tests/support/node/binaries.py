@@ -87,8 +87,22 @@ def find_or_build(report: Callable[[str], None]) -> NodePrograms:
             f"{busybox} wants libraries: install the distribution's package busybox-static"
         )
     cni = _cni_folder()
-    kubernetes, containerd = (module.cached(report) for module in modules())
-    return NodePrograms(kubernetes=kubernetes, containerd=containerd, runc=runc, busybox=busybox, cni=cni)
+    kubernetes, containerd = modules()
+    return NodePrograms(
+        kubernetes=_beside_control_plane(kubernetes) or kubernetes.cached(report),
+        containerd=containerd.cached(report),
+        runc=runc,
+        busybox=busybox,
+        cni=cni,
+    )
+
+
+def _beside_control_plane(module: GoModule) -> Path | None:
+    """Return the folder FIVESPOT_CONTROL_PLANE if it has these programs: a kubelet must not be newer than its API server."""
+    named = os.environ.get("FIVESPOT_CONTROL_PLANE")
+    if named and all(Path(named, program).is_file() for program in module.programs):
+        return Path(named).absolute()
+    return None
 
 
 def _installed(program: str, package: str) -> Path:
