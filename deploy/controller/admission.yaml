@@ -79,3 +79,38 @@ metadata:
 spec:
   policyName: 5spot-embedded-objects
   validationActions: [Deny]
+---
+# When a ScheduledMachine is deleted in the foreground, as Argo CD does, the garbage collector would delete its Machine and the infrastructure
+# object at once: the host would stop with its pods. With this policy the collector retries, while the controller drains the Node (ADR/0037).
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: 5spot-drain-first
+spec:
+  # A fault of this policy must not prevent a reclaim.
+  failurePolicy: Ignore
+  matchConstraints:
+    resourceRules:
+    - apiGroups: [cluster.x-k8s.io]
+      apiVersions: ["*"]
+      operations: [DELETE]
+      resources: [machines]
+  matchConditions:
+  # Not our label: it stays on a Machine after `5spot uninstall`.
+  - name: belongs-to-a-scheduled-machine
+    expression: >-
+      oldObject.metadata.?ownerReferences.orValue([]).exists(owner,
+        owner.kind == 'ScheduledMachine' && owner.apiVersion.startsWith('5spot.finos.org/'))
+  validations:
+  - expression: request.options.?propagationPolicy.orValue('') != 'Foreground'
+    messageExpression: >-
+      'propagationPolicy Foreground would stop the host of Machine ' + oldObject.metadata.name
+        + ' without a drain: use --cascade=background, or delete its ScheduledMachine'
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: 5spot-drain-first
+spec:
+  policyName: 5spot-drain-first
+  validationActions: [Deny]

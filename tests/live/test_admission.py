@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 import yaml
 
-from fivespot.core.names import RECLAIM_REASON, RECLAIM_REQUESTED
+from fivespot.core.names import MACHINE_API_VERSION, MACHINE_KIND, RECLAIM_REASON, RECLAIM_REQUESTED
 from tests.live import product
 from tests.live.product import ROOT
 from tests.support import builders
@@ -21,6 +21,8 @@ from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.controlplane.waiting import wait_until
 from tests.support.standins import crds
 
+pytestmark = pytest.mark.oldest
+
 AGENT = "5spot-reclaim-agent"
 AGENTS = "5spot-node-agent"
 REQUEST = {"metadata": {"annotations": {RECLAIM_REQUESTED: "true", RECLAIM_REASON: "java"}}}
@@ -29,9 +31,9 @@ CLEAR = {"metadata": {"annotations": {RECLAIM_REQUESTED: None, RECLAIM_REASON: N
 
 @pytest.fixture(scope="module")
 def plane(start_control_plane: StartControlPlane) -> Iterator[ControlPlane]:
-    """A cluster with both policies in force. Its CRD of ScheduledMachines accepts schedules of any API group."""
+    """A cluster with all policies in force. Its CRD of ScheduledMachines accepts schedules of any API group."""
     with start_control_plane() as started:
-        crds.install(started, crds.PROVIDERS)
+        crds.install(started)
         product.install(started)
         started.kubectl("replace", "-f", "-", input=json.dumps(_lax_crd()))
         wait_until(lambda: _created(started, foreign("old")), seconds=30, what="the lax CRD counts")
@@ -174,3 +176,25 @@ def test_machine_with_such_a_schedule_can_be_killed(plane: ControlPlane) -> None
     plane.kubectl("delete", "sm", "old", "--wait=false")
     plane.kubectl("patch", "sm", "old", "--type=merge", "-p", '{"metadata": {"finalizers": null}}')
     assert plane.kubectl("get", "sm", "old", "--ignore-not-found") == ""
+
+
+@pytest.mark.parametrize(
+    ("owner", "cascade", "allowed"),
+    [(True, "foreground", False), (True, "background", True), (False, "foreground", True)],
+)
+def test_only_our_machines_refuse_a_foreground_deletion(
+    plane: ControlPlane, owner: bool, cascade: str, allowed: bool
+) -> None:
+    uid = plane.kubectl(
+        "apply",
+        "-f",
+        "-",
+        "-o=jsonpath={.metadata.uid}",
+        input=json.dumps(builders.scheduled_machine("lent")),
+    )
+    ours = {"apiVersion": MACHINE_API_VERSION, "kind": MACHINE_KIND, "name": "lent", "uid": uid}
+    meta = {"generateName": "lent-", "ownerReferences": [ours] if owner else []}
+    body = {"apiVersion": "cluster.x-k8s.io/v1beta2", "kind": "Machine", "metadata": meta}
+    name = plane.kubectl("create", "-f", "-", "-o=name", input=json.dumps(body)).strip()
+    with nullcontext() if allowed else pytest.raises(KubectlFailed, match="use --cascade=background"):
+        plane.kubectl("delete", name, f"--cascade={cascade}", "--wait=false")
