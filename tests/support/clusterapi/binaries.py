@@ -39,6 +39,11 @@ class Found:
     crds: Path
     webhooks: Path
 
+    @property
+    def clusterctl(self) -> Path:
+        """The executable of clusterctl."""
+        return self.program.with_name("clusterctl")
+
 
 def cluster_api_version() -> str:
     """Return the version in go.mod, such as v1.14.2."""
@@ -46,7 +51,7 @@ def cluster_api_version() -> str:
 
 
 def module() -> GoModule:
-    """Return how to build the core manager."""
+    """Return how to build the core manager and clusterctl."""
     version = cluster_api_version()
     major, minor, _ = version.removeprefix("v").split(".", 2)
     package = f"{_MODULE}/version"
@@ -54,7 +59,7 @@ def module() -> GoModule:
     return GoModule(
         folder=Path(__file__).parent,
         group="clusterapi",
-        programs=(PROGRAM,),
+        programs=(PROGRAM, "clusterctl"),
         flags=("-ldflags", f"-s -w {stamps}"),
         # Go names a program after the last element of its path: sigs.k8s.io/cluster-api/core becomes "core".
         named={"core": PROGRAM},
