@@ -160,6 +160,16 @@ def kind_of(api_version: str, kind: str) -> Kind | None:
 INSTALL_CRDS: Final = "5spot crds | kubectl apply --server-side -f -"
 """The command that installs or updates the CRDs of a cluster."""
 
+_MOVED: Final = ("clusterctl.cluster.x-k8s.io", "clusterctl.cluster.x-k8s.io/move-hierarchy")
+"""Labels of a CRD. With both, `clusterctl move` takes its objects and all that they own (ADR/0038)."""
+
+_KEPT: Final = {
+    "argocd.argoproj.io/sync-options": "Prune=false,Delete=false",
+    "helm.sh/resource-policy": "keep",
+    "kustomize.toolkit.fluxcd.io/prune": "disabled",
+}
+"""Annotations that keep Argo CD, Helm and Flux from deleting a CRD, and the fleet with it."""
+
 
 def crd(kind: Kind) -> dict[str, Any]:
     """Return the CustomResourceDefinition of a kind, ready to be applied."""
@@ -174,7 +184,11 @@ def crd(kind: Kind) -> dict[str, Any]:
     return {
         "apiVersion": "apiextensions.k8s.io/v1",
         "kind": "CustomResourceDefinition",
-        "metadata": {"name": f"{kind.plural}.{kind.group}"},
+        "metadata": {
+            "name": f"{kind.plural}.{kind.group}",
+            "labels": dict.fromkeys(_MOVED, ""),
+            "annotations": dict(_KEPT),
+        },
         "spec": {
             "group": kind.group,
             "scope": "Namespaced",

@@ -54,8 +54,10 @@ def _of_object(schema: Schema) -> dict[str, Any]:
 
 def forbidden_rule(name: str) -> Rule:
     """Return the rule that refuses a field of `Bounds.forbidden`."""
+    # `namespace` is a reserved word of CEL. Kubernetes 1.30 knows such a field only by its escaped name.
+    escaped = "__namespace__" if name == "namespace" else name
     return Rule(
-        cel=f"!has(self.{name})",
+        cel=f"!has(self.{escaped})",
         holds=lambda value: name not in value or value[name] is None,
         remedy=f"leave `{name}` out: it is the machine's",
         field=name,

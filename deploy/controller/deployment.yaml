@@ -99,7 +99,8 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: 5spot-controller
+  # Before Kubernetes 1.36, the name of a Service cannot begin with a digit.
+  name: controller
   namespace: 5spot-system
   labels:
     app: 5spot-controller

@@ -3,6 +3,13 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: scheduledmachines.5spot.finos.org
+  labels:
+    clusterctl.cluster.x-k8s.io: ''
+    clusterctl.cluster.x-k8s.io/move-hierarchy: ''
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   group: 5spot.finos.org
   scope: Namespaced
@@ -161,7 +168,7 @@ spec:
                     - rule: '!has(self.name)'
                       message: 'leave `name` out: it is the machine''s'
                       fieldPath: .name
-                    - rule: '!has(self.namespace)'
+                    - rule: '!has(self.__namespace__)'
                       message: 'leave `namespace` out: it is the machine''s'
                       fieldPath: .namespace
                   spec:
@@ -228,7 +235,7 @@ spec:
                     - rule: '!has(self.name)'
                       message: 'leave `name` out: it is the machine''s'
                       fieldPath: .name
-                    - rule: '!has(self.namespace)'
+                    - rule: '!has(self.__namespace__)'
                       message: 'leave `namespace` out: it is the machine''s'
                       fieldPath: .namespace
                   spec:

@@ -90,7 +90,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: 5spot-provider
+  name: provider
   namespace: 5spot-system
   labels:
     app: 5spot-provider
