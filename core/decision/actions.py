@@ -266,5 +266,5 @@ class Decision:
 
     @property
     def only_annotates(self) -> bool:
-        """Whether the actions only annotate the Machine. Then the status may be written at the same time."""
+        """Whether the actions only annotate the Machine. Deprecated: `intent` alone orders the status and the actions."""
         return all(isinstance(action, AnnotateMachine) for group in self.groups for action in group.actions)

@@ -72,7 +72,7 @@ def test_machines_are_created_before_most_statuses_are_written() -> None:
             await here.until(lambda: all(here.phase(name) == "Inactive" for name in names))
             here.schedule(active=True)
             await here.until(lambda: here.created(CAPI) == len(names))
-            assert sum(here.phase(name) == "Pending" for name in names) < len(names) / 8
+            assert sum(here.phase(name) == "Pending" for name in names) < len(names) / 2
             await here.until(lambda: all(here.phase(name) == "Pending" for name in names))
 
     run(scenario())

@@ -1,5 +1,6 @@
 """Reclaims: an outage of a server leads to the same end, and nothing delays the deletion of the pods."""
 
+import asyncio
 from collections.abc import Callable
 from datetime import timedelta
 
@@ -8,9 +9,10 @@ import pytest
 from fivespot.core.instant import parse_instant
 from fivespot.core.names import RECLAIM_REQUESTED
 from tests.crashes.stories import ask_for_the_host, has_pod, up
+from tests.support.faultyapi.faults import Hold
 from tests.support.site.lab import lab
 from tests.support.site.scenario import DESK, run
-from tests.support.site.site import CAPI, Site, site
+from tests.support.site.site import CAPI, MACHINES, Site, site
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
 PHASES: dict[str, Callable[[Site], bool]] = {
@@ -79,5 +81,23 @@ def test_pods_of_a_cordoned_node_are_deleted_without_delay() -> None:
             await here.end()
         took = parse_instant(found["podsDeletedAt"]) - parse_instant(found["observedAt"])
         assert took < timedelta(seconds=0.3)
+
+    run_virtually(story)
+
+
+def test_machine_is_annotated_after_the_reclaim_is_stored() -> None:
+    async def story(clock: VirtualClock) -> None:
+        async with lab(clock) as here:
+            await here.live()
+            await up(here, reclaim={})
+            before, stored = here.get(CAPI), asyncio.Event()
+            write = here.management.faults.add(Hold(stored), resource=MACHINES, subresource="status")
+            ask_for_the_host(here)
+            await write.hit()
+            await here.rest(1)
+            assert here.get(CAPI) == before
+            stored.set()
+            await here.until_phase("Disabled")
+            await here.end()
 
     run_virtually(story)

@@ -6,7 +6,7 @@ Several workers reconcile machines in parallel, but never the same machine twice
 import asyncio
 import logging
 from collections import Counter
-from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping
+from collections.abc import Awaitable, Callable, Iterable, Mapping
 from contextlib import nullcontext
 from datetime import datetime
 from typing import Any, Final
@@ -71,8 +71,6 @@ _STEPS: Final = 8
 """Steps that a machine takes in a row before other machines get their turn."""
 _PATIENCE: Final = 5.0
 """Seconds to wait for the first answer of a watch or a child cluster, before deciding without it."""
-_REPORT_WAITS: Final = 1.0
-"""Seconds for which the report of a new machine waits at most while others are created. It is as much work for the API server as three creates."""
 _BLOCKED_AT_LEAST: Final = 0.5
 _BLOCKED_AT_MOST: Final = 10.0
 """Seconds between retries of an eviction that a PodDisruptionBudget refuses. No event says when it would be allowed."""
@@ -388,14 +386,13 @@ class MachineController:
         reports_only = changed and not decision.groups and not urgent
         # Another installation may replace each of our statuses.
         begun = self._clock.monotonic()
-        if reports_only and (due := self._report_due(key, view, memory, begun)) > begun:
+        if reports_only and (due := memory.rewrites.next_write(view.status, begun)) > begun:
             self._queue.add_at(key, due)
             return OUTDATED
         first = changed and decision.intent
-        writing = self._write(resource, view, decision, memory, urgent=urgent) if first else None
-        outcome = await _carried_out(decision, writing, lambda: performer.perform(view, decision.groups))
-        if outcome is None:
+        if first and not await self._write(resource, view, decision, memory, urgent=urgent):
             return OUTDATED
+        outcome = await performer.perform(view, decision.groups)
         outcome.outdated = outcome.outdated or unread
         self._remember(key, memory, outcome, now)
         # If the machine is already requeued, its next step replaces this report: save the write.
@@ -410,19 +407,6 @@ class MachineController:
         if (times := reclaim_times(decision, self._clock.now())) is not None:
             self._metrics.reclaimed(times)
         return OUTDATED if outcome.outdated else OK
-
-    def _report_due(self, key: str, view: MachineView, memory: Memory, now: float) -> float:
-        """Return when to write a status that only reports. A routine one lets changes of other machines go first."""
-        due = memory.rewrites.next_write(view.status, now)
-        others = self._queue.processing - {key}
-        if self._urgency(key) is Urgency.ROUTINE and any(
-            self._urgency(other) is not Urgency.ROUTINE for other in others
-        ):
-            memory.report_by = memory.report_by or now + _REPORT_WAITS
-            if now < memory.report_by:
-                return max(due, memory.report_by)
-        memory.report_by = None
-        return due
 
     def _wake(self, key: str, decision: Decision, now: datetime) -> None:
         """Requeue the machine at the time that the decision names."""
@@ -561,26 +545,6 @@ class MachineController:
         # The watch of the pods may begin later than the next step.
         if changed or outcome.evicted or (before is not None and memory.failure is None):
             self._queue.add(key)
-
-
-async def _carried_out(
-    decision: Decision,
-    writing: Coroutine[Any, Any, bool] | None,
-    perform: Callable[[], Coroutine[Any, Any, Outcome]],
-) -> Outcome | None:
-    """Store the status with `writing`, then perform the actions. Return None if the status could not be stored.
-
-    Annotations of the Machine are set while the status is written.
-    """
-    if writing is None:
-        return await perform()
-    if not decision.only_annotates:
-        return await perform() if await writing else None
-    written, outcome = await asyncio.gather(writing, perform(), return_exceptions=True)
-    for result in (written, outcome):
-        if isinstance(result, BaseException):
-            raise result
-    return outcome if written else None
 
 
 def _pruned(status: ScheduledMachineStatus, sent: Any, stored: Any) -> Pruned | None:

@@ -68,7 +68,6 @@ class Memory:
     status_written_at: datetime | None = None
     stale_since: datetime | None = None
     waiting_since: float | None = None
-    report_by: float | None = None
     pruned: Pruned | None = None
     provider_id: str = ""
     clock_origin: datetime | None = None
