@@ -210,7 +210,7 @@ class Metrics:
         if reason is not None:
             self._unresolved.labels(namespace, kind, reason).inc()
 
-    def told(self, namespace: str, name: str, provider_kind: str, tally: Tally) -> None:
+    def status_written(self, namespace: str, name: str, provider_kind: str, tally: Tally) -> None:
         """Count the changes that one write of a machine's status reports."""
         if tally.killed:
             self._kills.inc()

@@ -3,7 +3,6 @@
 The code is the same for every kind. `core/provider` interprets the specs.
 """
 
-import asyncio
 import contextlib
 import logging
 import re
@@ -14,16 +13,15 @@ from typing import Final
 import attrs
 
 from fivespot.adapters.clock import ClockRollback
-from fivespot.adapters.kube.client.errors import ApiError, Conflict, LeadershipLost, NotFound, Unavailable
+from fivespot.adapters.kube.client.errors import Conflict, NotFound, Unavailable
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Object, Resource
 from fivespot.adapters.kube.control.provider.members import MemberWatches
 from fivespot.adapters.kube.control.provider.query_poller import QueryPoller, RunQuery
-from fivespot.adapters.kube.runtime.recorder import EventRecorder
+from fivespot.adapters.kube.runtime.controller import Progress, Result, WorkerLoop
 from fivespot.adapters.kube.runtime.rewrites import Rewrites
 from fivespot.adapters.kube.runtime.watch_state import Key
 from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
-from fivespot.adapters.kube.runtime.workqueue import WorkQueue
 from fivespot.adapters.telemetry.health import Check
 from fivespot.adapters.telemetry.metrics import Metrics, Sample, State
 from fivespot.core.api.codec import encode
@@ -92,13 +90,19 @@ class ProviderController:
         self._kind = kind
         self._logic_of = of.read
         self._trusted_from = clock_trusted_from
-        self._workers = workers
-        self._queue: WorkQueue[str] = WorkQueue(
-            clock, waited=lambda seconds: self._metrics.waited(kind.name, seconds)
-        )
         self._known: dict[str, _Known] = {}
+        self._loop = WorkerLoop(
+            gateway,
+            clock,
+            self._metrics,
+            name=kind.name,
+            reporter=PROVIDER_FIELD_MANAGER,
+            keys=self._known,
+            workers={Urgency.ROUTINE: workers},
+            log_fields=lambda key: {"kind": kind.name, "schedule": key},
+        )
         # Writes whose response was lost, each with the status before it.
-        self._unheard: dict[str, tuple[ProviderStatus, Publication]] = {}
+        self._unconfirmed: dict[str, tuple[ProviderStatus, Publication]] = {}
         self._rewrites: dict[str, Rewrites] = {}
         self._stream = WatchSpec(group=kind.group, kind=kind.name, version=kind.version, read=self._read)
         self._watches = Watches(
@@ -112,19 +116,11 @@ class ProviderController:
             gateway,
             clock,
             own=self._stream,
-            on_news=self._enqueue,
+            on_news=self._loop.enqueue,
             logic_of=self._logic_of_known,
             metrics=self._metrics,
         )
-        self._queries = QueryPoller(clock, run_query, on_result=self._enqueue, metrics=self._metrics)
-        self._events = EventRecorder(
-            gateway,
-            clock,
-            PROVIDER_FIELD_MANAGER,
-            on_dropped=self._metrics.event_dropped,
-            turn=self._queue.quiet,
-        )
-        self._metrics.watch_queue(kind.name, self._queue.__len__)
+        self._queries = QueryPoller(clock, run_query, on_result=self._loop.enqueue, metrics=self._metrics)
         name = _metric_name(kind)
         self._transitions = self._metrics.counter(
             f"{name}_transitions", "Changes of the provider's answer.", "namespace", "name"
@@ -145,19 +141,9 @@ class ProviderController:
         try:
             await won()
             # Now leader: requeue all cached objects.
-            self._ask_all()
+            self._loop.enqueue(self._known, Urgency.ROUTINE)
             self._queries.start()
-            async with asyncio.TaskGroup() as group:
-                telling = group.create_task(self._events.run(), name="events")
-                looking = group.create_task(self._look_back(), name="clock")
-                workers = [
-                    group.create_task(self._work(resource), name=f"{self._kind.name} worker {number}")
-                    for number in range(self._workers)
-                ]
-                await asyncio.wait(workers)
-                await self._events.finish()
-                telling.cancel()
-                looking.cancel()
+            await self._loop.run(lambda key, **_: self._publish(resource, key), self._look_back)
         finally:
             await self._watches.close()
             await self._members.close()
@@ -175,8 +161,7 @@ class ProviderController:
 
     def stop(self) -> None:
         """Start no new reconcile. `run` returns when those in progress have ended."""
-        self._queue.close()
-        self._events.stop()
+        self._loop.stop()
 
     async def _look_back(self) -> None:
         """Requeue all objects each time the wall clock has been set back."""
@@ -185,16 +170,7 @@ class ProviderController:
             _LOG.warning(
                 "the clock was set back; computing all schedules again", extra={"kind": self._kind.name}
             )
-            self._ask_all()
-
-    def _ask_all(self) -> None:
-        for key in self._known:
-            self._queue.add(key, Urgency.ROUTINE)
-
-    def _enqueue(self, keys: Iterable[str]) -> None:
-        for key in keys:
-            if key in self._known:
-                self._queue.add(key)
+            self._loop.enqueue(self._known, Urgency.ROUTINE)
 
     def _logic_of_known(self, namespace: str, reference: ScheduleReference) -> Logic | None:
         """Return the logic of another object of this kind. This cache is newer than that of the members' stream."""
@@ -207,18 +183,18 @@ class ProviderController:
         self._queries.want(key, new.query if new is not None else None)
         if new is None:
             self._known.pop(key, None)
-            self._unheard.pop(key, None)
+            self._unconfirmed.pop(key, None)
             self._rewrites.pop(key, None)
-            self._queue.forget(key)
+            self._loop.forget(key)
             # The label values do not exist before the first transition.
             with contextlib.suppress(KeyError):
                 self._transitions.remove(*of)
         else:
             self._known[key] = new
-            self._queue.add(key)
+            self._loop.enqueue([key])
         if references != (old.references if old is not None else ()):
             # For composites above, the nesting may now be too deep or circular. No watch event reports that.
-            self._enqueue(self._members.above(self._stream, *of))
+            self._loop.enqueue(self._members.above(self._stream, *of))
 
     def _read(self, body: Object, before: _Known | None) -> _Known:
         found = body["metadata"]
@@ -250,37 +226,15 @@ class ProviderController:
             _LOG.exception("unexpected error while reading a spec", extra={"kind": self._kind.name})
             return InvalidSpec("spec", type(error).__name__, f"it cannot be read: {error}")
 
-    async def _work(self, resource: Resource) -> None:
-        while (key := await self._queue.get()) is not None:
-            try:
-                await self._publish(resource, key)
-                self._queue.forget(key)
-            except (NotFound, Conflict):
-                # The object is gone or has changed. The watch reports that and requeues the key.
-                pass
-            except LeadershipLost:
-                raise
-            except ApiError as error:
-                _LOG.warning("%s", error, extra={"kind": self._kind.name, "schedule": key})
-                self._queue.retry(key, error.retry_after)
-            except Exception:  # noqa: BLE001 - one schedule's unexpected error must not stop the others
-                _LOG.exception("reconcile failed", extra={"kind": self._kind.name, "schedule": key})
-                self._queue.retry(key)
-            finally:
-                self._queue.done(key)
-
-    async def _publish(self, resource: Resource, key: str) -> None:
-        known = self._known.get(key)
-        if known is None:
-            return
+    async def _publish(self, resource: Resource, key: str) -> Result:
+        known = self._known[key]
         if self._members.pending(key):
             # The first answer requeues this object, but a failure to get it does not. So check again later.
-            self._queue.add_at(key, self._clock.monotonic() + _PATIENCE)
-            return
+            return Result(Progress.WAITING, at=(self._clock.monotonic() + _PATIENCE,))
         stored, meta = known.status, known.metadata
-        if (unheard := self._unheard.get(key)) is not None and unheard[1].status == stored:
+        if (unconfirmed := self._unconfirmed.get(key)) is not None and unconfirmed[1].status == stored:
             # The write whose response was lost has been applied.
-            self._tell(key, meta, *self._unheard.pop(key))
+            self._report(key, meta, *self._unconfirmed.pop(key))
         made = publish(
             known.logic,
             self._members.of(meta.namespace),
@@ -293,8 +247,7 @@ class ProviderController:
         if made.status != stored:
             rewrites, begun = self._rewrites.setdefault(key, Rewrites()), self._clock.monotonic()
             if (due := rewrites.next_write(stored, begun)) > begun:
-                self._queue.add_at(key, due)
-                return
+                return Result(Progress.WAITING, at=(due,))
             patch = {
                 "metadata": {"resourceVersion": meta.resource_version},
                 "status": encode(made.status, nulls=True),
@@ -308,21 +261,22 @@ class ProviderController:
                     subresource="status",
                     field_manager=PROVIDER_FIELD_MANAGER,
                 )
+            except (NotFound, Conflict):
+                return Result(Progress.WAITING)
             except Unavailable as error:
                 if error.outcome_unknown:
-                    self._unheard[key] = (stored, made)
+                    self._unconfirmed[key] = (stored, made)
                 raise
-            self._unheard.pop(key, None)
+            self._unconfirmed.pop(key, None)
             self._watches.feed(self._stream, body)
             rewrites.wrote(key, stored, made.status, self._clock.monotonic())
-            self._tell(key, meta, stored, made)
-        if made.wake_at is not None:
-            self._queue.add_at(key, made.wake_at)
+            self._report(key, meta, stored, made)
+        return Result(at=() if made.wake_at is None else (made.wake_at,))
 
-    def _tell(self, key: str, meta: Metadata, stored: ProviderStatus, made: Publication) -> None:
+    def _report(self, key: str, meta: Metadata, stored: ProviderStatus, made: Publication) -> None:
         """Report a written status as Events, metrics and a log line; `stored` is the status before it."""
         for event in made.events:
-            self._events.record(meta, self._kind.api_version, self._kind.name, event)
+            self._loop.events.record(meta, self._kind.api_version, self._kind.name, event)
         if made.status.active is not stored.active:
             if stored.active is not None and made.status.active is not None:
                 self._transitions.labels(meta.namespace, meta.name).inc()

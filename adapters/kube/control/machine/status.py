@@ -1,0 +1,128 @@
+"""Writes the status of a machine, and reports its changes as metrics, Events and log lines."""
+
+import logging
+from collections.abc import Iterable, Mapping
+from typing import Any, Final
+
+from fivespot.adapters.kube.client.errors import Conflict, Invalid, NotFound
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import Resource
+from fivespot.adapters.kube.control.machine.observe import Memory
+from fivespot.adapters.kube.control.machine.triggers import Triggers
+from fivespot.adapters.kube.control.streams import (
+    MACHINES,
+)
+from fivespot.adapters.kube.runtime.recorder import EventRecorder
+from fivespot.adapters.telemetry.metrics import Metrics
+from fivespot.core.api.codec import encode
+from fivespot.core.api.kinds import SCHEDULED_MACHINE
+from fivespot.core.api.scheduled_machine import ScheduledMachineStatus
+from fivespot.core.decision.actions import Decision, Event
+from fivespot.core.decision.observation import (
+    MachineView,
+)
+from fivespot.core.decision.reading import read_status
+from fivespot.core.decision.status.metrics import tally
+from fivespot.core.decision.status.pruned import Pruned, lost_fields, status_refused
+from fivespot.core.names import FIELD_MANAGER
+from fivespot.core.ports import Clock
+
+_LOG: Final = logging.getLogger(__name__)
+
+
+class StatusWriter:
+    """Writes the status of any machine. An urgent writer has reserved request slots.
+
+    `resource` is that of ScheduledMachines.
+    """
+
+    def __init__(
+        self,
+        gateway: Gateway,
+        clock: Clock,
+        metrics: Metrics,
+        *,
+        resource: Resource,
+        triggers: Triggers,
+        events: EventRecorder,
+        urgent: bool,
+    ) -> None:
+        self._gateway = gateway.operations(urgent=urgent)
+        self._clock = clock
+        self._metrics = metrics
+        self._resource = resource
+        self._triggers = triggers
+        self._events = events
+
+    async def write(self, view: MachineView, decision: Decision, memory: Memory) -> bool:
+        """Write the status, then report the changes as metrics, Events and logs.
+
+        If the server drops fields or refuses the status, this process remembers it: otherwise, no removal could begin.
+
+        Return False if the machine is gone, or has changed.
+        """
+        meta = view.metadata
+        patch: Mapping[str, Any] = {
+            "metadata": {"resourceVersion": meta.resource_version},
+            "status": encode(decision.status, nulls=True),
+        }
+        gateway, resource, events = self._gateway, self._resource, decision.events
+        try:
+            body = await gateway.merge_patch(
+                resource, meta.namespace, meta.name, patch, subresource="status", field_manager=FIELD_MANAGER
+            )
+            memory.pruned = _pruned(decision.status, patch["status"], body.get("status"))
+        except Conflict:
+            # Read the machine now: the watch may report the other change late.
+            self._triggers.watches.feed(MACHINES, await gateway.get(resource, meta.namespace, meta.name))
+            return False
+        except (Invalid, NotFound) as error:
+            # The schema of the installed CRD is stricter, or lacks the subresource, which is a 404 as well.
+            try:
+                body = await gateway.get(resource, meta.namespace, meta.name)
+            except NotFound:
+                return False
+            _LOG.warning("%s", error, extra={"machine": f"{meta.namespace}/{meta.name}"})
+            memory.pruned = Pruned(fields=(), sent=decision.status, stored=read_status(body.get("status")))
+            events += (status_refused(str(error)),)
+        memory.status_written_at = self._clock.now()
+        self._triggers.watches.feed(MACHINES, body)
+        key = f"{meta.namespace}/{meta.name}"
+        if memory.pruned is not None:
+            # The watch may have reported this status before the response arrived: restore the lost fields now.
+            self._triggers.reread(meta.namespace, meta.name)
+        memory.rewrites.wrote(key, view.status, decision.status, self._clock.monotonic())
+        self._report(view, decision, events)
+        return True
+
+    def _report(self, view: MachineView, decision: Decision, events: Iterable[Event]) -> None:
+        meta = view.metadata
+        kind = view.intent.schedule.kind if view.intent.schedule is not None else ""
+        counted = tally(view.status, decision.status, decision.events)
+        self._metrics.status_written(meta.namespace, meta.name, kind, counted)
+        answer = decision.status.spot_schedule
+        if answer is not None:
+            self._metrics.resolved(meta.namespace, kind, None if answer.resolved else answer.reason)
+        for event in events:
+            self._events.record(meta, SCHEDULED_MACHINE.api_version, SCHEDULED_MACHINE.name, event)
+        before, after = view.status.phase, decision.status.phase
+        if before != after:
+            _LOG.info(
+                "%s -> %s: %s",
+                before,
+                after,
+                decision.status.message,
+                extra={
+                    "machine": f"{meta.namespace}/{meta.name}",
+                    "phase": after,
+                    "decided_by": decision.status.decided_by,
+                },
+            )
+
+
+def _pruned(status: ScheduledMachineStatus, sent: Any, stored: Any) -> Pruned | None:
+    """Return what the server dropped of a status that it has just accepted; None if it stored every field."""
+    lost = sorted(set(lost_fields(sent, stored or {}, "status")))
+    if not lost:
+        return None
+    return Pruned(fields=tuple(lost), sent=status, stored=read_status(stored))

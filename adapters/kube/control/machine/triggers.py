@@ -1,0 +1,207 @@
+"""From watch events to keys: which machines a changed object affects, and how urgent they are."""
+
+from typing import Any
+
+import attrs
+
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.control.machine.children import Child, ChildKey, Children, child_key
+from fivespot.adapters.kube.control.machine.observe import Memory
+from fivespot.adapters.kube.control.machine.slots import Slots
+from fivespot.adapters.kube.control.streams import (
+    AGENT_CONFIGS,
+    CAPI_MACHINES,
+    CLUSTERS,
+    MACHINES,
+    NODES,
+    provider_stream,
+    streams_of,
+)
+from fivespot.adapters.kube.runtime.controller import WorkerLoop
+from fivespot.adapters.kube.runtime.index import ReverseIndex, Sharing
+from fivespot.adapters.kube.runtime.watch_state import Key
+from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
+from fivespot.adapters.telemetry.metrics import Metrics
+from fivespot.core.decision.knowledge import Known, Present, value_of
+from fivespot.core.decision.observation import (
+    MachineView,
+    machine_named_by,
+    names_of,
+)
+from fivespot.core.decision.urgency import Urgency, urgency_of
+from fivespot.core.names import AGENT_CONFIG_PREFIX
+from fivespot.core.ports import Clock
+
+
+class Triggers:
+    """Watches what the machines need, and enqueues those that a change affects.
+
+    Args:
+        views: the machines by their keys. This class keeps them up to date.
+        memory: what the process remembers of each. This class drops the entry of a deleted machine.
+
+    Attributes:
+        watches: the caches of the management cluster.
+        children: the child clusters, with their caches.
+    """
+
+    def __init__(
+        self,
+        gateway: Gateway,
+        clock: Clock,
+        metrics: Metrics,
+        *,
+        loop: WorkerLoop,
+        slots: Slots,
+        views: dict[str, MachineView],
+        memory: dict[str, Memory],
+        allow_local_child: bool,
+    ) -> None:
+        self._loop = loop
+        self._slots = slots
+        self._views = views
+        self._memory = memory
+        self._by_provider: ReverseIndex[str, tuple[WatchSpec[Any], str, str]] = ReverseIndex()
+        self._by_cluster: ReverseIndex[str, tuple[str, str]] = ReverseIndex()
+        self._hosts: Sharing[str] = Sharing()
+        self._by_node: ReverseIndex[str, tuple[ChildKey, str]] = ReverseIndex()
+        self.watches = Watches(
+            gateway,
+            clock,
+            on_change=self._changed,
+            on_state=lambda _stream, users: loop.enqueue(users),
+            metrics=metrics,
+        )
+        self.children = Children(
+            gateway,
+            clock,
+            allow_local=allow_local_child,
+            on_change=self._child_changed,
+            on_state=lambda _key, users: loop.enqueue(users),
+            metrics=metrics,
+        )
+
+    def same_host(self, key: str) -> str | None:
+        """Return the key of another machine with the same host."""
+        return self._hosts.other(key)
+
+    def reread(self, namespace: str, name: str) -> None:
+        """Take a machine from the cache again, as if it had changed."""
+        if (machines := self.watches.reflector(MACHINES)) is not None:
+            self._machine_changed(f"{namespace}/{name}", machines.get(namespace, name))
+
+    def urgency(self, key: str, *, changed: bool = True) -> Urgency:
+        """Return how urgent a machine is."""
+        if (view := self._views.get(key)) is None:
+            return Urgency.ROUTINE
+        child = self.children.get(child_key(view))
+        node = child.node_of(view) if isinstance(child, Child) else None
+        created, released = self._capi_machine(view)
+        return urgency_of(view, node, changed=changed, created=created, released=released)
+
+    def _capi_machine(self, view: MachineView) -> tuple[bool, bool]:
+        """Return whether the CAPI Machine exists, and whether it is being deleted or was."""
+        machines, meta = self.watches.reflector(CAPI_MACHINES), view.metadata
+        if machines is None:
+            return False, False
+        capi = value_of(machines.get(meta.namespace, meta.name))
+        if capi is None:
+            return False, machines.is_gone(meta.namespace, meta.name)
+        return not capi.metadata.deleting, capi.metadata.deleting
+
+    def _changed(
+        self, stream: WatchSpec[Any], of: Key, old: Known[Any] | None, new: Known[Any] | None
+    ) -> None:
+        namespace, name = of
+        if stream == MACHINES:
+            self._machine_changed(f"{namespace}/{name}", new)
+        elif stream.label is not None:
+            # If the label has changed, requeue both machines. An unreadable object has no label: use its name.
+            views = [found.value for found in (old, new) if isinstance(found, Present)]
+            names = {view.metadata.labels.get(stream.label) for view in views} | {name}
+            keys = {f"{namespace}/{named}" for named in names if named}
+            for key in keys & self._views.keys() if stream == CAPI_MACHINES else ():
+                self._index_node(key, self._views[key])
+            self._loop.enqueue(keys)
+        elif stream == CLUSTERS:
+            self._loop.enqueue(self._by_cluster.of((namespace, name)))
+        else:
+            self._loop.enqueue(self._by_provider.of((stream, namespace, name)))
+
+    def _machine_changed(self, key: str, new: Known[MachineView] | None) -> None:
+        if new is None:
+            self._forget(key)
+            return
+        view, before = value_of(new), self._views.get(key)
+        if view is None:
+            self._views.pop(key, None)
+            return
+        if before is not None and before.metadata.uid != view.metadata.uid:
+            # Deleted and created again: the memory is about the previous object of this name.
+            self._memory.pop(key, None)
+        memory = self._memory.get(key)
+        if memory is not None and memory.pruned is not None:
+            view = attrs.evolve(view, status=memory.pruned.restore(view.status))
+        self._views[key] = view
+        self._slots.seen(view)
+        self._index(key, view)
+        # A machine that is new to this process but has a status gets a low priority. So a start does not delay changes.
+        changed = before is not None or view.status.phase is None
+        self._loop.enqueue([key], self.urgency(key, changed=changed))
+
+    def _index(self, key: str, view: MachineView) -> None:
+        """Update the reverse indexes, and watch what this machine needs."""
+        stream, schedule = provider_stream(view), view.intent.schedule
+        namespace = view.metadata.namespace
+        provider = [(stream, namespace, schedule.name)] if stream is not None and schedule is not None else []
+        self._by_provider.put(key, provider)
+        self._by_cluster.put(key, [(namespace, view.intent.cluster_name)])
+        self._index_node(key, view)
+        self._loop.enqueue(self._hosts.put(key, view.host or None))
+        self.watches.want(key, streams_of(view))
+        self.children.want(key, child_key(view) if view.intent.cluster_name else None)
+
+    def _index_node(self, key: str, view: MachineView) -> None:
+        """Index the machine by the Nodes that it has, had, or will have: by their names and provider ids."""
+        status = view.status
+        reflector = self.watches.reflector(CAPI_MACHINES)
+        found = reflector.get(view.metadata.namespace, view.metadata.name) if reflector is not None else None
+        capi, memory = value_of(found), self._memory.get(key)
+        tokens = {
+            *names_of(view.metadata),
+            memory.provider_id if memory is not None else "",
+            status.node_ref.name if status.node_ref else "",
+            status.last_node.name if status.last_node else "",
+            status.provider_id or "",
+            status.reclaim.node.name if status.reclaim and status.reclaim.node else "",
+            capi.provider_id if capi is not None else "",
+            capi.node_name if capi is not None else "",
+        }
+        child = child_key(view)
+        self._by_node.put(key, [(child, token) for token in tokens if token])
+
+    def _forget(self, key: str) -> None:
+        self._views.pop(key, None)
+        self._memory.pop(key, None)
+        self._slots.settled(key, None)
+        for index in (self._by_provider, self._by_cluster, self._by_node):
+            index.put(key, ())
+        self._loop.enqueue(self._hosts.put(key, None))
+        self.watches.want(key, ())
+        self.children.want(key, None)
+        self._loop.forget(key)
+
+    def _child_changed(
+        self, child: ChildKey, stream: WatchSpec[Any], of: Key, old: Known[Any] | None, new: Known[Any] | None
+    ) -> None:
+        """Requeue the machines that have, or had, the Node of a changed Node, pod or node agent's ConfigMap."""
+        if stream == AGENT_CONFIGS:
+            names = {of[1].removeprefix(AGENT_CONFIG_PREFIX)}
+        elif stream != NODES:
+            # The stream has the pods of one Node, which its field selector names.
+            names = {(stream.fields or "").rpartition("=")[2]}
+        else:
+            views = [found.value for found in (old, new) if isinstance(found, Present)]
+            names = {of[1]}.union(*((view.provider_id, machine_named_by(view)) for view in views))
+        for name in names - {""}:
+            self._loop.enqueue(self._by_node.of((child, name)))

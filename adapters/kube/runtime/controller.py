@@ -1,0 +1,203 @@
+"""The worker loop of every controller: take a key, reconcile it, and requeue it as its `Result` says.
+
+A reconcile never requeues its key. It returns a result or raises, so no early return can forget a retry.
+"""
+
+import asyncio
+import logging
+from collections.abc import Awaitable, Callable, Collection, Coroutine, Iterable, Mapping
+from contextlib import nullcontext
+from datetime import datetime
+from enum import Enum, auto
+from typing import Any, Final, Protocol
+
+import attrs
+
+from fivespot.adapters.kube.client.errors import ApiError, LeadershipLost
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.runtime.recorder import EventRecorder
+from fivespot.adapters.kube.runtime.workqueue import WorkQueue
+from fivespot.adapters.telemetry.metrics import Metrics
+from fivespot.core.decision.urgency import Urgency
+from fivespot.core.errors import FivespotError
+from fivespot.core.ports import Clock
+
+_LOG: Final = logging.getLogger(__name__)
+_STEPS: Final = 8
+"""Reconciles of one key in a row before other keys get their turn."""
+
+
+class Progress(Enum):
+    """How far a reconcile has come."""
+
+    DONE = auto()
+    """It did all that can be done now. The key's back-off is reset."""
+    WAITING = auto()
+    """It waits for an event or a time. The back-off stays as it is."""
+    OUTDATED = auto()
+    """Its data was stale or incomplete. The key is retried after a back-off, because the watch may report nothing."""
+    FAILED = auto()
+    """The error is logged, and the key is retried after a back-off."""
+
+
+@attrs.frozen
+class Result:
+    """How a reconcile has ended, and when the next one is due. The earliest of all times counts.
+
+    Attributes:
+        again: whether the next reconcile is due at once.
+        at: instants of the wall clock, and readings of the monotonic clock.
+        error: why it has failed.
+        retry_after: the shortest back-off in seconds, if a server has asked for one.
+    """
+
+    progress: Progress = Progress.DONE
+    again: bool = attrs.field(default=False, kw_only=True)
+    at: tuple[datetime | float, ...] = attrs.field(default=(), kw_only=True)
+    error: Exception | None = attrs.field(default=None, kw_only=True)
+    retry_after: float | None = attrs.field(default=None, kw_only=True)
+
+    def failed(self, error: Exception, retry_after: float | None = None) -> "Result":
+        """Return a failure that keeps the times of this result."""
+        return attrs.evolve(self, progress=Progress.FAILED, error=error, retry_after=retry_after)
+
+
+class Reconcile(Protocol):
+    """Takes the next step for one object."""
+
+    def __call__(self, key: str, /, *, urgent: bool) -> Awaitable[Result]:
+        """Reconcile a key that is in the cache. If it is `urgent`, its requests may use the reserved connections."""
+
+
+class WorkerLoop:
+    """Workers that reconcile keys in parallel, but never one key twice at once.
+
+    Args:
+        name: of the queue, in metrics.
+        reporter: the name of the controller in its Events.
+        keys: a live view of the keys in the controller's cache. No other key is reconciled.
+        workers: how many workers take only keys that are at least this urgent.
+        log_fields: returns the fields that name a key in the log.
+        urgency: returns how urgent a changed key is.
+        on_result: called after each reconcile, with its duration in seconds.
+
+    Attributes:
+        events: publishes Events while no key waits.
+    """
+
+    def __init__(
+        self,
+        gateway: Gateway,
+        clock: Clock,
+        metrics: Metrics,
+        *,
+        name: str,
+        reporter: str,
+        keys: Collection[str],
+        workers: Mapping[Urgency, int],
+        log_fields: Callable[[str], Mapping[str, str]],
+        urgency: Callable[[str], Urgency] = lambda _: Urgency.CHANGE,
+        on_result: Callable[[str, Result, float], None] = lambda *_: None,
+    ) -> None:
+        self._gateway = gateway
+        self._clock = clock
+        self._name = name
+        self._keys = keys
+        self._workers = workers
+        self._log_fields = log_fields
+        self._urgency = urgency
+        self._on_result = on_result
+        self._queue: WorkQueue[str] = WorkQueue(
+            clock, urgency=urgency, waited=lambda seconds: metrics.waited(name, seconds)
+        )
+        self.events = EventRecorder(
+            gateway, clock, reporter, on_dropped=metrics.event_dropped, turn=self._queue.quiet
+        )
+        metrics.watch_queue(name, self._queue.__len__)
+
+    def enqueue(self, keys: Iterable[str], urgency: Urgency | None = None) -> None:
+        """Report that something about these keys has changed."""
+        for key in keys:
+            if key in self._keys:
+                self._queue.add(key, urgency)
+
+    def forget(self, key: str) -> None:
+        """Reset the back-off of a deleted object."""
+        self._queue.forget(key)
+
+    def dirty(self, key: str) -> bool:
+        """Return whether a key was enqueued during its reconcile, so that another one follows."""
+        return self._queue.dirty(key)
+
+    async def run(self, reconcile: Reconcile, *beside: Callable[[], Coroutine[Any, Any, None]]) -> None:
+        """Reconcile until `stop` is called. The functions `beside` run for as long.
+
+        Raises:
+            LeadershipLost: this process may not write any more.
+        """
+        async with asyncio.TaskGroup() as group:
+            others = [group.create_task(work()) for work in (self.events.run, *beside)]
+            await asyncio.wait(
+                [
+                    group.create_task(self._work(reconcile, least), name=f"{self._name} worker")
+                    for least, count in self._workers.items()
+                    for _ in range(count)
+                ]
+            )
+            await self.events.finish()
+            for task in others:
+                task.cancel()
+
+    def stop(self) -> None:
+        """Start no new reconcile. `run` returns when those in progress have ended."""
+        self._queue.close()
+        self.events.stop()
+
+    async def _work(self, reconcile: Reconcile, least: Urgency) -> None:
+        while (key := await self._queue.get(least)) is not None:
+            try:
+                for step in range(_STEPS):
+                    # `_goes_on` removes the key from the queue, so call it only if a step follows.
+                    if step and not self._goes_on(key, least):
+                        break
+                    result = await self._attempt(reconcile, key, least)
+                    self._requeue(key, result)
+                    if result.progress is Progress.FAILED:
+                        break
+            finally:
+                self._queue.done(key)
+
+    def _goes_on(self, key: str, least: Urgency) -> bool:
+        """Return whether a worker reconciles its key again at once. It leaves less than `least` to other workers."""
+        # The last step may have done the urgent part.
+        self._queue.lower(key, self._urgency(key))
+        return self._queue.again(key, least)
+
+    async def _attempt(self, reconcile: Reconcile, key: str, least: Urgency) -> Result:
+        """Reconcile a key once. Turn an exception into a result."""
+        if key not in self._keys:
+            return Result()
+        begun, urgent = self._clock.monotonic(), least is Urgency.NOW or self._urgency(key) is Urgency.NOW
+        try:
+            with self._gateway.precedence.urgent() if urgent else nullcontext():
+                result = await reconcile(key, urgent=urgent)
+        except LeadershipLost:
+            raise
+        except Exception as error:  # noqa: BLE001 - one object's error must not stop the others
+            result = Result().failed(error, error.retry_after if isinstance(error, ApiError) else None)
+        if isinstance(result.error, FivespotError):
+            _LOG.warning("%s", result.error, extra=self._log_fields(key))
+        elif result.error is not None:
+            _LOG.error("reconcile failed", exc_info=result.error, extra=self._log_fields(key))
+        self._on_result(key, result, self._clock.monotonic() - begun)
+        return result
+
+    def _requeue(self, key: str, result: Result) -> None:
+        if result.progress is Progress.DONE:
+            self._queue.forget(key)
+        elif result.progress is not Progress.WAITING:
+            self._queue.retry(key, result.retry_after)
+        for when in result.at:
+            self._queue.add_at(key, when)
+        if result.again:
+            self._queue.add(key)
