@@ -77,7 +77,9 @@ class StatusWriter:
             self._triggers.watches.feed(MACHINES, await gateway.get(resource, meta.namespace, meta.name))
             return False
         except (Invalid, NotFound) as error:
-            # The schema of the installed CRD is stricter, or lacks the subresource, which is a 404 as well.
+            if isinstance(error, NotFound) and error.kind_not_served:
+                raise
+            # The schema of the installed CRD is stricter, or lacks the subresource, which is a 404 that names the object.
             try:
                 body = await gateway.get(resource, meta.namespace, meta.name)
             except NotFound:

@@ -261,8 +261,10 @@ class ProviderController:
                     subresource="status",
                     field_manager=PROVIDER_FIELD_MANAGER,
                 )
-            except (NotFound, Conflict):
-                return Result(Progress.WAITING)
+            except (NotFound, Conflict) as error:
+                if isinstance(error, NotFound) and error.kind_not_served:
+                    raise
+                return Result(Progress.OUTDATED)
             except Unavailable as error:
                 if error.outcome_unknown:
                     self._unconfirmed[key] = (stored, made)

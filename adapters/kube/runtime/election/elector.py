@@ -171,9 +171,10 @@ class Elector:
         try:
             async with asyncio.timeout(self._patience()):
                 body = await self._gateway.get(LEASES, self._namespace, self._name)
-        except NotFound:
-            self._seen(None)
         except (ApiError, TimeoutError) as error:
+            if isinstance(error, NotFound) and not error.kind_not_served:
+                self._seen(None)
+                return
             self._electing.unread(self._clock.monotonic())
             self._failed(error)
         else:
@@ -186,7 +187,9 @@ class Elector:
         except (Conflict, AlreadyExists):
             self._electing.doubted()
         except NotFound as error:
-            if not write.record.version:
+            if error.kind_not_served:
+                self._failed(error)
+            elif not write.record.version:
                 message = (
                     f"Lease {self._shown} cannot be created: {error.message}; create the namespace, "
                     "or name another one with --lease-namespace"
