@@ -109,10 +109,11 @@ async def _work(
     gateway: Gateway, others: Gateway, clock: VirtualClock, allowed: AllowedGroups, delays: Delays
 ) -> None:
     """Run the controllers of `5spot controller run` and `5spot provider run`, and the stand-ins, until cancelled."""
+    # No resync: a virtual week would spend most of its time on a thousand of them.
     controllers: list[Controller] = [
-        MachineController(gateway, clock, allowed=allowed, allow_local_child=True),
+        MachineController(gateway, clock, allowed=allowed, allow_local_child=True, resync=None),
         # The user chooses the time, so every time is right.
-        *provider_controllers(PROVIDER_KINDS, gateway, clock, clock_trusted_from=_BEGIN),
+        *provider_controllers(PROVIDER_KINDS, gateway, clock, clock_trusted_from=_BEGIN, resync=None),
     ]
     async with asyncio.TaskGroup() as group:
         for controller in controllers:

@@ -106,7 +106,11 @@ async def publishing() -> AsyncIterator[Publishing]:
         group = "spotschedules.5spot.finos.org/v1alpha1"
         server.create(group, "timebasedspotschedules", body, NAMESPACE)
         controller = ProviderController(
-            gateway, clock, BY_KIND["TimeBasedSpotSchedule"], clock_trusted_from=MORNING - timedelta(days=1)
+            gateway,
+            clock,
+            BY_KIND["TimeBasedSpotSchedule"],
+            clock_trusted_from=MORNING - timedelta(days=1),
+            resync=None,
         )
         working = asyncio.ensure_future(controller.run(no_election))
         here = Publishing(server, clock)

@@ -23,6 +23,10 @@ from fivespot.core.errors import FivespotError
 from fivespot.core.ports import Clock
 
 _LOG: Final = logging.getLogger(__name__)
+RESYNC: Final = 600.0
+"""Seconds from the end of one resync to the start of the next."""
+_RESYNC_RATE: Final = 20
+"""Keys that a resync enqueues in a second. Reconciles without a request do not yield, so more would delay urgent keys."""
 _STEPS: Final = 8
 """Reconciles of one key in a row before other keys get their turn."""
 
@@ -78,6 +82,7 @@ class WorkerLoop:
         keys: a live view of the keys in the controller's cache. No other key is reconciled.
         workers: how many workers take only keys that are at least this urgent.
         log_fields: returns the fields that name a key in the log.
+        resync: seconds between resyncs; None for none.
         urgency: returns how urgent a changed key is.
         on_result: called after each reconcile, with its duration in seconds.
 
@@ -96,6 +101,7 @@ class WorkerLoop:
         keys: Collection[str],
         workers: Mapping[Urgency, int],
         log_fields: Callable[[str], Mapping[str, str]],
+        resync: float | None,
         urgency: Callable[[str], Urgency] = lambda _: Urgency.CHANGE,
         on_result: Callable[[str, Result, float], None] = lambda *_: None,
     ) -> None:
@@ -105,6 +111,7 @@ class WorkerLoop:
         self._keys = keys
         self._workers = workers
         self._log_fields = log_fields
+        self._resync_after = resync
         self._urgency = urgency
         self._on_result = on_result
         self._queue: WorkQueue[str] = WorkQueue(
@@ -136,7 +143,7 @@ class WorkerLoop:
             LeadershipLost: this process may not write any more.
         """
         async with asyncio.TaskGroup() as group:
-            others = [group.create_task(work()) for work in (self.events.run, *beside)]
+            others = [group.create_task(work()) for work in (self.events.run, self._resync, *beside)]
             await asyncio.wait(
                 [
                     group.create_task(self._work(reconcile, least), name=f"{self._name} worker")
@@ -152,6 +159,15 @@ class WorkerLoop:
         """Start no new reconcile. `run` returns when those in progress have ended."""
         self._queue.close()
         self.events.stop()
+
+    async def _resync(self) -> None:
+        """Enqueue every key now and then, in case a wake-up was lost. A reconcile with nothing to do only reads the caches."""
+        while self._resync_after is not None:
+            await self._clock.sleep_until(self._clock.monotonic() + self._resync_after)
+            keys = list(self._keys)
+            for first in range(0, len(keys), _RESYNC_RATE):
+                self.enqueue(keys[first : first + _RESYNC_RATE], Urgency.ROUTINE)
+                await self._clock.sleep_until(self._clock.monotonic() + 1)
 
     async def _work(self, reconcile: Reconcile, least: Urgency) -> None:
         while (key := await self._queue.get(least)) is not None:

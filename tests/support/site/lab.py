@@ -105,7 +105,7 @@ class Lab(Site):
         self.lives += 1
         if self.lives > 1:
             self.gateway = await self._stack.enter_async_context(gateway_to(self.management))
-            self.controller = MachineController(self.gateway, self.clock, allow_local_child=True)
+            self.controller = MachineController(self.gateway, self.clock, allow_local_child=True, resync=None)
         self._working = asyncio.ensure_future(
             self._lead() if self.elected else self.controller.run(no_election)
         )

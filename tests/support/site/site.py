@@ -256,7 +256,8 @@ async def site(
         management.create("cluster.x-k8s.io/v1beta2", "clusters", _named(CLUSTER, spec={}), NAMESPACE)
         group = "spotschedules.5spot.finos.org/v1alpha1"
         management.create(group, "timebasedspotschedules", builders.time_based(), NAMESPACE)
-        controller = MachineController(gateway, clock, allow_local_child=True, metrics=metrics)
+        # A resync would hide a lost wake-up from the tests.
+        controller = MachineController(gateway, clock, allow_local_child=True, metrics=metrics, resync=None)
         here = kind(management, child, gateway, clock, controller)
         here.schedule(active=active)
         if kubeconfig:

@@ -21,7 +21,7 @@ from fivespot.adapters.kube.control.streams import (
     MACHINES,
     machines_stream,
 )
-from fivespot.adapters.kube.runtime.controller import Progress, Result, WorkerLoop
+from fivespot.adapters.kube.runtime.controller import RESYNC, Progress, Result, WorkerLoop
 from fivespot.adapters.telemetry.health import Check
 from fivespot.adapters.telemetry.metrics import ERROR, OK, OUTDATED, Metrics, Sample, State
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
@@ -59,6 +59,7 @@ class MachineController:
         workers: int = 8,
         caps: Mapping[Stage, Caps] | None = None,
         metrics: Metrics | None = None,
+        resync: float | None = RESYNC,
     ) -> None:
         self._gateway = gateway
         self._metrics = metrics or Metrics()
@@ -75,6 +76,7 @@ class MachineController:
             reporter=FIELD_MANAGER,
             keys=self._views,
             workers={Urgency.NOW: _URGENT_WORKERS, Urgency.ROUTINE: workers},
+            resync=resync,
             log_fields=lambda key: {"machine": key},
             urgency=self._urgency,
             on_result=self._count,

@@ -18,7 +18,7 @@ from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Object, Resource
 from fivespot.adapters.kube.control.provider.members import MemberWatches
 from fivespot.adapters.kube.control.provider.query_poller import QueryPoller, RunQuery
-from fivespot.adapters.kube.runtime.controller import Progress, Result, WorkerLoop
+from fivespot.adapters.kube.runtime.controller import RESYNC, Progress, Result, WorkerLoop
 from fivespot.adapters.kube.runtime.rewrites import Rewrites
 from fivespot.adapters.kube.runtime.watch_state import Key
 from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
@@ -69,6 +69,7 @@ class ProviderController:
         clock_trusted_from: a clock before this instant is wrong.
         run_query: sends a query to Prometheus; None if no server is configured.
         workers: number of statuses that are written in parallel.
+        resync: see `WorkerLoop`.
     """
 
     def __init__(
@@ -81,6 +82,7 @@ class ProviderController:
         run_query: RunQuery | None = None,
         workers: int = 8,
         metrics: Metrics | None = None,
+        resync: float | None = RESYNC,
     ) -> None:
         kind = of.kind
         self._gateway = gateway
@@ -99,6 +101,7 @@ class ProviderController:
             reporter=PROVIDER_FIELD_MANAGER,
             keys=self._known,
             workers={Urgency.ROUTINE: workers},
+            resync=resync,
             log_fields=lambda key: {"kind": kind.name, "schedule": key},
         )
         # Writes whose response was lost, each with the status before it.
@@ -300,6 +303,7 @@ def provider_controllers(
     clock_trusted_from: datetime,
     run_query: RunQuery | None = None,
     metrics: Metrics | None = None,
+    resync: float | None = RESYNC,
 ) -> list[ProviderController]:
     """Return a controller for each kind."""
     return [
@@ -310,6 +314,7 @@ def provider_controllers(
             clock_trusted_from=clock_trusted_from,
             run_query=run_query,
             metrics=metrics,
+            resync=resync,
         )
         for of in kinds
     ]
