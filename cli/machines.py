@@ -1,14 +1,14 @@
-"""Reads one ScheduledMachine of a cluster, and sets an annotation on it."""
+"""Reads one ScheduledMachine of a cluster, and patches it."""
 
 import contextlib
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from datetime import UTC, datetime
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final
 
 import click
 
 from fivespot.cli.options.objects import NAMESPACE
-from fivespot.core.api.kinds import SCHEDULED_MACHINE
+from fivespot.core.api.kinds import SCHEDULED_MACHINE, Kind
 from fivespot.core.api.scheduled_machine import Decider
 from fivespot.core.decision.context import context_of
 from fivespot.core.decision.observation import MachineView, Observation
@@ -39,9 +39,13 @@ _ORDINARY: Final = (Decider.OVERRIDE, Decider.PROVIDER, Decider.HELD, Decider.NE
 
 def machines() -> "Resource":
     """Return the resource of ScheduledMachines."""
+    return resource_of(SCHEDULED_MACHINE)
+
+
+def resource_of(kind: Kind) -> "Resource":
+    """Return the resource of one of our kinds."""
     from fivespot.adapters.kube.client.resources import Resource  # noqa: PLC0415 - not for --help
 
-    kind = SCHEDULED_MACHINE
     return Resource(kind.group, kind.version, kind.plural, kind.name, namespaced=True)
 
 
@@ -64,6 +68,17 @@ async def annotate_machine(
         click.ClickException: the machine does not exist.
     """
     patch = {"metadata": {"annotations": dict([annotation])}}
+    return await patch_machine(gateway, namespace, name, patch, field_manager)
+
+
+async def patch_machine(
+    gateway: "Gateway", namespace: str, name: str, patch: Mapping[str, Any], field_manager: str
+) -> MachineView:
+    """Send a merge patch, and return the machine.
+
+    Raises:
+        click.ClickException: the machine does not exist.
+    """
     with _naming_the_namespace(namespace, name):
         return read_machine(
             await gateway.merge_patch(machines(), namespace, name, patch, field_manager=field_manager)

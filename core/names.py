@@ -53,6 +53,9 @@ CALENDAR_DURING: Final = f"{MACHINE_GROUP}/calendar-during"
 RECLAIM_RELEASE: Final = f"{MACHINE_GROUP}/reclaim-release"
 OVERRIDE: Final = f"{MACHINE_GROUP}/override"
 
+# Label on the two schedules of an override of the first release
+OVERRIDE_OF: Final = f"{MACHINE_GROUP}/override-of"
+
 # Cluster API's annotations
 PAUSED: Final = f"{CAPI_GROUP}/paused"
 SKIP_REMEDIATION: Final = f"{CAPI_GROUP}/skip-remediation"

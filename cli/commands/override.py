@@ -2,17 +2,23 @@
 
 import asyncio
 from datetime import UTC, datetime, timedelta
+from typing import TYPE_CHECKING, Any
 
 import click
 
-from fivespot.cli.machines import annotate_machine, namespace_option, stronger_rule
+from fivespot.cli.deprecated.flags import dry_run_option, even_if_reverted_option, yes_option
+from fivespot.cli.machines import get_machine, namespace_option, patch_machine, stronger_rule
 from fivespot.cli.options.cluster import ClusterAccess, acting_as_option, cluster_options
 from fivespot.cli.options.instants import INSTANT_OR_SPAN
 from fivespot.cli.options.objects import MACHINE_NAME
+from fivespot.core.api.codec import encode
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.override import Override
 from fivespot.core.instant import format_instant, later
 from fivespot.core.names import OVERRIDE, OVERRIDE_FIELD_MANAGER
+
+if TYPE_CHECKING:
+    from fivespot.adapters.kube.client.gateway import Gateway
 
 
 @click.command("override")
@@ -28,6 +34,9 @@ from fivespot.core.names import OVERRIDE, OVERRIDE_FIELD_MANAGER
 @namespace_option
 @cluster_options
 @acting_as_option
+@dry_run_option
+@yes_option
+@even_if_reverted_option
 def command(
     machine: str,
     state: str | None,
@@ -35,6 +44,7 @@ def command(
     clear: bool,
     namespace: str | None,
     cluster: ClusterAccess,
+    dry_run: bool,
 ) -> None:
     """Keep a machine in the cluster (on) or out of it (off), whatever its provider says.
 
@@ -48,13 +58,45 @@ def command(
     """
     override = _override(state, until, datetime.now(UTC), clear=clear)
 
-    async def annotate() -> MachineView:
-        annotation = (OVERRIDE, str(override) if override is not None else None)
+    async def run() -> None:
         async with await cluster.connect() as gateway:
-            place = namespace or gateway.namespace
-            return await annotate_machine(gateway, place, machine, annotation, OVERRIDE_FIELD_MANAGER)
+            await replace_override(
+                gateway, namespace or gateway.namespace, machine, override, dry_run=dry_run
+            )
 
-    click.echo(_told(asyncio.run(annotate()), override))
+    asyncio.run(run())
+
+
+async def replace_override(
+    gateway: "Gateway", namespace: str, name: str, override: Override | None, *, dry_run: bool = False
+) -> None:
+    """Replace the override of a machine, also one of the first release, and print the result. None removes it.
+
+    Raises:
+        click.ClickException: the machine does not exist, or its override cannot be removed.
+    """
+    from fivespot.cli.deprecated import override as deprecated  # noqa: PLC0415 - not for --help
+
+    if dry_run:
+        machine = await get_machine(gateway, namespace, name)
+    else:
+        # An empty patch reads the machine with the only permission that an override needs.
+        machine = await patch_machine(gateway, namespace, name, {}, OVERRIDE_FIELD_MANAGER)
+    undo = await deprecated.find_undo(gateway, machine)
+    if undo.problem:
+        if override is None:
+            raise click.ClickException(f"nothing was changed: {undo.problem}")
+        click.echo(f"Warning: {undo.problem}", err=True)
+    # One patch for both: between two, the machine could join or leave.
+    patch: dict[str, Any] = {"metadata": {"annotations": {OVERRIDE: str(override) if override else None}}}
+    if undo.schedule is not None:
+        patch["spec"] = {"schedule": encode(undo.schedule)}
+    if dry_run:
+        deprecated.echo_dry_run(machine, patch, undo)
+        return
+    machine = await patch_machine(gateway, namespace, name, patch, OVERRIDE_FIELD_MANAGER)
+    await deprecated.delete_schedules(gateway, undo)
+    click.echo(_told(machine, override))
 
 
 def _override(

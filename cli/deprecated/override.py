@@ -1,0 +1,54 @@
+"""Finds and deletes the schedules of an override of the first release, and prints `override --dry-run`."""
+
+import contextlib
+from collections.abc import Mapping
+from typing import Any
+
+import click
+
+from fivespot.adapters.kube.client.errors import ApiError, NotFound
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.cli.machines import resource_of
+from fivespot.cli.output import echo_yaml
+from fivespot.core.decision.observation import MachineView
+from fivespot.core.deprecated.override import KINDS, Undo, plan_undo, schedule_name
+from fivespot.core.names import MACHINE_API_VERSION, MACHINE_KIND
+
+
+async def find_undo(gateway: Gateway, machine: MachineView) -> Undo:
+    """Return how to remove the override. A user who may not read schedules can still override other machines."""
+    found, unreadable = {}, ""
+    for kind in KINDS:
+        try:
+            found[kind] = await gateway.get(
+                resource_of(kind), machine.metadata.namespace, schedule_name(machine)
+            )
+        except NotFound:
+            continue
+        except ApiError as error:
+            unreadable = unreadable or str(error)
+    return plan_undo(machine, found, unreadable)
+
+
+async def delete_schedules(gateway: Gateway, undo: Undo) -> None:
+    """Delete the schedules. The machine does not refer to them any more, so a failure is only a warning."""
+    for kind, meta in undo.deletions:
+        shown = f"{kind.name}/{meta.name} of an earlier override"
+        try:
+            with contextlib.suppress(NotFound):
+                await gateway.delete(resource_of(kind), meta.namespace, meta.name, meta.uid)
+        except ApiError as error:
+            click.echo(f"Warning: {shown} is unused, but was not deleted: {error}", err=True)
+        else:
+            # The manifests that were printed for Git had no owner.
+            in_git = "" if meta.owners else "; if the override is in Git, revert it there too"
+            click.echo(f"deleted {shown}{in_git}", err=True)
+
+
+def echo_dry_run(machine: MachineView, patch: Mapping[str, Any], undo: Undo) -> None:
+    """Print the merge patch of the machine on standard output, and the deletions on standard error."""
+    metadata = {"name": machine.metadata.name, "namespace": machine.metadata.namespace, **patch["metadata"]}
+    click.echo("# A merge patch, for `kubectl patch --type merge`. Nothing was changed.")
+    echo_yaml({"apiVersion": MACHINE_API_VERSION, "kind": MACHINE_KIND, **patch, "metadata": metadata})
+    for kind, meta in undo.deletions:
+        click.echo(f"would delete {kind.name}/{meta.name}", err=True)

@@ -1,0 +1,72 @@
+"""An override as the first release stored it: two schedules with the name `MACHINE-override`.
+
+The machine refers to the CompositeSpotSchedule. Its `firstOf` has the ManualSpotSchedule, and then the machine's own schedule.
+"""
+
+from collections.abc import Mapping
+from typing import Any, Final
+
+import attrs
+
+from fivespot.core.api.codec import decode, decode_metadata
+from fivespot.core.api.common import Metadata
+from fivespot.core.api.kinds import COMPOSITE, MANUAL, Kind
+from fivespot.core.api.providers import CompositeSpec
+from fivespot.core.api.scheduled_machine import ScheduleReference
+from fivespot.core.decision.observation import MachineView
+from fivespot.core.names import OVERRIDE_OF
+
+KINDS: Final = (COMPOSITE, MANUAL)
+"""In the order of their deletion."""
+
+
+@attrs.frozen(kw_only=True)
+class Undo:
+    """How to remove such an override.
+
+    Attributes:
+        schedule: the new `spec.schedule` of the machine; None if it stays.
+        deletions: the schedules to delete after that.
+        problem: why the override cannot be removed, with the remedy; empty if it can.
+    """
+
+    schedule: ScheduleReference | None = None
+    deletions: tuple[tuple[Kind, Metadata], ...] = ()
+    problem: str = ""
+
+
+def schedule_name(machine: MachineView) -> str:
+    """Return the name of both schedules."""
+    return f"{machine.metadata.name}-override"
+
+
+def plan_undo(machine: MachineView, found: Mapping[Kind, Mapping[str, Any]], unreadable: str = "") -> Undo:
+    """Return how to remove the override of a machine. Schedules without its label belong to a user, and stay.
+
+    Args:
+        machine: the machine.
+        found: the schedules with the name of an override, in the order of `KINDS`.
+        unreadable: why a schedule could not be read; empty if all could.
+    """
+    current, name = machine.intent.schedule, schedule_name(machine)
+    metadata = {kind: decode_metadata(body.get("metadata")) for kind, body in found.items()}
+    ours = {
+        kind: meta for kind, meta in metadata.items() if meta.labels.get(OVERRIDE_OF) == machine.metadata.name
+    }
+    if current is None or current.name != name:
+        # An interrupted command has left them, or a user has set `spec.schedule` back.
+        return Undo(deletions=tuple(ours.items()))
+    if COMPOSITE in ours and current.kind == COMPOSITE.name:
+        match decode(found[COMPOSITE].get("spec"), CompositeSpec).first_of:
+            case (first, own) if (first.kind, first.name) == (MANUAL.name, name):
+                return Undo(schedule=own, deletions=tuple(ours.items()))
+    if current.kind == COMPOSITE.name and COMPOSITE not in found:
+        why = f"cannot be read ({unreadable})" if unreadable else "does not exist"
+    elif any(kind.name == current.kind for kind in ours):
+        why = "was edited"
+    else:
+        return Undo()
+    return Undo(
+        problem=f"sm/{machine.metadata.name} still has an override of an earlier release: spec.schedule is {current.label}, which {why}; "
+        "set spec.schedule to the machine's own schedule"
+    )

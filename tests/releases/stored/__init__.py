@@ -1,0 +1,26 @@
+"""The objects that each release has stored; README.md describes them."""
+
+import json
+from pathlib import Path
+
+from fivespot.adapters.kube.client.resources import Object
+from tests.support.faultyapi import FakeApi
+
+_FOLDER = Path(__file__).parent
+RELEASES = sorted(file.stem for file in _FOLDER.glob("*.jsonl"))
+FIRST = "161a7c0"
+AGE = 151
+"""Seconds from the start of a test's clock until the objects were stored."""
+
+
+def objects_of(release: str) -> list[Object]:
+    return [json.loads(line) for line in (_FOLDER / f"{release}.jsonl").read_text().splitlines()]
+
+
+def restore(release: str, management: FakeApi, child: FakeApi) -> None:
+    """Put the objects into the storage of two servers, with their uids and statuses."""
+    for item in objects_of(release):
+        group, metadata = item["apiVersion"].rpartition("/")[0], item["metadata"]
+        server = child if group in ("", "policy") else management
+        resource = f"{item['kind'].lower()}s.{group}".rstrip(".")
+        server.world.store.put(resource, (metadata.get("namespace", ""), metadata["name"]), item)
