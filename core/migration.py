@@ -1,9 +1,12 @@
-"""Manifests of finos/5-spot `v1alpha1` as those of `v1beta1`: the schedule becomes an object of its own."""
+"""Converts earlier manifests: machines of finos/5-spot `v1alpha1`, and PrometheusSpotSchedules that name their server."""
 
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, Final
 
-from fivespot.core.api.kinds import TIME_BASED
+from fivespot.core.api.codec import decode_valid
+from fivespot.core.api.kinds import PROMETHEUS, TIME_BASED
+from fivespot.core.api.providers import PrometheusSpec
+from fivespot.core.deprecated.prometheus import CREDENTIAL_FIELDS
 from fivespot.core.fleet import Document, Origin
 from fivespot.core.names import LAST_APPLIED, MACHINE_API_VERSION, MACHINE_GROUP, MACHINE_KIND
 
@@ -22,6 +25,20 @@ def migrate(documents: Iterable[Document]) -> Iterator[Document]:
             yield from _split(body, document.origin)
         else:
             yield document
+
+
+def without_credentials(body: Mapping[str, Any]) -> tuple[Mapping[str, Any], str]:
+    """Return a valid document without credentials for Prometheus, and a note with the flags that it needs; empty for none.
+
+    `url` stays: without it, the query would be sent to whichever server the operator has named.
+    """
+    if (body["apiVersion"], body["kind"]) != (PROMETHEUS.api_version, PROMETHEUS.name):
+        return body, ""
+    flags, metadata = decode_valid(body["spec"], PrometheusSpec).flags(), body["metadata"]
+    spec = {key: value for key, value in body["spec"].items() if key not in CREDENTIAL_FIELDS}
+    name = "/".join(filter(None, (metadata.get("namespace"), metadata["name"])))
+    note = f"{PROMETHEUS.name} {name}: start `5spot provider run` with {flags}" if flags else ""
+    return {**body, "spec": spec}, note
 
 
 def _split(body: Mapping[str, Any], origin: Origin) -> Iterator[Document]:

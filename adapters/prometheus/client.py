@@ -10,7 +10,7 @@ import aiohttp
 from fivespot._version import VERSION
 from fivespot.core.api import reasons
 from fivespot.core.provider.prometheus import truth_of
-from fivespot.core.provider.query import QueryError
+from fivespot.core.provider.query import Query, QueryError
 from fivespot.core.text import is_one_word
 
 _TIMEOUT: Final = 10.0
@@ -43,6 +43,16 @@ class Prometheus:
 
     async def __aexit__(self, *_: object) -> None:
         await self._session.close()
+
+    async def run(self, query: Query) -> bool:
+        """Return the truth of a schedule's query.
+
+        Raises:
+            QueryError: the schedule is meant for another server, or the query has failed.
+        """
+        if refusal := query.own_server.refusal(self._url):
+            raise QueryError(reasons.PROMETHEUS_NOT_CONFIGURED, refusal)
+        return await self.query(query.text)
 
     async def query(self, query: str) -> bool:
         """Return whether the result of a PromQL query counts as true.

@@ -1,30 +1,39 @@
-"""`5spot migrate`: manifests of finos/5-spot v1alpha1 as those of v1beta1."""
+"""`5spot migrate`: earlier manifests as those of this version."""
 
 import click
 
 from fivespot.cli.fleets import paths_argument, require_sound
 from fivespot.cli.output import echo_yaml
+from fivespot.core.text import one_line
 
 
 @click.command("migrate")
 @paths_argument
 def command(paths: tuple[str, ...]) -> None:
-    """Print manifests of finos/5-spot v1alpha1 as manifests of this version.
+    """Convert manifests of finos/5-spot v1alpha1 and of earlier releases.
 
     PATH is a file, a folder with everything below it, or - for standard input.
 
     In v1alpha1, the schedule is a part of the ScheduledMachine. Now it is an object of its own. Each machine gets a
-    TimeBasedSpotSchedule with its name. All other objects are printed as they are. Comments are lost.
+    TimeBasedSpotSchedule with its name.
+
+    A PrometheusSpotSchedule loses `tls` and `bearerTokenSecretRef`. The flags of `5spot provider run` that replace them and `url` are
+    printed on standard error.
+
+    All other objects are printed as they are. Comments are lost.
 
     If a cluster would refuse one of the objects, the command prints the reasons on standard error, and no manifest.
     """
     from fivespot.adapters.files import read_documents  # noqa: PLC0415 - not for --help
     from fivespot.core.fleet import Fleet  # noqa: PLC0415
-    from fivespot.core.migration import migrate  # noqa: PLC0415
+    from fivespot.core.migration import migrate, without_credentials  # noqa: PLC0415
 
     documents, problems = read_documents(paths)
     migrated = list(migrate(documents))
     require_sound(Fleet.from_documents(migrated, problems), paths, "migrated")
     for number, document in enumerate(migrated):
         click.echo("---\n" if number else "", nl=False)
-        echo_yaml(document.body)
+        body, note = without_credentials(document.body)
+        echo_yaml(body)
+        if note:
+            click.echo(one_line(note), err=True)

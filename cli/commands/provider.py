@@ -6,6 +6,7 @@ from pathlib import Path
 
 import click
 
+from fivespot.cli.deprecated.flags import allow_local_prometheus_option
 from fivespot.cli.leading import Election, election_options, lead
 from fivespot.cli.serving import Process, ProcessOptions, process_options, serve
 from fivespot.core.provider.kinds import PROVIDER_KINDS
@@ -59,6 +60,7 @@ def command() -> None:
     show_envvar=True,
     help="PEM file with the certificate authority of Prometheus.  [default: the certificate authorities of the system]",
 )
+@allow_local_prometheus_option
 @process_options
 @election_options(
     f"{_LEASE}, with -NAME for each given NAME; for two or more NAMEs, add the Lease to deploy/providers/rbac.yaml"
@@ -108,7 +110,7 @@ def run(
                 running.gateway,
                 SystemClock(),
                 clock_trusted_from=BUILT,
-                run_query=prometheus.query if prometheus else None,
+                run_query=prometheus.run if prometheus else None,
                 metrics=running.metrics,
             )
             all_of_them = len(chosen) == len(PROVIDER_KINDS)

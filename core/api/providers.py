@@ -10,6 +10,7 @@ from fivespot.core.api.common import MOST_CONDITIONS, Condition
 from fivespot.core.api.duration import Duration
 from fivespot.core.api.scheduled_machine import ScheduleReference
 from fivespot.core.api.schema import Bounds, Rule, prop, rules
+from fivespot.core.deprecated.prometheus import DeprecatedServerFields
 from fivespot.core.instant import parse_instant
 
 
@@ -82,14 +83,8 @@ class CompositeSpec:
     )
 
 
-@rules(
-    removed=dict.fromkeys(
-        ("url", "tls", "bearerTokenSecretRef"),
-        "delete this field: the operator names the server, with `5spot provider run --prometheus-url`",
-    )
-)
 @attrs.frozen(kw_only=True)
-class PrometheusSpec:
+class PrometheusSpec(DeprecatedServerFields):
     """Active while a PromQL query is true."""
 
     query: str = prop(

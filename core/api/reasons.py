@@ -128,7 +128,7 @@ PROVIDER_REASONS: Final[Mapping[str, str]] = {
     QUERY_FALSE: "all samples are zero, or there is none",
     QUERY_FAILED: "not Ready: Prometheus did not answer, or returned an error; the message says which",
     QUERY_UNUSABLE: "not Ready: the result is neither true nor false: NaN, a wrong type, or incomplete",
-    PROMETHEUS_NOT_CONFIGURED: "not Ready: the provider was started without `--prometheus-url`",
+    PROMETHEUS_NOT_CONFIGURED: "not Ready: the provider was started without `--prometheus-url`, or the schedule names another server or credentials",
     INVALID_SPEC: "not Ready: the spec is refused; the message has the field and the remedy",
     CLOCK_UNTRUSTED: "not Ready: the controller's clock is before the day on which it was built",
 }

@@ -143,7 +143,7 @@ class SecretKeyReference:
 
     name: str = prop("Name of the Secret.", bounds=OBJECT_NAME)
     key: str = prop(
-        "Key of the Secret that contains the kubeconfig.",
+        "Key in the data of the Secret.",
         default=KUBECONFIG_SECRET_KEY,
         server_default=KUBECONFIG_SECRET_KEY,
         bounds=Bounds(

@@ -18,6 +18,7 @@ from fivespot.core.api import reasons
 from fivespot.core.api.codec import decode_valid
 from fivespot.core.api.providers import PrometheusSpec
 from fivespot.core.api.scheduled_machine import ScheduleReference
+from fivespot.core.deprecated.prometheus import DeprecatedServerFields
 from fivespot.core.provider.answer import Answer, Inputs
 from fivespot.core.provider.forecast import Forecast
 from fivespot.core.provider.query import Query, QueryError
@@ -107,4 +108,9 @@ def comparison_that_keeps_zero(query: str) -> str | None:
 def read_prometheus(spec: Mapping[str, Any]) -> QueryLogic:
     """Read the spec of a PrometheusSpotSchedule; raise InvalidSpec if it is refused."""
     found = decode_valid(spec, PrometheusSpec)
-    return QueryLogic(Query(text=found.query, interval=found.interval.seconds, hold=found.for_.seconds))
+    own = DeprecatedServerFields(
+        url=found.url, tls=found.tls, bearer_token_secret_ref=found.bearer_token_secret_ref
+    )
+    return QueryLogic(
+        Query(text=found.query, interval=found.interval.seconds, hold=found.for_.seconds, own_server=own)
+    )

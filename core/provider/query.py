@@ -4,6 +4,7 @@ from typing import Final
 
 import attrs
 
+from fivespot.core.deprecated.prometheus import DeprecatedServerFields
 from fivespot.core.errors import FivespotError
 from fivespot.core.text import one_line
 
@@ -18,11 +19,13 @@ class Query:
         text: PromQL.
         interval: seconds between two attempts.
         hold: seconds for which a changed result must last before it is published.
+        own_server: the server that the schedule names itself.
     """
 
     text: str
     interval: int
     hold: int
+    own_server: DeprecatedServerFields = DeprecatedServerFields()
 
 
 @attrs.frozen

@@ -56,6 +56,57 @@ spec:
             description: The desired state.
             type: object
             properties:
+              url:
+                description: Deprecated. The schedule is Ready only if this is the provider's `--prometheus-url`.
+                type: string
+                pattern: ^https?://[^/?#@\x00-\x20]+(/[^?#\x00-\x20]*)?$
+                maxLength: 2048
+              tls:
+                description: 'Deprecated: use the provider''s `--prometheus-ca-file`. With this field, the schedule is not Ready.'
+                type: object
+                properties:
+                  caSecretRef:
+                    description: Secret with the CA certificate.
+                    type: object
+                    properties:
+                      name:
+                        description: Name of the Secret.
+                        type: string
+                        pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$
+                        minLength: 1
+                        maxLength: 253
+                      key:
+                        description: Key in the data of the Secret.
+                        type: string
+                        pattern: ^[-._a-zA-Z0-9]+$
+                        minLength: 1
+                        maxLength: 253
+                        default: value
+                    required:
+                    - name
+                  serverName:
+                    description: Name in the server's certificate.
+                    type: string
+                    maxLength: 253
+              bearerTokenSecretRef:
+                description: 'Deprecated: use the provider''s `--prometheus-token-file`. With this field, the schedule is not Ready.'
+                type: object
+                properties:
+                  name:
+                    description: Name of the Secret.
+                    type: string
+                    pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$
+                    minLength: 1
+                    maxLength: 253
+                  key:
+                    description: Key in the data of the Secret.
+                    type: string
+                    pattern: ^[-._a-zA-Z0-9]+$
+                    minLength: 1
+                    maxLength: 253
+                    default: value
+                required:
+                - name
               query:
                 description: 'PromQL; true while any sample is not zero, so compare with bool: `sum(load) < bool 1`.'
                 type: string

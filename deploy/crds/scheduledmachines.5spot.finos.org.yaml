@@ -390,7 +390,7 @@ spec:
                     minLength: 1
                     maxLength: 253
                   key:
-                    description: Key of the Secret that contains the kubeconfig.
+                    description: Key in the data of the Secret.
                     type: string
                     pattern: ^[-._a-zA-Z0-9]+$
                     minLength: 1

@@ -46,12 +46,6 @@ def test_message_names_field_value_and_remedy(field: str, value: Any, words: lis
     assert [word for word in words if word not in message] == [], message
 
 
-def test_removed_field_names_its_replacement() -> None:
-    (message,) = messages(builders.prometheus(url="https://p"))
-    assert message.startswith("spec.url: 'https://p' is refused: delete this field")
-    assert "--prometheus-url" in message
-
-
 def test_all_problems_are_reported_in_document_order() -> None:
     document = changed(
         builders.scheduled_machine(),

@@ -86,8 +86,9 @@ for _field in ("interval", "for"):
     PROMETHEUS.refuses(f"{_field} that is none", f"spec.{_field}", "25h", "1m30s", "5", 30, "30s\n")
 PROMETHEUS.accepts("no time at all to hold", "spec.for", "0s")
 PROMETHEUS.refuses("an interval of no time", "spec.interval", "0s", "0h", "00m")
-PROMETHEUS.refuses("server, which the operator names", "spec.url", "https://p")
-PROMETHEUS.refuses("tls", "spec.tls", {"caSecretRef": {"name": "ca"}})
-PROMETHEUS.refuses("bearer token", "spec.bearerTokenSecretRef", {"name": "token"})
+PROMETHEUS.accepts("server", "spec.url", "https://p")
+PROMETHEUS.refuses("server that is no base URL", "spec.url", "p", "https://user:word@p")
+PROMETHEUS.accepts("tls", "spec.tls", {"caSecretRef": {"name": "ca"}})
+PROMETHEUS.accepts("bearer token", "spec.bearerTokenSecretRef", {"name": "token"})
 
 ROWS = (*MANUAL.rows, *COMPOSITE.rows, *PROMETHEUS.rows)

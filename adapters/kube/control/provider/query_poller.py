@@ -15,13 +15,11 @@ from fivespot.core.ports import Clock
 from fivespot.core.provider.query import Query, QueryError, QueryHistory, QueryResult, add_result
 
 _LOG: Final = logging.getLogger(__name__)
-_NO_SERVER: Final = QueryResult(
-    None,
-    reasons.PROMETHEUS_NOT_CONFIGURED,
-    "no Prometheus server is configured: the operator starts the provider with --prometheus-url",
+_NO_SERVER: Final = (
+    "no Prometheus server is configured: the operator starts the provider with --prometheus-url"
 )
 
-RunQuery: TypeAlias = Callable[[str], Awaitable[bool]]
+RunQuery: TypeAlias = Callable[[Query], Awaitable[bool]]
 """Returns the truth of a PromQL query, or raises QueryError."""
 
 
@@ -109,9 +107,11 @@ class QueryPoller:
 
     async def _result(self, query: Query) -> QueryResult:
         if self._run_query is None:
-            return _NO_SERVER
+            return QueryResult(
+                None, reasons.PROMETHEUS_NOT_CONFIGURED, query.own_server.refusal() or _NO_SERVER
+            )
         try:
-            result = QueryResult(await self._run_query(query.text))
+            result = QueryResult(await self._run_query(query))
         except QueryError as error:
             result = error.result
         except Exception as error:  # noqa: BLE001 - the last answer must not stay valid after an unexpected error

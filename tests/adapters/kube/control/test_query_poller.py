@@ -28,8 +28,8 @@ class Server:
     open: asyncio.Event = attrs.field(factory=asyncio.Event)
     queries: list[str] = attrs.field(factory=list)
 
-    async def run_query(self, text: str) -> bool:
-        self.queries.append(text)
+    async def run_query(self, query: Query) -> bool:
+        self.queries.append(query.text)
         await self.open.wait()
         if isinstance(self.answer, Exception):
             raise self.answer
