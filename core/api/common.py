@@ -139,6 +139,11 @@ class Metadata:
     deleting_since: datetime | None = None
 
     @property
+    def key(self) -> str:
+        """`namespace/name`."""
+        return f"{self.namespace}/{self.name}"
+
+    @property
     def deleting(self) -> bool:
         """Whether the object has a deletion timestamp."""
         return self.deleting_since is not None

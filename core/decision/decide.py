@@ -18,10 +18,11 @@ from fivespot.core.decision.actions import (
     Role,
     Severity,
 )
-from fivespot.core.decision.context import ReconcileContext, context_of, has_no_controller, reference
+from fivespot.core.decision.context import ReconcileContext, context_of
 from fivespot.core.decision.down.removal import plan_down
 from fivespot.core.decision.knowledge import Present
 from fivespot.core.decision.observation import Observation, owned_by
+from fivespot.core.decision.ownership import has_no_controller, reference
 from fivespot.core.decision.plan import Plan, best_effort, required
 from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
 from fivespot.core.decision.reclaim import hold_until
@@ -60,17 +61,17 @@ def decide(observation: Observation, now: datetime, policy: Policy = DEFAULT_POL
     meta, status = context.machine.metadata, context.status
     if meta.deleting and FINALIZER not in meta.finalizers:
         return Decision(status=status)
-    first = _first_things(context)
+    first = _ownership_groups(context)
     if first and observation.failure is None:
         # Correct owner references first: the garbage collector deletes an object if no owner has the uid that it names.
         return Decision(status=status, groups=first)
     plan = plan_up(context) if context.target.up else plan_down(context)
     if plan.confirm:
         return Decision(status=status, confirm=plan.confirm)
-    return _answer(context, plan, first)
+    return _to_decision(context, plan, first)
 
 
-def _answer(context: ReconcileContext, plan: Plan, first: tuple[Group, ...]) -> Decision:
+def _to_decision(context: ReconcileContext, plan: Plan, first: tuple[Group, ...]) -> Decision:
     """Return the decision for a plan. `first` is empty unless the last reconcile failed: then retry it before the plan."""
     if not plan.write_status:
         # The plan creates objects. The next reconcile sees them, and reports.
@@ -82,14 +83,14 @@ def _answer(context: ReconcileContext, plan: Plan, first: tuple[Group, ...]) -> 
     status = context.status if quiet else made.status
     return Decision(
         status=status,
-        intent=_before_effects(context, plan, status, made.events),
+        intent=_store_status_first(context, plan, status, made.events),
         groups=first + plan.groups if first else plan.groups,
         events=() if quiet else made.events,
         wake_at=_earliest(context, plan, made.wakes),
     )
 
 
-def _before_effects(
+def _store_status_first(
     context: ReconcileContext, plan: Plan, status: ScheduledMachineStatus, events: tuple[Event, ...]
 ) -> bool:
     """Whether the new status must be stored before the plan's actions; see `Decision.intent`."""
@@ -132,7 +133,7 @@ def _earliest(context: ReconcileContext, plan: Plan, more: tuple[datetime | None
     return found
 
 
-def _first_things(context: ReconcileContext) -> tuple[Group, ...]:
+def _ownership_groups(context: ReconcileContext) -> tuple[Group, ...]:
     """Return the groups that add a missing finalizer and correct owner references."""
     meta = context.machine.metadata
     adoptions = _adoptions(context)

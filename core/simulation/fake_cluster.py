@@ -13,7 +13,6 @@ import attrs
 
 from fivespot.core.api.common import OwnerReference
 from fivespot.core.decision import actions as act
-from fivespot.core.decision.context import CAPI_MACHINE_KIND
 from fivespot.core.decision.knowledge import Absent, Known, Present
 from fivespot.core.decision.manifest import creations
 from fivespot.core.decision.observation import (
@@ -27,6 +26,7 @@ from fivespot.core.decision.observation import (
     PodView,
     ProviderView,
 )
+from fivespot.core.decision.ownership import CAPI_MACHINE_KIND
 from fivespot.core.decision.reading import read_capi_machine, read_dependent
 from fivespot.core.decision.up.taints import taints_annotation
 from fivespot.core.instant import format_instant

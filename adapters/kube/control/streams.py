@@ -16,7 +16,6 @@ from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
 from fivespot.core.api.kinds import scheduled_machine
 from fivespot.core.decision import reading
 from fivespot.core.decision.actions import Role
-from fivespot.core.decision.context import CAPI_MACHINE_KIND
 from fivespot.core.decision.knowledge import Known, Present, Unknown, value_of
 from fivespot.core.decision.manifest import V1BETA2
 from fivespot.core.decision.observation import (
@@ -30,6 +29,7 @@ from fivespot.core.decision.observation import (
     ProviderView,
     machine_named_by,
 )
+from fivespot.core.decision.ownership import CAPI_MACHINE_KIND
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import AGENT_LABEL, CAPI_GROUP, MACHINE_LABEL, SYSTEM_NAMESPACE
 

@@ -10,20 +10,16 @@ from fivespot.core.api.scheduled_machine import Manner, Reclaim, Shutdown
 from fivespot.core.decision import messages
 from fivespot.core.decision import reclaim as reclaims
 from fivespot.core.decision.actions import AnnotateMachine, Cordon, Delete, Event, Group, Role
-from fivespot.core.decision.context import (
-    ReconcileContext,
-    last_node,
-    node_reference,
-    reclaim_record,
-    reference,
-)
+from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.down.finalize import drop_finalizer, finish
 from fivespot.core.decision.knowledge import Unknown, value_of
 from fivespot.core.decision.leftovers.orphaned_dependents import remains
+from fivespot.core.decision.machine_annotations import MARKS_OF_REMOVAL, unpause
 from fivespot.core.decision.observation import CapiMachineView, NodeView
+from fivespot.core.decision.ownership import reference
 from fivespot.core.decision.phase import RESTING_VALUES, Phase
 from fivespot.core.decision.plan import Plan, ask, best_effort, groups_of, required
-from fivespot.core.decision.up.sync import MARKS_OF_REMOVAL, unpause
+from fivespot.core.decision.records import last_node, node_reference, reclaim_record
 from fivespot.core.instant import later
 from fivespot.core.names import FIELD_MANAGER
 

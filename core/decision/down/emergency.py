@@ -11,11 +11,12 @@ from fivespot.core.api.scheduled_machine import Reclaim, Shutdown
 from fivespot.core.decision import messages
 from fivespot.core.decision import reclaim as reclaims
 from fivespot.core.decision.actions import Delete, DeleteNode, DeletePod, Group, Role
-from fivespot.core.decision.context import CAPI_MACHINE_KIND, ReconcileContext
+from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.down.common import cordon, delete_machine, leaving, unreadable, until_gone
 from fivespot.core.decision.drain import has_to_go
 from fivespot.core.decision.knowledge import CHILD_OUT_OF_REACH, Absent, Present, Unknown, value_of
 from fivespot.core.decision.observation import NodeView
+from fivespot.core.decision.ownership import CAPI_MACHINE_KIND
 from fivespot.core.decision.plan import Plan, best_effort, groups_of, required
 from fivespot.core.instant import later
 from fivespot.core.names import CAPI_GROUP

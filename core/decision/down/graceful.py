@@ -1,6 +1,7 @@
 """A graceful removal: cordon and drain the Node, then delete the Machine."""
 
 from datetime import datetime, timedelta
+from enum import Enum
 from typing import Final
 
 import attrs
@@ -9,7 +10,7 @@ from fivespot.core.api import reasons
 from fivespot.core.api.scheduled_machine import DrainTimeout, Shutdown
 from fivespot.core.decision import messages
 from fivespot.core.decision.actions import Event, Part, Severity
-from fivespot.core.decision.context import Reachable, ReconcileContext, cordoned_by_us, node_reach
+from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.down.common import (
     annotate,
     cordon,
@@ -21,7 +22,9 @@ from fivespot.core.decision.down.common import (
 )
 from fivespot.core.decision.drain import Drain, drain_of
 from fivespot.core.decision.knowledge import Absent, Present, Unknown, gone, value_of
+from fivespot.core.decision.nodes import cordoned_by_us
 from fivespot.core.decision.observation import CapiMachineView, NodeView, PodView
+from fivespot.core.decision.ownership import is_elsewhere
 from fivespot.core.decision.plan import Plan, ask, best_effort, required
 from fivespot.core.deprecated.removal import WAITING_FOR_AGENT, agent_wait_ends
 from fivespot.core.instant import later
@@ -190,3 +193,28 @@ def _left_on_node(drain: Drain) -> str:
     return messages.left_on_node(
         [f"{pod.namespace}/{pod.name}" for pod in drain.remaining], len(drain.volumes)
     )
+
+
+class Reachable(Enum):
+    """Whether the Node can and must be drained."""
+
+    YES = "yes"
+    UNKNOWN = "unknown"
+    NOTHING_THERE = "nothing there"
+    CLUSTER_GONE = "cluster gone"
+
+
+def node_reach(context: ReconcileContext) -> Reachable:
+    """Return whether the Node can and must be drained."""
+    capi = value_of(context.capi)
+    cluster_gone = gone(context.obs.cluster) or (context.cluster is not None and context.cluster.deleting)
+    if cluster_gone and not (capi is not None and is_elsewhere(capi, context.machine)):
+        return Reachable.CLUSTER_GONE
+    if isinstance(context.node, Unknown):
+        return Reachable.UNKNOWN
+    if isinstance(context.node, Absent):
+        # If Cluster API has found a Node and we have not, we read another cluster, or our cache is incomplete.
+        named = capi is not None and capi.node_name and not gone(context.node)
+        return Reachable.UNKNOWN if named else Reachable.NOTHING_THERE
+    # A Node whose pods are not listed yet may not be empty.
+    return Reachable.YES if isinstance(context.obs.pods, Present) else Reachable.UNKNOWN

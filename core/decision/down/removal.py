@@ -15,16 +15,17 @@ from fivespot.core.api.scheduled_machine import Decider, Manner, Reclaim, Shutdo
 from fivespot.core.decision import messages
 from fivespot.core.decision import reclaim as reclaims
 from fivespot.core.decision.actions import Event, Severity
-from fivespot.core.decision.context import ReconcileContext, reclaim_record
+from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.down.common import leaving, overdue, waiting_message, without_drain
 from fivespot.core.decision.down.emergency import urgent
 from fivespot.core.decision.down.finalize import finish, is_orphaned, release
 from fivespot.core.decision.down.graceful import graceful
 from fivespot.core.decision.drain import has_to_go
 from fivespot.core.decision.knowledge import Present, Unknown, value_of
+from fivespot.core.decision.leftovers.stale_request import clear_stale, stale_request
 from fivespot.core.decision.observation import Slot
 from fivespot.core.decision.plan import Plan, best_effort, groups_of
-from fivespot.core.decision.up.sync import clear_stale, stale_request
+from fivespot.core.decision.records import reclaim_record
 from fivespot.core.instant import later
 
 _NEVER_WAITS = frozenset({Decider.DELETED, Decider.KILL_SWITCH, Decider.RECLAIM, Decider.CLUSTER_DELETING})

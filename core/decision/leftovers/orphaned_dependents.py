@@ -9,9 +9,10 @@ from collections.abc import Callable
 import attrs
 
 from fivespot.core.decision.actions import Delete, Group, Part, Role
-from fivespot.core.decision.context import ReconcileContext, reference
+from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Unknown, gone, value_of
 from fivespot.core.decision.observation import DependentView
+from fivespot.core.decision.ownership import reference
 from fivespot.core.decision.plan import required
 
 

@@ -24,11 +24,13 @@ from fivespot.core.decision.actions import (
     Role,
     Severity,
 )
-from fivespot.core.decision.context import ReconcileContext, cordoned_by_us, last_node
+from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.drain import NEVER_GONE, drain_of, owner_of
 from fivespot.core.decision.knowledge import Absent, Unknown, gone, value_of
+from fivespot.core.decision.nodes import cordoned_by_us
 from fivespot.core.decision.observation import NodeView, machine_named_by, names_of
 from fivespot.core.decision.plan import best_effort, groups_of
+from fivespot.core.decision.records import last_node
 
 
 @attrs.frozen(kw_only=True)

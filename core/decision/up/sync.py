@@ -10,59 +10,32 @@ import attrs
 from fivespot.core.api import reasons
 from fivespot.core.api.scheduled_machine import (
     EmbeddedMetadata,
-    Reclaim,
-    ReclaimedNode,
     Taint,
 )
 from fivespot.core.decision import messages
-from fivespot.core.decision import reclaim as reclaims
 from fivespot.core.decision.actions import (
     Action,
     AnnotateMachine,
-    ClearReclaimRequest,
-    Event,
     LabelMachine,
     SetTaints,
-    Severity,
     Uncordon,
 )
-from fivespot.core.decision.context import ReconcileContext, cordoned_by_us, reclaim_record, reference
+from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Unknown
+from fivespot.core.decision.leftovers.stale_request import clear_stale
+from fivespot.core.decision.machine_annotations import marks_of_removal, unpause
 from fivespot.core.decision.manifest import template_keys
+from fivespot.core.decision.nodes import cordoned_by_us
 from fivespot.core.decision.observation import CapiMachineView, NodeView
+from fivespot.core.decision.ownership import reference
 from fivespot.core.decision.plan import ConditionState, Taints
 from fivespot.core.decision.up.node_agent import set_up_agent
 from fivespot.core.decision.up.taints import TaintPlan, applied_taints, plan_taints
-from fivespot.core.deprecated.removal import empty_marks
 from fivespot.core.names import (
     APPLIED_TAINTS,
     CORDONED_BY,
-    EXCLUDE_NODE_DRAINING,
-    EXCLUDE_VOLUME_DETACH,
-    FIELD_MANAGER,
-    SKIP_REMEDIATION,
     TEMPLATE_KEYS,
-    UNPAUSED,
 )
-
-MARKS_OF_REMOVAL = (SKIP_REMEDIATION, EXCLUDE_NODE_DRAINING, EXCLUDE_VOLUME_DETACH)
-"""Annotations with which Cluster API deletes a Machine without draining its Node, and does not replace it meanwhile."""
-
-
-def unpause(context: ReconcileContext, capi: CapiMachineView) -> tuple[AnnotateMachine, ...]:
-    """Requeue a Machine that still reports a pause: Cluster API does not when its Cluster is unpaused."""
-    if not capi.paused_condition or context.paused_by is not None or context.cluster is None:
-        return ()
-    wake = str(context.cluster.generation)
-    if capi.metadata.annotations.get(UNPAUSED) == wake:
-        return ()
-    return (AnnotateMachine(target=reference(capi), annotations={UNPAUSED: wake}),)
-
-
-def marks_of_removal(context: ReconcileContext, capi: CapiMachineView) -> dict[str, str | None]:
-    """Return the change that removes the annotations of a removal from the Machine. Those of a user stay."""
-    ours = [key for key in MARKS_OF_REMOVAL if capi.metadata.annotations.get(key) == FIELD_MANAGER]
-    return dict.fromkeys([*ours, *empty_marks(context, capi)])
 
 
 def machine_actions(context: ReconcileContext, capi: CapiMachineView) -> tuple[Action, ...]:
@@ -120,30 +93,6 @@ def _set_taints(node: NodeView, plan: TaintPlan) -> SetTaints:
     return SetTaints(
         node=node.name, resource_version=node.resource_version, taints=plan.taints, applied=plan.applied
     )
-
-
-def stale_request(
-    context: ReconcileContext, capi: CapiMachineView
-) -> tuple[Reclaim | None, tuple[Event, ...]]:
-    """Record a stale request in status before it is removed from the Node."""
-    record = reclaim_record(context)
-    request, uid = context.stale, capi.metadata.uid
-    if request is None or (record is not None and record.stale_cleared_for == uid):
-        return record, ()
-    text = messages.stale_request_removed(request.reason)
-    event = Event(severity=Severity.NORMAL, reason=reasons.RECLAIM_REQUEST_STALE, message=text)
-    return reclaims.clear_stale(record, request, uid), (event,)
-
-
-def clear_stale(
-    context: ReconcileContext, node: NodeView, capi: CapiMachineView, request: reclaims.Request
-) -> tuple[ClearReclaimRequest, ...]:
-    """Remove a stale request from the Node once status records it, because any later request counts."""
-    record = context.status.reclaim
-    if record is None or record.stale_cleared_for != capi.metadata.uid:
-        return ()
-    target = ReclaimedNode(name=node.name, uid=node.uid)
-    return (ClearReclaimRequest(node=target, requested_at=request.requested_at),)
 
 
 # Taints

@@ -33,7 +33,6 @@ from fivespot.core.api import reasons
 from fivespot.core.api.scheduled_machine import Manner
 from fivespot.core.decision import reclaim as reclaims
 from fivespot.core.decision.actions import Part, Role
-from fivespot.core.decision.context import is_ours
 from fivespot.core.decision.drain import DrainHistory
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, value_of
 from fivespot.core.decision.manifest import V1BETA2
@@ -49,6 +48,7 @@ from fivespot.core.decision.observation import (
     ProviderView,
     names_of,
 )
+from fivespot.core.decision.ownership import is_ours
 from fivespot.core.decision.status.pruned import Pruned
 from fivespot.core.errors import FivespotError
 from fivespot.core.names import AGENT_CONFIG_PREFIX, SYSTEM_NAMESPACE

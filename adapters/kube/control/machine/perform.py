@@ -31,11 +31,11 @@ from fivespot.adapters.telemetry.metrics import BLOCKED, EVICTED, FAILED, Metric
 from fivespot.core.api import reasons
 from fivespot.core.api.codec import decode_metadata
 from fivespot.core.decision import actions as act
-from fivespot.core.decision.context import is_ours
 from fivespot.core.decision.knowledge import Unknown, value_of
 from fivespot.core.decision.manifest import drift, owner_reference
 from fivespot.core.decision.messages import name_conflict
 from fivespot.core.decision.observation import AGENT_STEP, BlockedEviction, FoundTaint, MachineView
+from fivespot.core.decision.ownership import is_ours
 from fivespot.core.decision.up.taints import taints_annotation
 from fivespot.core.decision.urgency import Urgency, urgency_of
 from fivespot.core.errors import FivespotError

@@ -1,0 +1,263 @@
+"""Create a wanted machine that has no Machine, or one that is being deleted.
+
+Nothing is created while objects of the previous Machine exist, while the Cluster cannot be read, or while an orphaned Node could be
+mistaken for the new one.
+"""
+
+from collections.abc import Callable
+from typing import Any
+
+import attrs
+
+from fivespot.core.api import reasons
+from fivespot.core.api.scheduled_machine import Decider, Provisioning
+from fivespot.core.decision import messages
+from fivespot.core.decision.actions import Event, Role, Severity
+from fivespot.core.decision.context import ReconcileContext, decided_by_override
+from fivespot.core.decision.knowledge import Absent, Present, Unknown, value_of
+from fivespot.core.decision.leftovers import orphaned_node
+from fivespot.core.decision.leftovers.orphaned_dependents import remains
+from fivespot.core.decision.machine_annotations import unpause
+from fivespot.core.decision.manifest import creations, drift
+from fivespot.core.decision.observation import DependentView, Slot
+from fivespot.core.decision.ownership import has_capi_owner
+from fivespot.core.decision.phase import RESTING_VALUES, Phase
+from fivespot.core.decision.plan import Plan, ask, best_effort, groups_of, required
+from fivespot.core.decision.records import reclaim_record
+
+
+def _pending(context: ReconcileContext, reason: str, message: str, **more: Any) -> Plan:
+    """Return a plan for a machine that does not exist yet."""
+    plan = Plan(
+        phase=Phase.PENDING,
+        reason=reason,
+        message=message,
+        reclaim=reclaim_record(context),
+        shutdown=context.status.shutdown,
+        provisioning=context.status.provisioning,
+        last_node=context.status.last_node,
+        node_ref=context.status.node_ref,
+    )
+    return attrs.evolve(plan, **more) if more else plan
+
+
+def _unreadable(context: ReconcileContext) -> Plan | None:
+    unknown = context.unknown
+    if unknown is None or isinstance(context.capi, Present):
+        return None
+    text = messages.unreadable(unknown.why)
+    # In a resting phase, no object existed.
+    phase = Phase.PENDING if context.status.phase in RESTING_VALUES else None
+    return _pending(
+        context, unknown.reason, text, phase=phase, machine_ready=("Unknown", unknown.reason, unknown.why)
+    )
+
+
+def _previous_machine(context: ReconcileContext) -> Plan | None:
+    """Wait for the deletion of the previous Machine, and delete what Cluster API left of it."""
+    capi = value_of(context.capi)
+    if capi is not None:
+        text = messages.waiting_for_deletion(f"the previous Machine {capi.metadata.name}")
+        return _pending(
+            context,
+            reasons.WAITING_FOR_PREVIOUS,
+            text + _during_pause(context),
+            groups=groups_of(best_effort(*unpause(context, capi))),
+        )
+    left = remains(
+        context,
+        lambda role, view: _is_left_over(context, role, view),
+        hands_off=context.paused_by is not None,
+    )
+    if left is None:
+        return None
+    if left.confirm:
+        return ask(*left.confirm)
+    text = messages.waiting_for_deletion(f"the previous {left.what}") + _during_pause(context)
+    return _pending(context, reasons.WAITING_FOR_PREVIOUS, text, groups=left.groups)
+
+
+def _during_pause(context: ReconcileContext) -> str:
+    return f"; {messages.paused(context.paused_by)}" if context.paused_by else ""
+
+
+def _is_left_over(context: ReconcileContext, role: Role, view: DependentView) -> bool:
+    """Whether an object is left from the previous Machine, and not from an unfinished create."""
+    return (
+        view.metadata.deleting
+        or has_capi_owner(view)
+        or view.kind != _wanted_kind(context, role, view)
+        or bool(drift(context.machine.made_of, view.metadata.annotations))
+    )
+
+
+def _wanted_kind(context: ReconcileContext, role: Role, view: DependentView) -> str:
+    spec = context.machine.spec
+    if spec is None:
+        return view.kind
+    return spec.bootstrap_spec.kind if role is Role.BOOTSTRAP else spec.infrastructure_spec.kind
+
+
+def _shutdown_is_over(context: ReconcileContext) -> Plan | None:
+    """Create the machine again, if its removal finished after it was wanted again."""
+    if context.status.shutdown is None or not context.nothing_exists:
+        return None
+    return _clear_missing(context, messages.CREATING_AGAIN, ())
+
+
+def _vanished(context: ReconcileContext) -> Plan | None:
+    """Create the machine again, if the Machine in status is gone and no removal deleted it."""
+    recorded = context.status.machine_ref
+    if recorded is None:
+        return None
+    stored = context.status.provisioning
+    if stored is not None and stored.replacing is not None and stored.replacing == recorded.uid:
+        return _clear_missing(context, messages.CREATING_REPLACEMENT, ())
+    lost = messages.machine_taken_over if Role.MACHINE in context.foreign else messages.machine_vanished
+    text = lost(recorded.name or "")
+    event = Event(severity=Severity.WARNING, reason=reasons.MACHINE_MISSING, message=text)
+    return _clear_missing(context, text, (event,))
+
+
+def _clear_missing(context: ReconcileContext, message: str, events: tuple[Event, ...]) -> Plan:
+    """Clear a missing Machine from status. The next reconcile creates a new one."""
+    confirm = tuple(part for part, seen in context.parts if isinstance(seen, Absent) and not seen.live)
+    if confirm:
+        return ask(*confirm)
+    return _pending(
+        context,
+        reasons.MACHINE_MISSING if events else reasons.PROVISIONING,
+        message,
+        clear=True,
+        shutdown=None,
+        node_ref=None,
+        provisioning=_next_attempt(context),
+        events=events,
+    )
+
+
+def _paused(context: ReconcileContext) -> Plan | None:
+    if context.paused_by is None:
+        return None
+    return _pending(context, reasons.PAUSED, messages.paused(context.paused_by))
+
+
+def _invalid(context: ReconcileContext) -> Plan | None:
+    """Create nothing from an invalid spec. A Machine that exists stays."""
+    if context.machine.spec is not None:
+        return None
+    problems = context.machine.problems
+    return _pending(
+        context, reasons.REFERENCES_INVALID, str(problems[0]) if problems else messages.INVALID_SPEC
+    )
+
+
+def _conflict(context: ReconcileContext) -> Plan | None:
+    """Report an object that has our name and is not ours. It is never adopted."""
+    if not context.foreign:
+        return None
+    what = " and ".join(role.value for role in context.foreign)
+    return _pending(
+        context, reasons.NAME_CONFLICT, messages.name_conflict(what, context.machine.metadata.name)
+    )
+
+
+def _no_cluster(context: ReconcileContext) -> Plan | None:
+    if context.cluster is not None:
+        return None
+    name = context.machine.intent.cluster_name
+    if isinstance(context.obs.cluster, Unknown):
+        why = context.obs.cluster
+        return _pending(context, why.reason, messages.cluster_unreadable(name, why.why))
+    return _pending(context, reasons.PROVISIONING, messages.cluster_missing(name))
+
+
+def _orphaned_node(context: ReconcileContext) -> Plan | None:
+    settled = orphaned_node.settle(context)
+    if settled.confirm:
+        return ask(*settled.confirm)
+    if settled.elsewhere or settled.unknown is not None:
+        # A create does not need the child cluster, so an expired kubeconfig must not prevent it.
+        settled = orphaned_node.Settlement(last_node=context.status.last_node)
+    if settled.pending:
+        return _pending(
+            context,
+            reasons.WAITING_FOR_PREVIOUS,
+            settled.message,
+            groups=settled.groups,
+            events=settled.events,
+            last_node=settled.last_node,
+            node_ref=settled.node_ref,
+        )
+    if (settled.last_node, settled.node_ref) != (context.status.last_node, context.status.node_ref):
+        # Clear the previous Machine's Node from status before a new Machine exists.
+        return _pending(
+            context, reasons.PROVISIONING, messages.CREATING, last_node=settled.last_node, node_ref=None
+        )
+    return None
+
+
+def _waits_for_slot(context: ReconcileContext) -> Plan | None:
+    if context.obs.slot is Slot.GRANTED:
+        return None
+    return _pending(context, reasons.WAITING_FOR_SLOT, messages.WAITING_FOR_PROVISIONING_SLOT)
+
+
+def _create(context: ReconcileContext) -> Plan | None:
+    """Create the missing objects by POST, bootstrap first.
+
+    Usually status is written only after all three were seen, to save a write. It is written first if the next reconcile would otherwise
+    misread the objects: a hold was just released, or an override decides, or did so until now.
+    """
+    spec = context.machine.spec
+    if spec is None:
+        return None
+    present = {
+        Role.BOOTSTRAP: value_of(context.bootstrap) is not None,
+        Role.INFRASTRUCTURE: value_of(context.infrastructure) is not None,
+        Role.MACHINE: False,
+    }
+    machine = context.machine
+    wanted = creations(machine.metadata, spec, machine.made_of, context.obs.capi_version)
+    elsewhere = orphaned_node.settle(context)
+    overridden = context.target.decider is Decider.OVERRIDE or decided_by_override(context.status)
+    released = reclaim_record(context) is not context.status.reclaim
+    return _pending(
+        context,
+        reasons.PROVISIONING,
+        messages.CREATING,
+        groups=(
+            *(elsewhere.groups if elsewhere.elsewhere else ()),
+            *(required(action) for action in wanted if not present[action.role]),
+        ),
+        # Status may name a Node that a user has taken over. It is not the new Machine's.
+        node_ref=None,
+        write_status=context.obs.failure is not None
+        or released
+        or overridden
+        or context.status.node_ref is not None,
+        provisioning=_next_attempt(context),
+    )
+
+
+def _next_attempt(context: ReconcileContext) -> Provisioning | None:
+    """Keep the count of replacements after the failed Machine is gone."""
+    stored = context.status.provisioning
+    if stored is None or not stored.attempt:
+        return None
+    return Provisioning(attempt=stored.attempt)
+
+
+WITHOUT_MACHINE: tuple[Callable[[ReconcileContext], Plan | None], ...] = (
+    _unreadable,
+    _previous_machine,
+    _shutdown_is_over,
+    _vanished,
+    _paused,
+    _invalid,
+    _conflict,
+    _no_cluster,
+    _orphaned_node,
+    _waits_for_slot,
+    _create,
+)
