@@ -7,14 +7,16 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 import click
 
-from fivespot.cli.leading import Election, election_options, lead
 from fivespot.cli.options.cluster import local_child_option
+from fivespot.cli.options.election import election_options
 from fivespot.cli.options.groups import group_options
 from fivespot.cli.options.instants import SPAN
-from fivespot.cli.serving import Process, ProcessOptions, process_options, serve
+from fivespot.cli.options.process import ProcessOptions, process_options
+from fivespot.cli.process import serve
 from fivespot.core.names import LEADER_LEASE
 
 if TYPE_CHECKING:
+    from fivespot.adapters.kube.runtime.manager import Election
     from fivespot.core.api.allowed import AllowedGroups
 
 _LOG = logging.getLogger(__name__)
@@ -90,7 +92,7 @@ def run(
     max_provisioning_per_cluster: int | None,
     max_draining: int | None,
     max_draining_per_cluster: int | None,
-    election: Election,
+    election: "Election",
 ) -> None:
     """Create and delete the machine of each ScheduledMachine, as its provider says. The command runs until you stop it.
 
@@ -107,6 +109,7 @@ def run(
     from fivespot.adapters.clock import SystemClock  # noqa: PLC0415 - only when it runs
     from fivespot.adapters.kube.control.machine.controller import MachineController  # noqa: PLC0415
     from fivespot.adapters.kube.doctor.examination import examine_kind  # noqa: PLC0415
+    from fivespot.adapters.kube.runtime.manager import Process, lead  # noqa: PLC0415
     from fivespot.core.api.kinds import scheduled_machine  # noqa: PLC0415
     from fivespot.core.decision.caps import Caps, Stage  # noqa: PLC0415
     from fivespot.core.decision.policy import Policy  # noqa: PLC0415

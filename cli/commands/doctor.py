@@ -6,8 +6,8 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from fivespot.cli.leading import lease_options
 from fivespot.cli.options.cluster import ClusterAccess, acting_as_option, cluster_options, local_child_option
+from fivespot.cli.options.election import lease_options
 from fivespot.cli.options.groups import group_options
 from fivespot.cli.output import echo_json, echo_yaml, output_option
 from fivespot.core.doctor.checks import Finding, Level

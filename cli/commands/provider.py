@@ -3,13 +3,18 @@
 import re
 from contextlib import nullcontext
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import click
 
 from fivespot.cli.deprecated.flags import allow_local_prometheus_option
-from fivespot.cli.leading import Election, election_options, lead
-from fivespot.cli.serving import Process, ProcessOptions, process_options, serve
+from fivespot.cli.options.election import election_options
+from fivespot.cli.options.process import ProcessOptions, process_options
+from fivespot.cli.process import serve
 from fivespot.core.provider.kinds import PROVIDER_KINDS
+
+if TYPE_CHECKING:
+    from fivespot.adapters.kube.runtime.manager import Election
 
 _NAMES = tuple(entry.name for entry in PROVIDER_KINDS)
 _LEASE = "5spot-provider"
@@ -68,7 +73,7 @@ def command() -> None:
 def run(
     names: tuple[str, ...],
     process: ProcessOptions,
-    election: Election,
+    election: "Election",
     prometheus_url: str | None,
     prometheus_token_file: Path | None,
     prometheus_ca_file: Path | None,
@@ -94,6 +99,7 @@ def run(
     from fivespot._version import BUILT  # noqa: PLC0415 - only when it runs
     from fivespot.adapters.clock import SystemClock  # noqa: PLC0415
     from fivespot.adapters.kube.control.provider.controller import provider_controllers  # noqa: PLC0415
+    from fivespot.adapters.kube.runtime.manager import Process, lead  # noqa: PLC0415
     from fivespot.adapters.prometheus.client import Prometheus  # noqa: PLC0415
 
     chosen = [entry for entry in PROVIDER_KINDS if entry.name in (names or _NAMES)]

@@ -16,9 +16,9 @@ from fivespot.adapters.apiserver.refusals import Refused
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.control.machine.controller import MachineController
 from fivespot.adapters.kube.control.provider.controller import provider_controllers
+from fivespot.adapters.kube.runtime.manager import Controller, no_election
 from fivespot.adapters.sandbox.cluster import Cluster, cluster, run_stand_ins
 from fivespot.adapters.sandbox.virtual_time import VirtualClock
-from fivespot.cli.leading import Controller, no_election
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.fleet import Fleet
 from fivespot.core.names import SYSTEM_NAMESPACE

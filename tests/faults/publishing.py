@@ -11,7 +11,7 @@ from typing import Any
 
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.adapters.kube.control.provider.controller import ProviderController
-from fivespot.cli.leading import no_election
+from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.core.provider.kinds import BY_KIND
 from tests.support import builders
 from tests.support.faultyapi import FakeApi, fake_api

@@ -7,8 +7,8 @@ import pytest
 
 from fivespot.adapters.apiserver.requests import Asked
 from fivespot.adapters.kube.client.resources import Object
+from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.adapters.telemetry.metrics import Metrics
-from fivespot.cli.leading import no_election
 from fivespot.core.names import RECLAIM_REQUESTED
 from tests.support.faultyapi import FakeApi
 from tests.support.faultyapi.faults import Answer, Cut, CutStream, EndStream, ErrorEvent, Hold, RequestEffect

@@ -5,9 +5,8 @@ from datetime import timedelta
 
 from fivespot.adapters.kube.control.provider.controller import ProviderController
 from fivespot.adapters.kube.runtime.election.election_state import Timing
+from fivespot.adapters.kube.runtime.manager import Election, Process, lead
 from fivespot.adapters.telemetry.metrics import Metrics
-from fivespot.cli.leading import Election, lead
-from fivespot.cli.serving import Process
 from fivespot.core.names import SYSTEM_NAMESPACE
 from fivespot.core.provider.kinds import BY_KIND
 from tests.faults.publishing import MINUTE, MORNING, SCHEDULES, Publishing

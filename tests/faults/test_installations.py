@@ -12,7 +12,7 @@ from fivespot.adapters.kube.control.provider.controller import ProviderControlle
 from fivespot.adapters.kube.runtime.election.election_state import Timing
 from fivespot.adapters.kube.runtime.election.installations import OtherInstallations
 from fivespot.adapters.kube.runtime.election.lease import micro_time
-from fivespot.cli.leading import no_election
+from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.core.provider.kinds import BY_KIND
 from tests.support.faultyapi import FakeApi, fake_api
 from tests.support.faultyapi.faults import Answer

@@ -18,8 +18,8 @@ import pytest
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import NAMESPACES, Object, Resource
 from fivespot.adapters.kube.control.provider.controller import ProviderController
+from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.adapters.kube.runtime.watch_state import version_of
-from fivespot.cli.leading import no_election
 from fivespot.core.instant import format_instant, parse_instant
 from fivespot.core.provider.kinds import BY_KIND
 from fivespot.core.schedule import KINDS

@@ -8,8 +8,8 @@ import pytest
 
 from fivespot.adapters.apiserver.schemas import unknown
 from fivespot.adapters.kube.control.provider.controller import provider_controllers
+from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.cli.commands.override import replace_override
-from fivespot.cli.leading import no_election
 from fivespot.core import Fleet
 from fivespot.core.names import RECLAIM_RELEASE, SKIP_REMEDIATION
 from fivespot.core.provider.kinds import PROVIDER_KINDS

@@ -8,9 +8,8 @@ from pathlib import Path
 from fivespot.adapters.kube.control.machine.controller import MachineController
 from fivespot.adapters.kube.control.provider.controller import ProviderController
 from fivespot.adapters.kube.runtime.election.election_state import Timing
+from fivespot.adapters.kube.runtime.manager import Election, Process, lead
 from fivespot.adapters.telemetry.metrics import Metrics
-from fivespot.cli.leading import Election, lead
-from fivespot.cli.serving import Process
 from fivespot.core.provider.kinds import PROVIDER_KINDS
 from tests.support.clock import FakeClock
 from tests.support.faultyapi import fake_api

@@ -20,9 +20,8 @@ from fivespot.adapters.kube.client.errors import LeadershipLost
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.adapters.kube.control.machine.controller import MachineController
 from fivespot.adapters.kube.runtime.election.election_state import Timing
-from fivespot.adapters.kube.runtime.election.elector import Elector
-from fivespot.adapters.kube.runtime.election.installations import OtherInstallations
-from fivespot.cli.leading import no_election
+from fivespot.adapters.kube.runtime.manager import Election, Process, lead
+from fivespot.adapters.telemetry.metrics import Metrics
 from fivespot.core.names import FINALIZER, MACHINE_LABEL, SYSTEM_NAMESPACE
 from tests.support.faultyapi import FakeApi
 from tests.support.faultyapi.faults import Cut
@@ -106,28 +105,11 @@ class Lab(Site):
         if self.lives > 1:
             self.gateway = await self._stack.enter_async_context(gateway_to(self.management))
             self.controller = MachineController(self.gateway, self.clock, allow_local_child=True, resync=None)
+        process = Process(self.gateway, asyncio.Event(), Metrics(), self.clock)
+        election = Election(enabled=self.elected, name=None, namespace=SYSTEM_NAMESPACE, timing=Timing())
         self._working = asyncio.ensure_future(
-            self._lead() if self.elected else self.controller.run(no_election)
+            lead(process, [self.controller], election=election, default_name=LEASE)
         )
-
-    async def _lead(self) -> None:
-        """Run the controller with leader election, like one of several replicas."""
-        elector = Elector(
-            self.gateway.unfenced,
-            self.clock,
-            identity=f"life {self.lives}",
-            namespace=SYSTEM_NAMESPACE,
-            name=LEASE,
-            timing=Timing(),
-        )
-        self.gateway.fence = elector.left
-        others = OtherInstallations(
-            self.gateway.unfenced, self.clock, namespace=SYSTEM_NAMESPACE, name=LEASE, timing=Timing()
-        )
-        await others.stand_by()
-        async with asyncio.TaskGroup() as group:
-            group.create_task(elector.run())
-            group.create_task(self.controller.run(elector.won))
 
     @asynccontextmanager
     async def restarted(self) -> AsyncIterator[None]:

@@ -14,8 +14,8 @@ from fivespot.adapters.apiserver.store import Change
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.adapters.kube.control.machine.controller import MachineController
+from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.adapters.telemetry.metrics import Metrics
-from fivespot.cli.leading import no_election
 from tests.support import builders
 from tests.support.faultyapi import FakeApi, fake_api
 from tests.support.site.scenario import DESK, NAMESPACE, HandClock, gateway_to, install, machine

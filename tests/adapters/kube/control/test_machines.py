@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from fivespot.adapters.kube.control.machine.controller import MachineController
-from fivespot.cli.leading import no_election
+from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
 from fivespot.core.names import FINALIZER
 from tests.adapters.kube.scripted import Reply, Request, connected, scripted

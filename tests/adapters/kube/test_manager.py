@@ -4,19 +4,15 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Coroutine
-from pathlib import Path
 from typing import Any
 
 import pytest
-from click.testing import CliRunner
 
 from fivespot.adapters.kube.client.errors import LeadershipLost
 from fivespot.adapters.kube.runtime.election.election_state import Timing
+from fivespot.adapters.kube.runtime.manager import FINISH_SECONDS, Election, Process, identity, lead
 from fivespot.adapters.telemetry.health import Check
 from fivespot.adapters.telemetry.metrics import Metrics
-from fivespot.cli.leading import FINISH_SECONDS, Election, identity, lead
-from fivespot.cli.main import cli
-from fivespot.cli.serving import Process
 from tests.adapters.kube.leases import NAME, NAMESPACE, LeaseServer
 from tests.adapters.kube.scripted import connected, scripted
 
@@ -172,19 +168,3 @@ def test_identity_is_readable_and_unique(
     made = {identity() for _ in range(100)}
     assert len(made) == 100
     assert all(one.startswith(starts) for one in made)
-
-
-@pytest.mark.parametrize("count", ["2", "0", "many"])
-def test_sharded_instances_are_refused(count: str) -> None:
-    """Otherwise, several instances would all handle the whole fleet."""
-    done = CliRunner().invoke(cli, ["controller", "run"], env={"OPERATOR_INSTANCE_COUNT": count})
-    assert done.exit_code == 2
-    assert f"Invalid value for 'OPERATOR_INSTANCE_COUNT': {count} is refused" in done.output
-    assert "replicas with leader election" in " ".join(done.output.split())
-
-
-@pytest.mark.parametrize("count", ["", " ", "1"])
-def test_single_instance_setting_is_accepted(count: str, tmp_path: Path) -> None:
-    environment = {"OPERATOR_INSTANCE_COUNT": count, "HOME": str(tmp_path), "KUBECONFIG": ""}
-    done = CliRunner().invoke(cli, ["controller", "run"], env=environment)
-    assert "no kubeconfig found" in done.output

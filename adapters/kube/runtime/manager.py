@@ -1,0 +1,227 @@
+"""Runs the controllers of a process: leader election, readiness, and the order of start and shutdown."""
+
+import asyncio
+import logging
+import os
+import secrets
+import socket
+from collections.abc import Awaitable, Callable, Sequence
+from typing import Any, Protocol
+
+import attrs
+
+from fivespot._version import VERSION
+from fivespot.adapters.clock import BootClock
+from fivespot.adapters.kube.client.errors import ApiError
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.runtime.election.election_state import Timing
+from fivespot.adapters.kube.runtime.election.elector import Elector
+from fivespot.adapters.kube.runtime.election.installations import OtherInstallations
+from fivespot.adapters.telemetry.health import Check
+from fivespot.adapters.telemetry.metrics import Metrics, Sample, State
+from fivespot.core.ports import Clock
+from fivespot.core.zones import tzdata_version
+
+_LOG = logging.getLogger(__name__)
+_REACHED_SECONDS = 30.0
+"""For so many seconds after its last byte, the API server counts as reachable. After that, /readyz sends it a request."""
+_PROBE_SECONDS = 5.0
+FINISH_SECONDS = 5.0
+"""Seconds at shutdown for the reconciles that are in flight. After that, they are cancelled."""
+
+
+class Controller(Protocol):
+    """A controller that acts only while this process leads."""
+
+    async def run(self, won: Callable[[], Awaitable[object]]) -> None:
+        """Fill the caches, await `won()`, and reconcile until `stop` is called."""
+
+    def stop(self) -> None:
+        """Start no more reconciles. `run` returns when those in flight have finished."""
+
+    def checks(self) -> list[Check]:
+        """Return the checks that have to pass for the process to be ready."""
+
+
+@attrs.frozen(kw_only=True)
+class Election:
+    """How the replicas of a process choose their leader.
+
+    Attributes:
+        enabled: False if there is only one process.
+        name: of the Lease; None for the command's default.
+        namespace: of the Lease.
+        timing: how long leadership lasts.
+    """
+
+    enabled: bool
+    name: str | None
+    namespace: str
+    timing: Timing
+
+
+@attrs.define
+class Process:
+    """The objects that the controllers of a process share.
+
+    Attributes:
+        gateway: the client for the management cluster.
+        stop: set when the process gets a signal to end.
+        metrics: the metrics of /metrics.
+        clock: of the election. It must advance while the machine is suspended.
+        controllers: those that `lead` runs.
+    """
+
+    gateway: Gateway
+    stop: asyncio.Event
+    metrics: Metrics
+    clock: Clock = attrs.field(factory=BootClock)
+    controllers: list[Controller] = attrs.field(factory=list)
+
+
+def identity() -> str:
+    """Return the identity of this process: OPERATOR_INSTANCE_ID, else POD_NAME, else the host name; and a random suffix.
+
+    Without the suffix it would not be unique: a restarted container keeps the name of its pod, and a Deployment may give
+    all its pods the same OPERATOR_INSTANCE_ID.
+    """
+    named = os.environ.get("OPERATOR_INSTANCE_ID") or os.environ.get("POD_NAME") or socket.gethostname()
+    return f"{named}_{secrets.token_hex(4)}"
+
+
+async def lead(
+    process: Process,
+    controllers: Sequence[Controller],
+    *,
+    election: Election,
+    default_name: str,
+    patience: float = FINISH_SECONDS,
+) -> None:
+    """Run controllers while this process leads, or at once if there is no election, until `process.stop` is set.
+
+    At shutdown, the controllers finish the reconciles in flight, and then the Lease is released. If that takes more than
+    `patience` seconds, or if a controller fails, the Lease is left to expire: a cancelled request may still be applied.
+
+    Raises:
+        LeadershipLost: this process led, and no longer does.
+        LeaseNamespaceMissing: the Lease's namespace does not exist.
+        ExceptionGroup: the errors of the controllers.
+    """
+    who = identity()
+    elector = _elector(process, election, default_name, who) if election.enabled else None
+    _describe(process.metrics, who, elector)
+    process.controllers += controllers
+    won, elected = _election_steps(process, election, default_name, elector)
+    work = asyncio.ensure_future(_run_all(controllers, won))
+    electing = asyncio.ensure_future(elected())
+    asked = asyncio.ensure_future(process.stop.wait())
+    try:
+        await asyncio.wait((work, electing, asked), return_when=asyncio.FIRST_COMPLETED)
+        if asked.done() and not work.done() and (elector is None or elector.leads()):
+            for controller in controllers:
+                controller.stop()
+            await asyncio.wait((work, electing), timeout=patience, return_when=asyncio.FIRST_COMPLETED)
+            if not work.done():
+                _LOG.warning(
+                    "cancelled reconciles that did not finish in time; the Lease was not released, and a standby takes over when it expires"
+                )
+    finally:
+        finished = work.done()
+        await _cancelled(work, electing, asked)
+    if not electing.cancelled():
+        electing.result()
+    if finished:
+        work.result()
+        if elector is not None:
+            await elector.release()
+
+
+def _describe(metrics: Metrics, who: str, elector: Elector | None) -> None:
+    """Add the metrics that every controller process has: version, tzdata and leadership."""
+
+    def leads() -> list[Sample]:
+        return [Sample((), elector is None or elector.leads())]
+
+    metrics.info("controller", "This process.", {"version": VERSION, "instance_id": who})
+    metrics.info("tzdata", "The time zone data in use.", {"version": tzdata_version()})
+    metrics.watch_state(State("is_leader", "1 if this process leads.", (), leads))
+
+
+def _elector(process: Process, election: Election, default_name: str, who: str) -> Elector:
+    elector = Elector(
+        process.gateway.unfenced,
+        process.clock,
+        identity=who,
+        namespace=election.namespace,
+        name=election.name or default_name,
+        timing=election.timing,
+    )
+    # Set the fence before the clients of child clusters are created, because they copy it from the gateway.
+    process.gateway.fence = elector.left
+    return elector
+
+
+def _election_steps(
+    process: Process, election: Election, default_name: str, elector: Elector | None
+) -> tuple[Callable[[], Awaitable[object]], Callable[[], Awaitable[object]]]:
+    """Return two functions: one waits until this process leads, the other runs the election.
+
+    Both make sure that no other installation leads at the same time. `elector` is None without an election.
+    """
+    if elector is None:
+        return no_election, asyncio.Event().wait
+    others = OtherInstallations(
+        process.gateway.unfenced,
+        process.clock,
+        namespace=election.namespace,
+        name=election.name or default_name,
+        timing=election.timing,
+    )
+
+    standing = asyncio.Event()
+
+    async def won() -> None:
+        standing.set()
+        await elector.won()
+        await others.refuse_second()
+
+    async def elected() -> None:
+        # Wait until a controller wants to lead. If its CRD is missing, that error is then the only message.
+        await standing.wait()
+        await others.stand_by()
+        await elector.run()
+
+    return won, elected
+
+
+async def _run_all(controllers: Sequence[Controller], won: Callable[[], Awaitable[object]]) -> None:
+    async with asyncio.TaskGroup() as group:
+        for controller in controllers:
+            group.create_task(controller.run(won))
+
+
+async def no_election() -> None:
+    """Return at once: without an election, this process always leads."""
+
+
+async def _cancelled(*tasks: "asyncio.Future[Any]") -> None:
+    for task in tasks:
+        task.cancel()
+    await asyncio.gather(*tasks, return_exceptions=True)
+
+
+async def readiness(process: Process) -> Sequence[Check]:
+    """Return the checks of /readyz."""
+    return [await _reached(process.gateway), *(check for of in process.controllers for check in of.checks())]
+
+
+async def _reached(gateway: Gateway) -> Check:
+    """Check whether the API server is reachable. A quiet cluster sends something only once a minute, so ask if necessary."""
+    if gateway.silence < _REACHED_SECONDS:
+        return Check("api")
+    try:
+        async with asyncio.timeout(_PROBE_SECONDS):
+            await gateway.unfenced.version()
+    except (ApiError, TimeoutError) as error:
+        return Check("api", str(error) or f"no answer within {_PROBE_SECONDS:g} s")
+    return Check("api")

@@ -1,0 +1,140 @@
+"""The options of the leader election."""
+
+import functools
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any, TypeVar, cast
+
+import click
+
+from fivespot.core.errors import InvalidSpec
+from fivespot.core.names import SYSTEM_NAMESPACE
+
+if TYPE_CHECKING:
+    from fivespot.adapters.kube.runtime.election.election_state import Timing
+
+
+F = TypeVar("F", bound=Callable[..., Any])
+
+
+def lease_options(default_name: str) -> Callable[[F], F]:
+    """Add `--lease-name` and `--lease-namespace` to a command.
+
+    Args:
+        default_name: the default that the help shows for the name of the Lease.
+    """
+    name = click.option(
+        "--lease-name",
+        metavar="NAME",
+        envvar="LEASE_NAME",
+        show_envvar=True,
+        help=f"Name of the Lease.  [default: {default_name}]",
+    )
+    namespace = click.option(
+        "--lease-namespace",
+        metavar="NAMESPACE",
+        default=SYSTEM_NAMESPACE,
+        show_default=True,
+        envvar="POD_NAMESPACE",
+        show_envvar=True,
+        help="Namespace of the Lease.",
+    )
+    return lambda command: name(namespace(command))
+
+
+def election_options(default_name: str) -> Callable[[F], F]:
+    """Add `--leader-elect` and related options to a command, which gets them as `election`.
+
+    Args:
+        default_name: the default that the help shows for the name of the Lease.
+    """
+
+    def seconds(flag: str, default: float, text: str) -> Callable[[F], F]:
+        return click.option(
+            f"--{flag}",
+            type=float,
+            metavar="SECONDS",
+            default=default,
+            show_default=True,
+            envvar=f"FIVESPOT_{flag.upper().replace('-', '_')}",
+            show_envvar=True,
+            help=text,
+        )
+
+    options = (
+        click.option(
+            "--instance-count",
+            envvar="OPERATOR_INSTANCE_COUNT",
+            hidden=True,
+            expose_value=False,
+            callback=_refuse_shares,
+        ),
+        click.option(
+            "--leader-elect/--no-leader-elect",
+            default=True,
+            show_default=True,
+            envvar="ENABLE_LEADER_ELECTION",
+            show_envvar=True,
+            help="Elect a leader among the replicas. Only the holder of the Lease acts; the others are standbys.",
+        ),
+        lease_options(default_name),
+        seconds(
+            "lease-duration",
+            15,
+            "A standby takes over if the leader has not renewed the Lease for this time.",
+        ),
+        seconds("renew-deadline", 10, "The leader stops if it cannot renew the Lease for this time."),
+        seconds("retry-period", 2, "Time between two attempts to renew or acquire the Lease."),
+    )
+
+    def decorate(command: F) -> F:
+        @functools.wraps(command)
+        def gathered(
+            *,
+            leader_elect: bool,
+            lease_name: str | None,
+            lease_namespace: str,
+            lease_duration: float,
+            renew_deadline: float,
+            retry_period: float,
+            **others: Any,
+        ) -> Any:
+            from fivespot.adapters.kube.runtime.manager import Election  # noqa: PLC0415 - not for --help
+
+            election = Election(
+                enabled=leader_elect,
+                name=lease_name,
+                namespace=lease_namespace,
+                timing=_timing(lease_duration, renew_deadline, retry_period),
+            )
+            return command(election=election, **others)
+
+        found: Any = gathered
+        for option in reversed(options):
+            found = option(found)
+        return cast("F", found)
+
+    return decorate
+
+
+def _refuse_shares(_context: click.Context, _option: click.Parameter, value: str | None) -> None:
+    """Refuse an instance count above 1.
+
+    finos/5-spot could divide a fleet among instances. Here, each instance would handle all machines.
+    """
+    if value is not None and value.strip() not in ("", "1"):
+        message = (
+            f"{value} is refused: replicas do not share the machines, because one leader handles up to 10,000; "
+            "unset the variable, and run replicas with leader election"
+        )
+        raise click.BadParameter(message, param_hint="'OPERATOR_INSTANCE_COUNT'")
+
+
+def _timing(lease_duration: float, renew_deadline: float, retry_period: float) -> "Timing":
+    from fivespot.adapters.kube.runtime.election.election_state import Timing  # noqa: PLC0415 - not for --help
+
+    try:
+        return Timing(lease_duration=lease_duration, renew_deadline=renew_deadline, retry_period=retry_period)
+    except InvalidSpec as error:
+        option = f"--{error.field.replace('_', '-')}"
+        message = f"{error.value:g} is refused: {error.remedy}"
+        raise click.BadParameter(message, param_hint=f"'{option}'") from error

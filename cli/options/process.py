@@ -1,0 +1,99 @@
+"""The options of long-running commands: their cluster, their log and their ports."""
+
+import functools
+import os
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any, TypeVar, cast
+
+import attrs
+import click
+
+from fivespot.cli.options.cluster import ClusterAccess, cluster_options
+
+if TYPE_CHECKING:
+    from fivespot.adapters.telemetry.logs import Format
+
+F = TypeVar("F", bound=Callable[..., Any])
+_METRICS_PORT, _HEALTH_PORT = 8080, 8081
+
+
+@attrs.frozen(kw_only=True)
+class ProcessOptions:
+    """The options of `process_options`.
+
+    Attributes:
+        metrics_port: of /metrics; None if it is not served.
+        health_port: of /healthz and /readyz; None if they are not served.
+        bind_address: the address on which both ports listen.
+    """
+
+    cluster: ClusterAccess
+    log_level: str
+    log_format: "Format"
+    metrics_port: int | None
+    health_port: int | None
+    bind_address: str
+
+
+def process_options(command: F) -> F:
+    """Add `--kubeconfig`, `--log-level`, `--metrics-port` and so on to a command, which gets them as `process`."""
+
+    def port(flag: str, default: int, variable: str, shown: str) -> Callable[[F], F]:
+        return click.option(
+            flag,
+            type=click.IntRange(0, 65535),
+            metavar="PORT",
+            envvar=variable,
+            show_envvar=True,
+            callback=lambda _context, _option, given: _port(given, default),
+            help=f"Serve {shown} on this port; 0 turns it off.  [default: {default} in a pod, else 0]",
+        )
+
+    options = (
+        click.option(
+            "--log-level",
+            type=click.Choice(["debug", "info", "warning", "error"]),
+            default="info",
+            show_default=True,
+            envvar="FIVESPOT_LOG_LEVEL",
+            show_envvar=True,
+            help="Lowest level of the messages to log on standard error.",
+        ),
+        click.option(
+            "--log-format",
+            type=click.Choice(["auto", "text", "json"]),
+            default="auto",
+            show_default=True,
+            envvar="FIVESPOT_LOG_FORMAT",
+            show_envvar=True,
+            help="Format of the log; auto is text on a terminal, else JSON.",
+        ),
+        port("--metrics-port", _METRICS_PORT, "METRICS_PORT", "/metrics"),
+        port("--health-port", _HEALTH_PORT, "HEALTH_PORT", "/healthz and /readyz"),
+        click.option(
+            "--bind-address",
+            metavar="ADDRESS",
+            default="0.0.0.0",  # noqa: S104 - a kubelet and a Prometheus ask from outside
+            show_default=True,
+            envvar="FIVESPOT_BIND_ADDRESS",
+            show_envvar=True,
+            help="Address on which the metrics port and the health port listen.",
+        ),
+    )
+
+    @functools.wraps(command)
+    def gathered(**given: Any) -> Any:
+        process = {field.name: given.pop(field.name) for field in attrs.fields(ProcessOptions)}
+        return command(process=ProcessOptions(**process), **given)
+
+    found: Any = gathered
+    for option in reversed(options):
+        found = option(found)
+    return cluster_options(cast("F", found))
+
+
+def _port(given: int | None, in_a_pod: int) -> int | None:
+    """Return the port to listen on. There is a default only in a pod: elsewhere, two processes may share one machine."""
+    if given is None:
+        return in_a_pod if "KUBERNETES_SERVICE_HOST" in os.environ else None
+    return given or None
