@@ -2,13 +2,14 @@
 
 import json
 from collections.abc import Callable, Mapping
+from datetime import datetime
 from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
 from typing import Any, Final, TypeVar
 from urllib.parse import quote, urlsplit
 
 from fivespot.adapters.kube.client.errors import Asked, Unavailable, error_of
 from fivespot.agent.access import Access
-from fivespot.core.agent.node import NodeState, node_state
+from fivespot.core.agent.node import NodeState, node_state, request_patch
 
 T = TypeVar("T")
 FIELD_MANAGER: Final = "5spot-reclaim-agent"
@@ -92,7 +93,7 @@ class ApiClient:
 
 
 class NodeClient(ApiClient):
-    """Reads and annotates one Node.
+    """Reads and annotates one Node (`core.ports.ReclaimRequester`).
 
     Args:
         name: of the Node.
@@ -112,6 +113,10 @@ class NodeClient(ApiClient):
             NoAccess: there are no credentials.
         """
         return self.request(Asked("get", "nodes", name=self.name), self._path, _node)
+
+    def request_reclaim(self, node: NodeState, reason: str, at: datetime) -> NodeState:
+        """Write the request, and return the Node with it. Raise Conflict if the Node has changed."""
+        return self.patch(request_patch(node.uid, reason, at, node.resource_version))
 
     def patch(self, patch: Mapping[str, Any], *, dry_run: bool = False) -> NodeState:
         """Apply a merge patch, and return the Node after it.

@@ -4,16 +4,18 @@ from contextlib import suppress
 from datetime import UTC, datetime
 from random import Random
 from threading import Event
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 import attrs
 
 from fivespot.adapters.kube.client.backoff import Backoff
 from fivespot.adapters.kube.client.errors import ApiError, Conflict, NotFound
 from fivespot.agent.access import NoAccess
-from fivespot.agent.client import NodeClient
 from fivespot.agent.status import Status
-from fivespot.core.agent.node import HostIdentity, NodeState, identity_problem, request_patch
+from fivespot.core.agent.node import HostIdentity, NodeState, identity_problem
+
+if TYPE_CHECKING:
+    from fivespot.core.ports import ReclaimRequester
 
 _REFRESH: Final = 10.0
 """Seconds between two reads of the Node. They also keep the connection open."""
@@ -41,7 +43,7 @@ class Reporter:
         status: gets problems, and the number of requests.
     """
 
-    def __init__(self, client: NodeClient, host: HostIdentity | None, status: Status) -> None:
+    def __init__(self, client: "ReclaimRequester", host: HostIdentity | None, status: Status) -> None:
         self._client = client
         self._host = host
         self._status = status
@@ -122,7 +124,7 @@ class Reporter:
         """
         if match.uid != node.uid or node.requested or self._identity_problem(node):
             return node
-        node = self._client.patch(request_patch(match.uid, match.reason, match.at, node.resource_version))
+        node = self._client.request_reclaim(node, match.reason, match.at)
         self._status.requests += 1
         self._status.log("info", f"requested the machine back: {match.reason}", node=self._client.name)
         return node

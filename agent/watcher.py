@@ -7,12 +7,12 @@ from threading import Event
 from typing import Final, NoReturn
 
 from fivespot.adapters.node.detector import Choice, Detector, open_detector
-from fivespot.adapters.node.exec_source import EventsLost
 from fivespot.adapters.node.procfs import Procfs
 from fivespot.agent.settings import NothingToMatch, UnusableConfig, file_stamp, load_armed
 from fivespot.agent.status import Status
 from fivespot.core.agent.config import AgentConfig
 from fivespot.core.agent.match import Hit, Matcher, reason
+from fivespot.core.agent.proc_events import EventsLost
 from fivespot.core.text import one_line
 
 _TICK: Final = 1.0

@@ -2,13 +2,17 @@
 
 import enum
 from importlib.util import find_spec
+from typing import TYPE_CHECKING
 
 import attrs
 
-from fivespot.adapters.node.exec_source import DetectorUnavailable, ExecSource
+from fivespot.adapters.node.errors import DetectorUnavailable
 from fivespot.adapters.node.polling import Polling
 from fivespot.adapters.node.proc_connector import open_netlink
 from fivespot.adapters.node.procfs import Procfs
+
+if TYPE_CHECKING:
+    from fivespot.core.ports import ExecSource
 
 
 class Choice(enum.StrEnum):
@@ -32,7 +36,7 @@ class Detector:
 
     name: Choice
     reason: str
-    source: ExecSource
+    source: "ExecSource"
 
 
 def open_detector(choice: Choice, procfs: Procfs, poll_interval: float) -> Detector:

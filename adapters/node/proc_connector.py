@@ -10,8 +10,8 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Final
 
-from fivespot.adapters.node.exec_source import DetectorUnavailable, EventsLost
-from fivespot.core.agent.proc_events import GROUP, Ack, Event, Exec, Renamed, decode, subscription
+from fivespot.adapters.node.errors import DetectorUnavailable
+from fivespot.core.agent.proc_events import GROUP, Ack, Event, EventsLost, Exec, Renamed, decode, subscription
 
 _NETLINK_CONNECTOR: Final = 11
 _SO_RCVBUFFORCE: Final = 33

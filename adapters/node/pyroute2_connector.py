@@ -10,7 +10,7 @@ from pyroute2.netlink.connector.cn_proc import (  # type: ignore[import-untyped]
     ProcEventSocket,
 )
 
-from fivespot.adapters.node.exec_source import DetectorUnavailable
+from fivespot.adapters.node.errors import DetectorUnavailable
 from fivespot.adapters.node.proc_connector import NO_RIGHT, ProcConnector
 from fivespot.core.agent import proc_events
 from fivespot.core.agent.proc_events import Event, Exec, Renamed

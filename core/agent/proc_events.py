@@ -82,3 +82,7 @@ def subscription(number: int, *, listen: bool) -> bytes:
         + _CONNECTOR.pack(GROUP, _VALUE, 0, number, len(action), 0)
         + action
     )
+
+
+class EventsLost(Exception):  # noqa: N818 - it states what happened
+    """The kernel has dropped events, because the reader was too slow. Every process has to be read again."""

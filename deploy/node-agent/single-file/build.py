@@ -26,6 +26,7 @@ LEFT_OUT = [
     "pyroute2",
     "fivespot.adapters.files",
     "fivespot.core.fleet",
+    "fivespot.core.ports",
     "asyncio",
     "pydoc",
     "unittest",
