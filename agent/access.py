@@ -67,7 +67,7 @@ def find_access(kubeconfig: str | None, places: Sequence[str] = KUBELET_KUBECONF
         )
     reader = _Reader(path)
     try:
-        (_, cluster), (_, user) = entries_in_use(parse(reader.file(path).decode()))
+        (_, cluster), (_, user) = entries_in_use(parse(reader.file(Path(path).name).decode()))
     except (KubeconfigRejected, UnicodeDecodeError) as error:
         raise NoAccess(f"{path}: {error}") from None
     return reader.access(cluster, user)
@@ -81,6 +81,7 @@ class _Reader:
         self._stamps: dict[Path, object] = {}
 
     def file(self, name: str) -> bytes:
+        """Read a file. A relative name starts in the folder of the kubeconfig."""
         path = Path(self._origin).parent / name
         self._stamps[path] = file_stamp(path)
         try:

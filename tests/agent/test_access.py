@@ -40,6 +40,15 @@ def test_replaced_token_file_makes_the_access_outdated(tmp_path: Path) -> None:
     assert access.outdated()
 
 
+def test_relative_kubeconfig_finds_the_files_beside_it(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    Path("conf").mkdir()
+    Path("conf/token").write_text("beside")
+    assert find_access(kubeconfig(Path("conf/kubeconfig"), tokenFile="token")).token == "beside"
+
+
 @pytest.mark.parametrize(
     ("content", "message"),
     [
