@@ -84,14 +84,14 @@ class Reporter:
         """Read the Node, arm or disarm, and deliver the match that waits. Return False if it has to be retried."""
         try:
             self._look()
-        except NotFound:
+        except (ApiError, NoAccess) as error:
+            if not isinstance(error, NotFound) or error.kind_not_served:
+                self._status.problem(_PART, str(error))
+                return False
             self._uid, self._pending, self.requested, self.labelled = "", None, False, False
             self._status.problem(
                 _PART, f"there is no Node {self._client.name}; if it has another name, set --node-name"
             )
-        except (ApiError, NoAccess) as error:
-            self._status.problem(_PART, str(error))
-            return False
         return True
 
     def _look(self) -> None:

@@ -54,7 +54,16 @@ def test_removed_request_allows_another_one(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(
-    "fault", [Answer(401), Answer(403), Answer(503), Answer(200, body=b"<html>"), Cut(), Cut(after=True)]
+    "fault",
+    [
+        Answer(401),
+        Answer(403),
+        Answer(404, body=b"404 page not found"),
+        Answer(503),
+        Answer(200, body=b"<html>"),
+        Cut(),
+        Cut(after=True),
+    ],
 )
 @pytest.mark.parametrize("verb", ["get", "patch"])
 def test_failed_request_is_delivered_later(tmp_path: Path, verb: str, fault: Answer | Cut) -> None:
