@@ -146,7 +146,11 @@ def test_deleted_node_drops_the_match(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
         await scene.look()
         scene.reporter.submit("process-match: java")
-        scene.api.faults.add(Answer(404), verb="patch", resource="nodes")
+        scene.api.faults.add(
+            Answer(404, "NotFound", details={"name": "desk-7", "kind": "nodes"}),
+            verb="patch",
+            resource="nodes",
+        )
         assert await scene.look()
         assert "there is no Node desk-7" in scene.status.readiness()[1]
         assert await scene.look()
