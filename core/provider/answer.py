@@ -3,7 +3,7 @@
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Mapping
 from datetime import datetime
-from typing import TYPE_CHECKING, Any, Protocol, TypeAlias
+from typing import Any, Protocol, TypeAlias
 
 import attrs
 
@@ -12,9 +12,6 @@ from fivespot.core.api.scheduled_machine import ScheduleReference
 from fivespot.core.decision.knowledge import Known
 from fivespot.core.decision.observation import ProviderView
 from fivespot.core.provider.query import Query, QueryHistory
-
-if TYPE_CHECKING:
-    from fivespot.core.provider.forecast import Forecast
 
 
 @attrs.frozen(kw_only=True)
@@ -83,6 +80,20 @@ class Inputs:
     published: bool | None = None
 
 
+class Outlook(Protocol):
+    """What a logic may ask of the forecast that looks at it.
+
+    Attributes:
+        back: whether the forecast searches the past.
+    """
+
+    members: Members
+    back: bool
+
+    def look(self, reference: ScheduleReference, at: datetime) -> Look:
+        """Return what another provider says at an instant."""
+
+
 class Logic(Protocol):
     """A decoded spec that can answer. It is made once for each generation, and asked at every change and transition."""
 
@@ -97,7 +108,7 @@ class Logic(Protocol):
     def answer(self, now: datetime, inputs: Inputs) -> Answer:
         """Return the answer at `now` (UTC, whole seconds)."""
 
-    def look(self, at: datetime, forecast: "Forecast") -> Look | None:
+    def look(self, at: datetime, forecast: Outlook) -> Look | None:
         """Return the answer at another instant; None if the spec alone does not determine it."""
 
 
@@ -118,7 +129,7 @@ class Unaided(ABC):
     def answer(self, now: datetime, inputs: Inputs) -> Answer:
         """Return the answer at `now` (UTC, whole seconds)."""
 
-    def look(self, at: datetime, forecast: "Forecast") -> Look | None:
+    def look(self, at: datetime, forecast: Outlook) -> Look | None:
         """Return the answer at another instant. A forecast that looks back gets no edge, since the start is unknown."""
         answer = self.answer(at, Inputs(members=forecast.members))
         return Look(

@@ -18,7 +18,7 @@ from fivespot.core.api.scheduled_machine import ScheduleReference
 from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.verdict import STALE_GRACE, Verdict, stale_until, verdict_of
 from fivespot.core.instant import format_instant, later
-from fivespot.core.provider.answer import Answer, Inputs, Look, Members
+from fivespot.core.provider.answer import Answer, Inputs, Look, Members, Outlook
 from fivespot.core.provider.forecast import Forecast
 from fivespot.core.provider.publish import stored_status
 
@@ -108,7 +108,7 @@ class Composite:
             next_transition=Forecast(members, now).change(self, outcome.active),
         )
 
-    def look(self, at: datetime, forecast: Forecast) -> Look:
+    def look(self, at: datetime, forecast: Outlook) -> Look:
         """Return the answer at another instant, from the members' answers at that instant."""
         outcome = self._outcome([forecast.look(reference, at) for reference in self.references])
         edges = [look.edge for look in (*outcome.by, *outcome.passed)]

@@ -17,7 +17,7 @@ class ProviderKind:
     """A provider kind that 5-Spot has a controller for.
 
     Attributes:
-        name: its name for `5spot provider run`.
+        name: its name for `5spot provider run` and, with underscores, in metrics.
         kind: the API kind of its objects.
         read: makes the logic of a spec.
     """

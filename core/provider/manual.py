@@ -10,8 +10,7 @@ from fivespot.core.api import reasons
 from fivespot.core.api.codec import decode_valid
 from fivespot.core.api.providers import ManualSpec, Then
 from fivespot.core.instant import format_instant, later
-from fivespot.core.provider.answer import Answer, Inputs, Look, Unaided
-from fivespot.core.provider.forecast import Forecast
+from fivespot.core.provider.answer import Answer, Inputs, Look, Outlook, Unaided
 
 _THEN: Final = {Then.ACTIVE: True, Then.INACTIVE: False, Then.ABSTAIN: None}
 
@@ -33,7 +32,7 @@ class Manual(Unaided):
             return Answer(active=None, reason=reasons.EXPIRED, message=text)
         return self._set(self.then, None, changes=False)
 
-    def look(self, at: datetime, forecast: Forecast) -> Look | None:
+    def look(self, at: datetime, forecast: Outlook) -> Look | None:
         """Return the answer at `at`, and until when. If the forecast looks back, `then` applies since `until`."""
         found = super().look(at, forecast)
         ended = self.until is not None and at >= self.until

@@ -19,8 +19,7 @@ from fivespot.core.api.codec import decode_valid
 from fivespot.core.api.providers import PrometheusSpec
 from fivespot.core.api.scheduled_machine import ScheduleReference
 from fivespot.core.deprecated.prometheus import DeprecatedServerFields
-from fivespot.core.provider.answer import Answer, Inputs
-from fivespot.core.provider.forecast import Forecast
+from fivespot.core.provider.answer import Answer, Inputs, Outlook
 from fivespot.core.provider.query import Query, QueryError
 
 _INFO: Final = "PromQL info:"
@@ -56,7 +55,7 @@ class QueryLogic:
             message=f"the query is {word}{suffix}",
         )
 
-    def look(self, at: datetime, forecast: Forecast) -> None:
+    def look(self, at: datetime, forecast: Outlook) -> None:
         """Return None: no spec tells what a query will return."""
 
 

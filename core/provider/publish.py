@@ -124,6 +124,11 @@ def _merge(stored: ProviderStatus, generation: int, now: datetime, answer: Answe
     return (*others, ready)
 
 
+def is_transition(stored: ProviderStatus, new: ProviderStatus) -> bool:
+    """Whether the answer has changed. A provider's first answer is no transition."""
+    return {stored.active, new.active} == {True, False}
+
+
 def stored_status(status: Mapping[str, Any] | None) -> ProviderStatus:
     """Decode the stored status. One that cannot be read counts as empty, and is replaced at the next write."""
     try:

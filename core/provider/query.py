@@ -4,11 +4,15 @@ from typing import Final
 
 import attrs
 
+from fivespot.core.api import reasons
 from fivespot.core.deprecated.prometheus import DeprecatedServerFields
 from fivespot.core.errors import FivespotError
 from fivespot.core.text import one_line
 
 _DETAIL_LENGTH: Final = 300
+_NO_SERVER: Final = (
+    "no Prometheus server is configured: the operator starts the provider with --prometheus-url"
+)
 
 
 @attrs.frozen(kw_only=True)
@@ -92,3 +96,19 @@ def add_result(history: QueryHistory | None, result: QueryResult, at: float) -> 
     # An equal result keeps its first detail.
     kept = history.result if history.result == result else result
     return QueryHistory(result=kept, since=since, until=at, failures=failures)
+
+
+def without_server(query: Query) -> QueryResult:
+    """Return the result of a query if the operator has named no server."""
+    return QueryResult(None, reasons.PROMETHEUS_NOT_CONFIGURED, query.own_server.refusal() or _NO_SERVER)
+
+
+def next_delay(query: Query, history: QueryHistory, jitter: float) -> float:
+    """Return the seconds until the next attempt. `jitter`, from 0 to 1, spreads the queries of many schedules."""
+    if history.failures:
+        longest = min(max(query.interval, 30.0), 300.0)
+        return min(2.0 ** min(history.failures - 1, 10), longest) * (0.5 + 0.5 * jitter)
+    delay = query.interval * (0.9 + 0.2 * jitter)
+    # If `interval` is longer than `hold`, ask again as soon as the result can be published.
+    remaining = query.hold - history.lasted
+    return min(delay, remaining) if remaining > 0 else delay

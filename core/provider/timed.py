@@ -8,8 +8,7 @@ import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.instant import format_instant
-from fivespot.core.provider.answer import Answer, Inputs, Look, Unaided
-from fivespot.core.provider.forecast import Forecast
+from fivespot.core.provider.answer import Answer, Inputs, Look, Outlook, Unaided
 from fivespot.core.schedule import CAPITAL_MARKETS, TIME_BASED, Schedule, compile_schedule
 
 
@@ -34,7 +33,7 @@ class Timed(Unaided):
             wake_at=due,
         )
 
-    def look(self, at: datetime, forecast: Forecast) -> Look:
+    def look(self, at: datetime, forecast: Outlook) -> Look:
         """Return whether the schedule is active at `at`, and until when, or since when if the forecast looks back."""
         edge = self.schedule.prev_transition if forecast.back else self.schedule.next_transition
         return Look(active=self.schedule.active(at), edge=edge(at))

@@ -5,7 +5,6 @@ The code is the same for every kind. `core/provider` interprets the specs.
 
 import contextlib
 import logging
-import re
 from collections.abc import Awaitable, Callable, Iterable
 from datetime import datetime
 from typing import Final
@@ -26,7 +25,6 @@ from fivespot.adapters.telemetry.health import Check
 from fivespot.adapters.telemetry.metrics import Metrics, Sample, State
 from fivespot.core.api.codec import encode
 from fivespot.core.api.common import Metadata
-from fivespot.core.api.kinds import Kind
 from fivespot.core.api.providers import ProviderStatus
 from fivespot.core.api.scheduled_machine import ScheduleReference
 from fivespot.core.decision.urgency import Urgency
@@ -35,7 +33,7 @@ from fivespot.core.names import PROVIDER_FIELD_MANAGER
 from fivespot.core.ports import Clock
 from fivespot.core.provider.answer import Logic
 from fivespot.core.provider.kinds import ProviderKind
-from fivespot.core.provider.publish import Publication, publish, stored_status
+from fivespot.core.provider.publish import Publication, is_transition, publish, stored_status
 from fivespot.core.provider.query import Query
 
 _LOG: Final = logging.getLogger(__name__)
@@ -124,7 +122,7 @@ class ProviderController:
             metrics=self._metrics,
         )
         self._queries = QueryPoller(clock, run_query, on_result=self._loop.enqueue, metrics=self._metrics)
-        name = _metric_name(kind)
+        name = of.name.replace("-", "_")
         self._transitions = self._metrics.counter(
             f"{name}_transitions", "Changes of the provider's answer.", "namespace", "name"
         )
@@ -283,16 +281,10 @@ class ProviderController:
         for event in made.events:
             self._loop.events.record(meta, self._kind.api_version, self._kind.name, event)
         if made.status.active is not stored.active:
-            if stored.active is not None and made.status.active is not None:
+            if is_transition(stored, made.status):
                 self._transitions.labels(meta.namespace, meta.name).inc()
             answer = "active" if made.status.active else "inactive"
             _LOG.info("%s", answer, extra={"kind": self._kind.name, "schedule": key})
-
-
-def _metric_name(kind: Kind) -> str:
-    """Return the name that finos/5-spot uses: `capital_markets` for CapitalMarketsSchedule."""
-    words = re.findall("[A-Z][a-z0-9]*", kind.name)
-    return "_".join(word.lower() for word in words if word not in ("Spot", "Schedule"))
 
 
 def provider_controllers(

@@ -8,16 +8,20 @@ from typing import Final, TypeAlias
 
 import attrs
 
-from fivespot.adapters.kube.client.backoff import Backoff
 from fivespot.adapters.telemetry.metrics import ANSWERED, FAILED, Metrics
 from fivespot.core.api import reasons
 from fivespot.core.ports import Clock
-from fivespot.core.provider.query import Query, QueryError, QueryHistory, QueryResult, add_result
+from fivespot.core.provider.query import (
+    Query,
+    QueryError,
+    QueryHistory,
+    QueryResult,
+    add_result,
+    next_delay,
+    without_server,
+)
 
 _LOG: Final = logging.getLogger(__name__)
-_NO_SERVER: Final = (
-    "no Prometheus server is configured: the operator starts the provider with --prometheus-url"
-)
 
 RunQuery: TypeAlias = Callable[[Query], Awaitable[bool]]
 """Returns the truth of a PromQL query, or raises QueryError."""
@@ -92,24 +96,11 @@ class QueryPoller:
             if history.result.active is None and (before is None or before.result != history.result):
                 _LOG.warning("query failed: %s", history.result.text, extra={"schedule": key})
             self._on_result([key])
-            await self._clock.sleep_until(now + self._delay(poll.query, history))
-
-    def _delay(self, query: Query, history: QueryHistory) -> float:
-        """Return the seconds until the next attempt."""
-        if history.failures:
-            longest = min(max(query.interval, 30.0), 300.0)
-            return Backoff(first=1.0, most=longest).delay(history.failures, self._random)
-        # Jitter spreads the queries of many schedules.
-        delay = query.interval * self._random.uniform(0.9, 1.1)
-        # If `interval` is longer than `hold`, ask again as soon as the result can be published.
-        remaining = query.hold - history.lasted
-        return min(delay, remaining) if remaining > 0 else delay
+            await self._clock.sleep_until(now + next_delay(poll.query, history, self._random.random()))
 
     async def _result(self, query: Query) -> QueryResult:
         if self._run_query is None:
-            return QueryResult(
-                None, reasons.PROMETHEUS_NOT_CONFIGURED, query.own_server.refusal() or _NO_SERVER
-            )
+            return without_server(query)
         try:
             result = QueryResult(await self._run_query(query))
         except QueryError as error:
