@@ -20,9 +20,6 @@ BOOTSTRAP_GROUPS: Final = ("bootstrap.cluster.x-k8s.io", "k0smotron.io")
 INFRASTRUCTURE_GROUPS: Final = ("infrastructure.cluster.x-k8s.io", "k0smotron.io")
 """Groups of embedded infrastructure kinds that are allowed by default."""
 
-RESERVED_DOMAINS: Final = (MACHINE_GROUP, "kubernetes.io", "k8s.io", CAPI_GROUP)
-"""Prefixes of labels, annotations and taints that a user's manifest may not set. Sub-domains are included."""
-
 # Labels and selectors
 MACHINE_LABEL: Final = f"{MACHINE_GROUP}/scheduled-machine"
 """Label on bootstrap, infrastructure and CAPI Machine objects. Every watch on them selects by it."""
@@ -101,11 +98,3 @@ KUBECONFIG_SECRET_KEY: Final = "value"
 def group_of(api_version: str) -> str:
     """Return the API group of `group/version`; empty for the core group (`v1`)."""
     return api_version.rpartition("/")[0]
-
-
-def is_reserved(key: str) -> bool:
-    """Return whether the prefix of a qualified key (`prefix/name`) is a reserved domain or a sub-domain of one."""
-    prefix, slash, _ = key.partition("/")
-    return bool(slash) and any(
-        prefix == domain or prefix.endswith(f".{domain}") for domain in RESERVED_DOMAINS
-    )

@@ -3,12 +3,11 @@
 import re
 from collections.abc import Mapping, Sequence
 from datetime import datetime
-from typing import Any, Final
+from typing import Final
 
 import attrs
 
 from fivespot.core.api.schema import Bounds, Rule, prop
-from fivespot.core.names import RESERVED_DOMAINS, is_reserved
 
 _LABEL_NAME: Final = "[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?"
 _PREFIX_LENGTH: Final = 253
@@ -40,11 +39,6 @@ LABEL_VALUE: Final = Bounds(
     remedy="write at most 63 letters, digits, '-', '_' or '.', beginning and ending with a letter or digit",
 )
 
-_RESERVED: Final = f"^([^/]*[.])?({'|'.join(RESERVED_DOMAINS).replace('.', '[.]')})/"
-RESERVED_REMEDY: Final = (
-    f"choose another prefix; {', '.join(RESERVED_DOMAINS)} and their sub-domains are reserved"
-)
-
 
 def is_qualified_key(key: str) -> bool:
     """Whether `key` can be the key of a label, an annotation or a taint."""
@@ -52,16 +46,6 @@ def is_qualified_key(key: str) -> bool:
     return len(prefix) <= _PREFIX_LENGTH and re.fullmatch(str(QUALIFIED_KEY.pattern), key) is not None
 
 
-def no_reserved_keys(value: Mapping[str, Any]) -> bool:
-    """Whether no key of a labels or annotations mapping lies in a reserved domain."""
-    return not any(is_reserved(key) for key in value)
-
-
-NO_RESERVED_KEYS: Final = Rule(
-    cel=f"self.all(key, !key.matches('{_RESERVED}'))",
-    holds=no_reserved_keys,
-    remedy=RESERVED_REMEDY,
-)
 QUALIFIED_KEYS: Final = Rule(
     cel=f"self.all(key, key.indexOf('/') <= {_PREFIX_LENGTH} && key.matches('{QUALIFIED_KEY.pattern}'))",
     holds=lambda value: all(is_qualified_key(key) for key in value),
@@ -71,11 +55,6 @@ KEY_PREFIX_LENGTH: Final = Rule(
     cel=f"self.indexOf('/') <= {_PREFIX_LENGTH}",
     holds=lambda value: len(value.rpartition("/")[0]) <= _PREFIX_LENGTH,
     remedy=f"write at most {_PREFIX_LENGTH} characters before the '/'",
-)
-NOT_RESERVED_KEY: Final = Rule(
-    cel=f"!self.matches('{_RESERVED}')",
-    holds=lambda value: not is_reserved(value),
-    remedy=RESERVED_REMEDY,
 )
 
 

@@ -16,9 +16,7 @@ from fivespot.core.api.common import (
     KIND_NAME,
     LABEL_VALUE,
     MOST_CONDITIONS,
-    NO_RESERVED_KEYS,
     NO_TEXTS,
-    NOT_RESERVED_KEY,
     OBJECT_NAME,
     QUALIFIED_KEY,
     QUALIFIED_KEYS,
@@ -27,6 +25,7 @@ from fivespot.core.api.common import (
     ObjectReference,
 )
 from fivespot.core.api.duration import Duration
+from fivespot.core.api.reserved import NO_RESERVED_KEYS, NOT_RESERVED_TAINT
 from fivespot.core.api.schema import Bounds, Rule, prop, rules
 from fivespot.core.names import (
     KUBECONFIG_SECRET_KEY,
@@ -131,7 +130,7 @@ class NodeTaint:
 
     key: str = prop(
         "Key of the taint, such as example.com/role.",
-        bounds=attrs.evolve(QUALIFIED_KEY, rules=(KEY_PREFIX_LENGTH, NOT_RESERVED_KEY)),
+        bounds=attrs.evolve(QUALIFIED_KEY, rules=(KEY_PREFIX_LENGTH, NOT_RESERVED_TAINT)),
     )
     value: str | None = prop("Value of the taint.", default=None, bounds=LABEL_VALUE)
     effect: TaintEffect = prop("NoSchedule, PreferNoSchedule or NoExecute.")

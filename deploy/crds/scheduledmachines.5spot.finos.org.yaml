@@ -140,8 +140,8 @@ spec:
                           maxLength: 63
                         maxProperties: 64
                         x-kubernetes-validations:
-                        - rule: self.all(key, !key.matches('^([^/]*[.])?(5spot[.]finos[.]org|kubernetes[.]io|k8s[.]io|cluster[.]x-k8s[.]io)/'))
-                          message: choose another prefix; 5spot.finos.org, kubernetes.io, k8s.io, cluster.x-k8s.io and their sub-domains are reserved
+                        - rule: self.all(key, key in ['5spot.finos.org/scheduled-by', 'kubernetes.io/description', 'cluster.x-k8s.io/watch-filter', 'cluster.x-k8s.io/skip-remediation'] || !key.matches('^(5spot[.]finos[.]org/.*|kubernetes[.]io/.*|node-role[.]kubernetes[.]io/control-plane|node-role[.]kubernetes[.]io/master|k8s[.]io/.*|cluster[.]x-k8s[.]io/.*|.*[.]hook[.]machine[.]cluster[.]x-k8s[.]io/.*|.*[.]internal[.]cluster[.]x-k8s[.]io/.*|clusterctl[.]cluster[.]x-k8s[.]io/delete-for-move)$'))
+                          message: 'use no reserved key: 5spot.finos.org/*, kubernetes.io/*, node-role.kubernetes.io/control-plane, node-role.kubernetes.io/master, k8s.io/*, cluster.x-k8s.io/*, *.hook.machine.cluster.x-k8s.io/*, *.internal.cluster.x-k8s.io/*, clusterctl.cluster.x-k8s.io/delete-for-move (allowed: 5spot.finos.org/scheduled-by, kubernetes.io/description, cluster.x-k8s.io/watch-filter, cluster.x-k8s.io/skip-remediation)'
                         - rule: self.all(key, key.indexOf('/') <= 253 && key.matches('^([a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$'))
                           message: 'every key must be a qualified name: write a qualified name such as example.com/role: an optional DNS prefix, ''/'', and at most 63 characters'
                       annotations:
@@ -152,8 +152,8 @@ spec:
                           maxLength: 8192
                         maxProperties: 64
                         x-kubernetes-validations:
-                        - rule: self.all(key, !key.matches('^([^/]*[.])?(5spot[.]finos[.]org|kubernetes[.]io|k8s[.]io|cluster[.]x-k8s[.]io)/'))
-                          message: choose another prefix; 5spot.finos.org, kubernetes.io, k8s.io, cluster.x-k8s.io and their sub-domains are reserved
+                        - rule: self.all(key, key in ['5spot.finos.org/scheduled-by', 'kubernetes.io/description', 'cluster.x-k8s.io/watch-filter', 'cluster.x-k8s.io/skip-remediation'] || !key.matches('^(5spot[.]finos[.]org/.*|kubernetes[.]io/.*|node-role[.]kubernetes[.]io/control-plane|node-role[.]kubernetes[.]io/master|k8s[.]io/.*|cluster[.]x-k8s[.]io/.*|.*[.]hook[.]machine[.]cluster[.]x-k8s[.]io/.*|.*[.]internal[.]cluster[.]x-k8s[.]io/.*|clusterctl[.]cluster[.]x-k8s[.]io/delete-for-move)$'))
+                          message: 'use no reserved key: 5spot.finos.org/*, kubernetes.io/*, node-role.kubernetes.io/control-plane, node-role.kubernetes.io/master, k8s.io/*, cluster.x-k8s.io/*, *.hook.machine.cluster.x-k8s.io/*, *.internal.cluster.x-k8s.io/*, clusterctl.cluster.x-k8s.io/delete-for-move (allowed: 5spot.finos.org/scheduled-by, kubernetes.io/description, cluster.x-k8s.io/watch-filter, cluster.x-k8s.io/skip-remediation)'
                         - rule: self.all(key, key.indexOf('/') <= 253 && key.matches('^([a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$'))
                           message: 'every key must be a qualified name: write a qualified name such as example.com/role: an optional DNS prefix, ''/'', and at most 63 characters'
                       name:
@@ -207,8 +207,8 @@ spec:
                           maxLength: 63
                         maxProperties: 64
                         x-kubernetes-validations:
-                        - rule: self.all(key, !key.matches('^([^/]*[.])?(5spot[.]finos[.]org|kubernetes[.]io|k8s[.]io|cluster[.]x-k8s[.]io)/'))
-                          message: choose another prefix; 5spot.finos.org, kubernetes.io, k8s.io, cluster.x-k8s.io and their sub-domains are reserved
+                        - rule: self.all(key, key in ['5spot.finos.org/scheduled-by', 'kubernetes.io/description', 'cluster.x-k8s.io/watch-filter', 'cluster.x-k8s.io/skip-remediation'] || !key.matches('^(5spot[.]finos[.]org/.*|kubernetes[.]io/.*|node-role[.]kubernetes[.]io/control-plane|node-role[.]kubernetes[.]io/master|k8s[.]io/.*|cluster[.]x-k8s[.]io/.*|.*[.]hook[.]machine[.]cluster[.]x-k8s[.]io/.*|.*[.]internal[.]cluster[.]x-k8s[.]io/.*|clusterctl[.]cluster[.]x-k8s[.]io/delete-for-move)$'))
+                          message: 'use no reserved key: 5spot.finos.org/*, kubernetes.io/*, node-role.kubernetes.io/control-plane, node-role.kubernetes.io/master, k8s.io/*, cluster.x-k8s.io/*, *.hook.machine.cluster.x-k8s.io/*, *.internal.cluster.x-k8s.io/*, clusterctl.cluster.x-k8s.io/delete-for-move (allowed: 5spot.finos.org/scheduled-by, kubernetes.io/description, cluster.x-k8s.io/watch-filter, cluster.x-k8s.io/skip-remediation)'
                         - rule: self.all(key, key.indexOf('/') <= 253 && key.matches('^([a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$'))
                           message: 'every key must be a qualified name: write a qualified name such as example.com/role: an optional DNS prefix, ''/'', and at most 63 characters'
                       annotations:
@@ -219,8 +219,8 @@ spec:
                           maxLength: 8192
                         maxProperties: 64
                         x-kubernetes-validations:
-                        - rule: self.all(key, !key.matches('^([^/]*[.])?(5spot[.]finos[.]org|kubernetes[.]io|k8s[.]io|cluster[.]x-k8s[.]io)/'))
-                          message: choose another prefix; 5spot.finos.org, kubernetes.io, k8s.io, cluster.x-k8s.io and their sub-domains are reserved
+                        - rule: self.all(key, key in ['5spot.finos.org/scheduled-by', 'kubernetes.io/description', 'cluster.x-k8s.io/watch-filter', 'cluster.x-k8s.io/skip-remediation'] || !key.matches('^(5spot[.]finos[.]org/.*|kubernetes[.]io/.*|node-role[.]kubernetes[.]io/control-plane|node-role[.]kubernetes[.]io/master|k8s[.]io/.*|cluster[.]x-k8s[.]io/.*|.*[.]hook[.]machine[.]cluster[.]x-k8s[.]io/.*|.*[.]internal[.]cluster[.]x-k8s[.]io/.*|clusterctl[.]cluster[.]x-k8s[.]io/delete-for-move)$'))
+                          message: 'use no reserved key: 5spot.finos.org/*, kubernetes.io/*, node-role.kubernetes.io/control-plane, node-role.kubernetes.io/master, k8s.io/*, cluster.x-k8s.io/*, *.hook.machine.cluster.x-k8s.io/*, *.internal.cluster.x-k8s.io/*, clusterctl.cluster.x-k8s.io/delete-for-move (allowed: 5spot.finos.org/scheduled-by, kubernetes.io/description, cluster.x-k8s.io/watch-filter, cluster.x-k8s.io/skip-remediation)'
                         - rule: self.all(key, key.indexOf('/') <= 253 && key.matches('^([a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$'))
                           message: 'every key must be a qualified name: write a qualified name such as example.com/role: an optional DNS prefix, ''/'', and at most 63 characters'
                       name:
@@ -259,8 +259,8 @@ spec:
                       maxLength: 63
                     maxProperties: 64
                     x-kubernetes-validations:
-                    - rule: self.all(key, !key.matches('^([^/]*[.])?(5spot[.]finos[.]org|kubernetes[.]io|k8s[.]io|cluster[.]x-k8s[.]io)/'))
-                      message: choose another prefix; 5spot.finos.org, kubernetes.io, k8s.io, cluster.x-k8s.io and their sub-domains are reserved
+                    - rule: self.all(key, key in ['5spot.finos.org/scheduled-by', 'kubernetes.io/description', 'cluster.x-k8s.io/watch-filter', 'cluster.x-k8s.io/skip-remediation'] || !key.matches('^(5spot[.]finos[.]org/.*|kubernetes[.]io/.*|node-role[.]kubernetes[.]io/control-plane|node-role[.]kubernetes[.]io/master|k8s[.]io/.*|cluster[.]x-k8s[.]io/.*|.*[.]hook[.]machine[.]cluster[.]x-k8s[.]io/.*|.*[.]internal[.]cluster[.]x-k8s[.]io/.*|clusterctl[.]cluster[.]x-k8s[.]io/delete-for-move)$'))
+                      message: 'use no reserved key: 5spot.finos.org/*, kubernetes.io/*, node-role.kubernetes.io/control-plane, node-role.kubernetes.io/master, k8s.io/*, cluster.x-k8s.io/*, *.hook.machine.cluster.x-k8s.io/*, *.internal.cluster.x-k8s.io/*, clusterctl.cluster.x-k8s.io/delete-for-move (allowed: 5spot.finos.org/scheduled-by, kubernetes.io/description, cluster.x-k8s.io/watch-filter, cluster.x-k8s.io/skip-remediation)'
                     - rule: self.all(key, key.indexOf('/') <= 253 && key.matches('^([a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$'))
                       message: 'every key must be a qualified name: write a qualified name such as example.com/role: an optional DNS prefix, ''/'', and at most 63 characters'
                   annotations:
@@ -271,8 +271,8 @@ spec:
                       maxLength: 8192
                     maxProperties: 64
                     x-kubernetes-validations:
-                    - rule: self.all(key, !key.matches('^([^/]*[.])?(5spot[.]finos[.]org|kubernetes[.]io|k8s[.]io|cluster[.]x-k8s[.]io)/'))
-                      message: choose another prefix; 5spot.finos.org, kubernetes.io, k8s.io, cluster.x-k8s.io and their sub-domains are reserved
+                    - rule: self.all(key, key in ['5spot.finos.org/scheduled-by', 'kubernetes.io/description', 'cluster.x-k8s.io/watch-filter', 'cluster.x-k8s.io/skip-remediation'] || !key.matches('^(5spot[.]finos[.]org/.*|kubernetes[.]io/.*|node-role[.]kubernetes[.]io/control-plane|node-role[.]kubernetes[.]io/master|k8s[.]io/.*|cluster[.]x-k8s[.]io/.*|.*[.]hook[.]machine[.]cluster[.]x-k8s[.]io/.*|.*[.]internal[.]cluster[.]x-k8s[.]io/.*|clusterctl[.]cluster[.]x-k8s[.]io/delete-for-move)$'))
+                      message: 'use no reserved key: 5spot.finos.org/*, kubernetes.io/*, node-role.kubernetes.io/control-plane, node-role.kubernetes.io/master, k8s.io/*, cluster.x-k8s.io/*, *.hook.machine.cluster.x-k8s.io/*, *.internal.cluster.x-k8s.io/*, clusterctl.cluster.x-k8s.io/delete-for-move (allowed: 5spot.finos.org/scheduled-by, kubernetes.io/description, cluster.x-k8s.io/watch-filter, cluster.x-k8s.io/skip-remediation)'
                     - rule: self.all(key, key.indexOf('/') <= 253 && key.matches('^([a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$'))
                       message: 'every key must be a qualified name: write a qualified name such as example.com/role: an optional DNS prefix, ''/'', and at most 63 characters'
               version:
@@ -357,8 +357,8 @@ spec:
                       x-kubernetes-validations:
                       - rule: self.indexOf('/') <= 253
                         message: write at most 253 characters before the '/'
-                      - rule: '!self.matches(''^([^/]*[.])?(5spot[.]finos[.]org|kubernetes[.]io|k8s[.]io|cluster[.]x-k8s[.]io)/'')'
-                        message: choose another prefix; 5spot.finos.org, kubernetes.io, k8s.io, cluster.x-k8s.io and their sub-domains are reserved
+                      - rule: '!self.matches(''^(5spot[.]finos[.]org/.*|kubernetes[.]io/.*|node-role[.]kubernetes[.]io/control-plane|node-role[.]kubernetes[.]io/master|node[.]kubernetes[.]io/.*|node[.]cloudprovider[.]kubernetes[.]io/.*|node[.]cluster[.]x-k8s[.]io/uninitialized|node[.]cluster[.]x-k8s[.]io/outdated-revision)$'')'
+                        message: 'use no reserved key: 5spot.finos.org/*, kubernetes.io/*, node-role.kubernetes.io/control-plane, node-role.kubernetes.io/master, node.kubernetes.io/*, node.cloudprovider.kubernetes.io/*, node.cluster.x-k8s.io/uninitialized, node.cluster.x-k8s.io/outdated-revision'
                     value:
                       description: Value of the taint.
                       type: string

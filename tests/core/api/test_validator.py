@@ -30,8 +30,8 @@ def messages(document: Any) -> list[str]:
         ("spec.bootstrapSpec.metadata.name", "x", ["'x'", "leave `name` out"]),
         (
             "spec.machineTemplate.labels",
-            {"node.k8s.io/x": ""},
-            ["node.k8s.io/x", "another prefix", "sub-domains"],
+            {"cluster.x-k8s.io/paused": ""},
+            ["cluster.x-k8s.io/paused", "no reserved key", "cluster.x-k8s.io/*"],
         ),
         ("spec.killifCommands", [], ["unknown field", "did you mean `killIfCommands`?"]),
         ("spec.xyzzy", 1, ["unknown field", "known here", "clusterName"]),

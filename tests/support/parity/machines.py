@@ -12,15 +12,32 @@ LONG_PREFIX = ".".join(["a" * 63] * 3 + ["a" * 61])
 EMBEDDED = ("spec.bootstrapSpec", "spec.infrastructureSpec")
 RESERVED = (
     "5spot.finos.org/x",
+    "5spot.finos.org/scheduled-by-me",
     "kubernetes.io/x",
     "k8s.io/x",
-    "cluster.x-k8s.io/x",
-    "node.kubernetes.io/x",
-    "bootstrap.cluster.x-k8s.io/x",
-    "a.b.k8s.io/x",
-    "spotschedules.5spot.finos.org/x",
+    "cluster.x-k8s.io/paused",
+    "node-role.kubernetes.io/control-plane",
+    "pre-terminate.delete.hook.machine.cluster.x-k8s.io/x",
+    "in-place-updates.internal.cluster.x-k8s.io/update-in-progress",
+    "clusterctl.cluster.x-k8s.io/delete-for-move",
 )
+RESERVED_TAINTS = (
+    "5spot.finos.org/x",
+    "kubernetes.io/x",
+    "node-role.kubernetes.io/master",
+    "node.kubernetes.io/out-of-service",
+    "node.cloudprovider.kubernetes.io/uninitialized",
+    "node.cluster.x-k8s.io/uninitialized",
+)
+METADATA_ONLY = ("5spot.finos.org/scheduled-by", "node.kubernetes.io/instance-type")
 NOT_RESERVED = (
+    "node-role.kubernetes.io/worker",
+    "node-role.kubernetes.io/master-data",
+    "node-restriction.kubernetes.io/x",
+    "node.cluster.x-k8s.io/x",
+    "topology.kubernetes.io/zone",
+    "app.kubernetes.io/name",
+    "cluster.x-k8s.io/watch-filter",
     "example.com/x",
     "mykubernetes.io/x",
     "x-k8s.io/x",
@@ -246,9 +263,9 @@ for _part in (*(f"{part}.metadata" for part in EMBEDDED), "spec.machineTemplate"
         _path = f"{_part}.{_field}"
         for _key in RESERVED:
             _refuses(
-                f"{_where} {_field} in the reserved domain {_key}", _path, {"example.com/ok": "", _key: "x"}
+                f"{_where} {_field} with the reserved key {_key}", _path, {"example.com/ok": "", _key: "x"}
             )
-        _accepts(f"{_where} {_field} outside the reserved domains", _path, dict.fromkeys(NOT_RESERVED, "x"))
+        _accepts(f"{_where} {_field} with free keys", _path, dict.fromkeys(NOT_RESERVED + METADATA_ONLY, "x"))
 _accepts("machine template", "spec.machineTemplate", None, {}, {"labels": {}, "annotations": {}})
 _accepts("template label null is no label", "spec.machineTemplate.labels", {"a": None})
 _accepts(
@@ -414,13 +431,13 @@ _refuses(
     at="spec.nodeTaints[0].key",
 )
 _refuses(
-    "node taint in a reserved domain",
+    "node taint with a reserved key",
     "spec.nodeTaints",
-    *([{**_TAINT, "key": key}] for key in RESERVED),
+    *([{**_TAINT, "key": key}] for key in RESERVED_TAINTS),
     at="spec.nodeTaints[0].key",
 )
 _accepts(
-    "node taints outside the reserved domains",
+    "node taints with free keys",
     "spec.nodeTaints",
     [{**_TAINT, "key": key} for key in NOT_RESERVED],
 )
