@@ -10,7 +10,7 @@ from fivespot.cli.options.cluster import ClusterAccess, acting_as_option, cluste
 from fivespot.cli.output import columns
 from fivespot.core.api.kinds import SCHEDULED_MACHINE
 from fivespot.core.names import FINALIZER
-from fivespot.core.text import counted
+from fivespot.core.text import counted, listed
 
 if TYPE_CHECKING:
     from fivespot.adapters.kube.client.gateway import Gateway
@@ -22,6 +22,7 @@ _PATIENCE = 60
 _LEFT = """\
 To delete the rest of 5-Spot, with all schedules:
   kubectl delete -k deploy/"""
+_KEEP = "Keep 5-Spot and its CRDs: deleting them removes all remaining machines from their clusters."
 
 
 @click.command("uninstall")
@@ -39,26 +40,41 @@ def command(yes: bool, namespace: str | None, cluster: ClusterAccess) -> None:
     The command also removes the finalizers, so it works without a running controller.
     """
 
-    async def uninstall() -> "list[Object]":
+    async def uninstall() -> "tuple[list[Object], str]":
         kind = SCHEDULED_MACHINE
         async with await cluster.connect() as gateway:
             resource = await gateway.resolve(kind.group, kind.name, kind.version)
             machines = list((await gateway.list(resource, namespace)).each())
-            for machine in machines if yes else ():
+            count = counted(len(machines), "ScheduledMachine")
+            if not yes:
+                return (
+                    machines,
+                    f"Nothing was changed. --yes deletes {count}; what stays is in the last column.",
+                )
+            for machine in machines:
                 await _release(gateway, resource, machine)
-            if yes:
-                await _wait(gateway, resource, {machine["metadata"]["uid"] for machine in machines})
-            return machines
+            await _wait(gateway, resource, namespace, {machine["metadata"]["uid"] for machine in machines})
+            return machines, f"{count} deleted\n{await _next_step(gateway, resource)}"
 
-    machines = asyncio.run(uninstall())
+    machines, summary = asyncio.run(uninstall())
     if machines:
         rows = [(_name(machine), _phase(machine), _stays(machine)) for machine in machines]
         click.echo("\n".join(columns([("MACHINE", "PHASE", "WHAT STAYS"), *rows])))
-    count = counted(len(machines), "ScheduledMachine")
-    if yes:
-        click.echo(f"{count} deleted\n{_LEFT}")
-    else:
-        click.echo(f"Nothing was changed. --yes deletes {count}; what stays is in the last column.")
+    click.echo(summary)
+
+
+async def _next_step(gateway: "Gateway", resource: "Resource") -> str:
+    """Return the advice to delete the CRDs only if no namespace has a machine. A GitOps tool may have created some again."""
+    from fivespot.adapters.kube.client.errors import ApiError  # noqa: PLC0415 - not for --help
+
+    try:
+        left = [each["metadata"]["namespace"] for each in (await gateway.list(resource)).each()]
+    except ApiError as error:
+        return f"{_KEEP}\nOther namespaces could not be checked for machines: {error.message}"
+    if left:
+        count = counted(len(left), "ScheduledMachine is", "ScheduledMachines are")
+        return f"{_KEEP}\n{count} left in {listed(sorted(set(left)))}: kubectl get sm -A"
+    return _LEFT
 
 
 async def _release(gateway: "Gateway", resource: "Resource", machine: "Object") -> None:
@@ -82,19 +98,20 @@ async def _release(gateway: "Gateway", resource: "Resource", machine: "Object") 
         return
 
 
-async def _wait(gateway: "Gateway", resource: "Resource", uids: set[str]) -> None:
+async def _wait(gateway: "Gateway", resource: "Resource", namespace: str | None, uids: set[str]) -> None:
     """Return when the objects are gone. If the CRD were deleted before that, their machines would leave their clusters.
 
     Raises:
         click.ClickException: some still exist after a minute.
     """
     for _ in range(_PATIENCE):
-        left = [each for each in (await gateway.list(resource)).each() if each["metadata"]["uid"] in uids]
+        found = await gateway.list(resource, namespace)
+        left = [each for each in found.each() if each["metadata"]["uid"] in uids]
         if not left:
             return
         await asyncio.sleep(1)
     message = (
-        f"{counted(len(left), 'ScheduledMachine')} still exist, such as {_name(left[0])}: Kubernetes' garbage collector has not "
+        f"{counted(len(left), 'ScheduledMachine still exists', 'ScheduledMachines still exist')}, such as {_name(left[0])}: Kubernetes' garbage collector has not "
         "released their machines. Do not delete the CRDs before it has; run this command again"
     )
     raise click.ClickException(message)

@@ -3,6 +3,8 @@
 import asyncio
 from pathlib import Path
 
+import pytest
+
 from fivespot.core.api.kinds import SCHEDULED_MACHINE
 from fivespot.core.names import FINALIZER, MACHINE_API_VERSION
 from tests.cli.running import run
@@ -37,8 +39,34 @@ def test_uninstall_leaves_machines_and_asks_first(tmp_path: Path) -> None:
             assert f"{NAMESPACE}/desk-1  Active  Machine desk-1 with Node node-desk-1" in shown.out
             done = await asyncio.to_thread(run, "uninstall", "--yes", "--kubeconfig", kubeconfig)
             assert (done.status, "2 ScheduledMachines deleted" in done.out) == (0, True)
+            assert "kubectl delete -k" in done.out
             assert server.world.store.items(MACHINES) == []
             left = server.world.store.items(CAPI)
             assert [item["metadata"]["ownerReferences"] for _, item in left] == [[], []]
+
+    asyncio.run(scenario())
+
+
+@pytest.mark.parametrize(
+    ("tenant", "said"), [(False, "1 ScheduledMachine is left in lab"), (True, "could not be checked")]
+)
+def test_crds_must_stay_for_other_namespaces(tmp_path: Path, tenant: bool, said: str) -> None:
+    async def scenario() -> None:
+        async with fake_api() as server:
+            install(server)
+            _machine(server, "desk-1")
+            server.create("v1", "namespaces", {"metadata": {"name": "lab"}})
+            server.create(MACHINE_API_VERSION, SCHEDULED_MACHINE.plural, builders.scheduled_machine(), "lab")
+            if tenant:
+                server.authorize = lambda _, asked: asked.is_document or asked.namespace == NAMESPACE
+            kubeconfig = tmp_path / "kubeconfig"
+            kubeconfig.write_text(server.kubeconfig())
+            done = await asyncio.to_thread(
+                run, "uninstall", "--yes", "-n", NAMESPACE, "--kubeconfig", kubeconfig
+            )
+            assert done.status == 0, done.err
+            assert said in done.out
+            assert "kubectl delete" not in done.out
+            assert [key for key, _ in server.world.store.items(MACHINES)] == [("lab", "desk-042")]
 
     asyncio.run(scenario())
