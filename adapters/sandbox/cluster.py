@@ -20,7 +20,7 @@ from fivespot.adapters.apiserver.refusals import Cause, Object
 from fivespot.adapters.apiserver.server import ApiServer
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.sandbox.clusterapi import ClusterApi
-from fivespot.adapters.sandbox.crds import CLUSTER_API, crd
+from fivespot.adapters.sandbox.crds import CLUSTER_API, CONTRACT, crd
 from fivespot.adapters.sandbox.kubelets import Kubelets
 from fivespot.adapters.sandbox.workloads import Workloads
 from fivespot.core.api import kinds
@@ -54,16 +54,22 @@ class Cluster:
         return self.server.kubeconfig(self.token)
 
     def serve_kinds(self, documents: Iterable[Mapping[str, Any]], allowed: AllowedGroups) -> None:
-        """Serve the kinds of 5-Spot and of Cluster API, and those of its providers that the documents contain."""
-        found: dict[tuple[str, str], tuple[str, str, str, str]] = {}
+        """Serve the kinds of 5-Spot and of Cluster API, and those of its providers that the documents contain.
+
+        The latter are served in v1beta1, in v1beta2, and in every version that a document names.
+        """
+        versions: dict[tuple[str, str], set[str]] = {}
         groups = {*allowed.bootstrap, *allowed.infrastructure}
         for api_version, kind in _named(documents):
             group, _, version = api_version.rpartition("/")
             if group in groups:
-                found.setdefault((group, kind), (group, version, kind, _plural(kind)))
+                versions.setdefault((group, kind), {*_OLDER}).add(version)
         self.server.install(kinds.crd(kind) for kind in kinds.kinds(allowed))
         self.server.world.validate = partial(_causes, allowed)
-        self.server.install(crd(*kind) for kind in found.values())
+        self.server.install(
+            crd(group, CONTRACT, kind, _plural(kind), older=tuple(sorted(named - {CONTRACT})))
+            for (group, kind), named in versions.items()
+        )
         self.server.install(crd(*kind, older=_OLDER) for kind in CLUSTER_API)
 
     def apply(self, documents: Iterable[Mapping[str, Any]]) -> list[Mapping[str, Any]]:

@@ -25,16 +25,17 @@ spec:
     name: new-york
   clusterName: risk
   bootstrapSpec:
-    apiVersion: bootstrap.cluster.x-k8s.io/v1beta1
+    apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
     kind: K0sWorkerConfig
     spec:
       version: v1.37.2+k0s.0
   infrastructureSpec:
-    apiVersion: infrastructure.cluster.x-k8s.io/v1beta1
+    apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
     kind: RemoteMachine
     spec:
       address: 10.30.0.1
       port: 22
       user: k0s
+      useSudo: true
       sshKeyRef:
         name: risk-ssh

@@ -22,16 +22,17 @@ spec:
   clusterName: lab
   priority: 80
   bootstrapSpec:
-    apiVersion: bootstrap.cluster.x-k8s.io/v1beta1
+    apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
     kind: K0sWorkerConfig
     spec:
       version: v1.37.2+k0s.0
   infrastructureSpec:
-    apiVersion: infrastructure.cluster.x-k8s.io/v1beta1
+    apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
     kind: RemoteMachine
     spec:
       address: 10.40.1.3
       port: 22
       user: k0s
+      useSudo: true
       sshKeyRef:
         name: lab-ssh

@@ -32,17 +32,18 @@ spec:
     name: out-of-hours
   clusterName: floor-2
   bootstrapSpec:
-    apiVersion: bootstrap.cluster.x-k8s.io/v1beta1
+    apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
     kind: K0sWorkerConfig
     spec:
       version: v1.37.2+k0s.0
   infrastructureSpec:
-    apiVersion: infrastructure.cluster.x-k8s.io/v1beta1
+    apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
     kind: RemoteMachine
     spec:
       address: 10.20.2.7
       port: 22
       user: k0s
+      useSudo: true
       sshKeyRef:
         name: floor-2-ssh
   killIfCommands: [java, excel]
@@ -64,16 +65,17 @@ spec:
   clusterName: floor-2
   gracefulShutdownTimeout: 10m
   bootstrapSpec:
-    apiVersion: bootstrap.cluster.x-k8s.io/v1beta1
+    apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
     kind: K0sWorkerConfig
     spec:
       version: v1.37.2+k0s.0
   infrastructureSpec:
-    apiVersion: infrastructure.cluster.x-k8s.io/v1beta1
+    apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
     kind: RemoteMachine
     spec:
       address: 10.20.2.9
       port: 22
       user: k0s
+      useSudo: true
       sshKeyRef:
         name: floor-2-ssh

@@ -44,3 +44,19 @@ def test_existing_file_is_not_replaced_by_the_kubeconfig(tmp_path: Path) -> None
     assert done.status == 1
     assert done.err == f"Error: {file} exists; name a new file with --write-kubeconfig\n"
     assert file.read_text() == "mine"
+
+
+def test_machines_join_with_mixed_api_versions(tmp_path: Path) -> None:
+    machines = [
+        builders.changed(
+            builders.scheduled_machine(version),
+            {
+                "spec.infrastructureSpec.apiVersion": f"infrastructure.cluster.x-k8s.io/{version}",
+                "spec.infrastructureSpec.spec.address": f"{version}.example.com",
+            },
+        )
+        for version in ("v1beta1", "v1beta2", "v1alpha1")
+    ]
+    path = written(tmp_path, builders.time_based(), *machines)
+    done = process("sandbox", str(path), "--start", "2026-03-02T17:30:00Z", "--for", "50m")
+    assert done.out.splitlines()[-1] == "Every machine did what its schedule says.", done.out

@@ -8,25 +8,28 @@ from pathlib import Path
 import pytest
 import yaml
 
+from fivespot.adapters.sandbox.crds import crd
 from tests.cli.running import run
 from tests.live import product
 from tests.live.product import ADMINS, IN_CHILD, ROOT, World
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.standins import crds
 
-CONTROL_PLANES = (
-    "controlplane.cluster.x-k8s.io",
-    "v1beta2",
-    "K0smotronControlPlane",
-    "k0smotroncontrolplanes",
+KINDS = (
+    *crds.PROVIDERS,
+    ("infrastructure.cluster.x-k8s.io", "v1beta2", "RemoteCluster", "remoteclusters"),
+    ("controlplane.cluster.x-k8s.io", "v1beta2", "K0smotronControlPlane", "k0smotroncontrolplanes"),
 )
 
 
 @pytest.fixture
 def world(control_plane: ControlPlane, tmp_path: Path) -> Iterator[World]:
     """The running product, and the kinds of Cluster API and k0smotron that the page uses."""
-    crds.install(control_plane, (*crds.CLUSTERS[:1], CONTROL_PLANES))
     with product.world(control_plane, tmp_path) as running:
+        running.apply(
+            *(crd(group, "v1beta2", kind, plural, older=("v1beta1",)) for group, _, kind, plural in KINDS)
+        )
+        control_plane.kubectl("wait", "--for=condition=Established", "--timeout=300s", "crd", "--all")
         yield running
 
 
