@@ -32,7 +32,13 @@ def scheduled_machine(name: str = "desk-042", **spec: Any) -> Manifest:
             "infrastructureSpec": {
                 "apiVersion": "infrastructure.cluster.x-k8s.io/v1beta1",
                 "kind": "RemoteMachine",
-                "spec": {"address": "192.0.2.42", "port": 22, "user": "k0s", "sshKeyRef": {"name": "ssh"}},
+                "spec": {
+                    "address": "192.0.2.42",
+                    "port": 22,
+                    "user": "k0s",
+                    "useSudo": True,
+                    "sshKeyRef": {"name": "ssh"},
+                },
             },
             **spec,
         },

@@ -13,6 +13,7 @@ from fivespot.core.decision.override import FIELD, override_of
 from fivespot.core.errors import InvalidSpec, shown
 from fivespot.core.fleet import Fleet, Machine, Origin, Problem, Provider, located
 from fivespot.core.instant import require_aware
+from fivespot.core.linting.embedded import pitfalls
 from fivespot.core.provider.kinds import BY_KIND
 from fivespot.core.provider.prometheus import comparison_that_keeps_zero
 from fivespot.core.schedule import lint_schedule
@@ -75,6 +76,7 @@ def lint(fleet: Fleet, *, at: datetime | None = None) -> tuple[Finding, ...]:
         *_queries(fleet),
         *_references(fleet),
         *_hosts(fleet),
+        *_embedded(fleet),
         *_overrides(fleet),
         *_providers(fleet),
     ]
@@ -152,6 +154,13 @@ def _hosts(fleet: Fleet) -> Iterator[Finding]:
             text = f"{other.key} has the same host; delete one of them, or give them schedules that never overlap"
             field = "spec.infrastructureSpec.spec.address"
             yield _advice(machine.origin, f"ScheduledMachine {machine.key}", field, host, text)
+
+
+def _embedded(fleet: Fleet) -> Iterator[Finding]:
+    for machine in fleet.machines:
+        for found in pitfalls(machine.view.spec) if machine.view.spec is not None else ():
+            text = f"{found.effect}; {found.remedy}"
+            yield _advice(machine.origin, f"ScheduledMachine {machine.key}", found.field, found.value, text)
 
 
 def _overrides(fleet: Fleet) -> Iterator[Finding]:

@@ -1,0 +1,97 @@
+"""Warnings about the bootstrap and infrastructure objects of a machine: their schemas accept them, but the host fails or is harmed.
+
+The rules come from the sources of the providers. docs/k0smotron.md describes those of k0smotron.
+"""
+
+from collections.abc import Iterator
+from typing import Any, Final
+
+import attrs
+
+from fivespot.core.api.scheduled_machine import ScheduledMachineSpec
+
+_HOST: Final = "spec.infrastructureSpec.spec"
+_K0S: Final = ("K0sWorkerConfig", "K0sControllerConfig")
+_NEED_VERSION: Final = ("KubeadmConfig", "RKE2Config", "TinkerbellMachine")
+_ERASE_DISK: Final = ("Metal3Machine", "TinkerbellMachine")
+
+
+@attrs.frozen
+class Pitfall:
+    """A field of a ScheduledMachine, its value (None if it is missing), what will happen, and what to do."""
+
+    field: str
+    value: Any
+    effect: str
+    remedy: str
+
+
+def pitfalls(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
+    """Find what keeps the host from joining, or from returning to its owner as it was."""
+    infrastructure = spec.infrastructure_spec
+    if infrastructure.kind in _ERASE_DISK:
+        yield Pitfall(
+            "spec.infrastructureSpec.kind",
+            infrastructure.kind,
+            "this provider erases the disk of the host at every join, with the owner's system and files",
+            "to keep them, use a RemoteMachine of k0smotron",
+        )
+    yield from _versions(spec)
+    # k0smotron replaces the fields of a machine from a pool with those of the PooledRemoteMachine.
+    if infrastructure.kind == "RemoteMachine" and not infrastructure.spec.get("pool"):
+        yield from _login(spec)
+        yield from _clean_up(spec)
+
+
+def _versions(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
+    bootstrap = spec.bootstrap_spec
+    needing = [kind for kind in (bootstrap.kind, spec.infrastructure_spec.kind) if kind in _NEED_VERSION]
+    if needing and spec.version is None:
+        effect = f"without a version, {needing[0]} fails and the host never joins"
+        yield Pitfall("spec.version", None, effect, "set spec.version to the Kubernetes version of the Node")
+    version = bootstrap.spec.get("version")
+    if bootstrap.kind == "K0sWorkerConfig" and isinstance(version, str) and "-k0s." in version:
+        remedy = f"write {version.replace('-k0s.', '+k0s.')}"
+        yield Pitfall(
+            "spec.bootstrapSpec.spec.version", version, "k0smotron refuses this form for a worker", remedy
+        )
+
+
+def _login(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
+    host = spec.infrastructure_spec.spec
+    user = host.get("user") or "root"
+    if user != "root" and not host.get("useSudo"):
+        yield Pitfall(
+            f"{_HOST}.user",
+            user,
+            "without sudo, only root can install the Node on Linux, so the host never joins",
+            "add `useSudo: true`, and allow this user sudo without a password",
+        )
+    if not host.get("sshKeyRef") and not host.get("provisionJob"):
+        yield Pitfall(
+            f"{_HOST}.sshKeyRef",
+            None,
+            "without a key, k0smotron cannot log in, so the host never joins",
+            "set sshKeyRef.name to a Secret that has the private key in `value`",
+        )
+
+
+def _clean_up(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
+    infrastructure, bootstrap = spec.infrastructure_spec, spec.bootstrap_spec.kind
+    commands = (
+        "customCleanUpCommands" if infrastructure.api_version.endswith("/v1beta1") else "cleanUpCommands"
+    )
+    if infrastructure.spec.get("provisionJob"):
+        yield Pitfall(
+            f"{_HOST}.provisionJob",
+            None,
+            "k0smotron never cleans up a host that a job has installed, so the kubelet keeps running after the window",
+            "remove provisionJob, and set sshKeyRef",
+        )
+    elif bootstrap not in _K0S and not infrastructure.spec.get(commands):
+        yield Pitfall(
+            f"{_HOST}.{commands}",
+            None,
+            f"k0smotron stops only k0s, so with {bootstrap} the kubelet keeps running after the window",
+            f"add {commands} that stop the kubelet and its containers, and reset the Node",
+        )
