@@ -58,7 +58,7 @@ def test_crds_must_stay_for_other_namespaces(tmp_path: Path, tenant: bool, said:
             server.create("v1", "namespaces", {"metadata": {"name": "lab"}})
             server.create(MACHINE_API_VERSION, SCHEDULED_MACHINE.plural, builders.scheduled_machine(), "lab")
             if tenant:
-                server.authorize = lambda _, asked: asked.is_document or asked.namespace == NAMESPACE
+                server.authorizer = lambda _, asked: asked.is_document or asked.namespace == NAMESPACE
             kubeconfig = tmp_path / "kubeconfig"
             kubeconfig.write_text(server.kubeconfig())
             done = await asyncio.to_thread(

@@ -12,7 +12,7 @@ from fivespot.adapters.sandbox.crds import crd
 from tests.cli.running import run
 from tests.live import product
 from tests.live.product import ADMINS, IN_CHILD, ROOT, World
-from tests.support.controlplane.controlplane import ControlPlane
+from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.standins import crds
 
 KINDS = (
@@ -23,14 +23,17 @@ KINDS = (
 
 
 @pytest.fixture
-def world(control_plane: ControlPlane, tmp_path: Path) -> Iterator[World]:
+def world(start_control_plane: StartControlPlane, tmp_path: Path) -> Iterator[World]:
     """The running product, and the kinds of Cluster API and k0smotron that the page uses."""
+    # The shared control plane must keep storing these kinds in v1beta1.
+    control_plane = start_control_plane()
     with product.world(control_plane, tmp_path) as running:
         running.apply(
             *(crd(group, "v1beta2", kind, plural, older=("v1beta1",)) for group, _, kind, plural in KINDS)
         )
         control_plane.kubectl("wait", "--for=condition=Established", "--timeout=300s", "crd", "--all")
         yield running
+    control_plane.stop()
 
 
 def test_machine_of_the_quick_start_joins_and_leaves(world: World) -> None:
