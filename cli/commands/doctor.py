@@ -44,13 +44,12 @@ def command(
 ) -> None:
     """Check everything that the machine controller needs, and print a fix for each problem.
 
-    The command checks the API server, the CRDs of 5-Spot and their schemas, the leader, machines with an invalid spec, Cluster API and
+    The command checks the API server, the CRDs and Deployments of 5-Spot, the leader, the specs and conditions of the machines, Cluster API and
     the kinds that machines consist of, all permissions, the schedules that machines refer to, and each child cluster, with the kubeconfig in its
     Secret. It changes nothing.
 
-    To check the permissions of the controller, run the command in the controller's pod, or as the controller's account:
-
-    5spot doctor --as system:serviceaccount:5spot-system:5spot-controller
+    Run it as an administrator. It checks the permissions of the account in the controller's Deployment. If there is no Deployment, it checks
+    yours. With --as, it checks those of that user.
 
     The controller reads the Secrets with the kubeconfigs of child clusters, and no others. After you have created machines, grant
     access to these Secrets:
@@ -72,6 +71,7 @@ def command(
                 clock=SystemClock(),
                 namespace=lease_namespace,
                 lease=lease_name or LEADER_LEASE,
+                impersonating=cluster.acting_as is not None,
                 allow_local=allow_local_child,
                 allowed=allowed,
             )

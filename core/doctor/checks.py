@@ -228,9 +228,10 @@ def cluster_api_acts(machines: Sequence[CapiMachineView], now: datetime) -> Find
         text = f"{counted(len(waiting), 'Machine has', 'Machines have')} had no phase for minutes, for example {waiting[0]}"
         fix = "is its manager running? kubectl get deployments -A -l cluster.x-k8s.io/provider"
         return failed("Cluster API", text, fix)
-    if not machines:
-        return ok("Cluster API", "not checked: 5-Spot has created no Machine yet")
-    return ok("Cluster API", f"it handles the {counted(len(machines), 'Machine')} of 5-Spot")
+    handled = sum(bool(view.phase) for view in machines)
+    if not handled:
+        return ok("Cluster API", "not checked: no Machine of 5-Spot has a phase yet")
+    return ok("Cluster API", f"it has set the phase of {counted(handled, 'Machine')} of 5-Spot")
 
 
 def contract(definition: Mapping[str, Any]) -> Finding | None:

@@ -147,6 +147,29 @@ def test_missing_right_is_named_until_it_is_granted(world: World, admin: Path) -
     wait_until(lambda: not denied(), seconds=30, what="it has been given back")
 
 
+def test_default_checks_the_controller_not_the_caller(world: World, admin: Path) -> None:
+    def found() -> dict[str, str]:
+        return troubles(doctor(admin, "--allow-local-child")[1])
+
+    # This cluster has no kubelet.
+    assert found() == {
+        "Deployment 5spot-system/5spot-controller": "0 of 2 replicas available",
+        "Deployment 5spot-system/5spot-provider": "does not exist",
+    }
+    world.plane.kubectl("delete", "rolebinding", "5spot-kubeconfigs", "-n", SITE)
+    denied = f"{ACCOUNT} may not list, watch secrets grid-kubeconfig in namespace {SITE}"
+    wait_until(lambda: found().get("permissions") == denied, seconds=60, what="the Secret is named")
+    to_group = ("--role=5spot-kubeconfigs", "--group=system:serviceaccounts:5spot-system")
+    world.plane.kubectl("create", "rolebinding", "to-group", "-n", SITE, *to_group)
+    wait_until(lambda: "permissions" not in found(), seconds=60, what="the role of the group counts")
+
+
+def test_caller_without_rights_gets_no_all_clear(world: World) -> None:
+    found = troubles(doctor(world.plane.kubeconfig("test:stranger"))[1])
+    assert found["Deployments"].startswith("could not be checked")
+    assert "subjectaccessreviews" in found["permissions"]
+
+
 def secret(name: str, text: str) -> dict[str, Any]:
     return {
         "apiVersion": "v1",
@@ -211,8 +234,13 @@ def test_every_problem_of_a_fleet_has_a_fix(world: World, admin: Path) -> None:
         ),
     )
     product.grant_kubeconfigs(world.plane)
+    wait_until(
+        lambda: f"{BROKEN}/m-provider" in troubles(examined(admin)[1]).get("ProviderNotFound", ""),
+        seconds=60,
+        what="the condition of a machine is reported",
+    )
     status, findings = examined(admin)
-    found = troubles(findings)
+    found = troubles([finding for finding in findings if finding["section"] != "machines"])
     assert status == 1
     expected = {
         f"Cluster {BROKEN}/nowhere": "does not exist, but 1 machine refers to it",

@@ -13,6 +13,7 @@ from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Resource
 from fivespot.core.doctor.checks import Finding, failed, ok, warning
 from fivespot.core.doctor.permissions import Right, denials
+from fivespot.core.errors import FivespotError
 
 _SUBJECT: Final = "API server"
 _CONNECT_SECONDS: Final = 5.0
@@ -23,6 +24,9 @@ _IDENTITY: Final = Resource(
 _ACCESS: Final = Resource(
     "authorization.k8s.io", "v1", "selfsubjectaccessreviews", "SelfSubjectAccessReview", namespaced=False
 )
+_ACCESS_OF_OTHERS: Final = Resource(
+    "authorization.k8s.io", "v1", "subjectaccessreviews", "SubjectAccessReview", namespaced=False
+)
 
 
 async def connection(gateway: Gateway) -> Finding:
@@ -31,7 +35,7 @@ async def connection(gateway: Gateway) -> Finding:
     try:
         version = (await gateway.version()).get("gitVersion")
         took = time.monotonic() - begun
-        who = await _identity(gateway)
+        who = await identity(gateway)
     except Unauthorized as error:
         return failed(_SUBJECT, f"{gateway.server} refuses the credentials: {error.message}", error.advice())
     except Unavailable as error:
@@ -44,7 +48,7 @@ async def connection(gateway: Gateway) -> Finding:
     )
 
 
-async def _identity(gateway: Gateway) -> str:
+async def identity(gateway: Gateway) -> str:
     """Return our user name. Servers before Kubernetes 1.28 do not return it, and others may forbid the request."""
     try:
         review = await gateway.create(_IDENTITY, None, {})
@@ -89,20 +93,36 @@ def _is_tls(error: BaseException | None) -> bool:
     return False
 
 
-async def permissions(gateway: Gateway, rights: Iterable[Right], subject: str) -> list[Finding]:
-    """Ask the server for each right. Return a finding for each resource with a missing one, or one that all are granted."""
+def user_of(namespace: str, name: str) -> str:
+    """Return the user name of a ServiceAccount."""
+    return f"system:serviceaccount:{namespace}:{name}"
+
+
+async def permissions(
+    gateway: Gateway, rights: Iterable[Right], subject: str, account: tuple[str, str] | None = None
+) -> list[Finding]:
+    """Ask the server for each right. Return a finding for each resource with a missing one, or one that all are granted.
+
+    `account` is the namespace and name of the ServiceAccount to check; None for the user of the gateway.
+    """
     asked = list(dict.fromkeys(rights))
     try:
-        granted = await asyncio.gather(*(_is_granted(gateway, right) for right in asked))
+        me = await identity(gateway)
+        user = me if account is None else user_of(*account)
+        # A review of our own rights needs no permission.
+        other = None if user == me else account
+        granted = await asyncio.gather(*(_is_granted(gateway, right, other) for right in asked))
     except ApiError as error:
-        return [warning(subject, f"could not be checked: {error}", error.advice() or "try again")]
+        return [unread(subject, error)]
     denied = [right for right, allowed in zip(asked, granted, strict=True) if not allowed]
     if not denied:
-        return [ok(subject, f"all {len(asked)} are granted")]
-    return [failed(subject, missing, fix) for missing, fix in denials(denied)]
+        return [ok(subject, f"all {len(asked)} are granted to {user}")]
+    return [
+        failed(subject, f"{user} {missing}" if other else missing, fix) for missing, fix in denials(denied)
+    ]
 
 
-async def _is_granted(gateway: Gateway, right: Right) -> bool:
+async def _is_granted(gateway: Gateway, right: Right, account: tuple[str, str] | None) -> bool:
     plural, _, sub = right.resource.partition("/")
     attributes = {
         "group": right.group,
@@ -112,5 +132,16 @@ async def _is_granted(gateway: Gateway, right: Right) -> bool:
         "namespace": right.namespace or "",
         "name": right.name,
     }
-    review = await gateway.create(_ACCESS, None, {"spec": {"resourceAttributes": attributes}})
+    spec: dict[str, object] = {"resourceAttributes": attributes}
+    if account is not None:
+        # The server does not add the groups of the user, and a role may be bound to one of them.
+        groups = ["system:authenticated", "system:serviceaccounts", f"system:serviceaccounts:{account[0]}"]
+        spec |= {"user": user_of(*account), "groups": groups}
+    review = await gateway.create(_ACCESS if account is None else _ACCESS_OF_OTHERS, None, {"spec": spec})
     return review.get("status", {}).get("allowed") is True
+
+
+def unread(subject: str, error: FivespotError) -> Finding:
+    """Return the warning that a check was not possible."""
+    fix = error.advice() if isinstance(error, ApiError) else ""
+    return warning(subject, f"could not be checked: {error}", fix or "try again")

@@ -3,7 +3,6 @@
 Nothing is written: the server does not store the reviews that ask for rights.
 """
 
-import asyncio
 from collections import Counter
 from collections.abc import AsyncIterator, Iterable
 from datetime import timedelta
@@ -13,21 +12,18 @@ import attrs
 
 from fivespot.adapters.kube.client.errors import ApiError, Forbidden, KindNotServed, NotFound
 from fivespot.adapters.kube.client.gateway import Gateway
-from fivespot.adapters.kube.client.resources import CRDS, LEASES, SECRETS, Resource
+from fivespot.adapters.kube.client.resources import CRDS, LEASES, Resource
 from fivespot.adapters.kube.control.machine.children import (
-    ChildKey,
     child_key,
-    unreachable,
 )
-from fivespot.adapters.kube.control.machine.secrets import SecretMissing, text_in
 from fivespot.adapters.kube.control.streams import (
     CAPI_MACHINES,
     CLUSTERS,
     machines_stream,
     provider_stream,
-    secret_stream,
 )
-from fivespot.adapters.kube.doctor.access import connection, permissions
+from fivespot.adapters.kube.doctor.access import connection, identity, permissions, unread, user_of
+from fivespot.adapters.kube.doctor.child_clusters import child_clusters
 from fivespot.adapters.kube.runtime.election.lease import read_lease
 from fivespot.adapters.kube.runtime.watch_state import Key, key_of
 from fivespot.adapters.kube.runtime.watches import WatchSpec
@@ -36,13 +32,11 @@ from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
 from fivespot.core.api.kinds import KINDS, SCHEDULED_MACHINE, Kind, kinds
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown
 from fivespot.core.decision.observation import MachineView, ProviderView
-from fivespot.core.doctor import checks
-from fivespot.core.doctor.checks import Finding, Level, failed, ok, shortened, warning
+from fivespot.core.doctor import checks, fleet_health
+from fivespot.core.doctor.checks import Finding, Level, failed, ok, shortened
+from fivespot.core.doctor.deployments import Deployment, controller_account, read_deployment, replicas
 from fivespot.core.doctor.permissions import (
-    AGENT_IN_CHILD,
-    IN_CHILD,
     KUBECONFIGS,
-    Right,
     controller,
     in_use,
     kubeconfig_roles,
@@ -53,8 +47,7 @@ from fivespot.core.ports import Clock
 from fivespot.core.text import counted
 
 T = TypeVar("T")
-_AT_ONCE: Final = 8
-"""Child clusters that are checked at the same time."""
+_DEPLOYMENTS: Final = Resource("apps", "v1", "deployments", "Deployment", namespaced=True)
 
 
 @attrs.frozen(kw_only=True)
@@ -70,7 +63,8 @@ class Examination:
     """One run of the checks.
 
     Attributes:
-        gateway: the management cluster, with the account whose permissions are checked.
+        gateway: the management cluster.
+        impersonating: check the permissions of the gateway's user, not those of the controller's account.
         namespace: where 5-Spot runs and has its Lease.
         lease: the Lease's name.
         allow_local: accept child clusters on loopback and link-local addresses.
@@ -81,6 +75,7 @@ class Examination:
     clock: Clock
     namespace: str
     lease: str
+    impersonating: bool = False
     allow_local: bool = False
     allowed: AllowedGroups = DEFAULT_GROUPS
 
@@ -97,17 +92,22 @@ class Examination:
             await examine_kind(self.gateway, kind, needed=kind.name in needed) for kind in kinds(self.allowed)
         ]
         leaders = (await self._leader(), *await self._other_leaders())
-        yield Section(title="management cluster", findings=(reached, *known, *leaders))
+        running, account = await self._installation(has_leader=leaders[0].level is Level.OK)
+        yield Section(title="management cluster", findings=(reached, *known, *running, *leaders))
         found = [*problems, *checks.specs(machines)]
         if not found:
             found = [ok("ScheduledMachines", f"{counted(len(machines), 'machine')}, all valid")]
+        found += fleet_health.problems(machines)
         yield Section(title="machines", findings=tuple(shortened(found)))
         capi, made_of = await self._cluster_api(machines)
         yield Section(title="Cluster API", findings=tuple(shortened(capi)))
-        yield Section(title="permissions", findings=tuple(await self._permissions(machines, made_of)))
+        yield Section(
+            title="permissions", findings=tuple(await self._permissions(machines, made_of, account))
+        )
         if machines:
             yield Section(title="schedules", findings=tuple(shortened(await self._providers(machines))))
-            yield Section(title="child clusters", findings=tuple(await self._children(machines)))
+            children = await child_clusters(self.gateway, machines, allow_local=self.allow_local)
+            yield Section(title="child clusters", findings=tuple(children))
 
     async def roles(self) -> list[dict[str, Any]]:
         """Return the Roles that let the controller read the kubeconfigs of all clusters that machines join now.
@@ -117,10 +117,35 @@ class Examination:
         """
         machines = (await self._all(machines_stream(self.allowed))).values()
         keys = [child_key(known.value) for known in machines if isinstance(known, Present)]
-        account = {"kind": "ServiceAccount", "name": CONTROLLER_ACCOUNT, "namespace": self.namespace}
+        try:
+            name = controller_account(await self._deployments())
+        except Forbidden:
+            name = None
+        account = {"kind": "ServiceAccount", "name": name or CONTROLLER_ACCOUNT, "namespace": self.namespace}
         return kubeconfig_roles([(key.namespace, key.secret) for key in keys if key.secret], account)
 
-    # Kinds, machines, the leader
+    # Deployments, the leader, machines
+
+    async def _deployments(self) -> list[Deployment]:
+        try:
+            listed = await self.gateway.list(_DEPLOYMENTS, self.namespace)
+        except NotFound:  # The sandbox does not serve the kind.
+            return []
+        return [read_deployment(item) for item in listed.each()]
+
+    async def _installation(self, *, has_leader: bool) -> tuple[list[Finding], str | None]:
+        """Check the Deployments. Also return the controller's ServiceAccount; None if our own user stands for it."""
+        try:
+            found = await self._deployments()
+        except ApiError as error:
+            if isinstance(error, Forbidden) and await self._is_controller():
+                return [ok("Deployments", "not checked: only other accounts may read them")], None
+            return [unread("Deployments", error)], CONTROLLER_ACCOUNT
+        return list(replicas(found, self.namespace, has_leader=has_leader)), controller_account(found)
+
+    async def _is_controller(self) -> bool:
+        """Whether we act as the controller: by impersonation, or in a pod of its namespace."""
+        return self.impersonating or (await identity(self.gateway)).startswith(user_of(self.namespace, ""))
 
     async def _leader(self) -> Finding:
         name = f"{self.namespace}/{self.lease}"
@@ -129,7 +154,7 @@ class Examination:
         except NotFound:
             return checks.leader(name, "", None, timedelta(), self.clock.now())
         except ApiError as error:
-            return _unread(f"Lease {name}", error)
+            return unread(f"Lease {name}", error)
         lasts = timedelta(seconds=lease.duration)
         return checks.leader(name, lease.holder, lease.renewed, lasts, self.clock.now())
 
@@ -138,7 +163,7 @@ class Examination:
         try:
             listed = await self.gateway.list(LEASES, field_selector=f"metadata.name={self.lease}")
         except ApiError as error:
-            return [_unread("other installations", error)]
+            return [unread("other installations", error)]
         found = {str(item["metadata"]["namespace"]): read_lease(item) for item in listed.each()}
         return [
             failed(
@@ -167,7 +192,7 @@ class Examination:
                         )
                     )
         except FivespotError as error:
-            problems.append(_unread("ScheduledMachines", error))
+            problems.append(unread("ScheduledMachines", error))
         return views, problems
 
     # Cluster API, and the kinds that machines embed
@@ -185,7 +210,7 @@ class Examination:
         except KindNotServed as error:
             found.append(failed("Cluster API", str(error), "install Cluster API: clusterctl init"))
         except FivespotError as error:
-            found.append(_unread("Cluster API", error))
+            found.append(unread("Cluster API", error))
         in_use: set[Resource] = set()
         for (api_version, kind), count in sorted(_made_of(machines).items()):
             found.append(await self._ingredient(api_version, kind, count, in_use))
@@ -205,7 +230,7 @@ class Examination:
                 "install the provider: clusterctl init",
             )
         except ApiError as error:
-            return _unread(subject, error)
+            return unread(subject, error)
         if resource.version != version:
             return failed(
                 subject,
@@ -218,13 +243,17 @@ class Examination:
             f"{resource.api_version} is served, and {counted(count, 'machine uses', 'machines use')} it",
         )
 
-    async def _permissions(self, machines: list[MachineView], made_of: set[Resource]) -> list[Finding]:
+    async def _permissions(
+        self, machines: list[MachineView], made_of: set[Resource], account: str | None
+    ) -> list[Finding]:
+        """Check the permissions of the controller's account; ours if there is none, as for a controller in a terminal."""
         kinds = {(resource.group, resource.plural) for resource in made_of}
         kinds |= {(kind.group, kind.plural) for kind in KINDS if kind.group == PROVIDER_GROUP}
         secrets = {(key.namespace, key.secret) for key in map(child_key, machines) if key.secret}
         rights = (*controller(self.allowed, self.namespace, self.lease), *KUBECONFIGS)
         wanted = in_use(rights, kinds, secrets)
-        found = await permissions(self.gateway, wanted, "permissions")
+        other = None if account is None or self.impersonating else (self.namespace, account)
+        found = await permissions(self.gateway, wanted, "permissions", other)
         if not made_of:
             groups = ", ".join(sorted(self.allowed.every))
             text = f"not checked for kinds of {groups}: no machine uses one"
@@ -253,58 +282,6 @@ class Examination:
             for namespace, reference in keys:
                 found[namespace, reference] = there.get((namespace, reference.name), missing)
         return checks.providers(found, self.clock.now())
-
-    # Child clusters
-
-    async def _children(self, machines: list[MachineView]) -> list[Finding]:
-        users = Counter(child_key(machine) for machine in machines if machine.intent.cluster_name)
-        with_agents = {
-            child_key(machine) for machine in machines if machine.spec and machine.spec.kill_if_commands
-        }
-        slots = asyncio.Semaphore(_AT_ONCE)
-
-        async def one(key: ChildKey) -> list[Finding]:
-            async with slots:
-                rights = IN_CHILD + AGENT_IN_CHILD if key in with_agents else IN_CHILD
-                return await self._child(key, users[key], rights)
-
-        keys = sorted(users, key=lambda key: (key.namespace, key.secret, key.entry))
-        found = await asyncio.gather(*map(one, keys))
-        return [finding for findings in found for finding in findings]
-
-    async def _child(self, key: ChildKey, count: int, rights: Iterable[Right]) -> list[Finding]:
-        subject = f"Secret {key.namespace}/{key.secret}"
-        try:
-            gateway = await self._child_gateway(key)
-        except ApiError as error:
-            return [_unread(subject, error)]
-        # A tenant may have written anything there. The other child clusters are checked in any case.
-        except Exception as error:  # noqa: BLE001
-            known = error if isinstance(error, FivespotError) else None
-            why = unreachable(known, str(error) or type(error).__name__)
-            fix = "put a kubeconfig with inline credentials there, as Cluster API does"
-            return [
-                failed(
-                    subject,
-                    f"{why.reason}: {why.why}; {counted(count, 'machine needs', 'machines need')} it",
-                    fix,
-                )
-            ]
-        async with gateway:
-            reached = attrs.evolve(await connection(gateway), subject=subject)
-            if reached.level is Level.FAILED:
-                return [reached]
-            denied = await permissions(gateway, rights, f"permissions by {subject}")
-        return [reached, *denied]
-
-    async def _child_gateway(self, key: ChildKey) -> Gateway:
-        """Connect as the controller does. It lists the Secret by name, because it may have no right on the others."""
-        stream = secret_stream(key.namespace, key.secret)
-        listed = await self.gateway.list(SECRETS, key.namespace, field_selector=stream.fields)
-        for secret in listed.each():
-            return await Gateway.from_kubeconfig(text_in(secret, key.entry), allow_local=self.allow_local)
-        message = "it does not exist"
-        raise SecretMissing(message)
 
     # Reading
 
@@ -336,13 +313,8 @@ async def examine_kind(gateway: Gateway, kind: Kind, *, needed: bool) -> Finding
     except KindNotServed:
         pass
     except ApiError as error:
-        return _unread(kind.name, error)
+        return unread(kind.name, error)
     return checks.kind_missing(kind, needed=needed)
-
-
-def _unread(subject: str, error: FivespotError) -> Finding:
-    fix = error.advice() if isinstance(error, ApiError) else ""
-    return warning(subject, f"could not be checked: {error}", fix or "try again")
 
 
 async def _definition(gateway: Gateway, resource: Resource) -> Any:

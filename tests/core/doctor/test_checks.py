@@ -163,7 +163,7 @@ def test_machines_without_a_phase_show_a_stopped_cluster_api() -> None:
     assert found.message == "1 Machine has had no phase for minutes, for example floor/b"
     assert checks.cluster_api_acts([seen[0], seen[2]], NOW).level is Level.OK
     assert checks.cluster_api_acts([], NOW) == ok(
-        "Cluster API", "not checked: 5-Spot has created no Machine yet"
+        "Cluster API", "not checked: no Machine of 5-Spot has a phase yet"
     )
 
 
