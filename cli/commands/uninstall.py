@@ -9,7 +9,7 @@ from fivespot.cli.machines import all_namespaces_option
 from fivespot.cli.options.cluster import ClusterAccess, acting_as_option, cluster_options
 from fivespot.cli.output import columns
 from fivespot.core.api.kinds import SCHEDULED_MACHINE
-from fivespot.core.names import FINALIZER
+from fivespot.core.names import FINALIZER, ORPHAN
 from fivespot.core.text import counted, listed
 
 if TYPE_CHECKING:
@@ -83,8 +83,12 @@ async def _release(gateway: "Gateway", resource: "Resource", machine: "Object") 
 
     meta = machine["metadata"]
     namespace, name = meta["namespace"], meta["name"]
+    # A second deletion replaces the policy of the first. A machine that is leaving must not stay.
+    leaving = meta.get("deletionTimestamp") and ORPHAN not in meta.get("finalizers", ())
     try:
-        found = await gateway.delete(resource, namespace, name, meta["uid"], propagation="Orphan")
+        found = await gateway.delete(
+            resource, namespace, name, meta["uid"], propagation="Background" if leaving else "Orphan"
+        )
         while found is not None and FINALIZER in (found["metadata"].get("finalizers") or []):
             # Kubernetes' own finalizer stays until no dependent names the object as its owner.
             kept = [entry for entry in found["metadata"]["finalizers"] if entry != FINALIZER]
@@ -94,8 +98,9 @@ async def _release(gateway: "Gateway", resource: "Resource", machine: "Object") 
                 found = await gateway.merge_patch(resource, namespace, name, patch)
             except Conflict:
                 found = await gateway.get(resource, namespace, name)
-    except NotFound:
-        return
+    except NotFound as error:
+        if error.kind_not_served:
+            raise
 
 
 async def _wait(gateway: "Gateway", resource: "Resource", namespace: str | None, uids: set[str]) -> None:
@@ -130,7 +135,7 @@ def _stays(machine: "Object") -> str:
     status: dict[str, Any] = machine.get("status") or {}
     capi, node = status.get("machineRef"), status.get("nodeRef")
     if machine["metadata"].get("deletionTimestamp"):
-        return "nothing: it was deleted before"
+        return "nothing, unless its earlier deletion had --cascade=orphan"
     if not capi:
         return "nothing: it is not in a cluster"
     return f"Machine {capi['name']}" + (f" with Node {node['name']}" if node else "")

@@ -12,6 +12,8 @@ from tests.support.controlplane.waiting import wait_until
 
 NAMESPACE = "leaving"
 NAMES = ("by-hand", "while-down", "by-command")
+DELETED = ("background", "foreground")
+"""Machines that are deleted in these ways before the command runs. They must not stay."""
 
 
 @pytest.fixture(scope="module")
@@ -32,8 +34,8 @@ def _await_garbage_collector(world: World) -> None:
 
 def test_machines_outlive_their_uninstallation(world: World) -> None:
     product.namespace_with_cluster(world, NAMESPACE, "grid")
-    world.apply(product.open_now(NAMESPACE), *(machine(NAMESPACE, name) for name in NAMES))
-    world.wait_for_phases(NAMESPACE, dict.fromkeys(NAMES, "Active"))
+    world.apply(product.open_now(NAMESPACE), *(machine(NAMESPACE, name) for name in NAMES + DELETED))
+    world.wait_for_phases(NAMESPACE, dict.fromkeys(NAMES + DELETED, "Active"))
     _await_garbage_collector(world)
     orphan = ("delete", "sm", "-n", NAMESPACE, "--cascade=orphan")
     world.plane.kubectl(*orphan, NAMES[0])
@@ -51,9 +53,16 @@ def test_machines_outlive_their_uninstallation(world: World) -> None:
         lambda: world.get(NAMESPACE, "sm", NAMES[1]) is None, seconds=60, what="the end of the machine"
     )
     world.controller.stop()
+    for name in DELETED:
+        world.plane.kubectl("delete", "sm", name, "-n", NAMESPACE, f"--cascade={name}", "--wait=false")
     kubeconfig = world.plane.kubeconfig("test:uninstaller", product.ADMINS)
     assert run("uninstall", "--yes", "--kubeconfig", kubeconfig).status == 0
     wait_until(lambda: world.get(NAMESPACE, "sm") == [], seconds=60, what="the end of all machines")
+    wait_until(
+        lambda: len(world.get(NAMESPACE, "machines.cluster.x-k8s.io")) <= len(NAMES),
+        seconds=60,
+        what="the end of the deleted Machines",
+    )
     left = world.get(NAMESPACE, "machines.cluster.x-k8s.io")
     assert {item["metadata"]["name"] for item in left} == {*NAMES}
     for item in left:
