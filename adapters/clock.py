@@ -5,12 +5,11 @@ import time
 from datetime import UTC, datetime, timedelta
 from typing import Final
 
+from fivespot.core.instant import STEERING
 from fivespot.core.ports import Clock
 
 SLICE: Final = 60.0
 """Longest sleep, in seconds: timers stop while the machine is suspended, and do not notice when the wall clock is set."""
-STEERING: Final = timedelta(seconds=1)
-"""A time server that only steers the clock needs half an hour for this much."""
 
 
 class SystemClock:

@@ -7,6 +7,7 @@ first (`seconds`), and back at the end.
 import functools
 import re
 from datetime import UTC, datetime, timedelta
+from typing import Final
 
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 _LAST = datetime.max.replace(tzinfo=UTC)
@@ -82,3 +83,7 @@ def parse_instant(text: str) -> datetime:
     except OverflowError as error:
         message = "the instant is outside years 1 to 9999"
         raise ValueError(message) from error
+
+
+STEERING: Final = timedelta(seconds=1)
+"""A time server that only steers the clock needs half an hour for this much."""

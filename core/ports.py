@@ -1,13 +1,27 @@
-"""Protocols for what the core and its callers need from outside. Adapters implement them.
+"""The ports: all that the controller and the agent need from outside. Adapters implement them.
 
-They name no client library, process or socket.
+| side | port | adapter |
+| --- | --- | --- |
+| time | Clock | `adapters/clock.py` |
+| cluster | Observer, Performer, StatusWriter | `adapters/kube/control/machine/` |
+| node | ExecSource | `adapters/node/` |
+| node | ReclaimRequester | `agent/client.py` |
+
+They name no client library, process or socket. The agent imports this module, so it loads no other.
 """
 
+from __future__ import annotations
+
+from collections.abc import Sequence
 from datetime import datetime
 from typing import TYPE_CHECKING, Protocol
 
 if TYPE_CHECKING:
     from fivespot.core.agent.node import NodeState
+    from fivespot.core.decision.actions import Decision, Group, Part
+    from fivespot.core.decision.memory import Memory
+    from fivespot.core.decision.observation import MachineView, Observation
+    from fivespot.core.decision.outcome import Outcome
 
 
 class Clock(Protocol):
@@ -24,6 +38,39 @@ class Clock(Protocol):
 
         It notices a clock that jumped, or a suspended machine, within 60 s.
         """
+
+
+# The cluster
+
+
+class Observer(Protocol):
+    """Reads the management cluster and the child cluster. A part that cannot be read is Unknown, and raises nothing."""
+
+    def follow(self, machine: MachineView, memory: Memory) -> bool:
+        """Watch what the machine needs now. Return whether a first answer is still missing."""
+
+    def observe(self, machine: MachineView, memory: Memory) -> Observation:
+        """Return what the caches have, without a request."""
+
+    async def confirm(self, obs: Observation, parts: Sequence[Part]) -> Observation:
+        """Return the observation with these parts read live."""
+
+
+class Performer(Protocol):
+    """Changes the clusters. The next observation shows each change."""
+
+    async def perform(self, machine: MachineView, groups: tuple[Group, ...]) -> Outcome:
+        """Perform the groups in order, until a required one fails."""
+
+
+class StatusWriter(Protocol):
+    """Stores the status of a decision, and then publishes its Events."""
+
+    def next_report(self, view: MachineView, now: float) -> float:
+        """Return the earliest monotonic time for a status that only reports: later if another program keeps replacing it."""
+
+    async def write(self, view: MachineView, decision: Decision, memory: Memory) -> bool:
+        """Return whether the status is stored; False if the machine has changed or is gone. Other failures raise."""
 
 
 # The node
@@ -59,8 +106,8 @@ class ReclaimRequester(Protocol):
 
     name: str
 
-    def read(self) -> "NodeState":
+    def read(self) -> NodeState:
         """Return the Node as it is now."""
 
-    def request_reclaim(self, node: "NodeState", reason: str, at: datetime) -> "NodeState":
+    def request_reclaim(self, node: NodeState, reason: str, at: datetime) -> NodeState:
         """Write the request, and return the Node with it. This fails if the Node has changed since `node` was read."""

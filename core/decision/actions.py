@@ -190,14 +190,12 @@ NO_REQUEST: Final[Mapping[str, None]] = dict.fromkeys(
 )
 """The change of annotations that removes a reclaim request from a Node."""
 
+ManagementAction: TypeAlias = (
+    AddFinalizer | RemoveFinalizer | AdoptOwner | Create | Delete | AnnotateMachine | LabelMachine
+)
+"""Actions in the management cluster. All others are in the child cluster."""
 Action: TypeAlias = (
-    AddFinalizer
-    | RemoveFinalizer
-    | AdoptOwner
-    | Create
-    | Delete
-    | AnnotateMachine
-    | LabelMachine
+    ManagementAction
     | Cordon
     | Uncordon
     | SetTaints

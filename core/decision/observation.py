@@ -20,7 +20,7 @@ from fivespot.core.api.scheduled_machine import (
     SecretKeyReference,
 )
 from fivespot.core.decision.knowledge import Absent, Known
-from fivespot.core.deprecated.fields import DeprecatedObservationFields
+from fivespot.core.deprecated.fields import DeprecatedObservationFields, kind_of_phrase
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import (
     CORDONED_BY,
@@ -232,12 +232,24 @@ class Slot(Enum):
     WAITING = "Waiting"
 
 
+class StepKind(Enum):
+    """What a failed action has tried, as far as that matters to a decision."""
+
+    CREATE = "create"
+    DELETE_MACHINE = "delete machine"
+    DELETE = "delete"
+    EVICT = "evict"
+    AGENT = AGENT_STEP
+    OTHER = ""
+
+
 @attrs.frozen(kw_only=True)
 class Failure:
     """The step that failed in the last reconcile. The controller keeps it in memory.
 
     Attributes:
-        step: the action, such as `create infrastructure`.
+        step: the action in words, such as `create infrastructure`.
+        kind: what decisions use. To leave it out is deprecated.
         reason: the API server's reason, such as Forbidden, or NameConflict.
         since: when the step first failed without a success since then.
     """
@@ -246,11 +258,12 @@ class Failure:
     reason: str
     message: str
     since: datetime
+    kind: StepKind = attrs.Factory(lambda self: kind_of_phrase(self.step, StepKind), takes_self=True)
 
     @property
     def of_agent(self) -> bool:
         """Whether only the node agent is affected, and not the machine."""
-        return self.step.startswith(AGENT_STEP)
+        return self.kind is StepKind.AGENT
 
 
 @attrs.frozen(kw_only=True)

@@ -1,6 +1,7 @@
 """The order in which waiting machines are reconciled."""
 
 from enum import IntEnum
+from typing import Final
 
 from fivespot.core.api.scheduled_machine import Manner
 from fivespot.core.decision import reclaim as reclaims
@@ -47,3 +48,11 @@ def urgency_of(
         return Urgency.REMOVAL
     unreported = created and status.machine_ref is None
     return Urgency.CHANGE if changed and not unreported else Urgency.ROUTINE
+
+
+URGENT_PATIENCE: Final = 3.0
+"""Seconds for which an urgent machine waits for its child cluster. It is short because the owner needs the host now."""
+
+
+PATIENCE: Final = 5.0
+"""Seconds to wait for the first answer of a watch or a child cluster, before deciding without it."""

@@ -1,7 +1,8 @@
 """Deprecated fields of `Policy` and `Observation`, which inherit them."""
 
 from datetime import timedelta
-from typing import TYPE_CHECKING
+from enum import Enum
+from typing import TYPE_CHECKING, TypeVar
 
 import attrs
 
@@ -40,3 +41,11 @@ class DeprecatedObservationFields:
     """
 
     agent_present: bool = attrs.field(default=False, repr=False)
+
+
+E = TypeVar("E", bound=Enum)
+
+
+def kind_of_phrase(step: str, kinds: type[E]) -> E:
+    """Return `Failure.kind` for a program that was written before the field: the first kind whose words begin `step`."""
+    return next(kind for kind in kinds if step.startswith(kind.value))

@@ -6,12 +6,14 @@ changed. The HTTP code decides if there is no Status: a proxy or a filter in fro
 The message is for people. It names the request, the object, the server's answer and the remedy.
 """
 
-from collections.abc import Mapping
-from typing import Any, ClassVar
+from collections.abc import Awaitable, Mapping
+from typing import Any, ClassVar, TypeVar
 
 import attrs
 
 from fivespot.core.errors import FivespotError
+
+T = TypeVar("T")
 
 BUDGET: str = "DisruptionBudget"
 """The cause of a refused eviction: a PodDisruptionBudget, not the server's load."""
@@ -276,3 +278,16 @@ def _seconds(value: object) -> float | None:
     except ValueError:
         return None
     return number if 0 < number < float("inf") else None
+
+
+async def unless_gone(request: Awaitable[T]) -> T | None:
+    """Return the answer to a request; None if its object does not exist.
+
+    A 404 for the path is raised. It says nothing about the object: a CRD is being replaced, or a proxy answers.
+    """
+    try:
+        return await request
+    except NotFound as error:
+        if error.kind_not_served:
+            raise
+        return None

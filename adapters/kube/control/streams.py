@@ -6,18 +6,24 @@ An object that cannot be decoded is kept as Unknown, and does not affect the oth
 import functools
 import logging
 from collections.abc import Callable, Iterable
+from datetime import datetime
 from typing import Any, Final, TypeVar
 
+import attrs
+
+from fivespot.adapters.kube.client.errors import Forbidden, KindNotServed, NotFound
 from fivespot.adapters.kube.client.resources import Object
+from fivespot.adapters.kube.runtime.reflector import Reflector
 from fivespot.adapters.kube.runtime.watch_state import Read, whole
-from fivespot.adapters.kube.runtime.watches import WatchSpec
+from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
 from fivespot.core.api import reasons
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
 from fivespot.core.api.kinds import scheduled_machine
 from fivespot.core.decision import reading
 from fivespot.core.decision.actions import Role
-from fivespot.core.decision.knowledge import Known, Present, Unknown, value_of
+from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, value_of
 from fivespot.core.decision.manifest import V1BETA2
+from fivespot.core.decision.nodes import tokens_of
 from fivespot.core.decision.observation import (
     AgentConfigView,
     CapiMachineView,
@@ -27,10 +33,9 @@ from fivespot.core.decision.observation import (
     NodeView,
     PodView,
     ProviderView,
-    machine_named_by,
 )
 from fivespot.core.decision.ownership import CAPI_MACHINE_KIND
-from fivespot.core.errors import InvalidSpec
+from fivespot.core.errors import FivespotError, InvalidSpec
 from fivespot.core.names import AGENT_LABEL, CAPI_GROUP, MACHINE_LABEL, SYSTEM_NAMESPACE
 
 _LOG: Final = logging.getLogger(__name__)
@@ -79,10 +84,7 @@ def _provider_ids(found: Known[CapiMachineView]) -> Iterable[str]:
 
 
 def _node_tokens(found: Known[NodeView]) -> Iterable[str]:
-    """Return the index keys of a Node: its provider id, and the machine that it names."""
-    if not isinstance(found, Present):
-        return ()
-    return [token for token in (found.value.provider_id, machine_named_by(found.value)) if token]
+    return tokens_of(found.value) if isinstance(found, Present) else ()
 
 
 MACHINES: Final = machines_stream(DEFAULT_GROUPS)
@@ -116,6 +118,11 @@ def providers_stream(api_version: str, kind: str) -> WatchSpec[Known[ProviderVie
     """Return the stream of a provider kind."""
     group, _, version = api_version.partition("/")
     return WatchSpec(group=group, kind=kind, version=version, read=_PROVIDER)
+
+
+def role_stream(machine: MachineView, role: Role) -> WatchSpec[Any] | None:
+    """Return the stream of one of a machine's three objects."""
+    return CAPI_MACHINES if role is Role.MACHINE else dependent_stream(machine, role)
 
 
 def dependent_stream(machine: MachineView, role: Role) -> WatchSpec[Known[DependentView]] | None:
@@ -178,3 +185,42 @@ def secret_stream(namespace: str, name: str) -> WatchSpec[Object]:
 _PROVIDER: Final = known(reading.read_provider)
 _DEPENDENT: Final = known(reading.read_dependent)
 _POD: Final = known(reading.read_pod)
+
+
+def cached_view(reflector: Reflector[Known[T]], namespace: str | None, name: str) -> Known[T]:
+    """Return an object from a cache. Its absence counts as live if its deletion was seen."""
+    found = reflector.get(namespace, name)
+    return Absent(live=reflector.is_gone(namespace, name)) if found is None else found
+
+
+def seen_provider(
+    watches: Watches,
+    stream: WatchSpec[Known[ProviderView]],
+    namespace: str,
+    name: str,
+    stale_since: datetime | None,
+    now: datetime,
+) -> tuple[Known[ProviderView], datetime | None]:
+    """Return what a provider publishes, and since when its answer has been stale, which the provider does not say."""
+    if not watches.served(stream):
+        return Absent(why=reasons.PROVIDER_CRD_NOT_INSTALLED), None
+    reflector = watches.reflector(stream)
+    if reflector is None or not reflector.synced.is_set():
+        why = str(watches.fault(stream) or "it has not been read yet")
+        return Unknown(reasons.PROVIDER_UNREADABLE, why), stale_since
+    if (denied := watches.denied(stream)) is not None:
+        return Unknown(reasons.PROVIDER_UNREADABLE, str(denied)), stale_since
+    found = cached_view(reflector, namespace, name)
+    if isinstance(found, Absent):
+        return Absent(why=reasons.PROVIDER_NOT_FOUND), None
+    if not isinstance(found, Present):
+        return found, stale_since
+    since = (stale_since or now) if found.value.stale else None
+    return Present(attrs.evolve(found.value, stale_since=since)), since
+
+
+def unreadable(fault: FivespotError | None, otherwise: str) -> Unknown:
+    """Return Unknown, with the condition reason for an object of the management cluster that could not be read."""
+    reason = reasons.PERMISSION_DENIED if isinstance(fault, Forbidden) else reasons.REFERENCES_INVALID
+    unserved = isinstance(fault, KindNotServed) or (isinstance(fault, NotFound) and fault.kind_not_served)
+    return Unknown(reason, str(fault or otherwise), served=not unserved)

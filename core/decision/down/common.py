@@ -15,7 +15,7 @@ from fivespot.core.decision.down.finalize import drop_finalizer, finish
 from fivespot.core.decision.knowledge import Unknown, value_of
 from fivespot.core.decision.leftovers.orphaned_dependents import remains
 from fivespot.core.decision.machine_annotations import MARKS_OF_REMOVAL, unpause
-from fivespot.core.decision.observation import CapiMachineView, NodeView
+from fivespot.core.decision.observation import CapiMachineView, NodeView, StepKind
 from fivespot.core.decision.ownership import reference
 from fivespot.core.decision.phase import RESTING_VALUES, Phase
 from fivespot.core.decision.plan import Plan, ask, best_effort, groups_of, required
@@ -106,7 +106,7 @@ def delete_machine(
     text = messages.deleting_machine(capi.metadata.name, why)
     plan = leaving(context, shutdown, reason, text, *deletion(capi), *after)
     failure = context.obs.failure
-    refused = failure is not None and failure.step == f"delete {Role.MACHINE.value}"
+    refused = failure is not None and failure.kind is StepKind.DELETE_MACHINE
     return overdue(context, plan, shutdown.deadline) if refused else plan
 
 

@@ -13,6 +13,7 @@ from fivespot.core.api import reasons
 from fivespot.core.api.scheduled_machine import ScheduledMachineStatus
 from fivespot.core.decision import messages
 from fivespot.core.decision.actions import Event, Severity
+from fivespot.core.decision.reading import read_status
 
 
 @attrs.frozen(kw_only=True)
@@ -55,3 +56,11 @@ def lost_fields(sent: Any, stored: Any, path: str) -> Iterator[str]:
 def status_refused(why: str) -> Event:
     """Return the Event for a status that the server refuses: no condition can report it."""
     return Event(severity=Severity.WARNING, reason=reasons.CRD_OUTDATED, message=messages.status_refused(why))
+
+
+def pruned_of(status: ScheduledMachineStatus, sent: Any, stored: Any) -> Pruned | None:
+    """Return what the server dropped of a status that it has just accepted; None if it stored every field."""
+    lost = sorted(set(lost_fields(sent, stored or {}, "status")))
+    if not lost:
+        return None
+    return Pruned(fields=tuple(lost), sent=status, stored=read_status(stored))

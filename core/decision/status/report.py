@@ -19,7 +19,7 @@ from fivespot.core.decision import verdict as verdicts
 from fivespot.core.decision.actions import Event, Severity
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Present, Unknown, value_of
-from fivespot.core.decision.observation import CapiMachineView, DependentView, Failure
+from fivespot.core.decision.observation import CapiMachineView, DependentView, Failure, StepKind
 from fivespot.core.decision.ownership import reference
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.plan import Plan
@@ -121,13 +121,12 @@ def _failure_reason(failure: Failure) -> str:
         return reasons.PERMISSION_DENIED
     if failure.reason in (_NAME_CONFLICT, reasons.REFERENCES_INVALID):
         return failure.reason
-    verb = failure.step.partition(" ")[0]
     return {
-        "create": reasons.MACHINE_CREATION_FAILED,
-        "delete": reasons.MACHINE_DELETION_FAILED,
-        "evict": reasons.NODE_DRAIN_FAILED,
-        "taint": reasons.PATCH_FAILED,
-    }.get(verb, reasons.PATCH_FAILED)
+        StepKind.CREATE: reasons.MACHINE_CREATION_FAILED,
+        StepKind.DELETE_MACHINE: reasons.MACHINE_DELETION_FAILED,
+        StepKind.DELETE: reasons.MACHINE_DELETION_FAILED,
+        StepKind.EVICT: reasons.NODE_DRAIN_FAILED,
+    }.get(failure.kind, reasons.PATCH_FAILED)
 
 
 def _node_ready(context: ReconcileContext, plan: Plan) -> bool:

@@ -16,14 +16,14 @@ from fivespot.adapters.kube.client.errors import ApiError, Forbidden, Unauthoriz
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.kubeconfig import KubeconfigRejected
 from fivespot.adapters.kube.control.machine.secrets import ChildKey, SecretMissing, Secrets
-from fivespot.adapters.kube.control.streams import NODES
+from fivespot.adapters.kube.control.streams import NODES, cached_view
 from fivespot.adapters.kube.runtime.reflector import Reflector
 from fivespot.adapters.kube.runtime.watch_state import Key
 from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
 from fivespot.adapters.telemetry.metrics import Metrics
 from fivespot.core.api import reasons
-from fivespot.core.decision.knowledge import Known, Present, Unknown, value_of
-from fivespot.core.decision.observation import MachineView, NodeView, names_of
+from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown
+from fivespot.core.decision.observation import MachineView, NodeView
 from fivespot.core.doctor.permissions import PRINT_ROLES
 from fivespot.core.errors import FivespotError
 from fivespot.core.ports import Clock
@@ -63,16 +63,15 @@ class Child:
         """Return the cache of Nodes; None until they are being read."""
         return self.watches.reflector(NODES)
 
-    def node_of(self, machine: MachineView) -> NodeView | None:
-        """Return the Node that a machine's status records, else one that names the machine; None without one."""
-        recorded, nodes = machine.status.node_ref, self.nodes
-        if nodes is None:
-            return None
-        if recorded is not None:
-            return value_of(nodes.get(None, recorded.name))
-        # Status records no Node without a provider id.
-        named = (view for token in names_of(machine.metadata) for view in nodes.by_token(token))
-        return next((view.value for view in named if isinstance(view, Present)), None)
+    def named(self, name: str) -> Known[NodeView]:
+        """Return the cached Node of this name."""
+        return cached_view(nodes, None, name) if (nodes := self.nodes) is not None else Absent()
+
+    def matching(self, *tokens: str) -> list[NodeView]:
+        """Return the cached Nodes that have one of these tokens."""
+        if (nodes := self.nodes) is None:
+            return []
+        return [view.value for token in tokens for view in nodes.by_token(token) if isinstance(view, Present)]
 
     @property
     def silence(self) -> ApiError | None:

@@ -9,11 +9,12 @@ from typing import Final
 
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Resource
-from fivespot.adapters.kube.control.machine.observe import Memory, Observer
-from fivespot.adapters.kube.control.machine.perform import Performer, StepFailed
+from fivespot.adapters.kube.control.machine.live_reads import LiveReads
+from fivespot.adapters.kube.control.machine.observe import CacheObserver
+from fivespot.adapters.kube.control.machine.perform import KubePerformer
 from fivespot.adapters.kube.control.machine.reconcile import Reconciler
 from fivespot.adapters.kube.control.machine.slots import Slots
-from fivespot.adapters.kube.control.machine.status import StatusWriter
+from fivespot.adapters.kube.control.machine.status import KubeStatusWriter
 from fivespot.adapters.kube.control.machine.triggers import Triggers
 from fivespot.adapters.kube.control.streams import (
     CAPI_MACHINES,
@@ -26,9 +27,11 @@ from fivespot.adapters.telemetry.health import Check
 from fivespot.adapters.telemetry.metrics import ERROR, OK, OUTDATED, Metrics, Sample, State
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
 from fivespot.core.decision.caps import Caps, Stage
+from fivespot.core.decision.memory import Memory
 from fivespot.core.decision.observation import (
     MachineView,
 )
+from fivespot.core.decision.outcome import StepFailed
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
 from fivespot.core.decision.urgency import Urgency
@@ -140,9 +143,15 @@ class MachineController:
     def _reconciler(self, resource: Resource, *, urgent: bool) -> Reconciler:
         gateway, clock, metrics = self._gateway, self._clock, self._metrics
         return Reconciler(
-            observer=Observer(gateway, self._watches, self._children, clock, urgent=urgent),
-            performer=Performer(gateway, self._watches, self._children, resource, metrics, urgent=urgent),
-            writer=StatusWriter(
+            observer=CacheObserver(
+                watches=self._watches,
+                children=self._children,
+                live=LiveReads(gateway, self._watches, self._children, urgent=urgent),
+                clock=clock,
+                same_host=self._triggers.same_host,
+            ),
+            performer=KubePerformer(gateway, self._watches, self._children, resource, metrics, urgent=urgent),
+            writer=KubeStatusWriter(
                 gateway,
                 clock,
                 metrics,
@@ -155,7 +164,6 @@ class MachineController:
             clock=clock,
             policy=self._policy,
             metrics=metrics,
-            same_host=self._triggers.same_host,
             dirty=self._loop.dirty,
             urgent=urgent,
         )

@@ -1,4 +1,4 @@
-"""Writes the status of a machine, and reports its changes as metrics, Events and log lines."""
+"""The port `StatusWriter`. It also reports the changes of a status as metrics, Events and log lines."""
 
 import logging
 from collections.abc import Iterable, Mapping
@@ -7,7 +7,6 @@ from typing import Any, Final
 from fivespot.adapters.kube.client.errors import Conflict, Invalid, NotFound
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Resource
-from fivespot.adapters.kube.control.machine.observe import Memory
 from fivespot.adapters.kube.control.machine.triggers import Triggers
 from fivespot.adapters.kube.control.streams import (
     MACHINES,
@@ -16,21 +15,21 @@ from fivespot.adapters.kube.runtime.recorder import EventRecorder
 from fivespot.adapters.telemetry.metrics import Metrics
 from fivespot.core.api.codec import encode
 from fivespot.core.api.kinds import SCHEDULED_MACHINE
-from fivespot.core.api.scheduled_machine import ScheduledMachineStatus
 from fivespot.core.decision.actions import Decision, Event
+from fivespot.core.decision.memory import Memory
 from fivespot.core.decision.observation import (
     MachineView,
 )
 from fivespot.core.decision.reading import read_status
 from fivespot.core.decision.status.metrics import tally
-from fivespot.core.decision.status.pruned import Pruned, lost_fields, status_refused
+from fivespot.core.decision.status.pruned import Pruned, pruned_of, status_refused
 from fivespot.core.names import FIELD_MANAGER
 from fivespot.core.ports import Clock
 
 _LOG: Final = logging.getLogger(__name__)
 
 
-class StatusWriter:
+class KubeStatusWriter:
     """Writes the status of any machine. An urgent writer has reserved request slots.
 
     `resource` is that of ScheduledMachines.
@@ -54,6 +53,10 @@ class StatusWriter:
         self._triggers = triggers
         self._events = events
 
+    def next_report(self, view: MachineView, now: float) -> float:
+        """Return the earliest time for a status that only reports."""
+        return self._triggers.rewrites[view.metadata.key].next_write(view.status, now)
+
     async def write(self, view: MachineView, decision: Decision, memory: Memory) -> bool:
         """Write the status, then report the changes as metrics, Events and logs.
 
@@ -71,7 +74,7 @@ class StatusWriter:
             body = await gateway.merge_patch(
                 resource, meta.namespace, meta.name, patch, subresource="status", field_manager=FIELD_MANAGER
             )
-            memory.pruned = _pruned(decision.status, patch["status"], body.get("status"))
+            memory.pruned = pruned_of(decision.status, patch["status"], body.get("status"))
         except Conflict:
             # Read the machine now: the watch may report the other change late.
             self._triggers.watches.feed(MACHINES, await gateway.get(resource, meta.namespace, meta.name))
@@ -84,16 +87,17 @@ class StatusWriter:
                 body = await gateway.get(resource, meta.namespace, meta.name)
             except NotFound:
                 return False
-            _LOG.warning("%s", error, extra={"machine": f"{meta.namespace}/{meta.name}"})
+            _LOG.warning("%s", error, extra={"machine": meta.key})
             memory.pruned = Pruned(fields=(), sent=decision.status, stored=read_status(body.get("status")))
             events += (status_refused(str(error)),)
         memory.status_written_at = self._clock.now()
         self._triggers.watches.feed(MACHINES, body)
-        key = f"{meta.namespace}/{meta.name}"
         if memory.pruned is not None:
             # The watch may have reported this status before the response arrived: restore the lost fields now.
             self._triggers.reread(meta.namespace, meta.name)
-        memory.rewrites.wrote(key, view.status, decision.status, self._clock.monotonic())
+        self._triggers.rewrites[meta.key].wrote(
+            meta.key, view.status, decision.status, self._clock.monotonic()
+        )
         self._report(view, decision, events)
         return True
 
@@ -115,16 +119,8 @@ class StatusWriter:
                 after,
                 decision.status.message,
                 extra={
-                    "machine": f"{meta.namespace}/{meta.name}",
+                    "machine": meta.key,
                     "phase": after,
                     "decided_by": decision.status.decided_by,
                 },
             )
-
-
-def _pruned(status: ScheduledMachineStatus, sent: Any, stored: Any) -> Pruned | None:
-    """Return what the server dropped of a status that it has just accepted; None if it stored every field."""
-    lost = sorted(set(lost_fields(sent, stored or {}, "status")))
-    if not lost:
-        return None
-    return Pruned(fields=tuple(lost), sent=status, stored=read_status(stored))

@@ -1,12 +1,12 @@
 """From watch events to keys: which machines a changed object affects, and how urgent they are."""
 
+from collections import defaultdict
 from typing import Any
 
 import attrs
 
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.control.machine.children import Child, ChildKey, Children, child_key
-from fivespot.adapters.kube.control.machine.observe import Memory
 from fivespot.adapters.kube.control.machine.slots import Slots
 from fivespot.adapters.kube.control.streams import (
     AGENT_CONFIGS,
@@ -19,14 +19,15 @@ from fivespot.adapters.kube.control.streams import (
 )
 from fivespot.adapters.kube.runtime.controller import WorkerLoop
 from fivespot.adapters.kube.runtime.index import ReverseIndex, Sharing
+from fivespot.adapters.kube.runtime.rewrites import Rewrites
 from fivespot.adapters.kube.runtime.watch_state import Key
 from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
 from fivespot.adapters.telemetry.metrics import Metrics
 from fivespot.core.decision.knowledge import Known, Present, value_of
+from fivespot.core.decision.memory import Memory
+from fivespot.core.decision.nodes import recorded_node, tokens_for, tokens_of
 from fivespot.core.decision.observation import (
     MachineView,
-    machine_named_by,
-    names_of,
 )
 from fivespot.core.decision.urgency import Urgency, urgency_of
 from fivespot.core.names import AGENT_CONFIG_PREFIX
@@ -43,6 +44,7 @@ class Triggers:
     Attributes:
         watches: the caches of the management cluster.
         children: the child clusters, with their caches.
+        rewrites: how often another program has replaced the status of each machine.
     """
 
     def __init__(
@@ -61,6 +63,7 @@ class Triggers:
         self._slots = slots
         self._views = views
         self._memory = memory
+        self.rewrites: defaultdict[str, Rewrites] = defaultdict(Rewrites)
         self._by_provider: ReverseIndex[str, tuple[WatchSpec[Any], str, str]] = ReverseIndex()
         self._by_cluster: ReverseIndex[str, tuple[str, str]] = ReverseIndex()
         self._hosts: Sharing[str] = Sharing()
@@ -95,7 +98,7 @@ class Triggers:
         if (view := self._views.get(key)) is None:
             return Urgency.ROUTINE
         child = self.children.get(child_key(view))
-        node = child.node_of(view) if isinstance(child, Child) else None
+        node = recorded_node(view, child) if isinstance(child, Child) else None
         created, released = self._capi_machine(view)
         return urgency_of(view, node, changed=changed, created=created, released=released)
 
@@ -139,6 +142,7 @@ class Triggers:
         if before is not None and before.metadata.uid != view.metadata.uid:
             # Deleted and created again: the memory is about the previous object of this name.
             self._memory.pop(key, None)
+            self.rewrites.pop(key, None)
         memory = self._memory.get(key)
         if memory is not None and memory.pruned is not None:
             view = attrs.evolve(view, status=memory.pruned.restore(view.status))
@@ -163,26 +167,17 @@ class Triggers:
 
     def _index_node(self, key: str, view: MachineView) -> None:
         """Index the machine by the Nodes that it has, had, or will have: by their names and provider ids."""
-        status = view.status
         reflector = self.watches.reflector(CAPI_MACHINES)
         found = reflector.get(view.metadata.namespace, view.metadata.name) if reflector is not None else None
         capi, memory = value_of(found), self._memory.get(key)
-        tokens = {
-            *names_of(view.metadata),
-            memory.provider_id if memory is not None else "",
-            status.node_ref.name if status.node_ref else "",
-            status.last_node.name if status.last_node else "",
-            status.provider_id or "",
-            status.reclaim.node.name if status.reclaim and status.reclaim.node else "",
-            capi.provider_id if capi is not None else "",
-            capi.node_name if capi is not None else "",
-        }
+        tokens = tokens_for(view, capi, memory.provider_id if memory is not None else "")
         child = child_key(view)
-        self._by_node.put(key, [(child, token) for token in tokens if token])
+        self._by_node.put(key, [(child, token) for token in tokens])
 
     def _forget(self, key: str) -> None:
         self._views.pop(key, None)
         self._memory.pop(key, None)
+        self.rewrites.pop(key, None)
         self._slots.settled(key, None)
         for index in (self._by_provider, self._by_cluster, self._by_node):
             index.put(key, ())
@@ -202,6 +197,6 @@ class Triggers:
             names = {(stream.fields or "").rpartition("=")[2]}
         else:
             views = [found.value for found in (old, new) if isinstance(found, Present)]
-            names = {of[1]}.union(*((view.provider_id, machine_named_by(view)) for view in views))
+            names = {of[1]}.union(*(tokens_of(view) for view in views))
         for name in names - {""}:
             self._loop.enqueue(self._by_node.of((child, name)))

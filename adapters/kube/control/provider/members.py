@@ -10,8 +10,7 @@ import attrs
 
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Object
-from fivespot.adapters.kube.control.machine.observe import seen_provider
-from fivespot.adapters.kube.control.streams import providers_stream
+from fivespot.adapters.kube.control.streams import providers_stream, seen_provider
 from fivespot.adapters.kube.runtime.index import ReverseIndex
 from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
 from fivespot.adapters.telemetry.metrics import Metrics

@@ -8,9 +8,10 @@ from typing import Any
 from fivespot.adapters.clock import SystemClock
 from fivespot.adapters.kube.client.resources import Resource
 from fivespot.adapters.kube.control.machine.children import Children
-from fivespot.adapters.kube.control.machine.perform import Outcome, Performer
+from fivespot.adapters.kube.control.machine.perform import KubePerformer
 from fivespot.adapters.kube.runtime.watches import Watches
 from fivespot.core.decision.actions import Create, Group, Role
+from fivespot.core.decision.outcome import Outcome
 from fivespot.core.decision.reading import read_machine
 from tests.adapters.kube.scripted import Reply, Request, connected, scripted
 from tests.support import builders
@@ -60,7 +61,7 @@ def _performed(answers: Mapping[str, Answer], *groups: Group) -> tuple[Outcome, 
             clock = SystemClock()
             watches = Watches(gateway, clock, on_change=ignore, on_state=ignore)
             children = Children(gateway, clock, allow_local=True, on_change=ignore, on_state=ignore)
-            performer = Performer(gateway, watches, children, SM)
+            performer = KubePerformer(gateway, watches, children, SM)
             return await performer.perform(read_machine(machine), groups)
 
     return asyncio.run(asyncio.wait_for(scenario(), 240)), asked

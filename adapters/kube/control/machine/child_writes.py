@@ -1,0 +1,194 @@
+"""The actions on Nodes, pods and the ConfigMaps of node agents, as requests to a child cluster."""
+
+import re
+from collections.abc import Mapping
+from typing import Any, Final
+
+import attrs
+
+from fivespot.adapters.kube.client.errors import (
+    AlreadyExists,
+    Forbidden,
+    NotFound,
+    Throttled,
+)
+from fivespot.adapters.kube.client.operations import Operations
+from fivespot.adapters.kube.client.resources import CONFIG_MAPS, NODES, PODS
+from fivespot.adapters.kube.control.machine.children import Child
+from fivespot.adapters.kube.control.streams import AGENT_CONFIGS
+from fivespot.adapters.kube.runtime.deletion import await_deleted
+from fivespot.adapters.telemetry.metrics import BLOCKED, EVICTED, FAILED, Metrics
+from fivespot.core.decision import actions as act
+from fivespot.core.decision.knowledge import value_of
+from fivespot.core.decision.observation import BlockedEviction, FoundTaint
+from fivespot.core.decision.outcome import Outcome
+from fivespot.core.decision.up.taints import taints_annotation
+from fivespot.core.names import (
+    AGENT_CONFIG_KEY,
+    AGENT_CONFIG_PREFIX,
+    AGENT_FIELD_MANAGER,
+    AGENT_LABEL,
+    AGENT_LABEL_VALUE,
+    APPLIED_TAINTS,
+    CORDONED_BY,
+    FIELD_MANAGER,
+    RECLAIM_REQUESTED,
+    RECLAIM_REQUESTED_AT,
+    SYSTEM_NAMESPACE,
+    TAINT_FIELD_MANAGER,
+)
+
+_BUDGET: Final = re.compile(r"disruption budget (\S+) needs")
+_NAMESPACE_TERMINATING: Final = "NamespaceTerminating"
+
+
+@attrs.frozen
+class ChildWrites:
+    """Writes to one child cluster."""
+
+    child: Child
+    client: Operations
+    metrics: Metrics
+
+    async def perform(self, action: act.Action, outcome: Outcome) -> None:
+        """Send the request of one action."""
+        match action:
+            case act.Cordon() | act.Uncordon():
+                mark = action.mark if isinstance(action, act.Cordon) else None
+                meta = {"resourceVersion": action.resource_version, "annotations": {CORDONED_BY: mark}}
+                patch = {"spec": {"unschedulable": True if mark else None}, "metadata": meta}
+                await self._patch_node(action.node, patch, FIELD_MANAGER)
+            case act.SetTaints():
+                await self._set_taints(action)
+            case act.EvictPod():
+                await self._evict(action, outcome)
+            case act.DeletePod():
+                deletion = self.client.delete(
+                    PODS, action.namespace, action.name, uid=action.uid, grace_seconds=0
+                )
+                await await_deleted(deletion, None, action.namespace, action.name, action.uid)
+                outcome.evicted.add(action.uid)
+            case act.WriteAgentConfig():
+                await self._write_agent_config(action)
+            case act.DeleteAgentConfig():
+                name = f"{AGENT_CONFIG_PREFIX}{action.node}"
+                deletion = self.client.delete(CONFIG_MAPS, SYSTEM_NAMESPACE, name, uid=action.uid)
+                configs = self.child.watches.reflector(AGENT_CONFIGS)
+                await await_deleted(deletion, configs, SYSTEM_NAMESPACE, name, action.uid)
+            case act.LabelNode():
+                labels = {AGENT_LABEL: AGENT_LABEL_VALUE if action.agent else None}
+                patch = {"metadata": {"uid": action.uid, "labels": labels}}
+                await self._patch_node(action.node, patch, AGENT_FIELD_MANAGER)
+            case act.DeleteNode():
+                deletion = self.client.delete(NODES, None, action.node, uid=action.uid)
+                await await_deleted(deletion, self.child.nodes, None, action.node, action.uid)
+            case act.ClearReclaimRequest():
+                await self._clear_request(action)
+            case _:
+                message = f"no way to perform {action!r}"
+                raise TypeError(message)
+
+    async def _patch_node(self, node: str, patch: Mapping[str, Any], manager: str) -> None:
+        body = await self.client.merge_patch(NODES, None, node, patch, field_manager=manager)
+        if self.child.nodes is not None:
+            self.child.nodes.feed(body)
+
+    async def _write_agent_config(self, action: act.WriteAgentConfig) -> None:
+        name = f"{AGENT_CONFIG_PREFIX}{action.node}"
+        owner = {"apiVersion": "v1", "kind": "Node", "name": action.node, "uid": action.node_uid}
+        body = {
+            "metadata": {
+                "name": name,
+                "labels": {AGENT_LABEL: AGENT_LABEL_VALUE},
+                "ownerReferences": [owner],
+            },
+            "data": {AGENT_CONFIG_KEY: action.text},
+        }
+        try:
+            written = await self.client.create(
+                CONFIG_MAPS, SYSTEM_NAMESPACE, body, field_manager=AGENT_FIELD_MANAGER
+            )
+        except AlreadyExists:
+            written = await self.client.merge_patch(
+                CONFIG_MAPS, SYSTEM_NAMESPACE, name, body, field_manager=AGENT_FIELD_MANAGER
+            )
+        self.child.watches.feed(AGENT_CONFIGS, written)
+
+    async def _set_taints(self, action: act.SetTaints) -> None:
+        taints = [_taint(taint) for taint in action.taints]
+        annotation = taints_annotation(action.applied) if action.applied else None
+        patch = {
+            "spec": {"taints": taints or None},
+            "metadata": {
+                "resourceVersion": action.resource_version,
+                "annotations": {APPLIED_TAINTS: annotation},
+            },
+        }
+        await self._patch_node(action.node, patch, TAINT_FIELD_MANAGER)
+
+    async def _evict(self, action: act.EvictPod, outcome: Outcome) -> None:
+        try:
+            await self.client.evict(
+                action.namespace, action.name, uid=action.uid, grace_seconds=action.grace_seconds
+            )
+            self.metrics.evicted(EVICTED)
+            outcome.evicted.add(action.uid)
+        except NotFound as error:
+            if error.kind_not_served:
+                raise
+        except Throttled as error:
+            if not error.cause:
+                self.metrics.evicted(FAILED)
+                raise
+            self.metrics.evicted(BLOCKED)
+            outcome.blocked.append(BlockedEviction(uid=action.uid, by=_budget(error)))
+        except Forbidden as error:
+            if _NAMESPACE_TERMINATING not in error.causes:
+                self.metrics.evicted(FAILED)
+                raise
+
+    async def _clear_request(self, action: act.ClearReclaimRequest) -> None:
+        node = value_of(self.child.named(action.node.name))
+        annotations = node.annotations if node is not None else {}
+        if (
+            RECLAIM_REQUESTED not in annotations
+            or annotations.get(RECLAIM_REQUESTED_AT) != action.requested_at
+        ):
+            return
+        # Remove only the request that was handled. A newer one has another time, and then the test fails.
+        tested = [("/metadata/uid", action.node.uid)]
+        tested += [(_annotation(key), annotations[key]) for key in act.NO_REQUEST if key in annotations]
+        patch: list[Mapping[str, Any]] = [
+            {"op": "test", "path": path, "value": value} for path, value in tested
+        ]
+        patch += [{"op": "remove", "path": _annotation(key)} for key in act.NO_REQUEST if key in annotations]
+        body = await self.client.json_patch(NODES, None, action.node.name, patch, field_manager=FIELD_MANAGER)
+        if self.child.nodes is not None:
+            self.child.nodes.feed(body)
+
+
+def _budget(error: Throttled) -> str:
+    """Return the budget's name from the server's message. The whole message contains pod counts, which change."""
+    causes = error.details.get("causes") or []
+    texts = [
+        str(cause.get("message")) for cause in causes if isinstance(cause, Mapping) and cause.get("message")
+    ]
+    text = texts[0] if texts else error.message
+    named = _BUDGET.search(text)
+    return f"PodDisruptionBudget {named.group(1)}" if named else text
+
+
+def _annotation(key: str) -> str:
+    """Return the JSON pointer (RFC 6901) to an annotation."""
+    return f"/metadata/annotations/{key.replace('~', '~0').replace('/', '~1')}"
+
+
+def _taint(taint: FoundTaint) -> dict[str, str]:
+    """Return a taint for a Node's spec. It keeps `timeAdded`, which taints of other controllers may have."""
+    fields = (
+        ("key", taint.key),
+        ("value", taint.value),
+        ("effect", taint.effect),
+        ("timeAdded", taint.time_added),
+    )
+    return {name: value for name, value in fields if value}

@@ -1,0 +1,84 @@
+"""Reads the parts of an observation from the API server that a decision asks for. Each answer updates the cache."""
+
+from typing import Any, TypeVar
+
+from fivespot.adapters.kube.client import resources
+from fivespot.adapters.kube.client.errors import ApiError, KindNotServed, unless_gone
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.operations import Operations
+from fivespot.adapters.kube.control.machine.children import Children, child_key, unreachable
+from fivespot.adapters.kube.control.streams import CLUSTERS, NODES, role_stream, unreadable
+from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
+from fivespot.core.decision.actions import Part, Role
+from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, value_of
+from fivespot.core.decision.nodes import last_node_name
+from fivespot.core.decision.observation import Observation
+from fivespot.core.decision.volumes import attached_to, blocking_volumes
+
+T = TypeVar("T")
+
+
+class LiveReads:
+    """Reads for any machine. Urgent reads have reserved request slots."""
+
+    def __init__(self, gateway: Gateway, watches: Watches, children: Children, *, urgent: bool) -> None:
+        self._urgent = urgent
+        self._client = gateway.operations(urgent=urgent)
+        self._watches = watches
+        self._children = children
+
+    async def read(self, obs: Observation, part: Part) -> Known[Any]:
+        """Return one part; Unknown if it cannot be read."""
+        if part is Part.NODE:
+            # The server cannot search by provider id, so the cache has to do.
+            return Absent(live=True) if isinstance(obs.node, Absent) else obs.node
+        in_child = part in (Part.VOLUMES, Part.LAST_NODE)
+        try:
+            return await (self._in_child if in_child else self._in_management)(obs, part)
+        except (ApiError, KindNotServed) as error:
+            return (unreachable if in_child else unreadable)(error, "")
+
+    async def _in_management(self, obs: Observation, part: Part) -> Known[Any]:
+        machine, meta = obs.machine, obs.machine.metadata
+        if part is Part.CLUSTER:
+            return await _get(
+                self._client, self._watches, CLUSTERS, meta.namespace, machine.intent.cluster_name
+            )
+        if (stream := role_stream(machine, Role[part.name])) is None:
+            # Neither the status nor a readable spec names an object of this role, so none was created.
+            return Absent(live=True)
+        return await _get(self._client, self._watches, stream, meta.namespace, meta.name)
+
+    async def _in_child(self, obs: Observation, part: Part) -> Known[Any]:
+        child = self._children.get(child_key(obs.machine))
+        if isinstance(child, Unknown):
+            return child
+        client = child.gateway.operations(urgent=self._urgent)
+        if part is Part.LAST_NODE:
+            seen = value_of(obs.last_node)
+            return await _get(
+                client, child.watches, NODES, None, seen.name if seen else last_node_name(obs.machine)
+            )
+        if (node := value_of(obs.node)) is None:
+            return Absent()
+        names = attached_to(node, (await client.list(resources.VOLUME_ATTACHMENTS)).each())
+        volumes = {
+            name: await unless_gone(client.get(resources.PERSISTENT_VOLUMES, None, name)) for name in names
+        }
+        pods = value_of(obs.pods)
+        return Present(blocking_volumes(node, pods or (), volumes))
+
+
+async def _get(
+    client: Operations, watches: Watches, stream: WatchSpec[Known[T]], namespace: str | None, name: str
+) -> Known[T]:
+    reflector = watches.reflector(stream)
+    before = reflector.get(namespace, name) if reflector is not None else None
+    resource = await client.resolve(stream.group, stream.kind, stream.version)
+    if (body := await unless_gone(client.get(resource, namespace, name))) is not None:
+        watches.feed(stream, body)
+        return stream.read(body, None)
+    # The watch may have reported a new object of this name since the request was sent.
+    if reflector is not None and reflector.get(namespace, name) is before:
+        reflector.forget(namespace, name)
+    return Absent(live=True)

@@ -1,0 +1,159 @@
+"""The actions on a ScheduledMachine and its three objects, as requests to the management cluster."""
+
+from typing import Any
+
+import attrs
+
+from fivespot.adapters.kube.client.errors import (
+    AlreadyExists,
+    Conflict,
+    unless_gone,
+)
+from fivespot.adapters.kube.client.operations import Operations
+from fivespot.adapters.kube.client.resources import Object, Resource
+from fivespot.adapters.kube.control.streams import MACHINES, role_stream
+from fivespot.adapters.kube.runtime.deletion import await_deleted, is_deleting
+from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
+from fivespot.core.api import reasons
+from fivespot.core.api.codec import decode_metadata
+from fivespot.core.api.common import ObjectReference
+from fivespot.core.decision import actions as act
+from fivespot.core.decision.manifest import drift, owner_reference
+from fivespot.core.decision.messages import name_conflict
+from fivespot.core.decision.observation import MachineView
+from fivespot.core.decision.outcome import StepFailed
+from fivespot.core.decision.ownership import is_ours
+from fivespot.core.names import (
+    FINALIZER,
+)
+
+
+@attrs.frozen
+class ManagementWrites:
+    """Writes to the management cluster. `machines` is the resource of ScheduledMachines."""
+
+    client: Operations
+    watches: Watches
+    machines: Resource
+
+    async def perform(self, machine: MachineView, action: act.ManagementAction) -> None:
+        """Send the request of one action."""
+        match action:
+            case act.AddFinalizer() | act.RemoveFinalizer():
+                kept = [name for name in machine.metadata.finalizers if name != FINALIZER]
+                finalizers = [*kept, FINALIZER] if isinstance(action, act.AddFinalizer) else kept
+                await self._patch_own(machine, resourceVersion=action.resource_version, finalizers=finalizers)
+            case act.Create():
+                await self._create(machine, action)
+            case act.Delete():
+                await self._delete(machine, action)
+            case _:
+                await unless_gone(self._patch_ours(machine, action))
+
+    async def _patch_own(self, machine: MachineView, **metadata: object) -> None:
+        meta = machine.metadata
+        request = self.client.merge_patch(self.machines, meta.namespace, meta.name, {"metadata": metadata})
+        if (body := await unless_gone(request)) is not None:
+            self.watches.feed(MACHINES, body)
+
+    async def _create(self, machine: MachineView, action: act.Create) -> None:
+        group, _, version = str(action.manifest["apiVersion"]).rpartition("/")
+        resource = await self.client.resolve(group, str(action.manifest["kind"]), version)
+        if resource.version != version and action.role is not act.Role.MACHINE:
+            # The fields may differ, so only a person can change the version.
+            field = f"spec.{action.role.value}Spec.apiVersion"
+            message = f"{resource.kind} is not served as {group}/{version}; change {field} to {resource.api_version}, and check the fields beside it"
+            raise StepFailed(action, reasons.REFERENCES_INVALID, message)
+        namespace = machine.metadata.namespace
+        stream = role_stream(machine, action.role)
+        reflector = self.watches.reflector(stream) if stream is not None else None
+        if reflector is not None:
+            reflector.expect(namespace, action.name)
+        try:
+            self._feed(stream, await self.client.create(resource, namespace, dict(action.manifest)))
+        except AlreadyExists as error:
+            body = await self.client.get(resource, namespace, action.name)
+            self._require_ours(machine, action, body)
+            self._feed(stream, body)
+            # It is being deleted, or was created from another spec: the next reconcile replaces it.
+            origin = decode_metadata(body.get("metadata")).annotations
+            if is_deleting(body) or drift(machine.made_of, origin):
+                raise Conflict(
+                    error.asked, status=error.status, reason=error.reason, message=error.message
+                ) from error
+        except Conflict as error:
+            # A create has no precondition. The server was updating a ResourceQuota, and created nothing.
+            raise StepFailed(action, error.reason, str(error)) from error
+
+    def _require_ours(self, machine: MachineView, action: act.Create, body: Object) -> None:
+        """Raise StepFailed if an existing object was not created for this machine: such an object is never adopted."""
+        recorded = {
+            act.Role.MACHINE: machine.status.machine_ref,
+            act.Role.BOOTSTRAP: machine.status.bootstrap_ref,
+            act.Role.INFRASTRUCTURE: machine.status.infrastructure_ref,
+        }[action.role]
+        if not is_ours(decode_metadata(body.get("metadata")), machine.metadata, recorded):
+            message = name_conflict(str(body.get("kind")), action.name)
+            raise StepFailed(action, reasons.NAME_CONFLICT, message)
+
+    async def _delete(self, machine: MachineView, action: act.Delete) -> None:
+        target, resource = action.target, await self._resource(action.target)
+        namespace = machine.metadata.namespace
+        stream = role_stream(machine, action.role)
+        reflector = self.watches.reflector(stream) if stream is not None else None
+        deletion = self.client.delete(
+            resource, namespace, target.name, uid=target.uid, propagation="Background"
+        )
+        await await_deleted(deletion, reflector, namespace, target.name, target.uid)
+
+    async def _patch_ours(
+        self, machine: MachineView, action: act.AnnotateMachine | act.LabelMachine | act.AdoptOwner
+    ) -> None:
+        """Patch an object that belongs to the machine."""
+        namespace, target, role = machine.metadata.namespace, action.target, act.Role.MACHINE
+        resource = await self._resource(target)
+        meta: dict[str, Any] = {"uid": target.uid}
+        patch = {"metadata": meta}
+        if isinstance(action, act.AnnotateMachine):
+            meta |= {"annotations": dict(action.annotations)}
+        elif isinstance(action, act.LabelMachine):
+            meta |= {"labels": dict(action.labels), "annotations": dict(action.annotations)}
+        elif await self._is_going(machine):
+            # `--cascade=orphan` removes the owner reference. If we wrote it again, the garbage collector would delete the object.
+            return
+        else:
+            # A merge patch replaces the whole list, and the cache does not keep all fields of the other owners.
+            role, found = action.role, await self.client.get(resource, namespace, target.name)
+            meta |= {
+                "resourceVersion": action.resource_version,
+                "ownerReferences": _adopted(found, machine, role),
+            }
+        self._feed(
+            role_stream(machine, role), await self.client.merge_patch(resource, namespace, target.name, patch)
+        )
+
+    async def _resource(self, target: ObjectReference) -> Resource:
+        # References of Cluster API v1beta2 have a group without a version.
+        group, _, version = target.api_version.partition("/")
+        return await self.client.resolve(group, target.kind, version or None)
+
+    async def _is_going(self, machine: MachineView) -> bool:
+        """Return whether the machine's deletion has begun since it was observed. Read it live: the watch may be late."""
+        meta = machine.metadata
+        body = await self.client.get(self.machines, meta.namespace, meta.name)
+        self._feed(MACHINES, body)
+        return is_deleting(body) and not meta.deleting
+
+    def _feed(self, stream: WatchSpec[Any] | None, body: Object) -> None:
+        if stream is not None:
+            self.watches.feed(stream, body)
+
+
+def _adopted(body: Object, machine: MachineView, role: act.Role) -> list[dict[str, Any]]:
+    """Return the owner references of an object, with one for the machine."""
+    ours = owner_reference(machine.metadata, controller=role is act.Role.MACHINE)
+    owners = (body.get("metadata") or {}).get("ownerReferences") or []
+    mine = [(owner.get("kind"), owner.get("name")) == (ours["kind"], ours["name"]) for owner in owners]
+    if not any(mine):
+        return [*owners, ours]
+    return [{**owner, "uid": ours["uid"]} if own else owner for owner, own in zip(owners, mine, strict=True)]
