@@ -1,4 +1,4 @@
-"""Limit how many machines join or drain at once, and choose those that may begin next. All functions are pure.
+"""Limit how many machines join or drain at once, and choose those that may begin next. The time is an argument.
 
 A joining machine holds its slot only for twice the time of its last join, so that a host that is switched off does not block others. It
 then comes last the next time. So does a machine that the API server refuses to create. A drain holds its slot until the drain deadline.
@@ -6,7 +6,7 @@ Kill switch, deletion, ClusterDeleting and reclaim never wait for a slot, but th
 """
 
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from datetime import datetime, timedelta
 from enum import Enum
 from typing import Final
@@ -15,7 +15,7 @@ import attrs
 
 from fivespot.core.api.scheduled_machine import Manner, ScheduledMachineStatus
 from fivespot.core.decision.actions import Create, Decision, Role
-from fivespot.core.decision.observation import MachineView
+from fivespot.core.decision.observation import MachineView, Slot
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.policy import Policy
 from fivespot.core.instant import later
@@ -63,6 +63,115 @@ class UnderWay:
 
     stage: Stage
     until: datetime
+
+
+@attrs.frozen
+class _Busy:
+    """A machine with a slot. The slot ends at a monotonic time, because the wall clock may be set back.
+
+    `until` is the same end by the status; None before there is one.
+    """
+
+    claim: Claim
+    ends: float
+    until: datetime | None = None
+
+
+class _StageSlots:
+    """One stage: the machines that ask, that wait, and that have a slot."""
+
+    def __init__(self, caps: Caps) -> None:
+        self.caps = caps
+        self.asking: dict[str, Claim] = {}
+        self.waiting: dict[str, Claim] = {}
+        self.busy: dict[str, _Busy] = {}
+
+    def drop(self, key: str) -> bool:
+        """Forget a machine. Return whether that frees a slot."""
+        self.asking.pop(key, None)
+        self.waiting.pop(key, None)
+        return self.busy.pop(key, None) is not None
+
+    def deal(self, now: float, ends: float) -> list[str]:
+        """Grant the free slots. Return the keys of the machines to requeue."""
+        self.busy = {key: busy for key, busy in self.busy.items() if now < busy.ends}
+        everybody = {**self.waiting, **self.asking}
+        granted = admit(everybody.values(), (busy.claim for busy in self.busy.values()), self.caps)
+        for key in granted:
+            self.busy[key] = _Busy(everybody.pop(key), ends)
+        answered = [*granted, *(key for key in self.asking if key in everybody)]
+        self.waiting, self.asking = everybody, {}
+        return answered
+
+
+class SlotTable:
+    """The machines that have a slot, and those that wait for one. `now` is always a reading of the monotonic clock.
+
+    Attributes:
+        changed: whether `deal` or `next_expiry` may have a new answer since the last `deal`.
+    """
+
+    def __init__(self, caps: Mapping[Stage, Caps], policy: Policy) -> None:
+        # A stage without a cap needs no table, since no machine waits for it.
+        self._tables = {stage: _StageSlots(of) for stage, of in caps.items() if not of.none}
+        self._policy = policy
+        self.changed = False
+
+    def ask(self, stage: Stage, machine: MachineView, *, failed: bool = False) -> Slot | None:
+        """Return whether a machine may begin. None: not decided before the next `deal`.
+
+        After a try that `failed`, other machines come first.
+        """
+        if (table := self._tables.get(stage)) is None:
+            return Slot.GRANTED
+        claim = claim_of(machine)
+        claim = attrs.evolve(claim, failed=claim.failed or failed)
+        if claim.key in table.busy:
+            return Slot.GRANTED
+        if claim.key in table.waiting:
+            return Slot.WAITING
+        table.asking[claim.key] = claim
+        self.changed = True
+        return None
+
+    def seen(self, machine: MachineView, now: float, at: datetime) -> None:
+        """Update the slots with the stage that a machine's status shows. `at` is the same moment on the wall clock."""
+        if not self._tables or (found := under_way(machine.status, self._policy)) is None:
+            return
+        claim = claim_of(machine)
+        for stage, table in self._tables.items():
+            if stage is not found.stage:
+                self.changed |= table.drop(claim.key)
+                continue
+            before = table.busy.get(claim.key)
+            table.drop(claim.key)
+            if before is not None and before.until == found.until:
+                table.busy[claim.key] = attrs.evolve(before, claim=claim)
+            else:
+                left = (found.until - at).total_seconds()
+                table.busy[claim.key] = _Busy(claim, now + left, found.until)
+
+    def settled(self, key: str, status: ScheduledMachineStatus | None) -> None:
+        """Free the slots of a machine that is in no stage, by its status. `status` is None if the machine is gone."""
+        if status is None or under_way(status, self._policy) is None:
+            for table in self._tables.values():
+                self.changed |= table.drop(key)
+
+    def refused(self, key: str) -> None:
+        """Free the slot of a machine that the API server refuses to create. Its next try needs a new one."""
+        if (table := self._tables.get(Stage.PROVISIONING)) is not None:
+            self.changed |= table.drop(key)
+
+    def deal(self, now: float) -> list[str]:
+        """Grant the free slots. Return the keys of the machines that have a new answer."""
+        self.changed = False
+        ends = now + self._policy.provisioning_timeout.total_seconds()
+        return [key for table in self._tables.values() for key in table.deal(now, ends)]
+
+    def next_expiry(self) -> float | None:
+        """Return when the next slot ends that a machine waits for; None if there is none."""
+        tables = (table for table in self._tables.values() if table.waiting)
+        return min((busy.ends for table in tables for busy in table.busy.values()), default=None)
 
 
 def claim_of(machine: MachineView) -> Claim:
