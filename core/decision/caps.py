@@ -85,16 +85,24 @@ class _StageSlots:
         self.asking: dict[str, Claim] = {}
         self.waiting: dict[str, Claim] = {}
         self.busy: dict[str, _Busy] = {}
+        # The `until` of slots that have expired. A status that still shows it must not renew the slot.
+        self.expired: dict[str, datetime | None] = {}
+
+    def withdraw(self, key: str) -> None:
+        """Forget that a machine wants a slot."""
+        self.asking.pop(key, None)
+        self.waiting.pop(key, None)
 
     def drop(self, key: str) -> bool:
         """Forget a machine. Return whether that frees a slot."""
-        self.asking.pop(key, None)
-        self.waiting.pop(key, None)
+        self.withdraw(key)
+        self.expired.pop(key, None)
         return self.busy.pop(key, None) is not None
 
     def deal(self, now: float, ends: float) -> list[str]:
         """Grant the free slots. Return the keys of the machines to requeue."""
-        self.busy = {key: busy for key, busy in self.busy.items() if now < busy.ends}
+        for key in [key for key, busy in self.busy.items() if busy.ends <= now]:
+            self.expired[key] = self.busy.pop(key).until
         everybody = {**self.waiting, **self.asking}
         granted = admit(everybody.values(), (busy.claim for busy in self.busy.values()), self.caps)
         for key in granted:
@@ -129,6 +137,8 @@ class SlotTable:
         if claim.key in table.busy:
             return Slot.GRANTED
         if claim.key in table.waiting:
+            self.changed |= table.waiting[claim.key] != claim
+            table.waiting[claim.key] = claim
             return Slot.WAITING
         table.asking[claim.key] = claim
         self.changed = True
@@ -142,20 +152,20 @@ class SlotTable:
         for stage, table in self._tables.items():
             if stage is not found.stage:
                 self.changed |= table.drop(claim.key)
-                continue
-            before = table.busy.get(claim.key)
-            table.drop(claim.key)
-            if before is not None and before.until == found.until:
+            elif (before := table.busy.get(claim.key)) is not None and before.until == found.until:
                 table.busy[claim.key] = attrs.evolve(before, claim=claim)
-            else:
-                left = (found.until - at).total_seconds()
-                table.busy[claim.key] = _Busy(claim, now + left, found.until)
+            elif table.expired.get(claim.key) != found.until:
+                table.drop(claim.key)
+                table.busy[claim.key] = _Busy(claim, now + (found.until - at).total_seconds(), found.until)
+                self.changed = True
 
     def settled(self, key: str, status: ScheduledMachineStatus | None) -> None:
-        """Free the slots of a machine that is in no stage, by its status. `status` is None if the machine is gone."""
-        if status is None or under_way(status, self._policy) is None:
-            for table in self._tables.values():
+        """Record that a machine begins nothing. Free its slots if its status shows no stage, or is None: it is gone."""
+        for table in self._tables.values():
+            if status is None or under_way(status, self._policy) is None:
                 self.changed |= table.drop(key)
+            else:
+                table.withdraw(key)
 
     def refused(self, key: str) -> None:
         """Free the slot of a machine that the API server refuses to create. Its next try needs a new one."""
@@ -165,7 +175,8 @@ class SlotTable:
     def deal(self, now: float) -> list[str]:
         """Grant the free slots. Return the keys of the machines that have a new answer."""
         self.changed = False
-        ends = now + self._policy.provisioning_timeout.total_seconds()
+        # This end counts until the machine's status shows another one.
+        ends = now + self._policy.usual_join.total_seconds()
         return [key for table in self._tables.values() for key in table.deal(now, ends)]
 
     def next_expiry(self) -> float | None:

@@ -134,14 +134,16 @@ def test_dead_host_gives_up_its_slot_and_is_last_next_time() -> None:
             here.controller = MachineController(here.gateway, clock, allow_local_child=True, caps=caps)
             await here.live()
             here.others.joins = False
-            here.add_machine("dead", priority=90)
-            await here.until(lambda: here.there(CAPI) == ["dead"])
-            await here.rest(10)
-            here.others.joins = True
-            here.add_machine("healthy")
+            here.schedule(active=False)
+            for name, priority in (("dead", 90), ("dead-too", 80), ("healthy", 50)):
+                here.add_machine(name, priority=priority)
+            await here.rest(600)
+            here.schedule(active=True)
             begun = clock.monotonic()
+            await here.until(lambda: "healthy" in here.there(CAPI))
+            assert 595 < clock.monotonic() - begun < 605, "five minutes for each dead host"
+            here.others.joins = True
             await here.until_phase("Active", name="healthy")
-            assert clock.monotonic() - begun < 310
             here.schedule(active=False)
             await here.until(lambda: here.there(CAPI) == [])
             await here.rest(600)

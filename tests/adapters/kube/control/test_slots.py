@@ -10,8 +10,8 @@ import attrs
 import pytest
 
 from fivespot.adapters.kube.control.machine.slots import Slots
-from fivespot.core.api.scheduled_machine import Provisioning, ScheduledMachineStatus
-from fivespot.core.decision.caps import Caps, Stage
+from fivespot.core.api.scheduled_machine import LastJoin, Provisioning, ScheduledMachineStatus
+from fivespot.core.decision.caps import Caps, SlotTable, Stage
 from fivespot.core.decision.observation import MachineView, Slot
 from fivespot.core.decision.policy import DEFAULT_POLICY
 from fivespot.core.decision.reading import read_machine
@@ -28,8 +28,10 @@ def machine(name: str, priority: int = 50, **status: Any) -> MachineView:
     return attrs.evolve(read_machine(body), status=ScheduledMachineStatus(**status))
 
 
-def coming(view: MachineView, since: datetime = NOON) -> MachineView:
-    status = ScheduledMachineStatus(phase="Pending", provisioning=Provisioning(started_at=since))
+def coming(view: MachineView, last_join: LastJoin | None = None) -> MachineView:
+    status = ScheduledMachineStatus(
+        phase="Pending", provisioning=Provisioning(started_at=NOON), last_join=last_join
+    )
     return attrs.evolve(view, status=status)
 
 
@@ -106,21 +108,52 @@ def test_free_slot_wakes_the_next_machine() -> None:
 
 
 @pytest.mark.parametrize("clock_set_by", [0, -7200])
-def test_host_that_never_joins_gives_up_its_slot(clock_set_by: int) -> None:
+@pytest.mark.parametrize(("last_join", "held"), [(None, 300), (10, 60), (100, 200)])
+def test_host_that_never_joins_gives_up_its_slot(clock_set_by: int, last_join: int | None, held: int) -> None:
+    """The other machine waits already when the status of the dead one says how long its slot lasts."""
+
     async def scenario(it: Table) -> None:
-        it.slots.seen(coming(machine("dead")))
+        dead, other = machine("dead", 90), machine("b")
+        it.slots.ask(UP, dead)
+        it.slots.ask(UP, other)
+        await it.dealt()
+        last = LastJoin(started_at=NOON - timedelta(seconds=last_join), joined_at=NOON) if last_join else None
+        dead = coming(dead, last)
+        it.slots.seen(dead)
         it.clock.step(clock_set_by)
-        it.slots.seen(coming(machine("dead")))
-        it.slots.ask(UP, machine("b"))
+        it.slots.seen(dead)
+        it.clock.advance(held - 5)
         await it.dealt()
-        assert it.woken.get_nowait() == "ns/b"
-        assert it.slots.ask(UP, machine("b")) is Slot.WAITING
-        it.clock.advance(timedelta(minutes=5).total_seconds())
+        assert it.slots.ask(UP, other) is Slot.WAITING
+        it.clock.advance(5)
         await it.dealt()
-        assert it.woken.get_nowait() == "ns/b"
-        assert it.slots.ask(UP, machine("b")) is Slot.GRANTED
+        assert it.slots.ask(UP, other) is Slot.GRANTED
+        it.slots.settled("ns/b", None)
+        it.slots.seen(dead)
+        it.slots.ask(UP, machine("c"))
+        await it.dealt()
+        assert it.slots.ask(UP, machine("c")) is Slot.GRANTED, "its next status does not renew the slot"
 
     run({UP: Caps(overall=1)}, scenario)
+
+
+def test_slot_that_no_status_shows_ends_after_five_minutes() -> None:
+    table = SlotTable({UP: Caps(overall=1)}, DEFAULT_POLICY)
+    table.ask(UP, machine("a"))
+    table.ask(UP, machine("b"))
+    table.deal(0)
+    assert table.next_expiry() == 300
+    assert table.deal(300) == ["ns/b"]
+
+
+def test_raised_priority_moves_a_waiting_machine_ahead() -> None:
+    table = SlotTable({UP: Caps(overall=1)}, DEFAULT_POLICY)
+    for name in "abc":
+        table.ask(UP, machine(name))
+    table.deal(0)
+    assert table.ask(UP, machine("c", 90)) is Slot.WAITING
+    table.settled("ns/a", None)
+    assert table.deal(1) == ["ns/c"]
 
 
 def test_deleted_machine_gives_up_its_slot() -> None:
