@@ -185,6 +185,10 @@ class _Appointments(Generic[K, W]):
             return
         self._when[key] = when
         heapq.heappush(self._heap, (when, next(self._numbers), key))
+        if len(self._heap) > 2 * len(self._when):
+            # Each reconcile leaves a stale entry, which would stay until its time, perhaps for months.
+            live = {entry[2]: entry for entry in self._heap if self._when.get(entry[2]) == entry[0]}
+            self._heap = sorted(live.values())
 
     def drop(self, key: K) -> None:
         self._when.pop(key, None)

@@ -147,3 +147,16 @@ def test_done_without_take_is_refused() -> None:
     queue: Queue[str] = Queue()
     with pytest.raises(ValueError, match="not being processed"):
         queue.done("a")
+
+
+def test_timer_heap_does_not_grow_with_reconciles() -> None:
+    """The earlier appointment of another key keeps cancelled entries from reaching the top of the heap."""
+    queue: Queue[str] = Queue()
+    queue.add_at("early", 10.0)
+    for _ in range(1000):
+        queue.add("busy")
+        assert queue.take(0.0) == "busy"
+        queue.add_at("busy", 20.0)
+        queue.done("busy")
+    assert len(queue._due._heap) <= 4
+    assert drained(queue, 20.0) == ["early", "busy"]
