@@ -4,10 +4,10 @@ import pytest
 
 from tests.crashes.stories import ask_for_the_host, up
 from tests.faults.publishing import HOUR, MINUTE, publishing
-from tests.support.faultyapi.faults import Answer
+from tests.support.faultyapi.faults import Answer, EndStream
 from tests.support.site.lab import lab
-from tests.support.site.scenario import run
-from tests.support.site.site import MACHINES
+from tests.support.site.scenario import DESK, NAMESPACE, run
+from tests.support.site.site import CAPI, MACHINES
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
 UNSERVED = Answer(404, body=b"404 page not found")
@@ -53,5 +53,28 @@ def test_candidate_becomes_leader() -> None:
             await here.rest(3 * MINUTE)
             await here.end()
             assert (rule.hits, here.phase()) == (1, "Active")
+
+    run_virtually(story)
+
+
+def test_machine_deleted_meanwhile_is_forgotten() -> None:
+    """No watch reports this deletion."""
+
+    async def story(clock: VirtualClock) -> None:
+        async with lab(clock, active=False) as here:
+            await here.live()
+            here.add_machine()
+            await here.until_phase("Inactive")
+            rule = here.management.faults.add(UNSERVED, times=100, resource=MACHINES)
+            here.management.faults.on_streams(EndStream(), resource=MACHINES)
+            await here.rest(10)
+            assert 1 < rule.hits < 10, "the list is repeated, with pauses"
+            here.management.world.store.remove(MACHINES, (NAMESPACE, DESK))
+            rule.remove()
+            await here.rest(2 * MINUTE)
+            here.schedule(active=True)
+            await here.rest()
+            await here.end()
+            assert here.created(CAPI) == 0
 
     run_virtually(story)

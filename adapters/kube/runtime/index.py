@@ -49,7 +49,7 @@ class ReverseIndex(Generic[K, T]):
 
 
 class Sharing(Generic[T]):
-    """Finds keys that share a thing although each should have its own, such as two machines with the same host."""
+    """Finds keys that share a thing although each should have its own."""
 
     def __init__(self) -> None:
         self._thing: dict[str, T] = {}

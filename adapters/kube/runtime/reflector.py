@@ -95,6 +95,7 @@ class Reflector(Generic[V]):
         self._lasting = lasting
         self._brief = brief
         self._state = Watching(read, tokens, labelled=label_selector is not None)
+        self._before_unserved: dict[Key, V] = {}
         self._failures = 0
         # Whether the last watch ended because its version was too old, and none has been healthy since.
         self._outdated = False
@@ -147,6 +148,10 @@ class Reflector(Generic[V]):
     def items(self) -> list[V]:
         """Return all cached values, in no order."""
         return list(self._state.objects.values())
+
+    def last_known(self) -> dict[Key, V]:
+        """Return the cache; while the kind is not served, the cache as it was before. Do not modify it."""
+        return self._state.objects if self.served else self._before_unserved
 
     def by_token(self, token: str) -> list[V]:
         """Return the cached values of the objects with a token."""
@@ -240,6 +245,7 @@ class Reflector(Generic[V]):
         self._on_end(reason)
 
     def _not_served(self, error: NotFound) -> float:
+        self._before_unserved = self.last_known()
         if self._state.unserved():
             _LOG.warning("%s", error, extra={"resource": self.resource.label})
             self._on_served_change(False)  # noqa: FBT003 - the callback's only argument

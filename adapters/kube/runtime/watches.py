@@ -1,8 +1,9 @@
-"""One stream per kind in use, whatever the number of machines: it starts with the first user and stops with the last."""
+"""One stream per kind in use, whatever the number of users: it starts with the first user and stops with the last."""
 
 import asyncio
 import contextlib
 import logging
+import math
 from collections.abc import Callable, Collection, Iterable, Mapping
 from random import Random
 from typing import Any, Final, Generic, TypeAlias
@@ -70,6 +71,8 @@ class _Running:
     served: bool = True
     denied: Forbidden | None = None
     fault: FivespotError | None = None
+    earlier: dict[Key, Any] = attrs.field(factory=dict)
+    """The objects of earlier reflectors, until a list shows which of them were deleted meanwhile."""
 
 
 class Watches:
@@ -238,8 +241,12 @@ class Watches:
                 for task in (following, telling):
                     task.cancel()
                 await asyncio.gather(following, telling, return_exceptions=True)
+            running.earlier |= reflector.last_known()
             running.reflector, running.served, running.denied = None, not lost.is_set(), None
             self._tell(stream, running)
+            if math.isinf(reflector.age):
+                # Discovery names the kind, but no list has succeeded. Without a pause, this loop would flood the server.
+                await self._clock.sleep_until(self._clock.monotonic() + _TRY_AGAIN)
 
     async def _until_lost(self, stream: WatchSpec[Any], resource: Resource, lost: asyncio.Event) -> None:
         """Return when the kind is not served any more, or when the preferred version has replaced another one."""
@@ -306,6 +313,10 @@ class Watches:
         self, stream: WatchSpec[Any], running: _Running, reflector: Reflector[Any]
     ) -> None:
         await reflector.synced.wait()
+        while reflector.served and running.earlier:
+            key, old = running.earlier.popitem()
+            if reflector.get(*key) is None:
+                self._change(stream, key, old, None)
         self._tell(stream, running)
 
     async def _resolve(self, stream: WatchSpec[Any], running: _Running) -> Resource:
