@@ -155,5 +155,6 @@ def _adopted(body: Object, machine: MachineView, role: act.Role) -> list[dict[st
     owners = (body.get("metadata") or {}).get("ownerReferences") or []
     mine = [(owner.get("kind"), owner.get("name")) == (ours["kind"], ours["name"]) for owner in owners]
     if not any(mine):
-        return [*owners, ours]
+        # Cluster API gives an orphan to its Cluster. With that owner, it would survive a foreground deletion (ADR/0037).
+        return [*(owner for owner in owners if owner.get("kind") != "Cluster"), ours]
     return [{**owner, "uid": ours["uid"]} if own else owner for owner, own in zip(owners, mine, strict=True)]
