@@ -330,16 +330,25 @@ def test_throttled_status_waits_as_long_as_the_server_asks() -> None:
 
 
 def test_stopped_controller_finishes_its_work_and_its_watches() -> None:
-    async def scenario() -> None:
-        async with site(start=False) as here:
+    async def story(clock: VirtualClock) -> None:
+        async with site(start=False, clock=clock) as here:
             working = asyncio.ensure_future(here.controller.run(no_election))
             await up(here)
+            answer = asyncio.Event()
+            rule = here.management.faults.add(Hold(answer), verb="create", resource=BOOTSTRAPS)
+            here.add_machine("begun")
+            await rule.hit()
             here.controller.stop()
+            here.add_machine("late")
+            await asyncio.sleep(3)
+            assert not working.done()
+            answer.set()
             await working
-            while here.management.streams or here.child.streams:  # noqa: ASYNC110 - there is no event to wait for
-                await asyncio.sleep(0.001)
+            assert sorted(here.there(CAPI)) == sorted(here.there(BOOTSTRAPS)) == ["begun", DESK]
+            await asyncio.sleep(1)
+            assert not [*here.management.streams, *here.child.streams]
 
-    run(scenario())
+    run_virtually(story)
 
 
 def test_every_watch_of_the_controller_has_fault_tests() -> None:

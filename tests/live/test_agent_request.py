@@ -4,6 +4,8 @@ import functools
 import json
 import os
 import subprocess
+import urllib.request
+from contextlib import suppress
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
@@ -22,6 +24,7 @@ from tests.agent.nodes import ANNOTATIONS, node
 from tests.agent.running import AGENT, agent
 from tests.live.product import wait_until_allowed
 from tests.support.controlplane.controlplane import ControlPlane
+from tests.support.controlplane.ports import free_ports
 from tests.support.controlplane.waiting import wait_until
 
 SCRIPT = Path(__file__).parents[2] / "deploy/node-agent/reclaim-on-match.sh"
@@ -132,24 +135,27 @@ def test_shell_script_writes_the_same_annotations(
 
 
 def test_match_is_delivered_after_an_outage(control_plane: ControlPlane, tmp_path: Path) -> None:
-    name, other = unique(), unique()
+    """The program starts and ends while the API server is down, so only the kept match can cause the request."""
+    name = unique()
     register(control_plane, name)
     config = tmp_path / "reclaim.toml"
-    config.write_text(f'match_commands = ["{name}", "{other}"]\n')
+    config.write_text(f'match_commands = ["{name}"]\n')
     options = ("--kubeconfig", kubelet(control_plane, name), "--node-name", name)
-    with agent(config, *options, dry=False) as watching:
-        with running([program(tmp_path, other), "60"]):
-            watching.expect(f"{other} runs")
-        wait_until(lambda: requested(control_plane, name) is not None, seconds=10, what="the first request")
-        control_plane.kubectl(
-            "annotate", "node", name, *(f"{key}-" for key in stored(control_plane, name)["annotations"])
-        )
-        # The agent is ready to request again, and reports the program that has just started.
-        with running([program(tmp_path, name), "60"]):
-            watching.expect(f"{name} runs")
+    (port,) = free_ports(1)
+
+    def ready() -> bool:
+        with suppress(OSError), urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics") as answer:
+            return b"\nfivespot_agent_ready 1\n" in answer.read()
+        return False
+
+    with agent(config, *options, "--metrics-port", str(port), dry=False) as watching:
+        wait_until(ready, seconds=10, what="the agent has read its Node")
         control_plane.kill("kube-apiserver")
-        control_plane.restart("kube-apiserver")
-        # Read the Node, not the log: another thread logs the request, perhaps before the program is logged.
+        try:
+            with running([program(tmp_path, name), "60"]):
+                watching.expect(f"{name} runs")
+        finally:
+            control_plane.restart("kube-apiserver")
         wait_until(
             lambda: requested(control_plane, name) == f"process-match: {name}", seconds=60, what="the request"
         )

@@ -76,16 +76,19 @@ def test_machines_join_one_by_one_by_priority(
 
 
 def test_machines_are_drained_one_by_one_except_a_killed_one(world: World) -> None:
-    world.patch(NAMESPACE, "sm", "low", {"spec": {"killSwitch": True}})
+    # The finalizer keeps the first drain going, and with it the only slot.
+    metadata = {"name": "slow", "namespace": NAMESPACE, "finalizers": ["example.com/hold"]}
+    spec = {"nodeName": "high", "containers": [{"name": "main", "image": "none"}]}
+    world.apply({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec})
     world.apply(product.closed_now(NAMESPACE))
-    world.wait_for_phases(NAMESPACE, {"high": "Inactive", "middle": "Inactive", "low": "Terminated"})
-    gone = _order(world, "delete")
-    assert sorted(gone) == sorted(NAMES)
-    assert gone.index("high") < gone.index("middle")
-    phases = [
-        (entry["machine"], entry["phase"])
-        for entry in world.controller.logged()
-        if entry.get("phase") in ("ShuttingDown", "Inactive")
-        and entry["machine"].endswith(("high", "middle"))
-    ]
-    assert phases[-1] == (f"{NAMESPACE}/middle", "Inactive")
+
+    def waits(name: str) -> bool:
+        return "--max-draining" in world.get(NAMESPACE, "sm", name)["status"]["message"]
+
+    wait_until(lambda: waits("middle") and waits("low"), seconds=20, what="two machines wait for the slot")
+    world.patch(NAMESPACE, "sm", "low", {"spec": {"killSwitch": True}})
+    world.wait_for_phases(NAMESPACE, {"low": "Terminated"})
+    assert _order(world, "delete") == ["low"]
+    assert waits("middle")
+    world.patch(NAMESPACE, "pod", "slow", {"metadata": {"finalizers": None}})
+    world.wait_for_phases(NAMESPACE, {"high": "Inactive", "middle": "Inactive"})
