@@ -7,7 +7,7 @@ from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnec
 from typing import Any, Final, TypeVar
 from urllib.parse import quote, urlsplit
 
-from fivespot.adapters.kube.client.errors import Asked, Unavailable, error_of
+from fivespot.adapters.kube.client.errors import ApiRequest, Unavailable, error_of
 from fivespot.agent.access import Access
 from fivespot.core.agent.node import NodeState, node_state, request_patch
 
@@ -38,7 +38,7 @@ class ApiClient:
 
     def request(
         self,
-        asked: Asked,
+        asked: ApiRequest,
         path: str,
         decode: Callable[[HTTPResponse], T],
         patch: Mapping[str, Any] | None = None,
@@ -112,7 +112,7 @@ class NodeClient(ApiClient):
             ApiError: the request did not succeed.
             NoAccess: there are no credentials.
         """
-        return self.request(Asked("get", "nodes", name=self.name), self._path, _node)
+        return self.request(ApiRequest("get", "nodes", name=self.name), self._path, _node)
 
     def request_reclaim(self, node: NodeState, reason: str, at: datetime) -> NodeState:
         """Write the request, and return the Node with it. Raise Conflict if the Node has changed."""
@@ -130,7 +130,7 @@ class NodeClient(ApiClient):
             NoAccess: there are no credentials.
         """
         path = f"{self._path}?fieldManager={FIELD_MANAGER}{'&dryRun=All' if dry_run else ''}"
-        return self.request(Asked("patch", "nodes", name=self.name), path, _node, patch)
+        return self.request(ApiRequest("patch", "nodes", name=self.name), path, _node, patch)
 
 
 def _node(response: HTTPResponse) -> NodeState:

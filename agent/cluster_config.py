@@ -10,7 +10,7 @@ from typing import Final, NoReturn
 from urllib.parse import quote
 
 from fivespot.adapters.kube.client.backoff import STREAM
-from fivespot.adapters.kube.client.errors import ApiError, Asked
+from fivespot.adapters.kube.client.errors import ApiError, ApiRequest
 from fivespot.agent.access import Access, NoAccess
 from fivespot.agent.client import ApiClient
 from fivespot.agent.status import Status
@@ -71,12 +71,12 @@ class _ConfigMap(ApiClient):
 
     def read(self) -> tuple[str, bytes | None]:
         """Return the version of the list, and the configuration."""
-        return self.request(Asked("list", "configmaps", *self._object), self._path, _configuration)
+        return self.request(ApiRequest("list", "configmaps", *self._object), self._path, _configuration)
 
     def wait_for_change(self, version: str) -> None:
         """Return when the ConfigMap changes, and after a minute."""
         path = f"{self._path}&watch=true&resourceVersion={version}&timeoutSeconds={_WATCH}"
-        self.request(Asked("watch", "configmaps", *self._object), path, HTTPResponse.readline)
+        self.request(ApiRequest("watch", "configmaps", *self._object), path, HTTPResponse.readline)
 
 
 def _configuration(response: HTTPResponse) -> tuple[str, bytes | None]:

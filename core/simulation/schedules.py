@@ -29,7 +29,7 @@ ProviderKey = tuple[str, str, str]
 
 
 @attrs.define(kw_only=True)
-class Answering:
+class SimulatedProvider:
     """One provider and its present answer.
 
     Attributes:
@@ -81,7 +81,7 @@ class Answering:
             self.flips.append((now, active))
 
 
-class Providers(Mapping[ProviderKey, Answering]):
+class Providers(Mapping[ProviderKey, SimulatedProvider]):
     """All providers of a fleet, and the composites that refer to each of them."""
 
     def __init__(self, providers: Iterable[Provider]) -> None:
@@ -92,7 +92,7 @@ class Providers(Mapping[ProviderKey, Answering]):
             for member in self._members_of(key):
                 self._users.setdefault(member, []).append(key)
 
-    def __getitem__(self, key: ProviderKey) -> Answering:
+    def __getitem__(self, key: ProviderKey) -> SimulatedProvider:
         return self._answering[key]
 
     def __iter__(self) -> Iterator[ProviderKey]:
@@ -125,7 +125,7 @@ class Providers(Mapping[ProviderKey, Answering]):
     def _in_namespace(self, namespace: str) -> Members:
         """Return the providers of a namespace, for the composites in it."""
 
-        def find(reference: ScheduleReference) -> Answering | None:
+        def find(reference: ScheduleReference) -> SimulatedProvider | None:
             return self._answering.get((reference.kind, namespace, reference.name))
 
         def seen(reference: ScheduleReference) -> Known[ProviderView]:
@@ -179,7 +179,7 @@ class Providers(Mapping[ProviderKey, Answering]):
         return [member for member in keys if member in self._answering]
 
 
-def answering(provider: Provider) -> Answering:
+def answering(provider: Provider) -> SimulatedProvider:
     """Return a provider with its stored status, before its first update."""
     body = provider.body
     status = body.get("status")
@@ -190,7 +190,7 @@ def answering(provider: Provider) -> Answering:
     if logic is not None and logic.query is not None:
         # A simulation sends no queries.
         logic = None
-    return Answering(
+    return SimulatedProvider(
         provider=provider,
         view=ProviderView(generation=generation, status=known),
         logic=logic,

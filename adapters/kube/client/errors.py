@@ -23,7 +23,7 @@ _SHOWN = 600
 
 
 @attrs.frozen
-class Asked:
+class ApiRequest:
     """A request to the server, in the terms of an RBAC rule.
 
     Attributes:
@@ -64,7 +64,7 @@ class ApiError(FivespotError):
 
     def __init__(
         self,
-        asked: Asked,
+        asked: ApiRequest,
         *,
         status: int = 0,
         reason: str = "",
@@ -172,7 +172,7 @@ class Unavailable(ApiError):  # noqa: N818
         sent: whether the request may have reached the server.
     """
 
-    def __init__(self, asked: Asked, *, sent: bool = True, **answer: Any) -> None:
+    def __init__(self, asked: ApiRequest, *, sent: bool = True, **answer: Any) -> None:
         super().__init__(asked, **answer)
         self.sent = sent
 
@@ -243,7 +243,7 @@ _SERVER_ERROR = 500
 
 
 def error_of(
-    asked: Asked, code: int, body: Mapping[str, Any] | str, retry_after: str | None = None
+    asked: ApiRequest, code: int, body: Mapping[str, Any] | str, retry_after: str | None = None
 ) -> ApiError:
     """Return the exception for an answer.
 

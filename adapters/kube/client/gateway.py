@@ -24,10 +24,10 @@ from fivespot.adapters.kube.client.credentials import Credentials, Token, TokenF
 from fivespot.adapters.kube.client.errors import NoCluster
 from fivespot.adapters.kube.client.http import (
     Answered,
-    Exchange,
     Fence,
     Params,
-    Precedence,
+    Transport,
+    UrgentGate,
     uncounted,
     unfenced,
 )
@@ -62,7 +62,7 @@ class Gateway(Operations):
         server: the URL of the API server.
         namespace: the default namespace: the pod's, or that of the kubeconfig's context.
         reserved: the same operations with a separate limit on requests in flight; for urgent machines.
-        precedence: during its `urgent`, only the reserved and the unfenced operations start requests at once.
+        gate: during its `urgent`, only the reserved and the unfenced operations start requests at once.
         unfenced: the same operations without this limit and without the fence; for lease renewal.
         fence: called before every write (`http.Fence`). The leader election sets it, so that only the leader writes.
         answered: called with the verb and HTTP code of every request; for metrics.
@@ -95,12 +95,12 @@ class Gateway(Operations):
             "answered": self._tell,
             "heard": self._heard,
         }
-        self.precedence = Precedence()
-        slots, turn = asyncio.Semaphore(in_flight), self.precedence.turn
-        super().__init__(Exchange(self._send, slots=slots, turn=turn, fence=self._fence, **shared))
-        reserved = Exchange(self._send, slots=asyncio.Semaphore(RESERVED), fence=self._fence, **shared)
+        self.gate = UrgentGate()
+        slots, turn = asyncio.Semaphore(in_flight), self.gate.turn
+        super().__init__(Transport(self._send, slots=slots, turn=turn, fence=self._fence, **shared))
+        reserved = Transport(self._send, slots=asyncio.Semaphore(RESERVED), fence=self._fence, **shared)
         self.reserved = Operations(reserved, self._resolver)
-        self.unfenced = Operations(Exchange(self._send, slots=None, **shared), self._resolver)
+        self.unfenced = Operations(Transport(self._send, slots=None, **shared), self._resolver)
 
     @classmethod
     async def connect(
@@ -281,7 +281,7 @@ class _Connection:
         self._session = aiohttp.ClientSession(
             connector=aiohttp.TCPConnector(
                 ssl=credentials.tls,
-                # No limit: each watch keeps a connection, and `Exchange` limits the requests.
+                # No limit: each watch keeps a connection, and `Transport` limits the requests.
                 limit=0,
                 keepalive_timeout=_KEEP_ALIVE,
                 socket_factory=self._socket,

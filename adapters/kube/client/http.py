@@ -15,7 +15,7 @@ import aiohttp
 
 from fivespot.adapters.kube.client import frames
 from fivespot.adapters.kube.client.backoff import before_retry
-from fivespot.adapters.kube.client.errors import ApiError, Asked, Unavailable, error_of
+from fivespot.adapters.kube.client.errors import ApiError, ApiRequest, Unavailable, error_of
 
 CONNECT = 5.0
 """Seconds to open a connection, with TCP and TLS, or to get a free one."""
@@ -69,7 +69,7 @@ class Send(Protocol):
         """Raise aiohttp's transport errors only. An HTTP error code is an answer."""
 
 
-class Precedence:
+class UrgentGate:
     """Lets ordinary requests wait while urgent work is in progress, so that it need not share the processor and the server."""
 
     def __init__(self) -> None:
@@ -100,7 +100,7 @@ async def no_wait() -> None:
     """Do not wait for other requests."""
 
 
-class Exchange:
+class Transport:
     """Sends requests through one `Send`.
 
     Args:
@@ -137,7 +137,7 @@ class Exchange:
         self._bound = bound
         self._random = random.Random()  # noqa: S311 - for jitter
 
-    async def read(self, asked: Asked, path: str, params: Params | None = None) -> bytes:
+    async def read(self, asked: ApiRequest, path: str, params: Params | None = None) -> bytes:
         """Send a GET and return the answer. Retry a few times within seconds if the server is unavailable or throttles.
 
         Raises:
@@ -156,7 +156,7 @@ class Exchange:
 
     async def once(
         self,
-        asked: Asked,
+        asked: ApiRequest,
         method: str,
         path: str,
         *,
@@ -197,7 +197,7 @@ class Exchange:
 
     async def lines(
         self,
-        asked: Asked,
+        asked: ApiRequest,
         path: str,
         params: Params,
         silence: float,
@@ -242,7 +242,7 @@ class Exchange:
             self._answered(asked.verb, 0)
             raise self._unavailable(asked, error) from error
 
-    def _told(self, asked: Asked, response: aiohttp.ClientResponse) -> None:
+    def _told(self, asked: ApiRequest, response: aiohttp.ClientResponse) -> None:
         self._heard()
         self._answered(asked.verb, response.status)
 
@@ -256,7 +256,7 @@ class Exchange:
             pieces.append(piece)
         return b"".join(pieces)
 
-    def _unavailable(self, asked: Asked, error: Exception) -> Unavailable:
+    def _unavailable(self, asked: ApiRequest, error: Exception) -> Unavailable:
         # The text of a ClientConnectorError is mostly about aiohttp; its `os_error` has the cause.
         cause = error.os_error if isinstance(error, aiohttp.ClientConnectorError) else error
         said = str(cause) or ("no answer in time" if isinstance(error, TimeoutError) else "")
@@ -270,6 +270,6 @@ def _succeeded(response: aiohttp.ClientResponse) -> bool:
     return response.status < HTTPStatus.MULTIPLE_CHOICES
 
 
-def _refused(asked: Asked, response: aiohttp.ClientResponse, answer: bytes) -> ApiError:
+def _refused(asked: ApiRequest, response: aiohttp.ClientResponse, answer: bytes) -> ApiError:
     retry_after = response.headers.get("Retry-After")
     return error_of(asked, response.status, frames.decode_error(answer), retry_after)

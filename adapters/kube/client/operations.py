@@ -17,7 +17,7 @@ import attrs
 from fivespot.adapters.kube.client import frames
 from fivespot.adapters.kube.client.discovery import Resolver
 from fivespot.adapters.kube.client.errors import (
-    Asked,
+    ApiRequest,
     Conflict,
     Gone,
     Invalid,
@@ -26,7 +26,7 @@ from fivespot.adapters.kube.client.errors import (
     error_of,
 )
 from fivespot.adapters.kube.client.frames import Page, WatchEvent
-from fivespot.adapters.kube.client.http import Exchange
+from fivespot.adapters.kube.client.http import Transport
 from fivespot.adapters.kube.client.resources import PODS, Object, Resource
 from fivespot.core.names import FIELD_MANAGER
 
@@ -44,7 +44,7 @@ class ListResult:
     The objects are still encoded. Decoded objects are four times as large, and callers seldom need all at once.
     """
 
-    asked: Asked
+    asked: ApiRequest
     pages: tuple[Page, ...]
     resource_version: str
 
@@ -67,10 +67,10 @@ class ListResult:
 
 
 class Operations:
-    """The requests to one API server, sent through one `Exchange`."""
+    """The requests to one API server, sent through one `Transport`."""
 
-    def __init__(self, exchange: Exchange, resolver: Resolver | None = None) -> None:
-        self._exchange = exchange
+    def __init__(self, transport: Transport, resolver: Resolver | None = None) -> None:
+        self._transport = transport
         self._resolver = resolver or Resolver(self._document, _monotonic)
 
     async def get(self, resource: Resource, namespace: str | None, name: str) -> Object:
@@ -80,7 +80,7 @@ class Operations:
             NotFound: the object does not exist, or (`kind_not_served`) the server does not serve its kind.
             ApiError: the request failed. The object may or may not exist.
         """
-        asked = Asked("get", resource.label, namespace, name)
+        asked = ApiRequest("get", resource.label, namespace, name)
         return decoded(asked, await self._one(asked, resource, namespace, name))
 
     async def list(
@@ -99,7 +99,7 @@ class Operations:
         With `cached`, the server answers from its cache, which may lag behind. Otherwise a busy server first waits about
         50 ms until its cache is current.
         """
-        asked = Asked("list", resource.label, namespace)
+        asked = ApiRequest("list", resource.label, namespace)
         path = resource.path(namespace)
         selectors = _selectors(label_selector, field_selector) | ({"resourceVersion": "0"} if cached else {})
         for limit in (PAGE, PAGE, 0):
@@ -132,7 +132,7 @@ class Operations:
             Gone: the version is too old; list again.
             ApiError: the server refused the watch, or it broke; resume from the last version seen.
         """
-        asked = Asked("watch", resource.label, namespace)
+        asked = ApiRequest("watch", resource.label, namespace)
         params: dict[str, str | int] = {
             "watch": "true",
             "allowWatchBookmarks": "true",
@@ -142,7 +142,7 @@ class Operations:
         }
         path = resource.path(namespace)
         async with aclosing(
-            self._exchange.lines(asked, path, params, timeout_seconds + _GRACE_SECONDS, opened)
+            self._transport.lines(asked, path, params, timeout_seconds + _GRACE_SECONDS, opened)
         ) as batches:
             async for lines in batches:
                 for line in lines:
@@ -176,7 +176,7 @@ class Operations:
         """
         metadata = body.get("metadata")
         name = metadata.get("name") if isinstance(metadata, Mapping) else None
-        asked = Asked("create", resource.label, namespace, name)
+        asked = ApiRequest("create", resource.label, namespace, name)
         query = {"fieldManager": field_manager}
         with self._learning(resource):
             return await self._write(asked, "POST", resource.path(namespace), _typed(resource, body), query)
@@ -200,7 +200,7 @@ class Operations:
         if not name or not version:
             message = f"an update of {resource.label} {name!r} needs the resourceVersion that it replaces"
             raise ValueError(message)
-        asked = Asked("update", resource.label, namespace, name)
+        asked = ApiRequest("update", resource.label, namespace, name)
         query = {"fieldManager": field_manager}
         path = resource.path(namespace, name)
         with self._learning(resource):
@@ -276,7 +276,7 @@ class Operations:
             NotFound: the object does not exist.
             Conflict: the object of that name has another uid.
         """
-        asked = Asked("delete", resource.label, namespace, name)
+        asked = ApiRequest("delete", resource.label, namespace, name)
         options = _delete_options(uid, grace_seconds)
         if propagation is not None:
             options["propagationPolicy"] = propagation
@@ -294,7 +294,7 @@ class Operations:
             NotFound: the pod does not exist.
             Conflict: the pod of that name has another uid.
         """
-        asked = Asked("create", f"{PODS.label}/eviction", namespace, name)
+        asked = ApiRequest("create", f"{PODS.label}/eviction", namespace, name)
         body = _eviction(namespace, name, uid, grace_seconds)
         await self._write(asked, "POST", PODS.path(namespace, name, "eviction"), body)
 
@@ -307,34 +307,34 @@ class Operations:
     ) -> Object:
         resource, namespace, name, subresource = target
         label = f"{resource.label}/{subresource}" if subresource else resource.label
-        asked = Asked("patch", label, namespace, name)
+        asked = ApiRequest("patch", label, namespace, name)
         path = resource.path(namespace, name, subresource)
         with self._learning(resource):
-            answer = await self._exchange.once(
+            answer = await self._transport.once(
                 asked, "PATCH", path, params=query, body=body, content_type=content_type
             )
         return decoded(asked, answer)
 
     async def _write(
-        self, asked: Asked, method: str, path: str, body: object, query: Mapping[str, str] | None = None
+        self, asked: ApiRequest, method: str, path: str, body: object, query: Mapping[str, str] | None = None
     ) -> Object:
-        return decoded(asked, await self._exchange.once(asked, method, path, params=query, body=body))
+        return decoded(asked, await self._transport.once(asked, method, path, params=query, body=body))
 
-    async def _one(self, asked: Asked, resource: Resource, namespace: str | None, name: str) -> bytes:
+    async def _one(self, asked: ApiRequest, resource: Resource, namespace: str | None, name: str) -> bytes:
         with self._learning(resource):
-            return await self._exchange.read(asked, resource.path(namespace, name))
+            return await self._transport.read(asked, resource.path(namespace, name))
 
     async def _document(self, path: str) -> Object:
-        asked = Asked("get", path)
-        return decoded(asked, await self._exchange.read(asked, path))
+        asked = ApiRequest("get", path)
+        return decoded(asked, await self._transport.read(asked, path))
 
     async def _pages(
-        self, asked: Asked, resource: Resource, path: str, selectors: Mapping[str, str], limit: int
+        self, asked: ApiRequest, resource: Resource, path: str, selectors: Mapping[str, str], limit: int
     ) -> ListResult:
         pages: list[Page] = []
         params: dict[str, str | int] = {**selectors, **({"limit": limit} if limit else {})}
         while True:
-            answer = await self._exchange.read(asked, path, params)
+            answer = await self._transport.read(asked, path, params)
             try:
                 page = frames.decode_page(answer, resource)
             except frames.BadAnswer as error:
@@ -360,7 +360,7 @@ def _monotonic() -> float:
     return asyncio.get_running_loop().time()
 
 
-def decoded(asked: Asked, answer: bytes) -> Object:
+def decoded(asked: ApiRequest, answer: bytes) -> Object:
     """Return the object in an answer; raise Unavailable if it cannot be decoded."""
     try:
         return frames.decode_object(answer)
@@ -368,7 +368,7 @@ def decoded(asked: Asked, answer: bytes) -> Object:
         raise Unavailable(asked, message=str(error)) from error
 
 
-def _event(asked: Asked, line: bytes) -> WatchEvent:
+def _event(asked: ApiRequest, line: bytes) -> WatchEvent:
     try:
         event = frames.decode_event(line)
     except frames.BadAnswer as error:

@@ -195,7 +195,7 @@ class WorkerLoop:
             return Result()
         begun, urgent = self._clock.monotonic(), least is Urgency.NOW or self._urgency(key) is Urgency.NOW
         try:
-            with self._gateway.precedence.urgent() if urgent else nullcontext():
+            with self._gateway.gate.urgent() if urgent else nullcontext():
                 result = await reconcile(key, urgent=urgent)
         except LeadershipLost:
             raise

@@ -162,11 +162,11 @@ class Reflector(Generic[V]):
 
         The object has to match the selectors: only the server evaluates them.
         """
-        self._tell(self._state.fed(item))
+        self._report(self._state.fed(item))
 
     def forget(self, namespace: str | None, name: str, uid: str | None = None) -> None:
         """Remove an object that the server has reported as gone: by a 404, or by a deletion without finalizers."""
-        self._tell(self._state.forgotten((namespace or "", name), uid))
+        self._report(self._state.forgotten((namespace or "", name), uid))
 
     def is_gone(self, namespace: str | None, name: str) -> bool:
         """Whether the server has reported the object of this name as deleted. A live read is then unnecessary."""
@@ -194,7 +194,7 @@ class Reflector(Generic[V]):
             _LOG.info("the API server now serves this kind", extra={"resource": self.resource.label})
             self._on_served_change(True)  # noqa: FBT003 - the callback's only argument
         for change in changes:
-            self._tell(change)
+            self._report(change)
         self.synced.set()
         return _MOMENT if brief else 0.0
 
@@ -215,7 +215,7 @@ class Reflector(Generic[V]):
                 async for event in events:
                     delivered = True
                     self._alive()
-                    self._tell(self._state.event(event))
+                    self._report(self._state.event(event))
         except ApiError as raised:
             error = raised
         settled = self._clock.monotonic() - begun >= _SETTLED
@@ -276,6 +276,6 @@ class Reflector(Generic[V]):
         if failed:
             self._on_failing()
 
-    def _tell(self, change: Change[V] | None) -> None:
+    def _report(self, change: Change[V] | None) -> None:
         if change is not None:
             self._on_change(change.key, change.old, change.new)

@@ -232,18 +232,18 @@ class Watches:
             following = asyncio.get_running_loop().create_task(
                 self._follow(reflector), name=f"follow {resource.label}"
             )
-            telling = asyncio.get_running_loop().create_task(
-                self._tell_when_synced(stream, running, reflector)
+            reporting = asyncio.get_running_loop().create_task(
+                self._report_when_synced(stream, running, reflector)
             )
             try:
                 await self._until_lost(stream, resource, lost)
             finally:
-                for task in (following, telling):
+                for task in (following, reporting):
                     task.cancel()
-                await asyncio.gather(following, telling, return_exceptions=True)
+                await asyncio.gather(following, reporting, return_exceptions=True)
             running.earlier |= reflector.last_known()
             running.reflector, running.served, running.denied = None, not lost.is_set(), None
-            self._tell(stream, running)
+            self._report(stream, running)
             if math.isinf(reflector.age):
                 # Discovery names the kind, but no list has succeeded. Without a pause, this loop would flood the server.
                 await self._clock.sleep_until(self._clock.monotonic() + _TRY_AGAIN)
@@ -297,7 +297,7 @@ class Watches:
         elif isinstance(reflector.failing, Forbidden) and reflector.failing_for >= _DENIED:
             running.denied = reflector.failing
         if (before is None) is not (running.denied is None):
-            self._tell(stream, running)
+            self._report(stream, running)
 
     def _change(self, stream: WatchSpec[V], key: Key, old: V | None, new: V | None) -> None:
         """Report a change. Log unexpected errors: one object must not stop the changes of the others."""
@@ -309,7 +309,7 @@ class Watches:
                 extra={"kind": stream.kind, "object": "/".join(filter(None, key))},
             )
 
-    async def _tell_when_synced(
+    async def _report_when_synced(
         self, stream: WatchSpec[Any], running: _Running, reflector: Reflector[Any]
     ) -> None:
         await reflector.synced.wait()
@@ -317,7 +317,7 @@ class Watches:
             key, old = running.earlier.popitem()
             if reflector.get(*key) is None:
                 self._change(stream, key, old, None)
-        self._tell(stream, running)
+        self._report(stream, running)
 
     async def _resolve(self, stream: WatchSpec[Any], running: _Running) -> Resource:
         fault: FivespotError
@@ -338,12 +338,12 @@ class Watches:
             if (served, str(fault)) != (running.served, str(running.fault)):
                 _LOG.warning("%s", fault)
                 running.served, running.fault = served, fault
-                self._tell(stream, running)
+                self._report(stream, running)
             # Not earlier: discovery caches for that long that a kind was not found.
             jitter = self._random.uniform(1.01, 1.2)
             await self._clock.sleep_until(self._clock.monotonic() + wait * jitter)
 
-    def _tell(self, stream: WatchSpec[Any], running: _Running) -> None:
+    def _report(self, stream: WatchSpec[Any], running: _Running) -> None:
         self._on_state(stream, frozenset(running.users))
 
 

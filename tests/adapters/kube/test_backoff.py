@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 from fivespot.adapters.kube.client.backoff import REQUEST, STREAM, WORK, Backoff, before_retry
 from fivespot.adapters.kube.client.errors import (
     ApiError,
-    Asked,
+    ApiRequest,
     Forbidden,
     Gone,
     NotFound,
@@ -17,7 +17,7 @@ from fivespot.adapters.kube.client.errors import (
     Unavailable,
 )
 
-GET = Asked("get", "pods", "ns", "p")
+GET = ApiRequest("get", "pods", "ns", "p")
 
 
 @given(st.integers(0, 10**9), st.integers(), st.sampled_from([REQUEST, STREAM, WORK]))

@@ -7,7 +7,7 @@ import pytest
 from fivespot.adapters.kube.client.errors import (
     AlreadyExists,
     ApiError,
-    Asked,
+    ApiRequest,
     Conflict,
     Forbidden,
     Gone,
@@ -19,8 +19,8 @@ from fivespot.adapters.kube.client.errors import (
     error_of,
 )
 
-GET = Asked("get", "machines.cluster.x-k8s.io", "ns", "m1")
-PATCH = Asked("patch", "nodes/status", None, "n1")
+GET = ApiRequest("get", "machines.cluster.x-k8s.io", "ns", "m1")
+PATCH = ApiRequest("patch", "nodes/status", None, "n1")
 
 
 def status(reason: str, **more: Any) -> dict[str, Any]:
@@ -116,7 +116,7 @@ def test_forbidden_request_names_the_permission_to_grant() -> None:
 
 
 def test_permission_names_group_and_sub_resource() -> None:
-    asked = Asked("patch", "machines.cluster.x-k8s.io/status", "ns", "m1")
+    asked = ApiRequest("patch", "machines.cluster.x-k8s.io/status", "ns", "m1")
     message = 'User "joe" cannot patch resource "machines/status" in API group "cluster.x-k8s.io" in the namespace "ns"'
     error = error_of(asked, 403, {"kind": "Status", "reason": "Forbidden", "message": message})
     assert 'on resource "machines/status" in API group "cluster.x-k8s.io" in namespace ns' in str(error)
@@ -131,7 +131,9 @@ def test_message_has_verb_object_and_reason_and_is_short() -> None:
 @pytest.mark.parametrize(
     ("asked", "sent", "unknown"), [(PATCH, True, True), (PATCH, False, False), (GET, True, False)]
 )
-def test_only_a_write_that_was_sent_has_an_unknown_outcome(asked: Asked, sent: bool, unknown: bool) -> None:
+def test_only_a_write_that_was_sent_has_an_unknown_outcome(
+    asked: ApiRequest, sent: bool, unknown: bool
+) -> None:
     error = Unavailable(asked, sent=sent, message="connection reset")
     assert error.outcome_unknown is unknown
     assert ("may have succeeded" in str(error)) is unknown

@@ -15,7 +15,7 @@ import pytest
 from fivespot.adapters.clock import SystemClock
 from fivespot.adapters.kube.client.errors import (
     ApiError,
-    Asked,
+    ApiRequest,
     Forbidden,
     Gone,
     KindNotServed,
@@ -27,14 +27,14 @@ from fivespot.adapters.kube.client.errors import (
 )
 from fivespot.adapters.kube.client.frames import WatchEvent
 from fivespot.adapters.kube.client.gateway import Gateway
-from fivespot.adapters.kube.client.http import Exchange
+from fivespot.adapters.kube.client.http import Transport
 from fivespot.adapters.kube.client.resources import CONFIG_MAPS, PODS
 from fivespot.adapters.kube.runtime.reflector import Reflector
 from fivespot.adapters.kube.runtime.watch_state import whole
 from tests.adapters.kube.scripted import Reply, Request, connected, scripted
 from tests.support.site.scenario import HandClock
 
-GET = Asked("get", "configmaps", "ns", "a")
+GET = ApiRequest("get", "configmaps", "ns", "a")
 
 
 def run(scenario: Coroutine[Any, Any, None]) -> None:
@@ -148,9 +148,9 @@ def test_silent_watch_is_ended() -> None:
 
     async def scenario() -> None:
         async with scripted(handler) as server, connected(server) as gateway:
-            exchange = Exchange(gateway._send, slots=None, bound=1000, server="x")
+            transport = Transport(gateway._send, slots=None, bound=1000, server="x")
             with pytest.raises(Unavailable, match="SocketTimeoutError"):
-                await exhausted(exchange.lines(GET, "/x", {}, 0.2))
+                await exhausted(transport.lines(GET, "/x", {}, 0.2))
 
     run(scenario())
 
@@ -163,9 +163,9 @@ def test_endless_response_is_cut_off() -> None:
 
     async def scenario() -> None:
         async with scripted(handler) as server, connected(server) as gateway:
-            exchange = Exchange(gateway._send, slots=None, bound=1000, server="x")
+            transport = Transport(gateway._send, slots=None, bound=1000, server="x")
             with pytest.raises(Unavailable, match="larger than 1000 bytes"):
-                await exchange.once(GET, "GET", "/x")
+                await transport.once(GET, "GET", "/x")
 
     run(scenario())
 

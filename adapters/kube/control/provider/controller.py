@@ -86,7 +86,7 @@ class ProviderController:
         self._gateway = gateway
         self._metrics = metrics or Metrics()
         self._clock = clock
-        self._asked = ClockRollback(clock)
+        self._rollback = ClockRollback(clock)
         self._kind = kind
         self._logic_of = of.read
         self._trusted_from = clock_trusted_from
@@ -167,7 +167,7 @@ class ProviderController:
     async def _look_back(self) -> None:
         """Requeue all objects each time the wall clock has been set back."""
         while True:
-            await self._asked.happened()
+            await self._rollback.happened()
             _LOG.warning(
                 "the clock was set back; computing all schedules again", extra={"kind": self._kind.name}
             )
@@ -241,7 +241,7 @@ class ProviderController:
             self._members.of(meta.namespace),
             meta.generation,
             stored,
-            self._asked.now(),
+            self._rollback.now(),
             query_history=self._queries.history(key),
             clock_trusted_from=self._trusted_from,
         )

@@ -154,7 +154,7 @@ class Elector:
 
     def _seen(self, record: Record | None) -> None:
         self._electing.seen(record, self._clock.monotonic())
-        self._tell()
+        self._report()
 
     async def _step(self) -> float:
         """Do the next step of the election. Return when the following one is due, on the monotonic clock."""
@@ -204,7 +204,7 @@ class Elector:
         else:
             self._fault = ""
             self._electing.written(write, read_lease(answer), self._clock.monotonic())
-            self._tell()
+            self._report()
 
     async def _put(self, write: Write) -> Object:
         body = lease_body(write.record, self._namespace, self._name)
@@ -223,7 +223,7 @@ class Elector:
             return
         await event_or_time(self._news, self._clock, until)
 
-    def _tell(self) -> None:
+    def _report(self) -> None:
         """Log a change of leader, and wake `won` if this process leads."""
         if self.leads():
             if not self._won.is_set():

@@ -18,7 +18,7 @@ from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, rule
 
 from fivespot.adapters.kube.client.discovery import Resolver
-from fivespot.adapters.kube.client.errors import ApiError, Asked, KindNotServed, NotFound, Unavailable
+from fivespot.adapters.kube.client.errors import ApiError, ApiRequest, KindNotServed, NotFound, Unavailable
 from fivespot.adapters.kube.client.resources import Object, Resource, group_path, group_version_path
 
 GROUPS = st.sampled_from(("a.example.com", ""))
@@ -42,7 +42,7 @@ class Server:
         self.asked[path] += 1
         await asyncio.sleep(0)
         if self.fails(path):
-            raise Unavailable(Asked("get", path))
+            raise Unavailable(ApiRequest("get", path))
         for group in {group for group, _, _ in self.served}:
             root = group_path(group)
             versions = self.versions(group)
@@ -51,7 +51,7 @@ class Server:
             for version in versions:
                 if path == f"{root}/{version}":
                     return {"resources": self.resources(group, version)}
-        raise NotFound(Asked("get", path))
+        raise NotFound(ApiRequest("get", path))
 
     def fails(self, path: str) -> bool:
         return self.failing == "all" or (self.failing == "versions" and path[-2:] in VERSIONS)
@@ -126,7 +126,9 @@ class Discovery(RuleBasedStateMachine):
             return await self.resolver.resolve(*wanted)
         except KindNotServed as error:
             # A response about another kind would be wrong.
-            return None if (error.group, error.kind) == wanted[:2] else ApiError(Asked("get", str(error)))
+            return (
+                None if (error.group, error.kind) == wanted[:2] else ApiError(ApiRequest("get", str(error)))
+            )
         except ApiError as error:
             return error
 

@@ -4,15 +4,15 @@ import asyncio
 
 import pytest
 
-from fivespot.adapters.kube.client.http import Precedence
+from fivespot.adapters.kube.client.http import UrgentGate
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
 
 def test_request_waits_until_urgent_work_ends() -> None:
     async def story(clock: VirtualClock) -> None:
-        precedence = Precedence()
-        with precedence.urgent():
-            request = asyncio.ensure_future(precedence.turn())
+        gate = UrgentGate()
+        with gate.urgent():
+            request = asyncio.ensure_future(gate.turn())
             await asyncio.sleep(0.05)
             assert not request.done()
         begun = clock.monotonic()
@@ -24,9 +24,9 @@ def test_request_waits_until_urgent_work_ends() -> None:
 
 def test_request_goes_on_when_urgent_work_takes_long() -> None:
     async def story(clock: VirtualClock) -> None:
-        precedence = Precedence()
-        with precedence.urgent():
-            await precedence.turn()
+        gate = UrgentGate()
+        with gate.urgent():
+            await gate.turn()
             assert clock.monotonic() == pytest.approx(1)
 
     run_virtually(story)
