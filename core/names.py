@@ -48,6 +48,8 @@ CALENDAR_DURING: Final = f"{MACHINE_GROUP}/calendar-during"
 
 # Annotations on a ScheduledMachine
 RECLAIM_RELEASE: Final = f"{MACHINE_GROUP}/reclaim-release"
+RECLAIM_HOLD: Final = f"{MACHINE_GROUP}/reclaim-hold"
+"""A copy of the hold after a reclaim. Unlike status, it survives a restore and `clusterctl move`."""
 OVERRIDE: Final = f"{MACHINE_GROUP}/override"
 
 # Label on the two schedules of an override of the first release
@@ -68,6 +70,8 @@ NODE_MACHINE: Final = f"{CAPI_GROUP}/machine"
 NODE_CLUSTER_NAMESPACE: Final = f"{CAPI_GROUP}/cluster-namespace"
 K0SMOTRON_MACHINE: Final = "k0smotron.io/machine-name"
 """Label on a Node: the CAPI Machine for which k0smotron started the kubelet. A Node has it from its creation."""
+K0SMOTRON_FINALIZER: Final = "remotemachine.k0smotron.io/finalizer"
+K0SMOTRON_POOLED_KIND: Final = "PooledRemoteMachine"
 
 DRAIN: Final = f"{CAPI_GROUP}/drain"
 """Label on a pod: a drain leaves pods with the value `skip` on the Node."""

@@ -129,7 +129,7 @@ def _list(world: World, target: Target, content: Content) -> tuple[int, Object]:
 
 def _create(world: World, target: Target, content: Content) -> tuple[int, Object]:
     body = _known(target, content, _body(target, content))
-    return 201, shown(target, writing.create(world, target, body))
+    return 201, shown(target, writing.create(world, target, body, dry_run="dryRun" in content.query))
 
 
 def _update(world: World, target: Target, content: Content) -> tuple[int, Object]:

@@ -24,7 +24,7 @@ _QUERY = {
         "sendInitialEvents",
         "resourceVersionMatch",
     },
-    "create": _WRITING,
+    "create": {*_WRITING, "dryRun"},
     "update": _WRITING,
     "patch": {*_WRITING, "force"},
     "delete": set[str](),
@@ -85,6 +85,8 @@ def asked(method: str, raw_path: str, query: Mapping[str, str]) -> Asked:
     verb = _verb(method, name, query)
     if unknown := set(query) - _QUERY[verb]:
         raise NotUnderstood(f"{verb} with {', '.join(sorted(unknown))} in the query")
+    if "dryRun" in query and (subresource or query["dryRun"] != "All"):
+        raise NotUnderstood("this dry run")
     return Asked(
         verb=verb,
         group=group,

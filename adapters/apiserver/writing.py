@@ -25,7 +25,7 @@ from fivespot.adapters.apiserver.world import Target, World
 _ALPHABET = "bcdfghjklmnpqrstvwxz2456789"
 
 
-def create(world: World, target: Target, body: Object) -> Object:
+def create(world: World, target: Target, body: Object, *, dry_run: bool = False) -> Object:
     """POST: create an object, and return it as stored."""
     item = typed(target, body)
     metadata = item["metadata"]
@@ -36,7 +36,7 @@ def create(world: World, target: Target, body: Object) -> Object:
         raise Refused(500, "", "resourceVersion should not be set on objects to be created")
     item = {**item, "metadata": {**metadata, "name": name} if name else metadata}
     target = replace(target, name=name)
-    return _create(world, target, item)
+    return _create(world, target, item, dry_run=dry_run)
 
 
 def put(world: World, target: Target, body: Object) -> tuple[Object, bool]:
@@ -106,7 +106,7 @@ def typed(target: Target, body: Object) -> Object:
     return schemas.shaped(kind, target.version, {**item, "metadata": metadata})
 
 
-def _create(world: World, target: Target, item: Object) -> Object:
+def _create(world: World, target: Target, item: Object, *, dry_run: bool = False) -> Object:
     kind = target.kind
     _admit(world, target)
     metadata = {key: value for key, value in item["metadata"].items() if key not in SYSTEM}
@@ -122,6 +122,8 @@ def _create(world: World, target: Target, item: Object) -> Object:
     if (taken := world.store.get(kind.label, target.key)) is not None:
         going = bool(taken["metadata"].get("deletionTimestamp"))
         raise already_exists(kind.group, kind.plural, target.name, going=going)
+    if dry_run:
+        return item
     stored = world.store.put(kind.label, target.key, item)
     if kind is CRD:
         definitions.defined(world, target, stored)

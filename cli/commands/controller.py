@@ -73,6 +73,17 @@ def command() -> None:
     help="If a provider's answer changes for the third time within this window, ignore the provider until its answer has been "
     "the same for as long. Changes that the provider announced do not count. 0s turns this off.",
 )
+@click.option(
+    "--replace-after",
+    type=SPAN,
+    metavar="DURATION",
+    default="5m",
+    show_default=True,
+    envvar="FIVESPOT_REPLACE_AFTER",
+    show_envvar=True,
+    help="Replace a Machine that has not joined if its provider has reported a failure for this long. The time doubles with "
+    "each replacement, up to 1h.",
+)
 @cap_option("--max-provisioning", "How many machines may join at the same time, in all clusters together.")
 @cap_option("--max-provisioning-per-cluster", "How many machines may join one cluster at the same time.")
 @cap_option(
@@ -88,6 +99,7 @@ def run(
     force_finalizer_on_timeout: bool,
     workers: int,
     unsteady_window: timedelta,
+    replace_after: timedelta,
     max_provisioning: int | None,
     max_provisioning_per_cluster: int | None,
     max_draining: int | None,
@@ -124,7 +136,9 @@ def run(
             running.gateway,
             SystemClock(),
             policy=Policy(
-                force_finalizer_on_timeout=force_finalizer_on_timeout, unsteady_window=unsteady_window
+                force_finalizer_on_timeout=force_finalizer_on_timeout,
+                unsteady_window=unsteady_window,
+                replace_after=max(replace_after, timedelta(seconds=1)),
             ),
             allowed=allowed,
             allow_local_child=allow_local_child,

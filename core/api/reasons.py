@@ -18,6 +18,9 @@ RECLAIM_HONOURED: Final = "ReclaimHonoured"
 STATUS_STORED: Final = "StatusStored"
 HOST_UNIQUE: Final = "HostUnique"
 AGENT_PROJECTED: Final = "AgentProjected"
+SPEC_ACCEPTED: Final = "SpecAccepted"
+HOST_RESET: Final = "HostReset"
+PROGRESSING: Final = "Progressing"
 
 CONDITION_TYPES: Final[Mapping[str, str]] = {
     READY: "whether the machine is Active with a Ready Node; if not, the reason says why",
@@ -30,6 +33,9 @@ CONDITION_TYPES: Final[Mapping[str, str]] = {
     AGENT_PROJECTED: "whether the node agent's ConfigMap and label are in the child cluster; only with `killIfCommands`",
     RECLAIM_HONOURED: "False while a reclaim request is on a Node whose machine has no emergency path",
     HOST_UNIQUE: "False while another ScheduledMachine has the same host",
+    SPEC_ACCEPTED: "whether the API server accepts the three objects of the machine in a strict dry run",
+    HOST_RESET: "False after the removal of a host that could not be reached, until it joins again",
+    PROGRESSING: "only during a wait: True for its first ten minutes, then False with the cause and a command",
     STATUS_STORED: "False while the API server drops fields of this status",
 }
 
@@ -80,6 +86,13 @@ RECLAIM_NOT_ENABLED: Final = "ReclaimNotEnabled"
 FINALIZER_CLEANUP_TIMED_OUT: Final = "FinalizerCleanupTimedOut"
 CRD_OUTDATED: Final = "CRDOutdated"
 HOST_SHARED: Final = "HostShared"
+HOST_UNREACHABLE: Final = "HostUnreachable"
+MACHINE_UNHEALTHY: Final = "MachineUnhealthy"
+DRY_RUN_PASSED: Final = "DryRunPassed"
+DRY_RUN_REFUSED: Final = "DryRunRefused"
+DRY_RUN_UNANSWERED: Final = "DryRunUnanswered"
+UNKNOWN_FIELDS: Final = "UnknownFields"
+STALLED: Final = "Stalled"
 
 # Reasons of Events alone
 RAPID_RE_RECLAIM: Final = "RapidReReclaim"
@@ -138,7 +151,7 @@ REASONS: Final[Mapping[str, str]] = {
     MACHINE_READY: "the Node is Ready",
     PROVISIONING: "the machine is being created, or its Node has not joined yet",
     PROVISIONING_TIMED_OUT: "no Node after 15 minutes; the host is off or unreachable, or its Node has no provider id",
-    MACHINE_CREATION_FAILED: "an object could not be created, or the Machine reports a terminal failure",
+    MACHINE_CREATION_FAILED: "an object could not be created, or its provider reports a failure",
     MACHINE_MISSING: "the Machine was deleted, but not by 5-Spot; it is created again",
     MACHINE_DELETED: "the Machine is being deleted, or does not exist",
     MACHINE_DELETION_FAILED: "an object could not be deleted",
@@ -181,6 +194,13 @@ REASONS: Final[Mapping[str, str]] = {
     FINALIZER_CLEANUP_TIMED_OUT: "a removal takes too long; the message names what it waits for",
     HOST_SHARED: "two ScheduledMachines have the same host; the message names the other one",
     CRD_OUTDATED: "the installed CRD of ScheduledMachine is older than the controller; the message has the command",
+    HOST_UNREACHABLE: "the host did not answer when its Machine was deleted, so it has probably missed its reset",
+    MACHINE_UNHEALTHY: "a MachineHealthCheck asks for the remediation of the Machine; it is replaced",
+    DRY_RUN_PASSED: "the API server would create the three objects",
+    DRY_RUN_REFUSED: "the API server would refuse an object; the controller tries to create it all the same",
+    DRY_RUN_UNANSWERED: "the dry run got no answer; it blocks nothing, and is repeated",
+    UNKNOWN_FIELDS: "`bootstrapSpec.spec` or `infrastructureSpec.spec` has a field that its kind does not know",
+    STALLED: "a wait has lasted for ten minutes; the message has the cause and a command",
     RAPID_RE_RECLAIM: "reclaimed for the third time within ten minutes",
     RECLAIM_REQUEST_STALE: "a reclaim request from before this machine existed was cleared",
     NODE_RETURNED: "a Node came back without its Machine; it is cordoned, drained and deleted",

@@ -448,6 +448,20 @@ class LastJoin:
     joined_at: datetime | None = prop("When its Node was Ready.", default=None)
 
 
+@attrs.frozen(kw_only=True)
+class SpecCheck:
+    """The strict dry run of the three objects that the spec describes."""
+
+    digest: str = prop("Identifies the parts of the spec that the objects are made of.", default="")
+    lenient: bool | None = prop(
+        "true if these parts are unchanged since a release without this check. Unknown fields then only cause a warning.",
+        default=None,
+    )
+    reason: str | None = prop("The result, as in the condition SpecAccepted.", default=None)
+    message: str | None = prop("What the API server has objected to.", default=None)
+    checked_at: datetime | None = prop("When a dry run that did not pass was made.", default=None)
+
+
 class Decider(Enum):
     """The values of `status.decidedBy`."""
 
@@ -508,6 +522,7 @@ class ScheduledMachineStatus:
         default=None,
     )
     spot_schedule: SpotScheduleStatus | None = prop("The provider's answer.", default=None)
+    spec_check: SpecCheck | None = prop("The dry run of the spec.", default=None)
     shutdown: Shutdown | None = prop("A removal in progress.", default=None)
     reclaim: Reclaim | None = prop("An emergency reclaim.", default=None)
     provisioning: Provisioning | None = prop(

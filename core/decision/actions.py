@@ -35,6 +35,8 @@ class Part(Enum):
     NODE = "node"
     LAST_NODE = "last_node"
     VOLUMES = "volumes"
+    SPEC_CHECK = "spec_check"
+    POOLED_HOST = "pooled_host"
 
 
 @attrs.frozen(kw_only=True)
@@ -52,6 +54,24 @@ class RemoveFinalizer:
 
 
 @attrs.frozen(kw_only=True)
+class CopyHold:
+    """Set the annotation of the ScheduledMachine that has a copy of its hold; None removes it."""
+
+    resource_version: str
+    text: str | None
+
+
+@attrs.frozen(kw_only=True)
+class UnblockDeletion:
+    """Let the deletion of the infrastructure object finish: set its finalizers, or the Secret with its SSH key."""
+
+    target: ObjectReference
+    resource_version: str
+    finalizers: tuple[str, ...] | None = None
+    ssh_key: str | None = None
+
+
+@attrs.frozen(kw_only=True)
 class AdoptOwner:
     """Make the ScheduledMachine the owner of an object without one, or correct the owner's uid after a restore."""
 
@@ -62,11 +82,15 @@ class AdoptOwner:
 
 @attrs.frozen(kw_only=True)
 class Create:
-    """Create one of the three objects by POST. If the name is taken: success if that object is ours, else a conflict."""
+    """Create one of the three objects by POST. If the name is taken: success if that object is ours, else a conflict.
+
+    With `strict`, the API server refuses unknown fields instead of dropping them.
+    """
 
     role: Role
     manifest: Mapping[str, Any] = attrs.field(eq=False)
     name: str
+    strict: bool = False
 
 
 @attrs.frozen(kw_only=True)
@@ -159,11 +183,12 @@ class EvictPod:
 
 @attrs.frozen(kw_only=True)
 class DeletePod:
-    """Delete a pod with grace period 0, because the owner needs the host now."""
+    """Delete a pod with the shortest grace period that its kubelet understands, because the owner needs the host now."""
 
     namespace: str
     name: str
     uid: str
+    grace_seconds: int = 0
 
 
 @attrs.frozen(kw_only=True)
@@ -191,7 +216,15 @@ NO_REQUEST: Final[Mapping[str, None]] = dict.fromkeys(
 """The change of annotations that removes a reclaim request from a Node."""
 
 ManagementAction: TypeAlias = (
-    AddFinalizer | RemoveFinalizer | AdoptOwner | Create | Delete | AnnotateMachine | LabelMachine
+    AddFinalizer
+    | RemoveFinalizer
+    | CopyHold
+    | UnblockDeletion
+    | AdoptOwner
+    | Create
+    | Delete
+    | AnnotateMachine
+    | LabelMachine
 )
 """Actions in the management cluster. All others are in the child cluster."""
 Action: TypeAlias = (
@@ -211,7 +244,7 @@ Action: TypeAlias = (
 
 UPKEEP: Final = (
     AddFinalizer, AdoptOwner, AnnotateMachine, LabelMachine, Cordon, Uncordon, SetTaints,
-    WriteAgentConfig, DeleteAgentConfig, LabelNode,
+    WriteAgentConfig, DeleteAgentConfig, LabelNode, CopyHold,
 )  # fmt: skip
 """Actions whose effect is recorded on the object itself, so that status need not be stored first."""
 
@@ -253,6 +286,7 @@ class Decision:
         events: the Events to emit after the status was written.
         wake_at: when to requeue the machine, because time alone could change the decision; None for never.
         confirm: parts to read live before `decide` is called again. If there are any, the decision has no actions.
+        check_spec: whether to make a dry run of the spec when no other work waits, and to decide again with its result.
     """
 
     status: ScheduledMachineStatus
@@ -261,6 +295,7 @@ class Decision:
     events: tuple[Event, ...] = ()
     wake_at: datetime | None = None
     confirm: tuple[Part, ...] = ()
+    check_spec: bool = False
 
     @property
     def only_annotates(self) -> bool:

@@ -8,6 +8,7 @@ from fivespot.core.api.common import ObjectReference
 from fivespot.core.api.scheduled_machine import (
     Decider,
     ScheduledMachineStatus,
+    SpecCheck,
     SpotScheduleStatus,
 )
 from fivespot.core.decision import reclaim as reclaims
@@ -33,6 +34,7 @@ from fivespot.core.decision.ownership import (
     only_ours,
 )
 from fivespot.core.decision.policy import Policy
+from fivespot.core.decision.spec_check import current_check
 from fivespot.core.decision.verdict import Effective, Verdict, effective, spot_schedule, verdict_of
 from fivespot.core.names import PAUSED
 
@@ -50,6 +52,8 @@ class ReconcileContext:
         foreign: the roles of objects that are not ours.
         cluster: the Cluster; None if it does not exist or could not be read.
         paused_by: what pauses this machine, for a message; None if nothing does.
+        joined: `node`, or a Node that names this machine and has no provider id.
+        spec_check: the new `status.specCheck`.
     """
 
     obs: Observation
@@ -71,6 +75,8 @@ class ReconcileContext:
     foreign: tuple[Role, ...]
     cluster: ClusterView | None
     paused_by: str | None
+    joined: NodeView | None
+    spec_check: SpecCheck | None
 
     @property
     def removal_time(self) -> datetime:
@@ -103,7 +109,7 @@ class ReconcileContext:
     @property
     def mark(self) -> str:
         """The value of our cordon mark on a Node."""
-        return f"{self.machine.metadata.namespace}/{self.machine.metadata.name}"
+        return self.machine.metadata.key
 
 
 def context_of(obs: Observation, now: datetime, policy: Policy) -> ReconcileContext:
@@ -185,6 +191,8 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> ReconcileCont
         foreign=tuple(foreign),
         cluster=cluster,
         paused_by=_paused_by(machine, seen, cluster),
+        joined=value_of(joined),
+        spec_check=current_check(obs, seen),
     )
 
 

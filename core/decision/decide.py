@@ -6,7 +6,7 @@ from typing import Final
 import attrs
 
 from fivespot.core.api.common import Metadata
-from fivespot.core.api.scheduled_machine import ScheduledMachineStatus, Shutdown
+from fivespot.core.api.scheduled_machine import Manner, ScheduledMachineStatus, Shutdown
 from fivespot.core.decision import verdict as verdicts
 from fivespot.core.decision.actions import (
     UPKEEP,
@@ -19,13 +19,17 @@ from fivespot.core.decision.actions import (
     Severity,
 )
 from fivespot.core.decision.context import ReconcileContext, context_of
+from fivespot.core.decision.down.finalize import is_orphaned
 from fivespot.core.decision.down.removal import plan_down
-from fivespot.core.decision.knowledge import Present
+from fivespot.core.decision.hold_copy import copy_hold, restored_hold
+from fivespot.core.decision.knowledge import Absent, Present
+from fivespot.core.decision.leftovers.stray_nodes import with_stray_nodes_cordoned
 from fivespot.core.decision.observation import Observation, owned_by
 from fivespot.core.decision.ownership import has_no_controller, reference
 from fivespot.core.decision.plan import Plan, best_effort, required
 from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
 from fivespot.core.decision.reclaim import hold_until
+from fivespot.core.decision.spec_check import next_check
 from fivespot.core.decision.status.report import report
 from fivespot.core.decision.up.provisioning import plan_up
 from fivespot.core.instant import later, require_aware
@@ -33,7 +37,7 @@ from fivespot.core.names import FINALIZER
 
 _REPORTS: Final = frozenset(
     {"phase", "ready", "in_schedule", "message", "observed_generation", "conditions"}
-    | {"next_activation", "next_cleanup", "next_transition", "last_join", "failed_joins"}
+    | {"next_activation", "next_cleanup", "next_transition", "last_join", "failed_joins", "spec_check"}
 )
 """Status fields that only report. Their new values need not be stored before the actions."""
 _RELIED_ON: Final = tuple(
@@ -65,10 +69,30 @@ def decide(observation: Observation, now: datetime, policy: Policy = DEFAULT_POL
     if first and observation.failure is None:
         # Correct owner references first: the garbage collector deletes an object if no owner has the uid that it names.
         return Decision(status=status, groups=first)
+    copy = None if meta.deleting or _frees_host_now(context) else copy_hold(context)
+    if copy is not None and copy.text is None:
+        # Only the annotation has a hold: status has lost it, or it is released.
+        if (hold := restored_hold(context)) is not None:
+            return Decision(status=attrs.evolve(status, reclaim=hold))
+        if observation.failure is None:
+            return Decision(status=status, groups=(best_effort(copy),))
     plan = plan_up(context) if context.target.up else plan_down(context)
+    if not is_orphaned(context):
+        plan = with_stray_nodes_cordoned(context, plan)
     if plan.confirm:
         return Decision(status=status, confirm=plan.confirm)
-    return _to_decision(context, plan, first)
+    decision = _to_decision(context, plan, first)
+    # The copy waits for a step that writes no status: each of the two writes needs the present resourceVersion.
+    if copy is None or decision.status != status:
+        return decision
+    return attrs.evolve(decision, groups=(*decision.groups, best_effort(copy)))
+
+
+def _frees_host_now(context: ReconcileContext) -> bool:
+    """Whether an urgent removal has yet to delete the Machine. No bookkeeping may delay that."""
+    if context.target.manner is not Manner.NOW or isinstance(context.capi, Absent):
+        return False
+    return not isinstance(context.capi, Present) or not context.capi.value.metadata.deleting
 
 
 def _to_decision(context: ReconcileContext, plan: Plan, first: tuple[Group, ...]) -> Decision:
@@ -81,12 +105,14 @@ def _to_decision(context: ReconcileContext, plan: Plan, first: tuple[Group, ...]
     # Save a write if the object is about to be deleted.
     quiet = plan.clear and context.machine.metadata.deleting and context.obs.failure is None
     status = context.status if quiet else made.status
+    check_at = next_check(context.obs, context.spec_check, context.now, wanted=context.target.up)
     return Decision(
         status=status,
         intent=_store_status_first(context, plan, status, made.events),
         groups=first + plan.groups if first else plan.groups,
         events=() if quiet else made.events,
-        wake_at=_earliest(context, plan, made.wakes),
+        wake_at=_earliest(context, plan, (*made.wakes, check_at)),
+        check_spec=check_at is not None and check_at <= context.now,
     )
 
 

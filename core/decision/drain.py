@@ -4,13 +4,14 @@ Mirror pods of static pods, DaemonSet pods, and finished pods that are not being
 pods that are left disappear with their Node, after the host was stopped.
 """
 
+import re
 from collections.abc import Collection, Mapping, Sequence
 from datetime import datetime, timedelta
 from typing import Final
 
 import attrs
 
-from fivespot.core.decision.actions import EvictPod
+from fivespot.core.decision.actions import DeletePod, EvictPod
 from fivespot.core.decision.observation import BlockedEviction, NodeView, PodView, ReturningPods
 from fivespot.core.instant import later
 
@@ -117,6 +118,19 @@ def _eviction(pod: PodView, seconds_left: int | None) -> EvictPod:
     return EvictPod(
         namespace=pod.namespace, name=pod.name, uid=pod.uid, grace_seconds=seconds_left if capped else None
     )
+
+
+def forced_deletion(pod: PodView | EvictPod, node: NodeView) -> DeletePod:
+    """Return the action that stops a pod at once.
+
+    A kubelet before 1.31 takes the grace period 0 for a missing one, and grants the pod's own (kubernetes#120449). It gets 1 second
+    instead. No deletion with 0 may follow: on a busy host, it would replace the first one.
+    """
+    version = re.match(r"v?(\d{1,4})\.(\d{1,4})", node.kubelet_version)
+    understood = version is not None and (int(version[1]), int(version[2])) >= (1, 31)
+    # Every kubelet reports a version, so a Node without one runs no containers.
+    grace = 0 if understood or not node.kubelet_version else 1
+    return DeletePod(namespace=pod.namespace, name=pod.name, uid=pod.uid, grace_seconds=grace)
 
 
 def owner_of(pod: PodView) -> str:

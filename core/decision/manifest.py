@@ -9,6 +9,7 @@ import contextlib
 import functools
 import hashlib
 import json
+import sys
 from collections.abc import Mapping
 from ipaddress import ip_address
 from typing import Any, Final
@@ -58,6 +59,12 @@ def made_of(spec: ScheduledMachineSpec) -> str:
     return " ".join(f"{name}={_digest(value)}" for name, value in fields)
 
 
+def spec_digest(spec: ScheduledMachineSpec, origin: str) -> str:
+    """Return a digest of all that the user writes into the three objects; `origin` has the digests of `made_of`."""
+    template = spec.machine_template or EmbeddedMetadata()
+    return sys.intern(_digest([origin, template.labels, template.annotations]))
+
+
 def _content(embedded: EmbeddedTemplate) -> list[Any]:
     meta = embedded.metadata
     return [embedded.api_version, embedded.kind, meta.labels, meta.annotations, embedded.spec]
@@ -101,17 +108,17 @@ def _digests(text: str) -> dict[str, str]:
 
 
 def creations(
-    machine: Metadata, spec: ScheduledMachineSpec, origin: str, capi_version: str
+    machine: Metadata, spec: ScheduledMachineSpec, origin: str, capi_version: str, *, strict: bool = True
 ) -> tuple[Create, Create, Create]:
     """Return the actions that create bootstrap, infrastructure and Machine, in this order.
 
-    `origin` has the digests of `made_of`.
+    `origin` has the digests of `made_of`. `strict` applies to the two objects whose fields the user writes.
     """
     bootstrap = _dependent(machine, spec, spec.bootstrap_spec, _only(origin, _BOOTSTRAP))
     infrastructure = _dependent(machine, spec, spec.infrastructure_spec, _only(origin, _INFRASTRUCTURE))
     return (
-        Create(role=Role.BOOTSTRAP, name=machine.name, manifest=bootstrap),
-        Create(role=Role.INFRASTRUCTURE, name=machine.name, manifest=infrastructure),
+        Create(role=Role.BOOTSTRAP, name=machine.name, manifest=bootstrap, strict=strict),
+        Create(role=Role.INFRASTRUCTURE, name=machine.name, manifest=infrastructure, strict=strict),
         Create(role=Role.MACHINE, name=machine.name, manifest=_machine(machine, spec, capi_version, origin)),
     )
 

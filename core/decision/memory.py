@@ -5,12 +5,14 @@ from typing import Final
 
 import attrs
 
+from fivespot.core.api.scheduled_machine import SpecCheck
 from fivespot.core.decision.actions import Decision
 from fivespot.core.decision.drain import DrainHistory
 from fivespot.core.decision.knowledge import Absent, Known, Present, value_of
 from fivespot.core.decision.observation import BlockedEviction, Failure, Observation, PodView
 from fivespot.core.decision.outcome import Outcome
 from fivespot.core.decision.ownership import is_ours
+from fivespot.core.decision.spec_check import is_news
 from fivespot.core.decision.status.pruned import Pruned
 from fivespot.core.instant import STEERING
 
@@ -27,6 +29,7 @@ class Memory:
         tries: reconciles in a row in which an eviction was refused.
         stale_since: when the provider's answer was first seen to be about an older spec.
         provider_id: that of our last CAPI Machine.
+        spec_check: the last dry run, until status has it.
     """
 
     failure: Failure | None = None
@@ -36,6 +39,7 @@ class Memory:
     status_written_at: datetime | None = None
     stale_since: datetime | None = None
     waiting_since: float | None = None
+    spec_check: SpecCheck | None = None
     pruned: Pruned | None = None
     provider_id: str = ""
     clock_origin: datetime | None = None
@@ -55,11 +59,14 @@ class Memory:
         capi = value_of(obs.capi_machine)
         if capi is not None and is_ours(capi.metadata, obs.machine.metadata, None):
             self.provider_id = capi.provider_id or self.provider_id
+        if self.spec_check is not None and not is_news(self.spec_check, obs.machine):
+            self.spec_check = None
         set_by = self._clock_set_by(now, monotonic, removing=obs.machine.status.shutdown is not None)
         pods = self._with_evictions(obs.pods, now - set_by)
         return attrs.evolve(
             obs,
             pods=pods,
+            spec_check=Present(self.spec_check) if self.spec_check is not None else Absent(),
             former_provider_id=self.provider_id,
             blocked=self.blocked,
             returning=self.drain.returning,

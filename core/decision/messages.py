@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from fivespot.core.api.kinds import INSTALL_CRDS
-from fivespot.core.names import DRAIN
+from fivespot.core.names import DRAIN, RECLAIM_HOLD
 from fivespot.core.text import counted, listed
 
 # What decides whether the machine is wanted
@@ -125,6 +125,14 @@ def machine_failed(machine: str, failure: str) -> str:
     return f"Machine {machine} has failed: {failure}"
 
 
+def provider_error(kind: str, error: str) -> str:
+    return f"the {kind} reports {error}"
+
+
+def replacing_unhealthy(machine: str, why: str) -> str:
+    return f"replacing Machine {machine}, which has failed its MachineHealthCheck: {why}"
+
+
 def replacing_machine(machine: str, fields: Sequence[str]) -> str:
     return f"replacing Machine {machine}: {_spec(fields)} changed before its host joined"
 
@@ -139,6 +147,27 @@ def _spec(fields: Sequence[str]) -> str:
 
 def adopted(machine: str) -> str:
     return f"adopted Machine {machine}, which was missing from status"
+
+
+# The dry run of the spec
+
+DRY_RUN_PASSED: Final = "the API server accepts the objects of this machine"
+NOTHING_IS_CREATED: Final = "; until then, nothing is created"
+JOINS_UNTIL_EDITED: Final = (
+    "; the spec is older than this check, so the machine still joins, until the spec is edited"
+)
+
+
+def unknown_fields(fields: Sequence[str]) -> str:
+    return f"the provider does not know {listed(fields, 10)}: correct the spelling or the apiVersion (kubectl explain lists the fields)"
+
+
+def dry_run_refused(errors: Sequence[str]) -> str:
+    return f"a dry run shows that the machine cannot be created: {'; '.join(errors)}"
+
+
+def dry_run_unanswered(error: str) -> str:
+    return f"the spec is not checked, because its dry run got no answer: {error}"
 
 
 # The Node of the machine
@@ -170,7 +199,6 @@ def node_not_in_cluster(machine: str, node: str) -> str:
 
 
 TAINTS_WAIT_FOR_NODE: Final = "the taints are set as soon as the Node exists"
-TAINTS_WAIT_FOR_READY: Final = "the taints are set as soon as the Node is Ready"
 TAINTS_WAIT_FOR_PAUSE: Final = "the taints are set after the pause"
 SETTING_TAINTS: Final = "setting the taints"
 
@@ -285,6 +313,10 @@ def stuck(command: str) -> str:
     return f". If this does not end, check the host. To delete this ScheduledMachine anyway: {command}"
 
 
+def host_unreachable(node: str) -> str:
+    return f"Node {node} was unreachable at its removal, so its kubelet may start again until the next join resets the host"
+
+
 def removing_unrecorded(machine: str) -> str:
     return f"removing Machine {machine}, which was missing from status"
 
@@ -312,7 +344,32 @@ def last_node_unreadable(why: str) -> str:
     return f"could not check whether its last Node still exists: {why}"
 
 
+# What to do if a wait does not end. These are sentences of their own
+
+RUN_DOCTOR: Final = "To find the cause: 5spot doctor"
+
+
+def describe_machine(namespace: str, name: str) -> str:
+    return f"To find the cause: kubectl describe machine.cluster.x-k8s.io -n {namespace} {name}"
+
+
+def delete_node(node: str) -> str:
+    return f"To remove the Node together with its pods, run in the child cluster: kubectl delete node {node}"
+
+
+def held_by_finalizers(what: str, finalizers: Sequence[str], ssh_key: str, command: str) -> str:
+    secret = f", and does the SSH Secret {ssh_key} exist" if ssh_key else ""
+    return f"{what} still has the finalizer {listed(finalizers)}: does its controller run{secret}? If you have cleaned the host up yourself: {command}"
+
+
+def remove_finalizers(resource: str, namespace: str, name: str) -> str:
+    patch = '{"metadata":{"finalizers":null}}'
+    return f"kubectl patch {resource} -n {namespace} {name} --type merge -p '{patch}'"
+
+
 # Reclaims
+
+HOLD_UNREADABLE: Final = f"the annotation {RECLAIM_HOLD} has no reason that can be read"
 
 
 def reclaim_in_progress(reason: str | None) -> str:

@@ -18,6 +18,7 @@ from fivespot.core.api.scheduled_machine import (
     ScheduledMachineStatus,
     ScheduleReference,
     SecretKeyReference,
+    SpecCheck,
 )
 from fivespot.core.decision.knowledge import Absent, Known
 from fivespot.core.deprecated.fields import DeprecatedObservationFields, kind_of_phrase
@@ -67,6 +68,7 @@ class MachineView:
     """The ScheduledMachine. `spec` is None if it is invalid; then `problems` says why.
 
     `made_of` has digests of the fields that a machine is created from, and `host` its address and port (`manifest.py`).
+    `digest` changes when the spec needs a new dry run.
     """
 
     metadata: Metadata
@@ -76,6 +78,7 @@ class MachineView:
     problems: tuple[InvalidSpec, ...] = ()
     made_of: str = ""
     host: str = ""
+    digest: str = ""
 
 
 @attrs.frozen(kw_only=True)
@@ -113,7 +116,9 @@ class CapiMachineView:
     """The CAPI Machine.
 
     Attributes:
-        failure: the terminal failure reason; empty if there is none.
+        failure: the failure that Cluster API has copied from a provider; empty if there is none. It is never cleared.
+        unhealthy: why a MachineHealthCheck asks us to replace the Machine; empty if none does.
+        bootstrapped: whether it names its bootstrap data. No provider touches a host before that.
         paused_condition: whether Cluster API reports `Paused=True`.
         node_name: the name in `status.nodeRef`; empty if there is none yet.
     """
@@ -127,15 +132,43 @@ class CapiMachineView:
     node_name: str = ""
     failure: str = ""
     paused_condition: bool = False
+    unhealthy: str = ""
+    bootstrapped: bool = False
+
+
+@attrs.frozen(kw_only=True)
+class HostAccess:
+    """How k0smotron reaches a host.
+
+    Attributes:
+        ssh_key: the name of the Secret.
+        pooled: whether the host comes from a pool.
+        addressed: whether there is an address, or a job that provisions without one.
+    """
+
+    ssh_key: str = ""
+    pooled: bool = False
+    addressed: bool = False
 
 
 @attrs.frozen(kw_only=True)
 class DependentView:
-    """A bootstrap or infrastructure object."""
+    """A bootstrap or infrastructure object.
+
+    Attributes:
+        done: whether its provider has delivered: the bootstrap data, or a provider id.
+        failure: the failure that its provider reports now; empty if there is none.
+        warning: an error that only a condition reports. It may pass, so it is shown, and decides nothing.
+        access: only for a RemoteMachine whose deletion waits for k0smotron.
+    """
 
     metadata: Metadata
     api_version: str
     kind: str
+    done: bool = False
+    failure: str = ""
+    warning: str = ""
+    access: HostAccess | None = None
 
 
 @attrs.frozen(kw_only=True)
@@ -164,6 +197,7 @@ class NodeView:
     labels: Mapping[str, str] = NO_TEXTS
     annotations: Mapping[str, str] = NO_TEXTS
     volumes_attached: tuple[str, ...] = ()
+    kubelet_version: str = ""
 
 
 @attrs.frozen(kw_only=True)
@@ -286,6 +320,10 @@ class Observation(DeprecatedObservationFields):
         status_written_at: when this process last wrote the status; None if it has not.
         clock_set_by: how far the wall clock was changed since this process first saw the removal in progress.
         pruned_fields: the status fields that the API server dropped at the last write.
+        unclaimed_nodes: all Nodes that name this machine, and whose provider id no CAPI Machine has.
+        spec_check: a dry run that status does not have yet; absent without one. None if the caller makes no dry runs.
+        pooled_host: the host that a pool has reserved for the machine; None until a decision asks for it.
+        machine_confirmed: whether `capi_machine` was read live for this decision.
     """
 
     machine: MachineView
@@ -312,6 +350,10 @@ class Observation(DeprecatedObservationFields):
     status_written_at: datetime | None = None
     clock_set_by: timedelta = timedelta()
     pruned_fields: tuple[str, ...] = ()
+    unclaimed_nodes: tuple[NodeView, ...] = ()
+    spec_check: Known[SpecCheck] | None = None
+    pooled_host: Known[HostAccess] | None = None
+    machine_confirmed: bool = False
 
 
 def owned_by(metadata: Metadata, machine: Metadata) -> OwnerReference | None:

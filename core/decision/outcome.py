@@ -5,9 +5,10 @@ import attrs
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.observation import AGENT_STEP, BlockedEviction, StepKind
 from fivespot.core.errors import FivespotError
+from fivespot.core.names import RECLAIM_HOLD
 
 
-def step_of(action: act.Action) -> tuple[StepKind, str]:
+def step_of(action: act.Action) -> tuple[StepKind, str]:  # noqa: C901 - a table
     """Return what an action tries: for decisions, and in words that follow `could not`."""
     match action:
         case act.Create():
@@ -31,7 +32,9 @@ def step_of(action: act.Action) -> tuple[StepKind, str]:
             text = f"{'cordon' if isinstance(action, act.Cordon) else 'uncordon'} Node {action.node}"
         case act.ClearReclaimRequest():
             text = f"clear the reclaim request on Node {action.node.name}"
-        case act.AdoptOwner() | act.AnnotateMachine() | act.LabelMachine():
+        case act.CopyHold():
+            text = f"update the annotation {RECLAIM_HOLD}"
+        case act.UnblockDeletion() | act.AdoptOwner() | act.AnnotateMachine() | act.LabelMachine():
             text = f"update {action.target.kind} {action.target.name}"
     return StepKind.OTHER, text
 

@@ -37,6 +37,7 @@ class Plan:
         reason: the reason of the Ready condition.
         message: one sentence: the state of the machine, or what it waits for.
         remedy: the end of the message: how a user can end the wait. It is also shown if a step fails.
+        if_stalled: what a user can do if this wait lasts too long (`status/progress.py`); empty if the plan does not wait.
         clear: whether to clear references, Node, provider id and taints, because nothing exists.
         shutdown, reclaim, provisioning, last_node, node_ref: the new values of these parts of status.
         machine_ready: the MachineReady condition; None for False with the reason and the message of this plan.
@@ -51,6 +52,7 @@ class Plan:
     reason: str
     message: str
     remedy: str = ""
+    if_stalled: str = ""
     groups: tuple[Group, ...] = ()
     events: tuple[Event, ...] = ()
     clear: bool = False

@@ -15,7 +15,8 @@ class Policy(DeprecatedPolicyFields):
         provisioning_timeout: if a new machine has no Node after this time, status reports it. Nothing is deleted.
         usual_join: how long a host that has never joined holds a slot of --max-provisioning. Others hold it for twice the time of their
             last join.
-        replace_after, replace_at_most: first and longest wait before a terminally failed Machine is replaced.
+        replace_after, replace_at_most: first and longest wait before a Machine whose provider reports a failure is replaced.
+        stalled_after: how long a wait may last before it is reported.
         cleanup_grace: how long after its deadline an unfinished removal is reported.
         error_after: how long the same step must fail before the phase is Error.
         pod_stop_wait: how long the kubelet of a reclaimed Node keeps running after its pods were deleted, to end their containers.
@@ -30,6 +31,7 @@ class Policy(DeprecatedPolicyFields):
     usual_join: timedelta = timedelta(minutes=5)
     replace_after: timedelta = timedelta(minutes=5)
     replace_at_most: timedelta = timedelta(hours=1)
+    stalled_after: timedelta = timedelta(minutes=10)
     cleanup_grace: timedelta = timedelta(minutes=10)
     error_after: timedelta = timedelta(seconds=30)
     pod_stop_wait: timedelta = timedelta(seconds=3.5)

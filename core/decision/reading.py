@@ -4,7 +4,7 @@ The fields that a removal needs are read even if the rest of an object is invali
 """
 
 import sys
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Any, TypeVar
 
 import attrs
@@ -22,13 +22,15 @@ from fivespot.core.api.scheduled_machine import (
     SecretKeyReference,
 )
 from fivespot.core.api.validate import problems_of
-from fivespot.core.decision.manifest import host_of, made_of
+from fivespot.core.decision.knowledge import Absent, Known, Present
+from fivespot.core.decision.manifest import host_of, made_of, spec_digest
 from fivespot.core.decision.observation import (
     AgentConfigView,
     CapiMachineView,
     ClusterView,
     DependentView,
     FoundTaint,
+    HostAccess,
     Intent,
     MachineView,
     NodeView,
@@ -42,6 +44,7 @@ from fivespot.core.names import (
     APPLIED_TAINTS,
     CORDONED_BY,
     DRAIN,
+    K0SMOTRON_FINALIZER,
     K0SMOTRON_MACHINE,
     MIRROR_POD,
     NODE_CLUSTER_NAMESPACE,
@@ -51,11 +54,13 @@ from fivespot.core.names import (
     RECLAIM_REQUESTED_AT,
     group_of,
 )
+from fivespot.core.text import one_line
 
 T = TypeVar("T")
 _DEFAULTS = Intent()
 _FINISHED = ("Succeeded", "Failed")
 _DEFAULT_GRACE = 30
+_MESSAGE_LENGTH = 512
 _NODE_KEYS = frozenset(
     {AGENT_LABEL, K0SMOTRON_MACHINE, NODE_MACHINE, NODE_CLUSTER_NAMESPACE, APPLIED_TAINTS, CORDONED_BY}
     | {RECLAIM_REQUESTED, RECLAIM_REASON, RECLAIM_REQUESTED_AT}
@@ -85,13 +90,15 @@ def read_machine(
     spec = None
     if not problems:
         spec = decode(raw, ScheduledMachineSpec)
+    origin = made_of(spec) if spec is not None else ""
     return MachineView(
         metadata=metadata,
         intent=_intent(spec) if spec is not None else _intent_of_invalid(raw),
         spec=spec,
         status=status,
         problems=problems,
-        made_of=made_of(spec) if spec is not None else "",
+        made_of=origin,
+        digest=spec_digest(spec, origin) if spec is not None else "",
         host=host_of(spec) if spec is not None else "",
     )
 
@@ -244,7 +251,6 @@ def read_capi_machine(document: Mapping[str, Any]) -> CapiMachineView:
         InvalidSpec: the metadata cannot be read.
     """
     spec, status = part(document, "spec"), part(document, "status")
-    old = part(part(status, "deprecated"), "v1beta1")
     return CapiMachineView(
         metadata=decode_metadata(document.get("metadata")),
         api_version=_text(document, "apiVersion"),
@@ -253,7 +259,9 @@ def read_capi_machine(document: Mapping[str, Any]) -> CapiMachineView:
         infrastructure=_reference(spec.get("infrastructureRef")),
         provider_id=_text(spec, "providerID"),
         node_name=_text(part(status, "nodeRef"), "name"),
-        failure=_text(status, "failureReason") or _text(old, "failureReason"),
+        failure=_failure(status),
+        unhealthy=_unhealthy(status),
+        bootstrapped=bool(_text(part(spec, "bootstrap"), "dataSecretName")),
         # In v1beta1, `status.conditions` never has Paused: it is in `status.v1beta2.conditions`.
         paused_condition="True"
         in (_condition_status(status, "Paused"), _condition_status(part(status, "v1beta2"), "Paused")),
@@ -270,11 +278,39 @@ def _reference(raw: Any) -> ObjectReference | None:
     )
 
 
+def _condition(status: Mapping[str, Any], of_type: str) -> Mapping[str, Any]:
+    return next((entry for entry in _entries(status, "conditions") if entry.get("type") == of_type), {})
+
+
 def _condition_status(status: Mapping[str, Any], of_type: str) -> str:
+    return _text(_condition(status, of_type), "status")
+
+
+def _explained(of: Mapping[str, Any], reason: str = "reason", message: str = "message") -> str:
+    """Return `reason: message`, short enough for a condition. A provider's message may have a command's whole output."""
+    said = [text for name in (reason, message) if isinstance(text := of.get(name), str) and text]
+    return one_line(": ".join(said), _MESSAGE_LENGTH) if said else ""
+
+
+def _failure(status: Mapping[str, Any]) -> str:
+    """Return the failure in a status. Version v1beta2 of Cluster API and of its providers has moved these fields."""
+    names = ("failureReason", "failureMessage")
+    return _explained(status, *names) or _explained(part(part(status, "deprecated"), "v1beta1"), *names)
+
+
+def _warning(status: Mapping[str, Any]) -> str:
     for entry in _entries(status, "conditions"):
-        if entry.get("type") == of_type:
-            return _text(entry, "status")
+        if entry.get("status") == "False" and _text(entry, "reason").endswith(("Failed", "Error")):
+            return _explained(entry)
     return ""
+
+
+def _unhealthy(status: Mapping[str, Any]) -> str:
+    if _condition_status(status, "OwnerRemediated") != "False":
+        return ""
+    # A health check leaves its request on a Machine that has recovered.
+    check = _condition(status, "HealthCheckSucceeded")
+    return "" if check.get("status") == "True" else _explained(check) or "no reason given"
 
 
 def read_dependent(document: Mapping[str, Any]) -> DependentView:
@@ -283,11 +319,36 @@ def read_dependent(document: Mapping[str, Any]) -> DependentView:
     Raises:
         InvalidSpec: the metadata cannot be read.
     """
+    metadata = decode_metadata(document.get("metadata"))
+    spec, status = part(document, "spec"), part(document, "status")
     return DependentView(
-        metadata=decode_metadata(document.get("metadata")),
+        metadata=metadata,
         api_version=_text(document, "apiVersion"),
         kind=_text(document, "kind"),
+        done=bool(spec.get("providerID") or status.get("dataSecretName")),
+        failure=_failure(status),
+        warning=_warning(status),
+        access=read_access(spec)
+        if metadata.deleting and K0SMOTRON_FINALIZER in metadata.finalizers
+        else None,
     )
+
+
+def read_access(spec: Mapping[str, Any]) -> HostAccess:
+    """Read the spec of a RemoteMachine."""
+    return HostAccess(
+        ssh_key=_text(part(spec, "sshKeyRef"), "name"),
+        pooled=bool(spec.get("pool")),
+        addressed=bool(spec.get("address")) or spec.get("provisionJob") is not None,
+    )
+
+
+def read_pooled_host(documents: Iterable[Mapping[str, Any]], machine: str) -> Known[HostAccess]:
+    """Return the one of a namespace's PooledRemoteMachines that is reserved for a machine."""
+    for document in documents:
+        if _text(part(part(document, "status"), "machineRef"), "name") == machine:
+            return Present(read_access(part(part(document, "spec"), "machine")))
+    return Absent(live=True)
 
 
 def read_node(document: Mapping[str, Any]) -> NodeView:
@@ -305,6 +366,7 @@ def read_node(document: Mapping[str, Any]) -> NodeView:
         resource_version=metadata.resource_version,
         provider_id=_text(spec, "providerID"),
         system_uuid=_text(part(status, "nodeInfo"), "systemUUID"),
+        kubelet_version=_text(part(status, "nodeInfo"), "kubeletVersion"),
         ready=ready == "True",
         reachable=ready != "Unknown",
         unschedulable=spec.get("unschedulable") is True,

@@ -1,7 +1,7 @@
 """Emergency reclaim: the request, the hold that then keeps the machine out of its cluster, and the release.
 
-The hold is in status only. If the controller wrote `spec`, a GitOps controller would revert it, and the machine would join and leave
-in a loop.
+The hold is in status, with a copy in an annotation (`hold_copy.py`). If the controller wrote `spec`, a GitOps controller would
+revert it, and the machine would join and leave in a loop.
 """
 
 from datetime import datetime, timedelta
@@ -15,7 +15,7 @@ from fivespot.core.decision.observation import CapiMachineView, MachineView, Nod
 from fivespot.core.instant import format_instant, later, parse_instant
 from fivespot.core.names import RECLAIM_REASON, RECLAIM_RELEASE, RECLAIM_REQUESTED, RECLAIM_REQUESTED_AT
 
-_REASON_LENGTH: Final = 128
+REASON_LENGTH: Final = 128
 _HISTORY: Final = 10
 RAPID: Final = 3
 """This many reclaims within the policy's window are reported."""
@@ -35,7 +35,7 @@ def request_on(node: NodeView | None) -> Request | None:
         return None
     reason = "".join(char for char in node.annotations.get(RECLAIM_REASON, "") if char.isprintable())
     return Request(
-        reason=reason[:_REASON_LENGTH] or "no reason given",
+        reason=reason[:REASON_LENGTH] or "no reason given",
         requested_at=node.annotations.get(RECLAIM_REQUESTED_AT),
     )
 

@@ -38,6 +38,7 @@ from fivespot.core.names import (
     FINALIZER,
     NODE_CLUSTER_NAMESPACE,
     NODE_MACHINE,
+    RECLAIM_HOLD,
 )
 
 _FIELDS: Final = {
@@ -87,6 +88,9 @@ class FakeCluster:
         match action:
             case act.AddFinalizer() | act.RemoveFinalizer():
                 self._finalizer(add=isinstance(action, act.AddFinalizer))
+            case act.CopyHold():
+                annotations = _merged(self.machine.metadata.annotations, {RECLAIM_HOLD: action.text})
+                self.machine = _with_metadata(self.machine, annotations=annotations)
             case act.Create():
                 self._create(action, now)
             case act.Delete():

@@ -674,6 +674,28 @@ spec:
                   generation:
                     description: The provider's `metadata.generation` when the answer changed.
                     type: integer
+              specCheck:
+                description: The dry run of the spec.
+                type: object
+                properties:
+                  digest:
+                    description: Identifies the parts of the spec that the objects are made of.
+                    type: string
+                  lenient:
+                    description: true if these parts are unchanged since a release without this check. Unknown fields then only cause a warning.
+                    type: boolean
+                  reason:
+                    description: The result, as in the condition SpecAccepted.
+                    type: string
+                  message:
+                    description: What the API server has objected to.
+                    type: string
+                  checkedAt:
+                    description: When a dry run that did not pass was made.
+                    type: string
+                    pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    format: date-time
+                    maxLength: 35
               shutdown:
                 description: A removal in progress.
                 type: object

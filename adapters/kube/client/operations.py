@@ -167,8 +167,13 @@ class Operations:
         namespace: str | None,
         body: Mapping[str, Any],
         field_manager: str = FIELD_MANAGER,
+        *,
+        strict: bool = False,
+        dry_run: bool = False,
     ) -> Object:
         """POST a new object; apiVersion and kind may be left out.
+
+        With `strict`, unknown fields make it invalid. With `dry_run`, the server makes all checks, and stores nothing.
 
         Raises:
             AlreadyExists: an object has that name, perhaps another client's.
@@ -178,6 +183,8 @@ class Operations:
         name = metadata.get("name") if isinstance(metadata, Mapping) else None
         asked = ApiRequest("create", resource.label, namespace, name)
         query = {"fieldManager": field_manager}
+        query |= {"fieldValidation": "Strict"} if strict else {}
+        query |= {"dryRun": "All"} if dry_run else {}
         with self._learning(resource):
             return await self._write(asked, "POST", resource.path(namespace), _typed(resource, body), query)
 

@@ -136,6 +136,10 @@ class WorkerLoop:
         """Return whether a key was enqueued during its reconcile, so that another one follows."""
         return self._queue.dirty(key)
 
+    async def quiet(self) -> None:
+        """Wait until no key waits for a worker."""
+        await self._queue.quiet()
+
     async def run(self, reconcile: Reconcile, *beside: Callable[[], Coroutine[Any, Any, None]]) -> None:
         """Reconcile until `stop` is called. The functions `beside` run for as long.
 

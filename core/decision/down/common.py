@@ -1,7 +1,6 @@
 """What all removals share: the plan of a step, the deletion of the Machine, and the wait for what is left."""
 
 from datetime import datetime
-from typing import Final
 
 import attrs
 
@@ -14,6 +13,7 @@ from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.down.finalize import drop_finalizer, finish
 from fivespot.core.decision.knowledge import Unknown, value_of
 from fivespot.core.decision.leftovers.orphaned_dependents import remains
+from fivespot.core.decision.leftovers.stuck_deletion import await_deletion
 from fivespot.core.decision.machine_annotations import MARKS_OF_REMOVAL, unpause
 from fivespot.core.decision.observation import CapiMachineView, NodeView, StepKind
 from fivespot.core.decision.ownership import reference
@@ -22,8 +22,6 @@ from fivespot.core.decision.plan import Plan, ask, best_effort, groups_of, requi
 from fivespot.core.decision.records import last_node, node_reference, reclaim_record
 from fivespot.core.instant import later
 from fivespot.core.names import FIELD_MANAGER
-
-_NO_FINALIZERS: Final = '{"metadata":{"finalizers":null}}'
 
 
 def _phase_and_reason(context: ReconcileContext, reason: str) -> tuple[Phase, str]:
@@ -134,12 +132,8 @@ def until_gone(context: ReconcileContext, shutdown: Shutdown) -> Plan:
 
 
 def _waiting_for(context: ReconcileContext, shutdown: Shutdown, what: str, *groups: Group) -> Plan:
-    text = messages.waiting_for_deletion(what)
-    if context.paused_by is not None:
-        text = f"{text}; {messages.paused(context.paused_by)}"
-    return overdue(
-        context, leaving(context, shutdown, reasons.MACHINE_DELETED, text, *groups), shutdown.deadline
-    )
+    plan = leaving(context, shutdown, reasons.MACHINE_DELETED, messages.waiting_for_deletion(what), *groups)
+    return overdue(context, await_deletion(context, plan), shutdown.deadline)
 
 
 def overdue(
@@ -158,9 +152,10 @@ def overdue(
     late = due is not None and context.removal_time >= due
     unserved = unknown is not None and not unknown.served
     if late:
-        plan = attrs.evolve(plan, reason=reasons.FINALIZER_CLEANUP_TIMED_OUT)
+        remedy = f". {plan.if_stalled}" if plan.if_stalled else ""
+        plan = attrs.evolve(plan, reason=reasons.FINALIZER_CLEANUP_TIMED_OUT, remedy=remedy, if_stalled="")
     elif due is not None:
-        plan = attrs.evolve(plan, wakes=(*plan.wakes, later(due, context.obs.clock_set_by)))
+        plan = attrs.evolve(plan, wakes=(*plan.wakes, later(due, context.obs.clock_set_by)), if_stalled="")
     drop = drop_finalizer(context)
     if drop is None or context.paused_by is not None or not (late or unserved):
         return plan
@@ -168,8 +163,8 @@ def overdue(
         # First, because the API server may refuse the other actions again.
         return attrs.evolve(plan, groups=(drop, *plan.groups))
     meta = context.machine.metadata
-    command = f"kubectl patch sm -n {meta.namespace} {meta.name} --type merge -p '{_NO_FINALIZERS}'"
-    return attrs.evolve(plan, remedy=messages.stuck(command))
+    command = messages.remove_finalizers("sm", meta.namespace, meta.name)
+    return attrs.evolve(plan, remedy=messages.stuck(command) + plan.remedy)
 
 
 def cordon(context: ReconcileContext, node: NodeView) -> tuple[Cordon, ...]:

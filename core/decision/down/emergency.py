@@ -10,10 +10,10 @@ from fivespot.core.api.common import ObjectReference
 from fivespot.core.api.scheduled_machine import Reclaim, Shutdown
 from fivespot.core.decision import messages
 from fivespot.core.decision import reclaim as reclaims
-from fivespot.core.decision.actions import Delete, DeleteNode, DeletePod, Group, Role
+from fivespot.core.decision.actions import Delete, DeleteNode, Group, Role
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.down.common import cordon, delete_machine, leaving, unreadable, until_gone
-from fivespot.core.decision.drain import has_to_go
+from fivespot.core.decision.drain import forced_deletion, has_to_go
 from fivespot.core.decision.knowledge import CHILD_OUT_OF_REACH, Absent, Present, Unknown, value_of
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.ownership import CAPI_MACHINE_KIND
@@ -83,7 +83,7 @@ def _reclaim(context: ReconcileContext, shutdown: Shutdown, record: Reclaim) -> 
         record = attrs.evolve(record, pods_deleted_at=context.removal_time)
     freeing = best_effort(
         *cordon(context, node),
-        *[DeletePod(namespace=pod.namespace, name=pod.name, uid=pod.uid) for pod in stopping],
+        *[forced_deletion(pod, node) for pod in stopping],
     )
     since = record.pods_deleted_at or record.observed_at or context.removal_time
     due = later(since, context.policy.pod_stop_wait)

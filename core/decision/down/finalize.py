@@ -51,6 +51,7 @@ def finish(context: ReconcileContext) -> Plan:
         message=f"{settled.message or message}{_unreadable_node(context, settled)}{doubt}",
         groups=groups_of(*settled.groups, _clear_request(context), drop_finalizer(context)),
         events=events + settled.events + _doubt_events(context, settled),
+        if_stalled=settled.if_stalled,
         clear=True,
         reclaim=record,
         last_node=settled.last_node,

@@ -79,6 +79,7 @@ def _wait_until_readable(context: ReconcileContext) -> Plan:
         phase=None,
         reason=unknown.reason,
         message=text,
+        if_stalled=messages.RUN_DOCTOR if context.status.machine_ref else "",
         reclaim=reclaim_record(context),
         provisioning=context.status.provisioning,
         last_node=context.status.last_node,

@@ -16,16 +16,14 @@ from fivespot.core.decision import reclaim as reclaims
 from fivespot.core.decision.actions import (
     Cordon,
     DeleteNode,
-    DeletePod,
     Event,
-    EvictPod,
     Group,
     Part,
     Role,
     Severity,
 )
 from fivespot.core.decision.context import ReconcileContext
-from fivespot.core.decision.drain import NEVER_GONE, drain_of, owner_of
+from fivespot.core.decision.drain import NEVER_GONE, drain_of, forced_deletion, owner_of
 from fivespot.core.decision.knowledge import Absent, Unknown, gone, value_of
 from fivespot.core.decision.nodes import cordoned_by_us
 from fivespot.core.decision.observation import NodeView, machine_named_by, names_of
@@ -57,6 +55,11 @@ class Settlement:
     def pending(self) -> bool:
         """Whether an orphaned Node still exists."""
         return bool(self.message)
+
+    @property
+    def if_stalled(self) -> str:
+        """What a user can do if the Node does not go; empty if nothing waits for it."""
+        return messages.delete_node(self.last_node.name) if self.pending and self.last_node else ""
 
 
 def settle(context: ReconcileContext) -> Settlement:
@@ -164,11 +167,9 @@ def _drain(context: ReconcileContext, node: NodeView) -> tuple[Group, ...]:
     if all(owner_of(pod) in never_gone for pod in drain.remaining):
         return (best_effort(DeleteNode(node=node.name, uid=node.uid)),)
     urgent = context.machine.intent.kill_switch or reclaims.held(context.status.reclaim)
-    return groups_of(best_effort(*(_forced(pod) for pod in drain.evictions) if urgent else drain.evictions))
-
-
-def _forced(pod: EvictPod) -> DeletePod:
-    return DeletePod(namespace=pod.namespace, name=pod.name, uid=pod.uid)
+    return groups_of(
+        best_effort(*(forced_deletion(pod, node) for pod in drain.evictions) if urgent else drain.evictions)
+    )
 
 
 def _event(node: NodeView) -> Event:

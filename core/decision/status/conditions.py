@@ -1,5 +1,6 @@
 """The conditions of a machine, and the Events for their changes."""
 
+from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime, timedelta
 from typing import Final, TypeAlias
 
@@ -15,7 +16,10 @@ from fivespot.core.decision import verdict as verdicts
 from fivespot.core.decision.actions import Event, Severity
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import CHILD_OUT_OF_REACH, Absent, Present, Unknown
-from fivespot.core.decision.plan import Plan
+from fivespot.core.decision.plan import ConditionState, Plan
+from fivespot.core.decision.spec_check import spec_condition
+from fivespot.core.decision.status.host_reset import reset_condition
+from fivespot.core.decision.status.progress import progress_condition
 from fivespot.core.decision.up.node_agent import agent_condition
 from fivespot.core.errors import InvalidSpec
 
@@ -38,6 +42,12 @@ def conditions_of(
     stored = context.status.conditions
     taint, ignored = plan.taints.condition if plan.taints is not None else None, _ignored_request(context)
     agent = agent_condition(context)
+    # These are removed while they have no state, and cause a Warning when they become False.
+    warning = {
+        reasons.SPEC_ACCEPTED: spec_condition(context.spec_check if context.machine.spec else None),
+        reasons.HOST_RESET: reset_condition(context, plan),
+        reasons.PROGRESSING: progress_condition(context, plan),
+    }
     wanted = (
         (reasons.READY, "True" if ready else "False", plan.reason, message),
         _scheduled(context, plan),
@@ -50,6 +60,7 @@ def conditions_of(
         ignored,
         _host_unique(context),
         _status_stored(context),
+        *[(name, *state) for name, state in warning.items() if state is not None],
     )
     generation = context.machine.metadata.generation
     found = {entry.type: entry for entry in stored}
@@ -70,7 +81,7 @@ def conditions_of(
             news = True
     if agent is None and isinstance(context.node, Present):
         news = found.pop(reasons.AGENT_PROJECTED, None) is not None or news
-    for name in _outdated(context, plan, ignored):
+    for name in (*_outdated(context, plan, ignored), *[name for name in warning if warning[name] is None]):
         news = found.pop(name, None) is not None or news
     if not news:
         return stored, ()
@@ -78,7 +89,16 @@ def conditions_of(
     others = [name for name in found if name not in reasons.CONDITION_TYPES]
     for name in others[: max(0, len(found) - MOST_CONDITIONS)]:
         del found[name]
-    return tuple(found.values()), _condition_events(context, ignored)
+    return tuple(found.values()), (*_condition_events(context, ignored), *_warnings(stored, warning))
+
+
+def _warnings(stored: Sequence[Condition], states: Mapping[str, ConditionState | None]) -> Iterator[Event]:
+    """Yield a Warning for each condition that is False with a new message."""
+    for of_type, state in states.items():
+        if state is not None and state[0] == "False":
+            before = condition_of(stored, of_type)
+            if before is None or before.message != in_brief(state[2]):
+                yield Event(severity=Severity.WARNING, reason=state[1], message=state[2])
 
 
 def _condition_events(context: ReconcileContext, ignored: NewCondition | None) -> tuple[Event, ...]:

@@ -24,6 +24,8 @@ from fivespot.core.decision.ownership import reference
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.plan import Plan
 from fivespot.core.decision.status.conditions import conditions_of
+from fivespot.core.decision.status.host_reset import reset_condition
+from fivespot.core.decision.status.progress import stalls_at
 from fivespot.core.instant import later
 
 _AT_ONCE: Final = frozenset({"Forbidden", "Invalid", reasons.REFERENCES_INVALID})
@@ -35,7 +37,7 @@ _WARNINGS: Final = frozenset(
         reasons.MACHINE_CREATION_FAILED, reasons.MACHINE_DELETION_FAILED, reasons.MACHINE_MISSING, reasons.PROVISIONING_TIMED_OUT,
         reasons.FINALIZER_CLEANUP_TIMED_OUT, reasons.NODE_DRAIN_TIMED_OUT, reasons.NODE_DRAIN_FAILED, reasons.KILL_SWITCH_ACTIVATED, reasons.NAME_CONFLICT,
         reasons.PERMISSION_DENIED, reasons.REFERENCES_INVALID, reasons.TAINT_OWNERSHIP_CONFLICT, reasons.PATCH_FAILED, reasons.NODE_NOT_READY,
-        reasons.CHILD_CLUSTER_UNREACHABLE, reasons.NODE_NOT_FOUND,
+        reasons.CHILD_CLUSTER_UNREACHABLE, reasons.NODE_NOT_FOUND, reasons.MACHINE_UNHEALTHY, reasons.UNKNOWN_FIELDS,
     }
 )  # fmt: skip
 _NEXT_FIELDS: Final = ("next_transition", "next_activation", "next_cleanup")
@@ -64,6 +66,8 @@ def report(context: ReconcileContext, plan: Plan) -> Report:
     if plan.message and context.target.up and context.target.decider is Decider.OVERRIDE:
         # The message of a removal contains the override already.
         message = f"{plan.message}; {context.target.why}"
+    if plan.clear and plan.message and (missed := reset_condition(context, plan)) is not None:
+        message = f"{missed[2]}; {message}"
     conditions, told = conditions_of(context, plan, ready=ready, message=message or "")
     created = capi.metadata.created_at if capi is not None else None
     last_join, failed_joins = _join_history(context, created, ready=ready)
@@ -89,6 +93,7 @@ def report(context: ReconcileContext, plan: Plan) -> Report:
         next_cleanup=closes,
         next_transition=upcoming,
         spot_schedule=context.spot,
+        spec_check=context.spec_check,
         shutdown=plan.shutdown,
         reclaim=plan.reclaim,
         provisioning=plan.provisioning,
@@ -100,7 +105,12 @@ def report(context: ReconcileContext, plan: Plan) -> Report:
     return Report(
         status=status,
         events=_change_events(context, status, plan, told) if changed else (),
-        wakes=(failed_until, throttled_until, verdicts.stale_until(context.verdict, context.now)),
+        wakes=(
+            failed_until,
+            throttled_until,
+            stalls_at(context, plan),
+            verdicts.stale_until(context.verdict, context.now),
+        ),
     )
 
 

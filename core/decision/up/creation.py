@@ -12,11 +12,12 @@ import attrs
 from fivespot.core.api import reasons
 from fivespot.core.api.scheduled_machine import Decider, Provisioning
 from fivespot.core.decision import messages
-from fivespot.core.decision.actions import Event, Role, Severity
+from fivespot.core.decision.actions import Event, Group, Part, Role, Severity
 from fivespot.core.decision.context import ReconcileContext, decided_by_override
 from fivespot.core.decision.knowledge import Absent, Present, Unknown, value_of
 from fivespot.core.decision.leftovers import orphaned_node
 from fivespot.core.decision.leftovers.orphaned_dependents import remains
+from fivespot.core.decision.leftovers.stuck_deletion import await_deletion
 from fivespot.core.decision.machine_annotations import unpause
 from fivespot.core.decision.manifest import creations, drift
 from fivespot.core.decision.observation import DependentView, Slot
@@ -24,6 +25,7 @@ from fivespot.core.decision.ownership import has_capi_owner
 from fivespot.core.decision.phase import RESTING_VALUES, Phase
 from fivespot.core.decision.plan import Plan, ask, best_effort, groups_of, required
 from fivespot.core.decision.records import reclaim_record
+from fivespot.core.decision.spec_check import blocks_creation
 
 
 def _pending(context: ReconcileContext, reason: str, message: str, **more: Any) -> Plan:
@@ -49,7 +51,12 @@ def _unreadable(context: ReconcileContext) -> Plan | None:
     # In a resting phase, no object existed.
     phase = Phase.PENDING if context.status.phase in RESTING_VALUES else None
     return _pending(
-        context, unknown.reason, text, phase=phase, machine_ready=("Unknown", unknown.reason, unknown.why)
+        context,
+        unknown.reason,
+        text,
+        phase=phase,
+        machine_ready=("Unknown", unknown.reason, unknown.why),
+        if_stalled=messages.RUN_DOCTOR,
     )
 
 
@@ -57,13 +64,7 @@ def _previous_machine(context: ReconcileContext) -> Plan | None:
     """Wait for the deletion of the previous Machine, and delete what Cluster API left of it."""
     capi = value_of(context.capi)
     if capi is not None:
-        text = messages.waiting_for_deletion(f"the previous Machine {capi.metadata.name}")
-        return _pending(
-            context,
-            reasons.WAITING_FOR_PREVIOUS,
-            text + _during_pause(context),
-            groups=groups_of(best_effort(*unpause(context, capi))),
-        )
+        return _waiting_for(context, f"Machine {capi.metadata.name}", best_effort(*unpause(context, capi)))
     left = remains(
         context,
         lambda role, view: _is_left_over(context, role, view),
@@ -71,14 +72,14 @@ def _previous_machine(context: ReconcileContext) -> Plan | None:
     )
     if left is None:
         return None
-    if left.confirm:
-        return ask(*left.confirm)
-    text = messages.waiting_for_deletion(f"the previous {left.what}") + _during_pause(context)
-    return _pending(context, reasons.WAITING_FOR_PREVIOUS, text, groups=left.groups)
+    return ask(*left.confirm) if left.confirm else _waiting_for(context, left.what, *left.groups)
 
 
-def _during_pause(context: ReconcileContext) -> str:
-    return f"; {messages.paused(context.paused_by)}" if context.paused_by else ""
+def _waiting_for(context: ReconcileContext, what: str, *groups: Group) -> Plan:
+    text = messages.waiting_for_deletion(f"the previous {what}")
+    return await_deletion(
+        context, _pending(context, reasons.WAITING_FOR_PREVIOUS, text, groups=groups_of(*groups))
+    )
 
 
 def _is_left_over(context: ReconcileContext, role: Role, view: DependentView) -> bool:
@@ -168,8 +169,12 @@ def _no_cluster(context: ReconcileContext) -> Plan | None:
     name = context.machine.intent.cluster_name
     if isinstance(context.obs.cluster, Unknown):
         why = context.obs.cluster
-        return _pending(context, why.reason, messages.cluster_unreadable(name, why.why))
-    return _pending(context, reasons.PROVISIONING, messages.cluster_missing(name))
+        return _pending(
+            context, why.reason, messages.cluster_unreadable(name, why.why), if_stalled=messages.RUN_DOCTOR
+        )
+    return _pending(
+        context, reasons.PROVISIONING, messages.cluster_missing(name), if_stalled=messages.RUN_DOCTOR
+    )
 
 
 def _orphaned_node(context: ReconcileContext) -> Plan | None:
@@ -184,6 +189,7 @@ def _orphaned_node(context: ReconcileContext) -> Plan | None:
             context,
             reasons.WAITING_FOR_PREVIOUS,
             settled.message,
+            if_stalled=settled.if_stalled,
             groups=settled.groups,
             events=settled.events,
             last_node=settled.last_node,
@@ -195,6 +201,16 @@ def _orphaned_node(context: ReconcileContext) -> Plan | None:
             context, reasons.PROVISIONING, messages.CREATING, last_node=settled.last_node, node_ref=None
         )
     return None
+
+
+def _unknown_fields(context: ReconcileContext) -> Plan | None:
+    """Create nothing from a new spec before its dry run, nor if that finds unknown fields."""
+    check = context.spec_check
+    if check is None or check.lenient:
+        return None
+    if check.reason is None and context.obs.spec_check is not None:
+        return ask(Part.SPEC_CHECK)
+    return _pending(context, reasons.UNKNOWN_FIELDS, check.message or "") if blocks_creation(check) else None
 
 
 def _waits_for_slot(context: ReconcileContext) -> Plan | None:
@@ -218,7 +234,8 @@ def _create(context: ReconcileContext) -> Plan | None:
         Role.MACHINE: False,
     }
     machine = context.machine
-    wanted = creations(machine.metadata, spec, machine.made_of, context.obs.capi_version)
+    strict = context.spec_check is None or not context.spec_check.lenient
+    wanted = creations(machine.metadata, spec, machine.made_of, context.obs.capi_version, strict=strict)
     elsewhere = orphaned_node.settle(context)
     overridden = context.target.decider is Decider.OVERRIDE or decided_by_override(context.status)
     released = reclaim_record(context) is not context.status.reclaim
@@ -258,6 +275,7 @@ WITHOUT_MACHINE: tuple[Callable[[ReconcileContext], Plan | None], ...] = (
     _conflict,
     _no_cluster,
     _orphaned_node,
+    _unknown_fields,
     _waits_for_slot,
     _create,
 )

@@ -13,6 +13,7 @@ from fivespot.core.decision.manifest import drift
 from fivespot.core.decision.observation import CapiMachineView, NodeView
 from fivespot.core.decision.phase import RESTING_VALUES, Phase
 from fivespot.core.decision.plan import Plan, best_effort
+from fivespot.core.decision.provider_errors import failure_of
 from fivespot.core.decision.records import last_node, node_reference
 from fivespot.core.decision.up.sync import machine_actions, node_upkeep
 from fivespot.core.deprecated.removal import cancelled_shutdown
@@ -29,7 +30,7 @@ def keep_machine(
 ) -> Plan:
     """Return the plan for a Machine that is not being deleted. It keeps the Machine and its Node up to date."""
     ready = node is not None and node.ready
-    upkeep = node_upkeep(context, node, capi)
+    upkeep = node_upkeep(context, context.joined, capi)
     if context.paused_by is not None:
         message = f"{message}; {messages.paused(context.paused_by)}"
     record, events = stale_request(context, capi)
@@ -79,7 +80,7 @@ def _provisioning_status(
     stored = context.status.provisioning
     if stored is None or node is not None:
         return Provisioning(started_at=capi.metadata.created_at)
-    if capi.failure and stored.replacing == capi.metadata.uid:
+    if failure_of(context, capi) and stored.replacing == capi.metadata.uid:
         return stored
     return Provisioning(started_at=capi.metadata.created_at, attempt=stored.attempt)
 

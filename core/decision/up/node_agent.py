@@ -38,7 +38,7 @@ def set_up_agent(context: ReconcileContext, node: NodeView) -> tuple[Action, ...
 
 def agent_condition(context: ReconcileContext) -> ConditionState | None:
     """Return the condition AgentProjected; None if no agent is wanted, and none is left to remove."""
-    spec, node = context.machine.spec, value_of(context.node)
+    spec, node = context.machine.spec, context.joined
     if spec is None or node is None or not (spec.kill_if_commands or is_labelled(node.labels)):
         return None
     failure, config = context.obs.failure, context.obs.agent_config

@@ -11,6 +11,7 @@ from fivespot.core.decision.knowledge import Present, Unknown, value_of
 from fivespot.core.decision.observation import CapiMachineView
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.plan import Plan
+from fivespot.core.decision.provider_errors import failure_of, with_provider_error
 from fivespot.core.decision.up.creation import (
     WITHOUT_MACHINE,
 )
@@ -18,7 +19,7 @@ from fivespot.core.decision.up.existing import (
     keep_machine,
     was_ready,
 )
-from fivespot.core.decision.up.replacement import replace_failed, replace_outdated
+from fivespot.core.decision.up.replacement import replace_failed, replace_outdated, replace_unhealthy
 from fivespot.core.instant import later
 
 
@@ -43,16 +44,14 @@ def _node_unknown(context: ReconcileContext, capi: CapiMachineView) -> Plan | No
     """Report a Node that could not be read. Change the phase only if the stored one cannot be right."""
     if not isinstance(context.node, Unknown):
         return None
-    why = context.node
-    text = (
-        f"{messages.machine_failed(capi.metadata.name, capi.failure)}; {why.why}" if capi.failure else why.why
-    )
-    possible = {Phase.PENDING.value, Phase.ACTIVE.value, *((Phase.ERROR.value,) if capi.failure else ())}
+    why, failure = context.node, failure_of(context, capi)
+    text = f"{messages.machine_failed(capi.metadata.name, failure)}; {why.why}" if failure else why.why
+    possible = {Phase.PENDING.value, Phase.ACTIVE.value, *((Phase.ERROR.value,) if failure else ())}
     phase = Phase.ACTIVE if was_ready(context) else Phase.PENDING
     plan = keep_machine(
         context, capi, None, None if context.status.phase in possible else phase, why.reason, text
     )
-    return attrs.evolve(plan, machine_ready=("Unknown", why.reason, why.why))
+    return attrs.evolve(plan, machine_ready=("Unknown", why.reason, why.why), if_stalled=messages.RUN_DOCTOR)
 
 
 def _provisioning(context: ReconcileContext, capi: CapiMachineView) -> Plan:
@@ -64,17 +63,19 @@ def _provisioning(context: ReconcileContext, capi: CapiMachineView) -> Plan:
         return _node_not_found(context, capi, Phase.ACTIVE)
     if node is not None or context.status.node_ref is not None:
         text = messages.waiting_for_ready(node.name) if node else messages.waiting_for_node(name)
-        return keep_machine(context, capi, node, Phase.PENDING, reasons.PROVISIONING, text)
+        plan = keep_machine(context, capi, node, Phase.PENDING, reasons.PROVISIONING, text)
+        return attrs.evolve(plan, if_stalled=messages.describe_machine(capi.metadata.namespace, name))
     started = capi.metadata.created_at
     due = later(started, context.policy.provisioning_timeout) if started is not None else None
     if due is not None and context.now >= due:
         if capi.node_name:
             return _node_not_found(context, capi, Phase.PENDING)
         minutes = int(context.policy.provisioning_timeout.total_seconds() // 60)
-        text = messages.no_node(name, minutes, capi.provider_id)
+        advice = messages.describe_machine(capi.metadata.namespace, name)
+        text = with_provider_error(context, f"{messages.no_node(name, minutes, capi.provider_id)} {advice}")
         return keep_machine(context, capi, node, Phase.PENDING, reasons.PROVISIONING_TIMED_OUT, text)
     wakes = (due,) if due is not None else ()
-    text = messages.waiting_for_node(name)
+    text = with_provider_error(context, messages.waiting_for_node(name))
     return keep_machine(context, capi, node, Phase.PENDING, reasons.PROVISIONING, text, wakes)
 
 
@@ -86,9 +87,10 @@ def _node_not_found(context: ReconcileContext, capi: CapiMachineView, phase: Pha
 
 
 _WITH_MACHINE: tuple[Callable[[ReconcileContext, CapiMachineView], Plan | None], ...] = (
+    replace_unhealthy,
     _active,
     replace_outdated,
-    _node_unknown,
     replace_failed,
+    _node_unknown,
     _provisioning,
 )

@@ -29,11 +29,11 @@ from fivespot.core.decision.nodes import cordoned_by_us
 from fivespot.core.decision.observation import CapiMachineView, NodeView
 from fivespot.core.decision.ownership import reference
 from fivespot.core.decision.plan import ConditionState, Taints
+from fivespot.core.decision.provider_errors import failure_of
 from fivespot.core.decision.up.node_agent import set_up_agent
 from fivespot.core.decision.up.taints import TaintPlan, applied_taints, plan_taints
 from fivespot.core.names import (
     APPLIED_TAINTS,
-    CORDONED_BY,
     TEMPLATE_KEYS,
 )
 
@@ -78,15 +78,18 @@ def node_upkeep(context: ReconcileContext, node: NodeView | None, capi: CapiMach
     recorded = applied_taints(node.annotations)
     plan = _taint_plan(context, node, recorded)
     if context.paused_by is None:
-        if CORDONED_BY in node.annotations and cordoned_by_us(node, context.mark):
+        if not node.provider_id and failure_of(context, capi):
+            pass  # `stray_nodes.py` cordons it
+        elif plan is not None and plan.changed:
+            # First, and also before the Node is Ready: the scheduler must never find it without its taints.
+            found.append(_set_taints(node, plan))
+        elif cordoned_by_us(node, context.mark):
             # The machine is wanted again, or was adopted. Remove the cordon only if it is ours.
             found.append(Uncordon(node=node.name, resource_version=node.resource_version))
-        elif plan is not None and plan.changed and node.ready:
-            found.append(_set_taints(node, plan))
         found.extend(set_up_agent(context, node))
     if context.stale is not None:
         found.extend(clear_stale(context, node, capi, context.stale))
-    return NodeUpkeep(actions=tuple(found), taints=_taints_status(context, node, recorded, plan))
+    return NodeUpkeep(actions=tuple(found), taints=_taints_status(context, recorded, plan))
 
 
 def _set_taints(node: NodeView, plan: TaintPlan) -> SetTaints:
@@ -117,15 +120,15 @@ def _taints_without_node(context: ReconcileContext) -> Taints | None:
 
 
 def _taints_status(
-    context: ReconcileContext, node: NodeView, recorded: tuple[Taint, ...], plan: TaintPlan | None
+    context: ReconcileContext, recorded: tuple[Taint, ...], plan: TaintPlan | None
 ) -> Taints | None:
     if plan is None:
         return None if context.machine.spec is None else Taints(applied=(), condition=None)
     # Report the record on the Node, not the taints that are still to be written.
-    return Taints(applied=recorded, condition=_taints_condition(context, node, plan))
+    return Taints(applied=recorded, condition=_taints_condition(context, plan))
 
 
-def _taints_condition(context: ReconcileContext, node: NodeView, plan: TaintPlan) -> ConditionState:
+def _taints_condition(context: ReconcileContext, plan: TaintPlan) -> ConditionState:
     if plan.conflicts:
         names = [f"{taint.key}:{taint.effect}" for taint in plan.conflicts]
         return ("False", reasons.TAINT_OWNERSHIP_CONFLICT, messages.taint_conflict(names))
@@ -133,6 +136,4 @@ def _taints_condition(context: ReconcileContext, node: NodeView, plan: TaintPlan
         return ("True", reasons.APPLIED, messages.taints_set(len(plan.applied)))
     if context.paused_by is not None:
         return ("False", reasons.PAUSED, messages.TAINTS_WAIT_FOR_PAUSE)
-    if not node.ready:
-        return ("False", reasons.NODE_NOT_READY, messages.TAINTS_WAIT_FOR_READY)
     return ("False", reasons.PROVISIONING, messages.SETTING_TAINTS)

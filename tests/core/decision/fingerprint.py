@@ -12,7 +12,7 @@ import attrs
 from fivespot.core.decision.knowledge import Known, Present
 from fivespot.core.decision.observation import CapiMachineView, DependentView, NodeView
 from fivespot.core.instant import format_instant
-from fivespot.core.names import PAUSED, RECLAIM_RELEASE
+from fivespot.core.names import PAUSED, RECLAIM_HOLD, RECLAIM_RELEASE
 from tests.core.decision import model
 from tests.core.decision.life import Life
 
@@ -43,6 +43,7 @@ def fingerprint(life: Life) -> Any:
         machine.metadata.deleting,
         machine.metadata.finalizers,
         PAUSED in machine.metadata.annotations,
+        RECLAIM_HOLD in machine.metadata.annotations,
         life.override and (life.override.active, life.override.until is None),
         _capi_mark(capi, now),
         _taken_by(fake.infrastructure, capi),

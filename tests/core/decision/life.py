@@ -332,9 +332,7 @@ class Life:
                 return (
                     None if fake.capi is not None or status.phase == "Pending" else "neither stands nor waits"
                 )
-            node = fake.node
-            if fake.capi is not None and fake.capi.failure and not (node is not None and node.ready):
-                # A failed machine that had a Node is not replaced.
+            if fake.capi is not None and fake.capi.failure and not fake.capi.provider_id:
                 return None if status.phase == "Error" else "a failed Machine is not reported"
             if fake.capi is not None and (fake.infrastructure is None or fake.bootstrap is None):
                 # If others deleted a dependent, this is reported, and nothing is deleted.

@@ -167,6 +167,11 @@ def infrastructure(*, taken: bool = True, kind: str = "RemoteMachine", **meta: A
     return Present(view)
 
 
+def reporting(dependent: Present[DependentView], **fields: Any) -> Present[DependentView]:
+    """Return a bootstrap or infrastructure object with what its provider reports."""
+    return Present(attrs.evolve(dependent.value, **fields))
+
+
 def node(**fields: Any) -> Present[NodeView]:
     """Return the Ready Node of the machine, as Cluster API annotates it."""
     annotations = {NODE_MACHINE: NAME, NODE_CLUSTER_NAMESPACE: NAMESPACE, **fields.pop("annotations", {})}
@@ -337,6 +342,11 @@ def _kind(action: act.Action) -> str:
 def events(decision: act.Decision) -> list[str]:
     """Return the reasons of all Events."""
     return [event.reason for event in decision.events]
+
+
+def warnings(decision: act.Decision) -> list[str]:
+    """Return the reasons of the Warning Events."""
+    return [event.reason for event in decision.events if event.severity is act.Severity.WARNING]
 
 
 def condition(status: ScheduledMachineStatus, of_type: str) -> Condition:

@@ -14,9 +14,9 @@ from fivespot.core.names import CORDONED_BY, K0SMOTRON_MACHINE, NODE_CLUSTER_NAM
 from tests.core.decision.observations import (
     CACHED,
     GONE,
-    HOUR,
     MARK,
     NOW,
+    SECOND,
     UNREACHABLE,
     UNREADABLE,
     actions,
@@ -92,9 +92,9 @@ def test_orphaned_node_is_read_live_before_any_change(seen: Present[NodeView]) -
 
 def test_returning_pods_do_not_keep_a_returned_node() -> None:
     obs, _ = follow(_up(_CORDONED, pods=Present((pod(owner="ReplicaSet/web"),))))
-    back = ReturningPods(owner="apps/ReplicaSet/web", times=1, evicted_at=NOW + HOUR)
+    back = ReturningPods(owner="apps/ReplicaSet/web", times=1, evicted_at=NOW + SECOND)
     made = look(attrs.evolve(obs, returning=(back,)))
-    assert (made.groups, made.wake_at) == ((), NOW + HOUR)
+    assert (made.groups, made.wake_at) == ((), NOW + SECOND)
     assert kinds(look(attrs.evolve(obs, returning=(attrs.evolve(back, times=5),)))) == ["DeleteNode"]
 
 
@@ -112,7 +112,8 @@ def test_pods_are_deleted_without_grace_after_kill_or_reclaim(
     spec: dict[str, Any], status: dict[str, Any]
 ) -> None:
     obs, _ = follow(with_status(told(_down(_CORDONED), **spec), **status))
-    assert kinds(look(attrs.evolve(obs, pods=Present((pod(), pod("b", deleting=True)))))) == ["DeletePod"]
+    made = look(attrs.evolve(obs, pods=Present((pod(), pod("b", deleting=True)))))
+    assert [kind for kind in kinds(made) if kind != "CopyHold"] == ["DeletePod"]
 
 
 def test_uncordoned_returned_node_does_not_block_creation() -> None:

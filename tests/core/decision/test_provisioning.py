@@ -47,6 +47,7 @@ from tests.core.decision.observations import (
     node,
     provider,
     reason,
+    reporting,
     shutdown,
     standing,
     stored,
@@ -419,7 +420,13 @@ def test_first_node_resets_the_count_of_replacements() -> None:
 
 
 def test_failed_machine_that_had_a_node_is_only_reported() -> None:
-    obs = at_rest(up(capi_machine=capi(failure="UpdateError"), node=node(ready=False)))
+    obs = at_rest(
+        up(
+            capi_machine=capi(failure="UpdateError"),
+            infrastructure=reporting(infrastructure(), failure="UpdateError"),
+            node=node(ready=False),
+        )
+    )
     assert (obs.machine.status.phase, obs.machine.status.provisioning) == ("Error", None)
     assert look(obs, NOW + timedelta(days=1)).groups == ()
 

@@ -16,11 +16,18 @@ from fivespot.core.api.scheduled_machine import (
     ReclaimState,
 )
 from fivespot.core.decision import reclaim as reclaims
-from fivespot.core.decision.actions import ClearReclaimRequest, Delete, DeleteNode
+from fivespot.core.decision.actions import ClearReclaimRequest, CopyHold, Delete, DeleteNode
+from fivespot.core.decision.drain import forced_deletion
 from fivespot.core.decision.knowledge import Present, Unknown
 from fivespot.core.decision.observation import NodeView, Observation
 from fivespot.core.instant import format_instant
-from fivespot.core.names import RECLAIM_REASON, RECLAIM_RELEASE, RECLAIM_REQUESTED, RECLAIM_REQUESTED_AT
+from fivespot.core.names import (
+    RECLAIM_HOLD,
+    RECLAIM_REASON,
+    RECLAIM_RELEASE,
+    RECLAIM_REQUESTED,
+    RECLAIM_REQUESTED_AT,
+)
 from tests.core.decision.observations import (
     BORN,
     CACHED,
@@ -31,11 +38,13 @@ from tests.core.decision.observations import (
     UNREACHABLE,
     UNREADABLE,
     actions,
+    at_rest,
     bootstrap,
     capi,
     cluster,
     condition,
     deleted,
+    down,
     events,
     follow,
     infrastructure,
@@ -345,7 +354,7 @@ def test_hold_ignores_the_schedule() -> None:
     obs = _held()
     for later in (NOW, NOW + 1000 * HOUR):
         made = look(obs, later)
-        assert (made.status, made.groups, made.wake_at) == (obs.machine.status, (), None)
+        assert (made.status, kinds(made), made.wake_at) == (obs.machine.status, ["CopyHold"], None)
 
 
 def test_killed_machine_keeps_its_hold() -> None:
@@ -432,7 +441,7 @@ def test_request_is_removed_after_the_hold_is_stored() -> None:
     obs, made = follow(out)
     assert "ClearReclaimRequest" not in kinds(made)
     made = look(obs)
-    assert kinds(made) == ["DeleteNode", "ClearReclaimRequest"]
+    assert kinds(made) == ["DeleteNode", "ClearReclaimRequest", "CopyHold"]
     assert not made.groups[-1].required
     assert kinds(look(attrs.evolve(obs, last_node=GONE))) == []
 
@@ -464,3 +473,36 @@ def test_whole_reclaim_changes_the_phase_twice() -> None:
         obs = stored(obs, look(obs))
         phases.append(obs.machine.status.phase)
     assert phases == ["Active", "EmergencyRemove", "EmergencyRemove", "Disabled", "Disabled"]
+
+
+@pytest.mark.parametrize(
+    ("version", "seconds"), [("v1.30.3+k0s", 1), ("v1.31.0", 0), ("v2.0.0", 0), ("custom", 1)]
+)
+def test_old_kubelet_gets_a_grace_period_of_one_second(version: str, seconds: int) -> None:
+    assert forced_deletion(pod(), node(kubelet_version=version).value).grace_seconds == seconds
+
+
+# The copy of the hold
+
+
+def _restored(text: str | None = None, **annotations: str) -> Observation:
+    """Return a held machine that has lost its status."""
+    text = text or actions(look(_held()))[0].text
+    return down(machine(annotations={RECLAIM_HOLD: text, **annotations}), provider=provider())
+
+
+@pytest.mark.parametrize("text", [None, "?", "[]", '{"observedAt": 1}'])
+def test_annotation_alone_holds_the_machine(text: str | None) -> None:
+    assert kinds(look(_restored(text))) == []
+    status = at_rest(_restored(text)).machine.status
+    assert (status.phase, status.reclaim.state) == ("Disabled", ReclaimState.HELD)
+
+
+@pytest.mark.parametrize("stored_hold", [True, False])
+def test_release_removes_the_annotation_first(stored_hold: bool) -> None:
+    obs = _restored(**{RECLAIM_RELEASE: "2026-03-02T12:00:00Z"})
+    obs = with_status(obs, reclaim=_held().machine.status.reclaim if stored_hold else None)
+    assert (actions(look(obs)), look(obs).status) == (
+        (CopyHold(resource_version="7", text=None),),
+        obs.machine.status,
+    )

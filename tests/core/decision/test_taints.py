@@ -200,10 +200,8 @@ def test_taint_conflict_is_reported_with_the_taint() -> None:
     assert "example.com/lent:NoSchedule" in said.message
 
 
-def test_node_that_is_not_ready_is_not_tainted() -> None:
-    made = look(up(_TAINTED, node=node(ready=False)))
-    assert made.groups == ()
-    assert condition(made.status, "NodeTainted").reason == "NodeNotReady"
+def test_node_is_tainted_before_it_is_ready() -> None:
+    assert kinds(look(up(_TAINTED, node=node(ready=False)))) == ["SetTaints"]
 
 
 def test_node_is_not_tainted_during_a_pause() -> None:
@@ -228,6 +226,6 @@ def test_invalid_spec_removes_no_taint() -> None:
     assert condition(made.status, "NodeTainted").status == "True"
 
 
-def test_our_cordon_is_removed_before_taints_are_set() -> None:
-    assert kinds(look(up(_TAINTED, node=cordoned()))) == ["Uncordon"]
+def test_our_cordon_stays_until_the_taints_are_set() -> None:
+    assert kinds(look(up(_TAINTED, node=cordoned()))) == ["SetTaints"]
     assert events(look(up(_TAINTED, node=cordoned()))) == []

@@ -36,6 +36,8 @@ from tests.support.faultyapi.watching import FaultyStream
 
 TOKEN = "a-token"
 _REFUSED = 400
+DRY_RUN = "dry-run"
+"""The verb of a dry run, in the audit log and for faults: it creates nothing."""
 WRITES = frozenset({"create", "update", "patch", "delete"})
 _EFFECTS = web.RequestKey("effects", list[StreamEffect])
 
@@ -147,6 +149,7 @@ class FakeApi(ApiServer):
     ) -> web.StreamResponse:
         """Return the answer to a request, or the one that a fault puts in its place."""
         agent, named = request.headers.get("User-Agent", ""), _with_name(what, content.body)
+        named = replace(named, verb=DRY_RUN) if "dryRun" in content.query else named
         entry = Entry(asked=named, user=user or "", agent=agent, instant=self._now())
         request[_ENTRY] = entry
         self.audit.append(entry)
@@ -176,6 +179,7 @@ class FakeApi(ApiServer):
     def _refusal(self, entry: Entry) -> web.Response | None:
         """Return the answer to a request that the user may not make."""
         what, user = entry.asked, entry.user
+        what = replace(what, verb="create") if what.verb == DRY_RUN else what
         if not user or self.authorizer is None or self.authorizer(user, what):
             return None
         if what.is_document:

@@ -200,7 +200,7 @@ def test_a_budget_that_nobody_has_looked_at_refuses_and_says_when_to_come_back()
         ("GET", "/api/v1/nodes?resourceVersion=5", b""),
         ("DELETE", "/api/v1/nodes", b""),
         ("OPTIONS", "/api/v1/nodes", b""),
-        ("POST", "/api/v1/nodes?dryRun=All", b'{"metadata": {"name": "a"}}'),
+        ("POST", "/api/v1/nodes?dryRun=Some", b'{"metadata": {"name": "a"}}'),
         ("POST", "/api/v1/namespaces/default/configmaps", b'{"metadata": {"name": "a"}, "immutable": true}'),
         ("POST", "/api/v1/namespaces/default/configmaps", b'{"metadata": {"name": "a"}, "strange": 1}'),
     ],

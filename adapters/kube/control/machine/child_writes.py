@@ -64,7 +64,7 @@ class ChildWrites:
                 await self._evict(action, outcome)
             case act.DeletePod():
                 deletion = self.client.delete(
-                    PODS, action.namespace, action.name, uid=action.uid, grace_seconds=0
+                    PODS, action.namespace, action.name, uid=action.uid, grace_seconds=action.grace_seconds
                 )
                 await await_deleted(deletion, None, action.namespace, action.name, action.uid)
                 outcome.evicted.add(action.uid)

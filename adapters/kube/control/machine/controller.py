@@ -9,6 +9,7 @@ from typing import Final
 
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Resource
+from fivespot.adapters.kube.control.machine.dry_run import LaterDryRuns
 from fivespot.adapters.kube.control.machine.live_reads import LiveReads
 from fivespot.adapters.kube.control.machine.observe import CacheObserver
 from fivespot.adapters.kube.control.machine.perform import KubePerformer
@@ -85,6 +86,7 @@ class MachineController:
             on_result=self._count,
         )
         self._slots = Slots(caps or {}, policy, clock, lambda key: self._loop.enqueue([key]))
+        self._dry_runs = LaterDryRuns(clock, self._loop.quiet)
         self._triggers = Triggers(
             gateway,
             clock,
@@ -117,6 +119,11 @@ class MachineController:
                 key, self._views[key], self._memory.setdefault(key, Memory())
             )
 
+        async def check_spec(key: str) -> None:
+            if key in self._views and key in self._memory:
+                await reconcilers[False].check_spec(self._views[key], self._memory[key])
+                self._loop.enqueue([key], self._triggers.urgency(key, changed=False))
+
         self._watches.want("controller", [self._machines])
         try:
             await won()
@@ -124,7 +131,7 @@ class MachineController:
             # Now leader: requeue all cached machines, at a lower priority than machines that change now.
             for key in self._views:
                 self._loop.enqueue([key], self._triggers.urgency(key, changed=False))
-            await self._loop.run(reconcile, self._slots.run)
+            await self._loop.run(reconcile, self._slots.run, lambda: self._dry_runs.run(check_spec))
         finally:
             await self._watches.close()
             await self._children.close()
@@ -146,7 +153,7 @@ class MachineController:
             observer=CacheObserver(
                 watches=self._watches,
                 children=self._children,
-                live=LiveReads(gateway, self._watches, self._children, urgent=urgent),
+                live=LiveReads(gateway, self._watches, self._children, clock, urgent=urgent),
                 clock=clock,
                 same_host=self._triggers.same_host,
             ),
@@ -164,6 +171,7 @@ class MachineController:
             clock=clock,
             policy=self._policy,
             metrics=metrics,
+            check_later=self._dry_runs.add,
             dirty=self._loop.dirty,
             urgent=urgent,
         )

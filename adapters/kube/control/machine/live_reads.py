@@ -7,13 +7,17 @@ from fivespot.adapters.kube.client.errors import ApiError, KindNotServed, unless
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.operations import Operations
 from fivespot.adapters.kube.control.machine.children import Children, child_key, unreachable
+from fivespot.adapters.kube.control.machine.dry_run import dry_run
 from fivespot.adapters.kube.control.streams import CLUSTERS, NODES, role_stream, unreadable
 from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
 from fivespot.core.decision.actions import Part, Role
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, value_of
 from fivespot.core.decision.nodes import last_node_name
 from fivespot.core.decision.observation import Observation
+from fivespot.core.decision.reading import read_pooled_host
 from fivespot.core.decision.volumes import attached_to, blocking_volumes
+from fivespot.core.names import K0SMOTRON_POOLED_KIND, group_of
+from fivespot.core.ports import Clock
 
 T = TypeVar("T")
 
@@ -21,8 +25,11 @@ T = TypeVar("T")
 class LiveReads:
     """Reads for any machine. Urgent reads have reserved request slots."""
 
-    def __init__(self, gateway: Gateway, watches: Watches, children: Children, *, urgent: bool) -> None:
+    def __init__(
+        self, gateway: Gateway, watches: Watches, children: Children, clock: Clock, *, urgent: bool
+    ) -> None:
         self._urgent = urgent
+        self._clock = clock
         self._client = gateway.operations(urgent=urgent)
         self._watches = watches
         self._children = children
@@ -40,6 +47,11 @@ class LiveReads:
 
     async def _in_management(self, obs: Observation, part: Part) -> Known[Any]:
         machine, meta = obs.machine, obs.machine.metadata
+        if part is Part.SPEC_CHECK:
+            return Present(await dry_run(self._client, machine, obs.capi_version, self._clock.now()))
+        if part is Part.POOLED_HOST and (host := value_of(obs.infrastructure)) is not None:
+            pool = await self._client.resolve(group_of(host.api_version), K0SMOTRON_POOLED_KIND)
+            return read_pooled_host((await self._client.list(pool, meta.namespace)).each(), meta.name)
         if part is Part.CLUSTER:
             return await _get(
                 self._client, self._watches, CLUSTERS, meta.namespace, machine.intent.cluster_name

@@ -1,6 +1,7 @@
 """The actions on a ScheduledMachine and its three objects, as requests to the management cluster."""
 
-from typing import Any
+import logging
+from typing import Any, Final
 
 import attrs
 
@@ -25,7 +26,10 @@ from fivespot.core.decision.outcome import StepFailed
 from fivespot.core.decision.ownership import is_ours
 from fivespot.core.names import (
     FINALIZER,
+    RECLAIM_HOLD,
 )
+
+_LOG: Final = logging.getLogger(__name__)
 
 
 @attrs.frozen
@@ -43,6 +47,12 @@ class ManagementWrites:
                 kept = [name for name in machine.metadata.finalizers if name != FINALIZER]
                 finalizers = [*kept, FINALIZER] if isinstance(action, act.AddFinalizer) else kept
                 await self._patch_own(machine, resourceVersion=action.resource_version, finalizers=finalizers)
+            case act.CopyHold():
+                await self._patch_own(
+                    machine, resourceVersion=action.resource_version, annotations={RECLAIM_HOLD: action.text}
+                )
+            case act.UnblockDeletion():
+                await unless_gone(self._unblock(machine, action))
             case act.Create():
                 await self._create(machine, action)
             case act.Delete():
@@ -57,20 +67,16 @@ class ManagementWrites:
             self.watches.feed(MACHINES, body)
 
     async def _create(self, machine: MachineView, action: act.Create) -> None:
-        group, _, version = str(action.manifest["apiVersion"]).rpartition("/")
-        resource = await self.client.resolve(group, str(action.manifest["kind"]), version)
-        if resource.version != version and action.role is not act.Role.MACHINE:
-            # The fields may differ, so only a person can change the version.
-            field = f"spec.{action.role.value}Spec.apiVersion"
-            message = f"{resource.kind} is not served as {group}/{version}; change {field} to {resource.api_version}, and check the fields beside it"
-            raise StepFailed(action, reasons.REFERENCES_INVALID, message)
+        resource = await resource_for(self.client, action)
         namespace = machine.metadata.namespace
         stream = role_stream(machine, action.role)
         reflector = self.watches.reflector(stream) if stream is not None else None
         if reflector is not None:
             reflector.expect(namespace, action.name)
         try:
-            self._feed(stream, await self.client.create(resource, namespace, dict(action.manifest)))
+            self._feed(
+                stream, await self.client.create(resource, namespace, action.manifest, strict=action.strict)
+            )
         except AlreadyExists as error:
             body = await self.client.get(resource, namespace, action.name)
             self._require_ours(machine, action, body)
@@ -132,6 +138,22 @@ class ManagementWrites:
             role_stream(machine, role), await self.client.merge_patch(resource, namespace, target.name, patch)
         )
 
+    async def _unblock(self, machine: MachineView, action: act.UnblockDeletion) -> None:
+        patch: dict[str, Any] = {"metadata": {"resourceVersion": action.resource_version}}
+        if action.finalizers is not None:
+            patch["metadata"]["finalizers"] = action.finalizers
+        if action.ssh_key is not None:
+            patch["spec"] = {"sshKeyRef": {"name": action.ssh_key}}
+        resource = await self._resource(action.target)
+        body = await self.client.merge_patch(resource, machine.metadata.namespace, action.target.name, patch)
+        _LOG.info(
+            "unblocked the deletion of %s: %s",
+            action.target.kind,
+            patch,
+            extra={"machine": machine.metadata.key},
+        )
+        self._feed(role_stream(machine, act.Role.INFRASTRUCTURE), body)
+
     async def _resource(self, target: ObjectReference) -> Resource:
         # References of Cluster API v1beta2 have a group without a version.
         group, _, version = target.api_version.partition("/")
@@ -158,3 +180,15 @@ def _adopted(body: Object, machine: MachineView, role: act.Role) -> list[dict[st
         # Cluster API gives an orphan to its Cluster. With that owner, it would survive a foreground deletion (ADR/0037).
         return [*(owner for owner in owners if owner.get("kind") != "Cluster"), ours]
     return [{**owner, "uid": ours["uid"]} if own else owner for owner, own in zip(owners, mine, strict=True)]
+
+
+async def resource_for(client: Operations, action: act.Create) -> Resource:
+    """Return where to create an object. Raise StepFailed if the version in the spec is not served."""
+    group, _, version = str(action.manifest["apiVersion"]).rpartition("/")
+    resource = await client.resolve(group, str(action.manifest["kind"]), version)
+    if resource.version != version and action.role is not act.Role.MACHINE:
+        # The fields may differ, so only a person can change the version.
+        field = f"spec.{action.role.value}Spec.apiVersion"
+        message = f"{resource.kind} is not served as {group}/{version}; change {field} to {resource.api_version}, and check the fields beside it"
+        raise StepFailed(action, reasons.REFERENCES_INVALID, message)
+    return resource

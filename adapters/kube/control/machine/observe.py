@@ -25,6 +25,7 @@ from fivespot.core.decision.observation import (
     Observation,
     PodView,
     ProviderView,
+    names_of,
 )
 from fivespot.core.names import AGENT_CONFIG_PREFIX, SYSTEM_NAMESPACE
 from fivespot.core.ports import Clock
@@ -65,6 +66,7 @@ class CacheObserver:
         child = _readable(self.children.get(child_key(machine)))
         node, last_node = _nodes(machine, value_of(capi), child, memory)
         machines = self.watches.reflector(streams.CAPI_MACHINES)
+        named = child.matching(*names_of(machine.metadata)) if isinstance(child, Child) else ()
 
         def claimed(seen: NodeView | None) -> bool:
             return seen is not None and machines is not None and bool(machines.by_token(seen.provider_id))
@@ -81,6 +83,7 @@ class CacheObserver:
             node=node,
             last_node=last_node,
             last_node_claimed=claimed(value_of(last_node)),
+            unclaimed_nodes=tuple(seen for seen in named if not claimed(seen)),
             pods=_pods(machine, child, value_of(node) or value_of(last_node)),
             agent_config=_agent_config(machine, child, value_of(node)),
             capi_version=machines.resource.version if machines is not None else V1BETA2,
@@ -91,6 +94,7 @@ class CacheObserver:
         """Return the observation with these parts read live."""
         changes: dict[str, Any] = {part.value: await self.live.read(obs, part) for part in parts}
         changes["last_node_confirmed"] = obs.last_node_confirmed or Part.LAST_NODE in parts
+        changes["machine_confirmed"] = obs.machine_confirmed or Part.MACHINE in parts
         return attrs.evolve(obs, **changes)
 
     def _cached(self, stream: WatchSpec[Known[T]] | None, namespace: str, name: str) -> Known[T]:

@@ -10,10 +10,10 @@ from fivespot.adapters.kube.client.errors import ApiError
 from fivespot.adapters.kube.control.machine.slots import Slots
 from fivespot.adapters.kube.runtime.controller import Progress, Result
 from fivespot.adapters.telemetry.metrics import Metrics
-from fivespot.core.decision.actions import Decision
+from fivespot.core.decision.actions import Decision, Part
 from fivespot.core.decision.caps import Stage, begins
 from fivespot.core.decision.decide import decide
-from fivespot.core.decision.knowledge import Unknown
+from fivespot.core.decision.knowledge import Unknown, value_of
 from fivespot.core.decision.memory import Memory
 from fivespot.core.decision.observation import (
     MachineView,
@@ -21,11 +21,12 @@ from fivespot.core.decision.observation import (
     Slot,
 )
 from fivespot.core.decision.policy import Policy
+from fivespot.core.decision.spec_check import current_check, next_check
 from fivespot.core.decision.status.metrics import reclaim_times
 from fivespot.core.decision.urgency import PATIENCE, URGENT_PATIENCE
 from fivespot.core.ports import Clock, Observer, Performer, StatusWriter
 
-_CONFIRMATIONS: Final = 4
+_CONFIRMATIONS: Final = len(Part)
 
 
 @attrs.frozen(kw_only=True)
@@ -33,6 +34,7 @@ class Reconciler:
     """Reconciles any machine.
 
     Attributes:
+        check_later: has `check_spec` called for a key when no other work waits.
         dirty: returns whether another reconcile of a key follows at once.
         urgent: whether a person waits for the machines that it gets.
     """
@@ -44,6 +46,7 @@ class Reconciler:
     clock: Clock
     policy: Policy
     metrics: Metrics
+    check_later: Callable[[str], None]
     dirty: Callable[[str], bool]
     urgent: bool
 
@@ -58,6 +61,8 @@ class Reconciler:
             # No slot yet; the slot allocator enqueues this machine.
             return Result(Progress.WAITING)
         decision, now, unread = decided
+        if decision.check_spec:
+            self.check_later(key)
         changed = decision.status != view.status
         reports_only = changed and not decision.groups and not self.urgent
         # Another installation may replace each of our statuses.
@@ -82,6 +87,16 @@ class Reconciler:
             return await self._report(view, decision, memory, result)
         return result
 
+    async def check_spec(self, view: MachineView, memory: Memory) -> None:
+        """Make the dry run of a machine for its next reconcile, unless a creation has needed it meanwhile."""
+        obs = self._observe(view, memory)
+        now = self.clock.now()
+        if (due := next_check(obs, current_check(obs, None), now, wanted=True)) is not None and due <= now:
+            memory.spec_check = value_of((await self.observer.confirm(obs, [Part.SPEC_CHECK])).spec_check)
+
+    def _observe(self, view: MachineView, memory: Memory) -> Observation:
+        return memory.recall(self.observer.observe(view, memory), self.clock.now(), self.clock.monotonic())
+
     async def _report(self, view: MachineView, decision: Decision, memory: Memory, result: Result) -> Result:
         """Write the status after the actions. If that fails, their result keeps its times and its error."""
         try:
@@ -95,8 +110,7 @@ class Reconciler:
 
         Return None while the slot allocator has not answered whether the machine may begin.
         """
-        obs = memory.recall(self.observer.observe(view, memory), self.clock.now(), self.clock.monotonic())
-        unread = False
+        obs, unread = self._observe(view, memory), False
         for _ in range(_CONFIRMATIONS):
             now = self.clock.now()
             decision = decide(obs, now, self.policy)
@@ -104,6 +118,7 @@ class Reconciler:
                 capped = self._capped(view, obs, decision, now)
                 return None if capped is None else (capped, now, unread)
             obs = await self.observer.confirm(obs, decision.confirm)
+            memory.spec_check = value_of(obs.spec_check) or memory.spec_check
             unread = unread or any(isinstance(getattr(obs, part.value), Unknown) for part in decision.confirm)
         message = f"decisions about {view.metadata.key} ask for live reads without end"
         raise RuntimeError(message)

@@ -1,0 +1,69 @@
+"""The dry run of a machine's three objects. `core/decision/spec_check.py` says when it is due, and what it means."""
+
+import asyncio
+from collections.abc import Awaitable, Callable
+from datetime import datetime
+from typing import Final
+
+from fivespot.adapters.kube.client.errors import AlreadyExists, ApiError, Forbidden, Invalid, KindNotServed
+from fivespot.adapters.kube.client.operations import Operations
+from fivespot.adapters.kube.control.machine.management_writes import resource_for
+from fivespot.adapters.kube.runtime.workqueue import WorkQueue
+from fivespot.core.api.scheduled_machine import SpecCheck
+from fivespot.core.decision.actions import Create
+from fivespot.core.decision.manifest import creations
+from fivespot.core.decision.observation import MachineView
+from fivespot.core.decision.outcome import StepFailed
+from fivespot.core.decision.spec_check import DryRunError, result_of
+from fivespot.core.ports import Clock
+
+_PATIENCE: Final = 10.0
+_WORKERS: Final = 4
+
+
+async def dry_run(client: Operations, machine: MachineView, capi_version: str, now: datetime) -> SpecCheck:
+    """Return whether the API server would create the objects of a machine. An invalid spec has none."""
+    spec = machine.spec
+    creates = creations(machine.metadata, spec, machine.made_of, capi_version) if spec is not None else ()
+    errors = await asyncio.gather(*(_try(client, machine.metadata.namespace, create) for create in creates))
+    return result_of(machine, [error for error in errors if error is not None], now)
+
+
+async def _try(client: Operations, namespace: str, create: Create) -> DryRunError | None:
+    try:
+        async with asyncio.timeout(_PATIENCE):
+            resource = await resource_for(client, create)
+            await client.create(resource, namespace, create.manifest, strict=create.strict, dry_run=True)
+    except AlreadyExists:
+        pass  # the server checks the name last
+    except (Invalid, Forbidden, KindNotServed, StepFailed) as error:
+        return DryRunError(create=create, message=str(error))
+    except (ApiError, TimeoutError) as error:
+        why = error.message if isinstance(error, ApiError) else f"time-out after {_PATIENCE:g} s"
+        return DryRunError(create=create, message=f"{create.manifest['kind']}: {why}", answered=False)
+    return None
+
+
+class LaterDryRuns:
+    """Calls `check` for each added key, after `turn` has returned. So no reconcile waits for these dry runs."""
+
+    def __init__(self, clock: Clock, turn: Callable[[], Awaitable[None]]) -> None:
+        self._queue: WorkQueue[str] = WorkQueue(clock)
+        self._turn = turn
+
+    def add(self, key: str) -> None:
+        """Ask for a dry run, unless one is under way."""
+        if key not in self._queue.processing:
+            self._queue.add(key)
+
+    async def run(self, check: Callable[[str], Awaitable[None]]) -> None:
+        """Work until cancelled."""
+        async with asyncio.TaskGroup() as group:
+            for _ in range(_WORKERS):
+                group.create_task(self._work(check))
+
+    async def _work(self, check: Callable[[str], Awaitable[None]]) -> None:
+        while (key := await self._queue.get()) is not None:
+            await self._turn()
+            await check(key)
+            self._queue.done(key)

@@ -1,0 +1,30 @@
+"""The condition Progressing: the deadline of each wait that has none of its own. Its transition time is the start of the wait."""
+
+from datetime import datetime
+
+from fivespot.core.api import reasons
+from fivespot.core.api.common import condition
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.plan import ConditionState, Plan
+from fivespot.core.instant import later
+
+
+def stalls_at(context: ReconcileContext, plan: Plan) -> datetime | None:
+    """Return when the plan's wait counts as stalled; None if it does not wait, or is paused on purpose."""
+    if not plan.if_stalled or context.paused_by is not None:
+        return None
+    before = condition(context.status.conditions, reasons.PROGRESSING)
+    if before is not None and before.status == "False":
+        return context.now
+    since = before.last_transition_time if before is not None else None
+    return later(since or context.now.replace(microsecond=0), context.policy.stalled_after)
+
+
+def progress_condition(context: ReconcileContext, plan: Plan) -> ConditionState | None:
+    """Return the condition; None without a wait."""
+    due = stalls_at(context, plan)
+    if due is None:
+        return None
+    if context.now < due:
+        return "True", plan.reason, plan.message
+    return "False", reasons.STALLED, f"{plan.message}. {plan.if_stalled}"

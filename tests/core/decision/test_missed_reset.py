@@ -1,0 +1,89 @@
+"""A host that is off at the end of its window, and boots with its old kubelet."""
+
+import attrs
+import pytest
+
+from fivespot.core.decision.actions import Cordon
+from fivespot.core.decision.observation import Slot
+from tests.core.decision.observations import (
+    GONE,
+    HOUR,
+    MARK,
+    NOW,
+    SECOND,
+    actions,
+    at_rest,
+    capi,
+    condition,
+    cordoned,
+    down,
+    follow,
+    infrastructure,
+    kinds,
+    leaving,
+    leaving_now,
+    look,
+    machine,
+    node,
+    provider,
+    reporting,
+    standing,
+    told,
+    warnings,
+    young_capi,
+)
+
+_OLD = node(provider_id="", uid="uid-old")
+_FAILING = reporting(infrastructure(), failure="ProvisionFailed: service exists")
+_VIEW = machine(nodeTaints=[{"key": "lent", "effect": "NoSchedule"}], killIfCommands=["java"])
+
+
+def _booted(old=_OLD, **parts):
+    return standing(
+        _VIEW, **{"capi_machine": young_capi(), "node": old, "unclaimed_nodes": (old.value,)} | parts
+    )
+
+
+@pytest.mark.parametrize("removal", [leaving, leaving_now])
+def test_unreachable_host_is_reported_until_it_joins_again(removal):
+    obs, made = follow(removal(node=cordoned(ready=False, reachable=False)))
+    assert "HostUnreachable" in warnings(made)
+    day = at_rest(down(obs.machine))
+    assert condition(day.machine.status, "HostReset").status == "False"
+    assert "unreachable" in day.machine.status.message
+    joined = at_rest(told(standing(day.machine))).machine.status
+    assert "HostReset" not in {entry.type for entry in joined.conditions}
+
+
+def test_node_that_the_reset_has_stopped_is_not_reported():
+    obs, _ = follow(leaving())
+    stopped = attrs.evolve(obs, capi_machine=capi(deleting=True), node=cordoned(ready=False, reachable=False))
+    assert warnings(look(stopped)) == []
+
+
+def test_node_without_provider_id_gets_taints_and_agent():
+    assert kinds(look(_booted())) == ["SetTaints", "WriteAgentConfig"]
+
+
+@pytest.mark.parametrize(
+    "parts",
+    [
+        {"infrastructure": _FAILING},
+        {"capi_machine": young_capi(deleting=True)},
+        {"capi_machine": GONE, "infrastructure": infrastructure(deleting=True)},
+        {"capi_machine": capi(), "node": node(name="renamed")},
+        {"provider": provider(False), "slot": Slot.WAITING},
+    ],
+)
+def test_node_that_is_not_joining_is_cordoned_at_once(parts):
+    assert actions(look(_booted(**parts)))[0] == Cordon(node="node-1", resource_version="21", mark=MARK)
+
+
+def test_failing_machine_is_replaced_despite_the_old_node():
+    obs = at_rest(_booted(cordoned(provider_id=""), infrastructure=_FAILING))
+    assert kinds(look(obs)) == ["WriteAgentConfig"]
+    assert kinds(look(obs, NOW + 300 * SECOND)) == ["WriteAgentConfig", "Delete machine"]
+
+
+def test_slow_machine_is_not_replaced():
+    assert "Delete machine" not in kinds(look(at_rest(_booted()), NOW + 9 * HOUR))

@@ -1,0 +1,39 @@
+"""Which Node is the machine's, and which volumes it has to detach."""
+
+from fivespot.core.decision.nodes import find_last_node, find_node, tokens_of
+from fivespot.core.decision.volumes import blocking_volumes
+from fivespot.core.names import NODE_MACHINE
+from tests.core.decision.observations import CACHED, GONE, capi, machine, node, pod, young_capi
+
+
+class _Nodes(list):
+    def named(self, name):
+        return next((seen for seen in self if seen.value.name == name), CACHED)
+
+    def matching(self, *tokens):
+        return [seen.value for seen in self if set(tokens) & set(tokens_of(seen.value))]
+
+
+def test_ready_node_with_the_provider_id_wins_over_the_name():
+    renamed = node(name="renamed")
+    assert find_node(machine(), capi().value, _Nodes([node(ready=False), renamed])) == renamed
+
+
+def test_joining_node_is_found_by_the_machine_that_it_names():
+    ours, other = node(provider_id=""), node(provider_id="", annotations={NODE_MACHINE: "other"})
+    assert find_node(machine(), young_capi().value, _Nodes([other, ours])) == ours
+    assert find_last_node(machine(), None, _Nodes([other]), "") == GONE
+
+
+def test_volume_of_a_pod_that_stays_does_not_block():
+    kept = {
+        "spec": {
+            "csi": {"driver": "d", "volumeHandle": "h"},
+            "claimRef": {"namespace": "apps", "name": "logs"},
+        }
+    }
+    listed = node(volumes_attached=("kubernetes.io/csi/d^h", "other")).value
+    assert blocking_volumes(listed, [pod(claims=("logs",))], {"kept": kept, "deleted": None}) == (
+        "deleted",
+        "other",
+    )

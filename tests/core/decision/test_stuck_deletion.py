@@ -1,0 +1,123 @@
+"""A RemoteMachine whose deletion k0smotron cannot finish. The spec names the Secret `ssh`."""
+
+import attrs
+import pytest
+
+from fivespot.core.decision.actions import Part
+from fivespot.core.decision.knowledge import Present
+from fivespot.core.decision.observation import HostAccess
+from fivespot.core.names import K0SMOTRON_FINALIZER
+from tests.core.decision.observations import (
+    GONE,
+    HOUR,
+    NOW,
+    SECOND,
+    UNREADABLE,
+    actions,
+    at_rest,
+    bootstrap,
+    cluster,
+    cordoned,
+    down,
+    follow,
+    infrastructure,
+    look,
+    node,
+    pod,
+    provider,
+    reporting,
+    standing,
+    warnings,
+    young_capi,
+)
+
+_SOON = NOW + 5 * SECOND
+_DIRECT = HostAccess(ssh_key="ssh", addressed=True)
+_WRONG_KEY = HostAccess(ssh_key="shh", addressed=True)
+_POOLED = HostAccess(pooled=True)
+
+
+def _stuck(access=_DIRECT, *, bootstrapped=True, taken=True, done=False, **parts):
+    host = infrastructure(deleting=True, taken=taken, finalizers=("other", K0SMOTRON_FINALIZER))
+    found = {
+        "capi_machine": young_capi(deleting=True, bootstrapped=bootstrapped),
+        "infrastructure": reporting(host, access=access, done=done),
+        "node": GONE,
+        "machine_confirmed": True,
+    }
+    return at_rest(standing(**found | parts))
+
+
+def _changes(obs, now=_SOON):
+    return [action.ssh_key or action.finalizers for action in actions(look(obs, now))]
+
+
+@pytest.mark.parametrize("wanted", [True, False])
+@pytest.mark.parametrize(
+    "case",
+    [
+        {"bootstrapped": False},
+        {"capi_machine": GONE, "taken": False},
+        {"access": _POOLED, "pooled_host": GONE},
+        {"access": HostAccess()},
+    ],
+)
+def test_finalizer_is_removed_if_provisioning_never_began(case, wanted):
+    obs = _stuck(provider=provider(wanted), **case)
+    assert (_changes(obs, NOW), look(obs).wake_at, _changes(obs)) == ([], _SOON, [("other",)])
+    assert look(attrs.evolve(obs, machine_confirmed=False), _SOON).confirm == (Part.MACHINE,)
+
+
+@pytest.mark.parametrize(
+    "obs",
+    [
+        _stuck(),
+        _stuck(capi_machine=GONE),
+        _stuck(capi_machine=GONE, taken=False, done=True),
+        _stuck(capi_machine=GONE, taken=False, bootstrap=reporting(bootstrap(), done=True)),
+        attrs.evolve(_stuck(taken=False), capi_machine=GONE),
+        _stuck(_POOLED, pooled_host=Present(HostAccess(addressed=True))),
+        _stuck(_POOLED, pooled_host=UNREADABLE),
+        _stuck(bootstrapped=False, cluster=cluster(paused=True)),
+    ],
+)
+def test_finalizer_stays_without_proof(obs):
+    assert _changes(obs, NOW + HOUR) == []
+
+
+def test_corrected_ssh_key_is_copied_from_spec_or_pool():
+    assert _changes(_stuck(_WRONG_KEY)) == ["ssh"]
+    pooled = _stuck(attrs.evolve(_WRONG_KEY, pooled=True))
+    assert look(pooled, _SOON).confirm == (Part.POOLED_HOST,)
+    assert _changes(attrs.evolve(pooled, pooled_host=Present(HostAccess(ssh_key="pool")))) == ["pool"]
+
+
+def test_key_that_has_worked_is_kept_for_ten_minutes():
+    obs = _stuck(_WRONG_KEY, done=True)
+    assert (_changes(obs), _changes(obs, NOW + 600 * SECOND)) == ([], ["ssh"])
+
+
+@pytest.mark.parametrize(
+    ("obs", "command"),
+    [
+        (_stuck(), "kubectl patch remotemachine.infrastructure.cluster.x-k8s.io -n floor-2 desk-042"),
+        (_stuck(provider=provider(False)), "does the SSH Secret ssh exist"),
+        (down(provider=provider(), cluster=GONE), "5spot doctor"),
+        (down(provider=provider(), bootstrap=UNREADABLE), "5spot doctor"),
+        (
+            down(provider=provider(), last_node=cordoned(), pods=Present((pod(),))),
+            "kubectl delete node node-1",
+        ),
+        (standing(node=node(ready=False)), "kubectl describe machine"),
+        (standing(node=node(provider_id="")), "5spot doctor"),
+    ],
+)
+def test_long_wait_warns_once_with_a_command(obs, command):
+    obs = at_rest(obs)
+    assert look(obs, _SOON).wake_at is not None
+    assert warnings(look(obs, _SOON)) == []
+    obs, made = follow(obs, NOW + HOUR)
+    assert len(warnings(made)) == 1
+    assert command in made.events[0].message
+    assert any(command in entry.message and entry.status == "False" for entry in made.status.conditions)
+    assert look(obs, NOW + 2 * HOUR).events == ()
