@@ -33,6 +33,7 @@ from fivespot.core.decision.ownership import (
     only_our_dependent,
     only_ours,
 )
+from fivespot.core.decision.phase import Goal, goal_of
 from fivespot.core.decision.policy import Policy
 from fivespot.core.decision.spec_check import current_check
 from fivespot.core.decision.verdict import Effective, Verdict, effective, spot_schedule, verdict_of
@@ -104,6 +105,17 @@ class ReconcileContext:
             isinstance(self.capi, Absent)
             and isinstance(self.infrastructure, Absent)
             and isinstance(self.bootstrap, Absent)
+        )
+
+    @property
+    def goal(self) -> Goal:
+        """Why the machine is wanted or not."""
+        intent = self.machine.intent
+        return goal_of(
+            wanted=self.target.up,
+            killed=intent.kill_switch,
+            reclaiming=self.facts.requested is not None or reclaims.in_progress(self.status.reclaim),
+            disabled=not intent.enabled or self.target.decider is Decider.RECLAIM,
         )
 
     @property

@@ -1,16 +1,11 @@
-"""The phases of a machine, and all changes between them that are allowed.
+"""The phase machine. docs/architecture.md has it as a diagram.
 
-A phase only reports: `decide` derives it from the target and the observation, and chooses no action by the stored phase.
-`ALLOWED` lists all changes. The model checker in the tests visits every reachable observation and proves that `decide` makes no
-other change. Any phase can change to Error, and Error to any phase, so a machine never gets stuck in Error.
-
-* A machine joins: Pending (nothing exists yet, or provisioning) -> Active (its Node was Ready once).
-* A machine leaves: ShuttingDown -> Inactive (its schedule), Disabled (`enabled: false`), Terminated (the kill switch).
-* Its owner needs the host: EmergencyRemove -> Disabled (a held reclaim).
+A phase only reports. Each reconcile derives it from two things, and chooses no action by it: the `Goal` of the machine, and the
+`State` of its objects. So a machine cannot get stuck in a phase. `_PHASES` is the whole rule, but for two cases in `phase_of`.
 """
 
 from collections.abc import Mapping
-from enum import Enum
+from enum import Enum, auto
 from typing import Final
 
 
@@ -31,26 +26,67 @@ RESTING: Final = frozenset({Phase.INACTIVE, Phase.DISABLED, Phase.TERMINATED})
 """Phases in which no object of the machine exists."""
 RESTING_VALUES: Final = frozenset(phase.value for phase in RESTING)
 
-_COMING: Final = frozenset({Phase.PENDING, Phase.ACTIVE})
-_GOING: Final = frozenset({Phase.SHUTTING_DOWN, Phase.EMERGENCY_REMOVE})
-_REPORT: Final = frozenset({Phase.ERROR})
 
-ALLOWED: Final[Mapping[Phase | None, frozenset[Phase]]] = {
-    # The first reconcile. An object that was restored without its status may have a machine in any state.
-    None: frozenset(Phase),
-    # To a resting phase: the machine was no longer wanted before anything was created.
-    Phase.PENDING: frozenset({Phase.ACTIVE}) | _GOING | RESTING | _REPORT,
-    # To Pending: a user or another controller deleted its Machine. To a resting phase: the same, and the machine is no longer wanted.
-    Phase.ACTIVE: frozenset({Phase.PENDING}) | _GOING | RESTING | _REPORT,
-    # The machine is wanted again: Active if its Machine is not being deleted yet, else Pending.
-    Phase.SHUTTING_DOWN: _COMING | (_GOING - {Phase.SHUTTING_DOWN}) | RESTING | _REPORT,
-    # To Active or a removal: a Machine was found that status does not record. Or its first Ready came before the first write
-    # of status, because a create writes none.
-    Phase.INACTIVE: _COMING | _GOING | (RESTING - {Phase.INACTIVE}) | _REPORT,
-    Phase.DISABLED: _COMING | _GOING | (RESTING - {Phase.DISABLED}) | _REPORT,
-    Phase.TERMINATED: _COMING | _GOING | (RESTING - {Phase.TERMINATED}) | _REPORT,
-    # The removal continues until the hold is stored (Disabled), or the kill switch takes over.
-    Phase.EMERGENCY_REMOVE: frozenset({Phase.DISABLED, Phase.SHUTTING_DOWN, Phase.TERMINATED}) | _REPORT,
-    Phase.ERROR: frozenset(Phase) - _REPORT,
+class Goal(Enum):
+    """Why a machine is wanted or not, strongest first."""
+
+    KILLED = auto()
+    RECLAIMED = auto()
+    """A reclaim is requested or in progress."""
+    DISABLED = auto()
+    """`spec.enabled` is false, or a reclaim holds the machine."""
+    UNSCHEDULED = auto()
+    WANTED = auto()
+
+
+class State(Enum):
+    """What exists of a machine. `up/` finds the first three, `down/` the last two."""
+
+    JOINING = auto()
+    """No Machine yet, one whose Node was never Ready, or one that is being replaced."""
+    JOINED = auto()
+    """A Machine whose Node has been Ready."""
+    FAILING = auto()
+    """A Machine whose provider reports a failure, or a step that keeps failing."""
+    LEAVING = auto()
+    """At least one of the three objects."""
+    GONE = auto()
+    """None of them."""
+
+
+_PHASES: Final[Mapping[Goal, Mapping[State, Phase]]] = {
+    Goal.WANTED: {State.JOINING: Phase.PENDING, State.JOINED: Phase.ACTIVE, State.FAILING: Phase.ERROR},
+    Goal.UNSCHEDULED: {State.LEAVING: Phase.SHUTTING_DOWN, State.GONE: Phase.INACTIVE},
+    Goal.DISABLED: {State.LEAVING: Phase.SHUTTING_DOWN, State.GONE: Phase.DISABLED},
+    Goal.RECLAIMED: {State.LEAVING: Phase.EMERGENCY_REMOVE, State.GONE: Phase.DISABLED},
+    Goal.KILLED: {State.LEAVING: Phase.SHUTTING_DOWN, State.GONE: Phase.TERMINATED},
 }
-"""For each phase, the phases that may follow it."""
+
+
+def goal_of(*, wanted: bool, killed: bool, reclaiming: bool, disabled: bool) -> Goal:
+    """Return the strongest goal that applies."""
+    if killed:
+        return Goal.KILLED
+    if reclaiming:
+        return Goal.RECLAIMED
+    if disabled:
+        return Goal.DISABLED
+    return Goal.WANTED if wanted else Goal.UNSCHEDULED
+
+
+def phase_of(goal: Goal, state: State | None, stored: str | None) -> str | None:
+    """Return the new `status.phase`.
+
+    It stays as stored if the state is not known. Any goal has the state FAILING while a step of the controller keeps failing.
+    """
+    if state is None:
+        return stored
+    return (Phase.ERROR if state is State.FAILING else _PHASES[goal][state]).value
+
+
+def may_follow(before: Phase | None, after: Phase) -> bool:
+    """Whether one phase may follow another.
+
+    Goal and state can both change between two reconciles, so only one thing is impossible: that a reclaim ends without its hold.
+    """
+    return before is not Phase.EMERGENCY_REMOVE or after not in (Phase.PENDING, Phase.ACTIVE, Phase.INACTIVE)

@@ -1,4 +1,4 @@
-"""The plan of one reconcile: a phase, its reason, and the actions. `report.py` derives the status from it."""
+"""The plan of one reconcile: the state of the machine, its reason, and the actions. `report.py` derives the status from it."""
 
 from datetime import datetime
 from typing import TypeAlias
@@ -14,7 +14,7 @@ from fivespot.core.api.scheduled_machine import (
     Taint,
 )
 from fivespot.core.decision.actions import Action, Event, Group, Part
-from fivespot.core.decision.phase import Phase
+from fivespot.core.decision.phase import State
 
 ConditionState: TypeAlias = tuple[str, str, str]
 """Status, reason and message of a condition."""
@@ -33,7 +33,7 @@ class Plan:
     """The result of one reconcile. Not frozen, for speed.
 
     Attributes:
-        phase: None keeps the stored one, for example because something could not be read.
+        state: None keeps the stored phase, for example because something could not be read.
         reason: the reason of the Ready condition.
         message: one sentence: the state of the machine, or what it waits for.
         remedy: the end of the message: how a user can end the wait. It is also shown if a step fails.
@@ -48,7 +48,7 @@ class Plan:
         confirm: parts to read live before the next decision. If there are any, the rest of the plan is ignored.
     """
 
-    phase: Phase | None
+    state: State | None
     reason: str
     message: str
     remedy: str = ""
@@ -71,7 +71,7 @@ class Plan:
 
 def ask(*parts: Part) -> Plan:
     """Return a plan that only asks for live reads of these parts."""
-    return Plan(phase=None, reason="", message="", confirm=parts)
+    return Plan(state=None, reason="", message="", confirm=parts)
 
 
 def required(*actions: Action) -> Group:

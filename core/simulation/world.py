@@ -2,7 +2,7 @@
 
 Nothing happens between events, so the cost of a simulated year depends only on the number of transitions. At each
 instant, every affected machine is reconciled until nothing changes any more. Every run checks that this ends, and that
-phases change only as `ALLOWED` permits.
+phases change only as `may_follow` permits.
 """
 
 import heapq
@@ -16,7 +16,7 @@ from fivespot.core.decision.actions import Create, Decision, Delete, Role
 from fivespot.core.decision.decide import decide
 from fivespot.core.decision.knowledge import Absent, Known, Present
 from fivespot.core.decision.observation import ProviderView
-from fivespot.core.decision.phase import ALLOWED, Phase
+from fivespot.core.decision.phase import Phase, may_follow
 from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
 from fivespot.core.errors import FivespotError
 from fivespot.core.fleet import Fleet
@@ -267,7 +267,7 @@ class World:
     ) -> None:
         old = Phase(before) if before is not None else None
         new = Phase(after) if after is not None else None
-        if check and new is not None and new not in ALLOWED[old]:
+        if check and new is not None and not may_follow(old, new):
             message = f"{place.key}: phase {before} must never become {after}"
             raise InvariantBroken(message)
         place.history.add(

@@ -7,7 +7,6 @@ import attrs
 from fivespot.core.api import reasons
 from fivespot.core.api.scheduled_machine import Manner, Reclaim, Shutdown
 from fivespot.core.decision import messages
-from fivespot.core.decision import reclaim as reclaims
 from fivespot.core.decision.actions import AnnotateMachine, Cordon, Delete, Event, Group, Role
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.down.finalize import drop_finalizer, finish
@@ -17,21 +16,11 @@ from fivespot.core.decision.leftovers.stuck_deletion import await_deletion
 from fivespot.core.decision.machine_annotations import MARKS_OF_REMOVAL, unpause
 from fivespot.core.decision.observation import CapiMachineView, NodeView, StepKind
 from fivespot.core.decision.ownership import reference
-from fivespot.core.decision.phase import RESTING_VALUES, Phase
+from fivespot.core.decision.phase import RESTING_VALUES, Goal, State
 from fivespot.core.decision.plan import Plan, ask, best_effort, groups_of, required
 from fivespot.core.decision.records import last_node, node_reference, reclaim_record
 from fivespot.core.instant import later
 from fivespot.core.names import FIELD_MANAGER
-
-
-def _phase_and_reason(context: ReconcileContext, reason: str) -> tuple[Phase, str]:
-    """Return phase and reason while objects of the machine exist. In an urgent removal, the reason is its cause."""
-    if context.target.manner is Manner.GRACEFUL:
-        return Phase.SHUTTING_DOWN, reason
-    reclaiming = reclaims.in_progress(context.status.reclaim) or context.facts.requested is not None
-    if reclaiming and not context.machine.intent.kill_switch:
-        return Phase.EMERGENCY_REMOVE, reasons.EMERGENCY_RECLAIM
-    return Phase.SHUTTING_DOWN, reasons.KILL_SWITCH_ACTIVATED
 
 
 def leaving(
@@ -45,11 +34,14 @@ def leaving(
     reclaim: Reclaim | None = None,
     remedy: str = "",
 ) -> Plan:
-    """Return the plan of one step of a removal."""
-    phase, reason = _phase_and_reason(context, reason)
+    """Return the plan of one step of a removal. In an urgent removal, the reason is its cause."""
+    if context.target.manner is Manner.NOW:
+        reason = (
+            reasons.EMERGENCY_RECLAIM if context.goal is Goal.RECLAIMED else reasons.KILL_SWITCH_ACTIVATED
+        )
     node = value_of(context.node)
     return Plan(
-        phase=phase,
+        state=State.LEAVING,
         reason=reason,
         message=message,
         remedy=remedy,
@@ -112,7 +104,7 @@ def unreadable(context: ReconcileContext, shutdown: Shutdown, unknown: Unknown) 
     """Wait for an object that could not be read. Phase and references stay as stored, but a removal is no resting phase."""
     plan = leaving(context, shutdown, unknown.reason, messages.unreadable(unknown.why))
     if context.status.phase not in RESTING_VALUES:
-        plan = attrs.evolve(plan, phase=None)
+        plan = attrs.evolve(plan, state=None)
     return overdue(context, plan, shutdown.deadline, unknown)
 
 

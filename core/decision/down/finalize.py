@@ -29,7 +29,7 @@ from fivespot.core.decision.machine_annotations import marks_of_removal
 from fivespot.core.decision.nodes import cordoned_by_us
 from fivespot.core.decision.observation import owned_by
 from fivespot.core.decision.ownership import reference
-from fivespot.core.decision.phase import Phase
+from fivespot.core.decision.phase import State
 from fivespot.core.decision.plan import Plan, ask, best_effort, groups_of, required
 from fivespot.core.decision.records import reclaim_record
 from fivespot.core.names import FINALIZER, ORPHAN
@@ -42,11 +42,11 @@ def finish(context: ReconcileContext) -> Plan:
     if confirm:
         return ask(*confirm)
     record, events = _hold_after_reclaim(context)
-    phase, reason, message = _final_phase(context)
+    reason, message = _why_gone(context)
     until = record.hold_until if record is not None else None
     doubt = f"; {settled.doubt}" if settled.doubt else ""
     return Plan(
-        phase=phase,
+        state=None if context.target.decider is Decider.DELETED else State.GONE,
         reason=reason,
         message=f"{settled.message or message}{_unreadable_node(context, settled)}{doubt}",
         groups=groups_of(*settled.groups, _clear_request(context), drop_finalizer(context)),
@@ -72,7 +72,7 @@ def release(context: ReconcileContext) -> Plan:
     if node is not None and cordoned_by_us(node, context.mark):
         undo.append(Uncordon(node=node.name, resource_version=node.resource_version))
     return Plan(
-        phase=None,
+        state=None,
         reason=reasons.MACHINE_DELETED,
         message=messages.DELETED_WITHOUT_MACHINE,
         groups=groups_of(best_effort(*undo), drop_finalizer(context)),
@@ -163,22 +163,18 @@ def drop_finalizer(context: ReconcileContext) -> Group | None:
     return required(RemoveFinalizer(resource_version=version)) if _awaits_finalizer(context) else None
 
 
-def _final_phase(context: ReconcileContext) -> tuple[Phase | None, str, str]:
-    """Return phase, reason and message of a machine without any object. A deleted ScheduledMachine keeps its phase."""
+def _why_gone(context: ReconcileContext) -> tuple[str, str]:
+    """Return reason and message of a machine without any object."""
     intent, record = context.machine.intent, context.status.reclaim
     if context.target.decider is Decider.DELETED:
-        return None, reasons.MACHINE_DELETED, messages.REMOVED_FOR_DELETION
+        return reasons.MACHINE_DELETED, messages.REMOVED_FOR_DELETION
     if intent.kill_switch:
-        return (
-            Phase.TERMINATED,
-            reasons.KILL_SWITCH_ACTIVATED,
-            messages.KILLED,
-        )
+        return (reasons.KILL_SWITCH_ACTIVATED, messages.KILLED)
     if context.target.decider is Decider.RECLAIM and record is not None:
         text = messages.reclaim_held(record.reason, reclaims.kubectl_release(context.machine))
-        return Phase.DISABLED, reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE, text
+        return reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE, text
     if not intent.enabled:
-        return Phase.DISABLED, reasons.SCHEDULE_DISABLED, messages.DISABLED
+        return reasons.SCHEDULE_DISABLED, messages.DISABLED
     if context.target.decider is Decider.NEVER_RESOLVED:
-        return Phase.INACTIVE, reasons.AWAITING_SCHEDULE, context.target.why
-    return Phase.INACTIVE, reasons.SCHEDULE_INACTIVE, context.target.why
+        return reasons.AWAITING_SCHEDULE, context.target.why
+    return reasons.SCHEDULE_INACTIVE, context.target.why

@@ -76,7 +76,7 @@ def _wait_until_readable(context: ReconcileContext) -> Plan:
     unknown = context.unknown or Unknown(reasons.MACHINE_MISSING)
     text = messages.unreadable(unknown.why)
     plan = Plan(
-        phase=None,
+        state=None,
         reason=unknown.reason,
         message=text,
         if_stalled=messages.RUN_DOCTOR if context.status.machine_ref else "",

@@ -185,7 +185,7 @@ def _resolved(context: ReconcileContext) -> NewCondition | None:
 def _machine_ready(plan: Plan) -> NewCondition | None:
     if plan.machine_ready is not None:
         return (reasons.MACHINE_READY, *plan.machine_ready)
-    if plan.phase is None:
+    if plan.state is None:
         return None
     return reasons.MACHINE_READY, "False", plan.reason, plan.message
 

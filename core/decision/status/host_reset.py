@@ -6,7 +6,7 @@ from fivespot.core.decision import messages
 from fivespot.core.decision.actions import Delete
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import value_of
-from fivespot.core.decision.phase import Phase
+from fivespot.core.decision.phase import Phase, State
 from fivespot.core.decision.plan import ConditionState, Plan
 
 
@@ -19,7 +19,7 @@ def reset_condition(context: ReconcileContext, plan: Plan) -> ConditionState | N
         deletes = any(isinstance(action, Delete) for group in plan.groups for action in group.actions)
         if not node.reachable and (deletes or just_deleted):
             return "False", reasons.HOST_UNREACHABLE, messages.host_unreachable(node.name)
-        if node.ready and plan.phase is Phase.ACTIVE:
+        if node.ready and plan.state is State.JOINED:
             return None
     before = condition(context.status.conditions, reasons.HOST_RESET)
     return (before.status, before.reason, before.message) if before is not None else None

@@ -21,7 +21,7 @@ from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Present, Unknown, value_of
 from fivespot.core.decision.observation import CapiMachineView, DependentView, Failure, StepKind
 from fivespot.core.decision.ownership import reference
-from fivespot.core.decision.phase import Phase
+from fivespot.core.decision.phase import Phase, State, phase_of
 from fivespot.core.decision.plan import Plan
 from fivespot.core.decision.status.conditions import conditions_of
 from fivespot.core.decision.status.host_reset import reset_condition
@@ -58,7 +58,7 @@ def report(context: ReconcileContext, plan: Plan) -> Report:
     if context.obs.failure is not None and not context.obs.failure.of_agent:
         plan, failed_until = _overlay_failure(context, plan, context.obs.failure)
     stored = context.status
-    phase = plan.phase.value if plan.phase is not None else stored.phase
+    phase = phase_of(context.goal, plan.state, stored.phase)
     ready = phase == _ACTIVE and _node_ready(context, plan)
     capi = context.capi.value if isinstance(context.capi, Present) else None
     upcoming, opens, closes = _next_changes(context)
@@ -120,7 +120,7 @@ def _overlay_failure(context: ReconcileContext, plan: Plan, failure: Failure) ->
     reason = _failure_reason(failure)
     message = messages.step_failed(failure.step, failure.message)
     if failure.reason in _AT_ONCE or context.now >= until:
-        return attrs.evolve(plan, phase=Phase.ERROR, reason=reason, message=message), None
+        return attrs.evolve(plan, state=State.FAILING, reason=reason, message=message), None
     if failure.reason == _NAME_CONFLICT:
         return attrs.evolve(plan, reason=reason, message=message), until
     return plan, until
@@ -141,7 +141,7 @@ def _failure_reason(failure: Failure) -> str:
 
 def _node_ready(context: ReconcileContext, plan: Plan) -> bool:
     node = value_of(context.node)
-    if plan.phase is None and isinstance(context.node, Unknown):
+    if plan.state is None and isinstance(context.node, Unknown):
         return bool(context.status.ready)
     return node is not None and node.ready
 

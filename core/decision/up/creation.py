@@ -22,7 +22,7 @@ from fivespot.core.decision.machine_annotations import unpause
 from fivespot.core.decision.manifest import creations, drift
 from fivespot.core.decision.observation import DependentView, Slot
 from fivespot.core.decision.ownership import has_capi_owner
-from fivespot.core.decision.phase import RESTING_VALUES, Phase
+from fivespot.core.decision.phase import RESTING_VALUES, State
 from fivespot.core.decision.plan import Plan, ask, best_effort, groups_of, required
 from fivespot.core.decision.records import reclaim_record
 from fivespot.core.decision.spec_check import blocks_creation
@@ -31,7 +31,7 @@ from fivespot.core.decision.spec_check import blocks_creation
 def _pending(context: ReconcileContext, reason: str, message: str, **more: Any) -> Plan:
     """Return a plan for a machine that does not exist yet."""
     plan = Plan(
-        phase=Phase.PENDING,
+        state=State.JOINING,
         reason=reason,
         message=message,
         reclaim=reclaim_record(context),
@@ -49,12 +49,12 @@ def _unreadable(context: ReconcileContext) -> Plan | None:
         return None
     text = messages.unreadable(unknown.why)
     # In a resting phase, no object existed.
-    phase = Phase.PENDING if context.status.phase in RESTING_VALUES else None
+    state = State.JOINING if context.status.phase in RESTING_VALUES else None
     return _pending(
         context,
         unknown.reason,
         text,
-        phase=phase,
+        state=state,
         machine_ready=("Unknown", unknown.reason, unknown.why),
         if_stalled=messages.RUN_DOCTOR,
     )

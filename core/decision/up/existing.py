@@ -11,7 +11,7 @@ from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.leftovers.stale_request import stale_request
 from fivespot.core.decision.manifest import drift
 from fivespot.core.decision.observation import CapiMachineView, NodeView
-from fivespot.core.decision.phase import RESTING_VALUES, Phase
+from fivespot.core.decision.phase import RESTING_VALUES, State
 from fivespot.core.decision.plan import Plan, best_effort
 from fivespot.core.decision.provider_errors import failure_of
 from fivespot.core.decision.records import last_node, node_reference
@@ -23,7 +23,7 @@ def keep_machine(
     context: ReconcileContext,
     capi: CapiMachineView,
     node: NodeView | None,
-    phase: Phase | None,
+    state: State | None,
     reason: str,
     message: str,
     wakes: tuple[datetime, ...] = (),
@@ -39,7 +39,7 @@ def keep_machine(
         events = (*events, Event(severity=Severity.NORMAL, reason=reasons.ORPHAN_ADOPTED, message=text))
     actions = machine_actions(context, capi) + upkeep.actions
     return Plan(
-        phase=phase,
+        state=state,
         reason=reason,
         message=message + _changed_spec(context, capi),
         groups=tuple([best_effort(action) for action in actions]),

@@ -9,7 +9,7 @@ from fivespot.core.decision import messages
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Present, Unknown, value_of
 from fivespot.core.decision.observation import CapiMachineView
-from fivespot.core.decision.phase import Phase
+from fivespot.core.decision.phase import Phase, State
 from fivespot.core.decision.plan import Plan
 from fivespot.core.decision.provider_errors import failure_of, with_provider_error
 from fivespot.core.decision.up.creation import (
@@ -36,7 +36,7 @@ def _active(context: ReconcileContext, capi: CapiMachineView) -> Plan | None:
     if node is None or not node.ready:
         return None
     return keep_machine(
-        context, capi, node, Phase.ACTIVE, reasons.RECONCILE_SUCCEEDED, messages.node_ready(node.name)
+        context, capi, node, State.JOINED, reasons.RECONCILE_SUCCEEDED, messages.node_ready(node.name)
     )
 
 
@@ -47,9 +47,9 @@ def _node_unknown(context: ReconcileContext, capi: CapiMachineView) -> Plan | No
     why, failure = context.node, failure_of(context, capi)
     text = f"{messages.machine_failed(capi.metadata.name, failure)}; {why.why}" if failure else why.why
     possible = {Phase.PENDING.value, Phase.ACTIVE.value, *((Phase.ERROR.value,) if failure else ())}
-    phase = Phase.ACTIVE if was_ready(context) else Phase.PENDING
+    state = State.JOINED if was_ready(context) else State.JOINING
     plan = keep_machine(
-        context, capi, None, None if context.status.phase in possible else phase, why.reason, text
+        context, capi, None, None if context.status.phase in possible else state, why.reason, text
     )
     return attrs.evolve(plan, machine_ready=("Unknown", why.reason, why.why), if_stalled=messages.RUN_DOCTOR)
 
@@ -58,32 +58,32 @@ def _provisioning(context: ReconcileContext, capi: CapiMachineView) -> Plan:
     node, name = value_of(context.node), capi.metadata.name
     if was_ready(context) and node is not None:
         message = messages.node_not_ready(node.name)
-        return keep_machine(context, capi, node, Phase.ACTIVE, reasons.NODE_NOT_READY, message)
+        return keep_machine(context, capi, node, State.JOINED, reasons.NODE_NOT_READY, message)
     if was_ready(context):
-        return _node_not_found(context, capi, Phase.ACTIVE)
+        return _node_not_found(context, capi, State.JOINED)
     if node is not None or context.status.node_ref is not None:
         text = messages.waiting_for_ready(node.name) if node else messages.waiting_for_node(name)
-        plan = keep_machine(context, capi, node, Phase.PENDING, reasons.PROVISIONING, text)
+        plan = keep_machine(context, capi, node, State.JOINING, reasons.PROVISIONING, text)
         return attrs.evolve(plan, if_stalled=messages.describe_machine(capi.metadata.namespace, name))
     started = capi.metadata.created_at
     due = later(started, context.policy.provisioning_timeout) if started is not None else None
     if due is not None and context.now >= due:
         if capi.node_name:
-            return _node_not_found(context, capi, Phase.PENDING)
+            return _node_not_found(context, capi, State.JOINING)
         minutes = int(context.policy.provisioning_timeout.total_seconds() // 60)
         advice = messages.describe_machine(capi.metadata.namespace, name)
         text = with_provider_error(context, f"{messages.no_node(name, minutes, capi.provider_id)} {advice}")
-        return keep_machine(context, capi, node, Phase.PENDING, reasons.PROVISIONING_TIMED_OUT, text)
+        return keep_machine(context, capi, node, State.JOINING, reasons.PROVISIONING_TIMED_OUT, text)
     wakes = (due,) if due is not None else ()
     text = with_provider_error(context, messages.waiting_for_node(name))
-    return keep_machine(context, capi, node, Phase.PENDING, reasons.PROVISIONING, text, wakes)
+    return keep_machine(context, capi, node, State.JOINING, reasons.PROVISIONING, text, wakes)
 
 
-def _node_not_found(context: ReconcileContext, capi: CapiMachineView, phase: Phase) -> Plan:
+def _node_not_found(context: ReconcileContext, capi: CapiMachineView, state: State) -> Plan:
     recorded = context.status.node_ref
     name = capi.node_name or (recorded.name if recorded is not None else "")
     text = messages.node_not_in_cluster(capi.metadata.name, name)
-    return keep_machine(context, capi, None, phase, reasons.NODE_NOT_FOUND, text)
+    return keep_machine(context, capi, None, state, reasons.NODE_NOT_FOUND, text)
 
 
 _WITH_MACHINE: tuple[Callable[[ReconcileContext, CapiMachineView], Plan | None], ...] = (

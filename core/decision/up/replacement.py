@@ -11,7 +11,7 @@ from fivespot.core.decision.knowledge import Present, Unknown, value_of
 from fivespot.core.decision.manifest import drift
 from fivespot.core.decision.observation import CapiMachineView
 from fivespot.core.decision.ownership import reference
-from fivespot.core.decision.phase import Phase
+from fivespot.core.decision.phase import State
 from fivespot.core.decision.plan import Plan, required
 from fivespot.core.decision.provider_errors import failure_of
 from fivespot.core.decision.up.existing import had_node, keep_machine
@@ -50,7 +50,7 @@ def replace_failed(context: ReconcileContext, capi: CapiMachineView) -> Plan | N
         return None
     message = messages.machine_failed(capi.metadata.name, failure)
     plan = keep_machine(
-        context, capi, value_of(context.node), Phase.ERROR, reasons.MACHINE_CREATION_FAILED, message
+        context, capi, value_of(context.node), State.FAILING, reasons.MACHINE_CREATION_FAILED, message
     )
     if _may_have_joined(context, capi) or context.paused_by is not None:
         return plan
@@ -79,7 +79,7 @@ def _may_have_joined(context: ReconcileContext, capi: CapiMachineView) -> bool:
 
 def _replace_now(context: ReconcileContext, capi: CapiMachineView, reason: str, message: str) -> Plan:
     """Store the intent to replace the Machine, or delete it once that is stored."""
-    plan = keep_machine(context, capi, value_of(context.node), Phase.PENDING, reason, message)
+    plan = keep_machine(context, capi, value_of(context.node), State.JOINING, reason, message)
     stored = context.status.provisioning or Provisioning()
     if stored.replacing == capi.metadata.uid:
         return _with_deletion(attrs.evolve(plan, provisioning=stored), capi)

@@ -22,9 +22,12 @@ from fivespot.core.api.schema import schema_of
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.knowledge import Absent, Present, Unknown, gone, value_of
 from fivespot.core.decision.observation import Observation, owned_by
-from fivespot.core.decision.phase import ALLOWED, RESTING_VALUES, Phase
+from fivespot.core.decision.phase import RESTING_VALUES, Phase, may_follow
 from fivespot.core.names import FINALIZER, PAUSED
 
+ALLOWED: Final = {
+    one: {other for other in Phase if other is not one and may_follow(one, other)} for one in (None, *Phase)
+}
 _KEYS: Final = frozenset(schema_of(ScheduledMachineStatus).properties)
 _POD_ACTIONS: Final = (act.EvictPod, act.DeletePod)
 _NODE_ACTIONS: Final = (act.Cordon, act.Uncordon, act.SetTaints, act.DeleteNode)

@@ -11,7 +11,8 @@ import functools
 
 import pytest
 
-from fivespot.core.decision.phase import ALLOWED, Phase
+from fivespot.core.decision.phase import Phase
+from tests.core.decision.laws import ALLOWED
 from tests.core.decision.walk import Walk, walk
 from tests.core.decision.worlds import PLENTY, WORLDS
 
