@@ -32,7 +32,7 @@ class Phases:
     """
 
     _now: Callable[[], datetime]
-    _tell: Callable[[PhaseChange], None]
+    _report: Callable[[PhaseChange], None]
     seen: dict[str, list[tuple[datetime, Phase]]] = attrs.field(factory=dict)
 
     def follow(self, store: Store) -> Callable[[], None]:
@@ -59,4 +59,4 @@ class Phases:
             return
         machine, phase = "/".join(change.key), Phase(status["phase"])
         self.seen.setdefault(machine, []).append((self._now(), phase))
-        self._tell(PhaseChange(self._now(), machine, phase, status.get("message") or ""))
+        self._report(PhaseChange(self._now(), machine, phase, status.get("message") or ""))

@@ -60,7 +60,7 @@ class Screen:
         console = Console()
         quiet = self._store.listen(self._changed)
         with (
-            _warnings(self._tell),
+            _warnings(self._report),
             _single_keys(self._pressed),
             Live(console=console, screen=True, auto_refresh=False) as live,
         ):
@@ -71,14 +71,14 @@ class Screen:
             finally:
                 quiet()
 
-    def _tell(self, text: str) -> None:
+    def _report(self, text: str) -> None:
         self._view.told.append(f"{self._clock.now():%H:%M:%S}  {text}")
 
     def _changed(self, change: Change) -> None:
         if change.resource == EVENTS and change.new is not None:
             regarding = change.new.get("regarding") or {}
             note = change.new.get("note") or ""
-            self._tell(
+            self._report(
                 f"{regarding.get('namespace')}/{regarding.get('name')} {change.new.get('reason')}: {note}"
             )
 
@@ -104,9 +104,9 @@ class Screen:
 
     async def _do(self, action: Callable[[Key], Awaitable[str]], machine: Key) -> None:
         try:
-            self._tell(await action(machine))
+            self._report(await action(machine))
         except FivespotError as error:
-            self._tell(str(error))
+            self._report(str(error))
 
 
 @contextlib.contextmanager

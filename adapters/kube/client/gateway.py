@@ -92,7 +92,7 @@ class Gateway(Operations):
         shared: dict[str, Any] = {
             "bound": bound,
             "server": self.server,
-            "answered": self._tell,
+            "answered": self._report,
             "heard": self._heard,
         }
         self.gate = UrgentGate()
@@ -205,7 +205,7 @@ class Gateway(Operations):
     def _fence(self) -> float:
         return self.fence()
 
-    def _tell(self, verb: str, code: int) -> None:
+    def _report(self, verb: str, code: int) -> None:
         if code == _UNAUTHORIZED:
             # The credentials may have been replaced: check their files at the next request.
             self._look_at = 0.0
