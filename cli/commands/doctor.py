@@ -46,7 +46,7 @@ def command(
 
     The command checks the API server, the CRDs and Deployments of 5-Spot, the leader, the specs and conditions of the machines, Cluster API and
     the kinds that machines consist of, all permissions, the schedules that machines refer to, and each child cluster, with the kubeconfig in its
-    Secret. It changes nothing.
+    Secret. A strict dry run of each machine's objects finds typos in their specs. The command changes nothing.
 
     Run it as an administrator. It checks the permissions of the account in the controller's Deployment. If there is no Deployment, it checks
     yours. With --as, it checks those of that user.

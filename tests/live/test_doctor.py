@@ -11,8 +11,10 @@ from typing import Any
 import pytest
 import yaml
 
+from fivespot.adapters.sandbox.crds import CLUSTER_API
 from tests.live import product
 from tests.live.product import ADMINS, IN_CHILD, ROOT, World, machine
+from tests.support import provider_crds
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.ports import free_ports
 from tests.support.controlplane.pytest_plugin import StartControlPlane
@@ -115,6 +117,7 @@ def test_doctor_writes_nothing(world: World, admin: Path) -> None:
         for event in world.plane.audit_events()
         if event["user"].get("username") == "test:admin"
         and event["verb"] in ("create", "update", "patch", "delete")
+        and "dryRun=All" not in event["requestURI"]
         and event["objectRef"]["resource"] not in ("selfsubjectreviews", "selfsubjectaccessreviews")
     ] == []
 
@@ -244,6 +247,8 @@ def test_every_problem_of_a_fleet_has_a_fix(world: World, admin: Path) -> None:
     assert status == 1
     expected = {
         f"Cluster {BROKEN}/nowhere": "does not exist, but 1 machine refers to it",
+        f"dry run of {BROKEN}/m-kind": "UnheardOfMachine",
+        f"dry run of {BROKEN}/m-version": "v1alpha9",
         f"Cluster {BROKEN}/runs": "is paused",
         "UnheardOfMachine of infrastructure.cluster.x-k8s.io": "the cluster serves no kind UnheardOfMachine",
         "RemoteMachine of infrastructure.cluster.x-k8s.io": "1 machine asks for v1alpha9, which is not served",
@@ -350,3 +355,24 @@ def test_older_crd_is_reported_with_its_missing_fields(bare: ControlPlane) -> No
         seconds=20,
         what="the missing field is named",
     )
+
+
+@pytest.mark.usefixtures("real_crds")
+def test_dry_run_finds_a_typo_without_a_controller(bare: ControlPlane) -> None:
+    product.install(bare)
+    crds.install(bare, CLUSTER_API)
+    provider_crds.install(bare, provider_crds.K0SMOTRON_2)
+    typo = machine("default", "typo")
+    typo["spec"]["infrastructureSpec"]["spec"]["usesudo"] = True
+    bare.kubectl("apply", "-f", "-", input=yaml.safe_dump_all([typo, machine("default", "right")]))
+    bare.kubectl("create", "clusterrole", "reader", "--verb=get,list", "--resource=*.*")
+    bare.kubectl("create", "clusterrolebinding", "reader", "--clusterrole=reader", "--user=test:reader")
+
+    def dry_runs(kubeconfig: Path) -> list[Finding]:
+        return [finding for finding in doctor(kubeconfig)[1] if finding["subject"].startswith("dry run")]
+
+    (found,) = dry_runs(bare.kubeconfig("test:admin", ADMINS))
+    assert (found["level"], found["subject"]) == ("failed", "dry run of default/typo")
+    assert "spec.infrastructureSpec.spec.usesudo" in found["message"]
+    (found,) = dry_runs(bare.kubeconfig("test:reader"))
+    assert (found["level"], found["subject"]) == ("warning", "dry run")

@@ -1,6 +1,6 @@
 """Read a management cluster and its child clusters, as the controller reads them, for the checks of `core/doctor`.
 
-Nothing is written: the server does not store the reviews that ask for rights.
+Nothing is written: the server stores neither dry runs nor the reviews that ask for rights.
 """
 
 from collections import Counter
@@ -24,6 +24,7 @@ from fivespot.adapters.kube.control.streams import (
 )
 from fivespot.adapters.kube.doctor.access import connection, identity, permissions, unread, user_of
 from fivespot.adapters.kube.doctor.child_clusters import child_clusters
+from fivespot.adapters.kube.doctor.creations import try_creations
 from fivespot.adapters.kube.runtime.election.lease import read_lease
 from fivespot.adapters.kube.runtime.watch_state import Key, key_of
 from fivespot.adapters.kube.runtime.watches import WatchSpec
@@ -100,6 +101,8 @@ class Examination:
         found += fleet_health.problems(machines)
         yield Section(title="machines", findings=tuple(shortened(found)))
         capi, made_of = await self._cluster_api(machines)
+        if machines:
+            capi += await try_creations(self.gateway, machines, made_of, self.clock.now())
         yield Section(title="Cluster API", findings=tuple(shortened(capi)))
         yield Section(
             title="permissions", findings=tuple(await self._permissions(machines, made_of, account))

@@ -5,11 +5,12 @@ from typing import Any
 import pytest
 import yaml
 
+from fivespot.core.api.scheduled_machine import SpecCheck
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.doctor.checks import Level
 from fivespot.core.doctor.deployments import Deployment, controller_account, read_deployment, replicas
-from fivespot.core.doctor.fleet_health import problems
+from fivespot.core.doctor.fleet_health import dry_run_problem, problems
 from tests.cli.running import ROOT
 from tests.support.builders import changed, scheduled_machine
 
@@ -76,3 +77,17 @@ def test_problem_of_many_machines_is_one_finding() -> None:
     (found,) = problems(machine(false("NodeNotReady", "Ready"), f"d{number}") for number in range(9))
     assert found.message == "floor/d0: why (also floor/d1, floor/d2, floor/d3 and 5 more)"
     assert found.fix.endswith("kubectl describe sm d0 -n floor")
+
+
+def test_dry_run_fails_only_if_the_machine_cannot_join(subtests: pytest.Subtests) -> None:
+    new, from_before_the_upgrade = machine({}), machine({"status.phase": "Inactive"})
+    for view, reason, level in (
+        (new, "DryRunPassed", None),
+        (new, "DryRunUnanswered", Level.WARNING),
+        (new, "DryRunRefused", Level.FAILED),
+        (new, "UnknownFields", Level.FAILED),
+        (from_before_the_upgrade, "UnknownFields", Level.WARNING),
+    ):
+        with subtests.test(reason):
+            found = dry_run_problem(view, SpecCheck(digest=view.digest, reason=reason))
+            assert (found and found.level) == level

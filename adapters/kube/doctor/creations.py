@@ -1,0 +1,52 @@
+"""Make the controller's dry run for every machine, with the credentials of the user."""
+
+import asyncio
+from collections.abc import Iterable
+from datetime import datetime
+from typing import Final
+
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import Resource
+from fivespot.adapters.kube.control.machine.dry_run import dry_run
+from fivespot.adapters.kube.control.streams import CAPI_MACHINES
+from fivespot.adapters.kube.doctor.access import permissions, unread
+from fivespot.core.api import reasons
+from fivespot.core.decision.observation import MachineView
+from fivespot.core.doctor.checks import Finding, Level, ok, warning
+from fivespot.core.doctor.fleet_health import dry_run_problem
+from fivespot.core.doctor.permissions import Right
+from fivespot.core.errors import FivespotError
+from fivespot.core.text import counted
+
+_SUBJECT: Final = "dry run"
+_AT_ONCE: Final = 4
+
+
+async def try_creations(
+    gateway: Gateway, machines: Iterable[MachineView], embedded: Iterable[Resource], now: datetime
+) -> list[Finding]:
+    """Check whether the API server would create the objects of each machine. `embedded` are the kinds in their specs."""
+    try:
+        capi = await gateway.resolve(CAPI_MACHINES.group, CAPI_MACHINES.kind, CAPI_MACHINES.version)
+    except FivespotError as error:
+        return [unread(_SUBJECT, error)]
+    # A refusal of our own user says nothing about a spec.
+    rights = [Right(kind.group, kind.plural, "create") for kind in (capi, *embedded)]
+    access, *_ = await permissions(gateway, rights, _SUBJECT)
+    if access.level is not Level.OK:
+        return [
+            warning(
+                _SUBJECT, f"skipped for this user: {access.message}", "run the command as an administrator"
+            )
+        ]
+    valid = [machine for machine in machines if machine.spec is not None and not machine.metadata.deleting]
+    found: list[Finding] = []
+    for start in range(0, len(valid), _AT_ONCE):
+        batch = valid[start : start + _AT_ONCE]
+        results = await asyncio.gather(*(dry_run(gateway, machine, capi.version, now) for machine in batch))
+        found += filter(None, map(dry_run_problem, batch, results))
+        rest = len(valid) - start - len(batch)
+        # A webhook that hangs would cost a time-out for every machine of the fleet.
+        if rest and all(result.reason == reasons.DRY_RUN_UNANSWERED for result in results):
+            return [*found, warning(_SUBJECT, f"skipped for {counted(rest, 'more machine')}", "try again")]
+    return found or [ok(_SUBJECT, f"the API server accepts the objects of {counted(len(valid), 'machine')}")]
