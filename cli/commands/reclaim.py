@@ -17,6 +17,7 @@ from fivespot.cli.options.cluster import ClusterAccess, acting_as_option, cluste
 from fivespot.cli.options.objects import MACHINE_NAME
 from fivespot.cli.output import columns
 from fivespot.core.agent.node import request_patch
+from fivespot.core.decision import messages
 from fivespot.core.decision.manual_reclaim import (
     ReclaimedMachine,
     node_to_ask,
@@ -27,6 +28,7 @@ from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.instant import format_instant
 from fivespot.core.names import RECLAIM_FIELD_MANAGER, RECLAIM_RELEASE
+from fivespot.core.text import one_line
 
 
 @click.group("reclaim")
@@ -148,6 +150,7 @@ def status(namespace: str | None, cluster: ClusterAccess) -> None:
             documents = (await gateway.list(machines(), namespace)).each()
             return [out for found in documents if (out := reclaimed(read_machine(found))) is not None]
 
+    found = asyncio.run(listed())
     rows = [
         (
             f"{out.namespace}/{out.name}",
@@ -157,10 +160,16 @@ def status(namespace: str | None, cluster: ClusterAccess) -> None:
             format_instant(out.until) if out.until is not None else "released",
             release_command(out.namespace, out.name),
         )
-        for out in asyncio.run(listed())
+        for out in found
     ]
     if rows:
         head = ("MACHINE", "STATE", "REASON", "SINCE", "UNTIL", "RELEASE WITH")
         click.echo("\n".join(columns([head, *rows])))
     else:
         click.echo("No machine is reclaimed.")
+    for out in found:
+        if out.running_pods:
+            click.echo(
+                f"{out.namespace}/{out.name}: {one_line(messages.running_until_reset(out.running_pods))}",
+                err=True,
+            )

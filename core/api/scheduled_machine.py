@@ -422,6 +422,10 @@ class Reclaim:
     requested_at: str | None = prop("The time in the request, by the clock of the host.", default=None)
     observed_at: datetime | None = prop("When the controller noticed the request.", default=None)
     pods_deleted_at: datetime | None = prop("When the first pods were deleted.", default=None)
+    running_pods: tuple[str, ...] | None = prop(
+        "Pods that end only with the reset of the host: those of DaemonSets, static ones, and those that were terminating already.",
+        default=None,
+    )
     node: ReclaimedNode | None = prop("The Node.", default=None)
     history: tuple[ReclaimRecord, ...] = prop("The last ten reclaims.", default=())
     hold_until: datetime | None = prop("When the machine may join again without a release.", default=None)

@@ -34,6 +34,7 @@ class Part(Enum):
     INFRASTRUCTURE = "infrastructure"
     NODE = "node"
     LAST_NODE = "last_node"
+    PODS = "pods"
     VOLUMES = "volumes"
     SPEC_CHECK = "spec_check"
     POOLED_HOST = "pooled_host"

@@ -17,6 +17,8 @@ from fivespot.core.instant import later
 
 _FIRST_WAIT: Final = timedelta(seconds=1)
 _LONGEST_WAIT: Final = timedelta(minutes=1)
+_MOST_NAMED: Final = 110
+"""As many pods as a kubelet runs by default."""
 NEVER_GONE: Final = 5
 """Pods that came back this many times will always come back."""
 
@@ -46,7 +48,7 @@ class Drain:
 
 
 def has_to_go(pod: PodView) -> bool:
-    """Whether a drain removes this pod."""
+    """Whether a removal can end this pod. The others would come back at once, or have ended."""
     return not (pod.mirror or pod.daemon or pod.finished)
 
 
@@ -76,7 +78,7 @@ def drain_of(
     `known_blocked` is the stored `blocked_by`. A pod stays in it until it terminates, because a controller that has just started has not
     tried to evict it yet. Pods that are `returning` are evicted at growing intervals.
     """
-    leaving = [pod for pod in pods if has_to_go(pod) or _is_ending(pod)]
+    leaving = [pod for pod in pods if not pod.skips_drain and (has_to_go(pod) or _is_ending(pod))]
     # On a Node whose kubelet stopped reporting, nothing ends a terminating pod.
     waited = tuple([pod for pod in leaving if node.reachable or not pod.deleting])
     # A grace of 0 would be a forced deletion.
@@ -120,7 +122,29 @@ def _eviction(pod: PodView, seconds_left: int | None) -> EvictPod:
     )
 
 
-def forced_deletion(pod: PodView | EvictPod, node: NodeView) -> DeletePod:
+def forced_deletions(
+    node: NodeView, pods: Sequence[PodView], returning: Sequence[ReturningPods], now: datetime
+) -> list[DeletePod]:
+    """Return the actions that stop the work on a Node. No label exempts a pod; those that keep coming back have a back-off."""
+    waiting = {entry.owner for entry in returning if entry.times > 1 and now < entry.evicted_at}
+    return [
+        forced_deletion(pod, node)
+        for pod in pods
+        if has_to_go(pod) and not pod.deleting and owner_of(pod) not in waiting
+    ]
+
+
+def unstoppable_pods(pods: Sequence[PodView]) -> tuple[str, ...]:
+    """Return the pods that a reclaim cannot stop. A kubelet does not shorten a grace period that has begun."""
+    left = [
+        pod
+        for pod in pods
+        if not pod.finished and (pod.daemon or pod.mirror or (pod.deleting and not pod.forced))
+    ]
+    return tuple(sorted(f"{pod.namespace}/{pod.name}" for pod in left)[:_MOST_NAMED])
+
+
+def forced_deletion(pod: PodView, node: NodeView) -> DeletePod:
     """Return the action that stops a pod at once.
 
     A kubelet before 1.31 takes the grace period 0 for a missing one, and grants the pod's own (kubernetes#120449). It gets 1 second

@@ -4,6 +4,7 @@
 nothing is created, drained or deleted because of an `Unknown`.
 """
 
+from collections.abc import Sequence
 from typing import Final, Generic, TypeAlias, TypeVar
 
 import attrs
@@ -55,6 +56,12 @@ Known: TypeAlias = Present[T] | Absent | Unknown
 def value_of(known: "Known[T] | None") -> T | None:
     """Return the value if present, else None. Use this only where absent and unknown have the same consequence."""
     return known.value if isinstance(known, Present) else None
+
+
+def all_of(each: "Sequence[Known[T]]") -> "Known[tuple[T, ...]]":
+    """Return the values that are present; unknown if one of them is."""
+    unknown = next((one for one in each if isinstance(one, Unknown)), None)
+    return unknown or Present(tuple(one.value for one in each if isinstance(one, Present)))
 
 
 def gone(known: object) -> bool:

@@ -20,6 +20,7 @@ class ReclaimedMachine:
         since: when the controller noticed the request.
         until: when the hold ends by itself; None if only a release ends it.
         release: the value of the annotation that releases the machine.
+        running_pods: pods that end only with the reset of the host.
     """
 
     namespace: str
@@ -29,6 +30,7 @@ class ReclaimedMachine:
     since: datetime
     until: datetime | None
     release: str
+    running_pods: tuple[str, ...] = ()
 
 
 def reclaimed(machine: MachineView) -> ReclaimedMachine | None:
@@ -43,6 +45,7 @@ def reclaimed(machine: MachineView) -> ReclaimedMachine | None:
         reason=stored.reason or "no reason given",
         since=stored.observed_at,
         until=hold_until(machine),
+        running_pods=stored.running_pods or (),
         release=format_instant(stored.observed_at),
     )
 

@@ -7,6 +7,7 @@ import attrs
 
 from fivespot.core.api.scheduled_machine import SpecCheck
 from fivespot.core.decision.actions import Decision
+from fivespot.core.decision.down.stop_work import HEAD_START
 from fivespot.core.decision.drain import DrainHistory
 from fivespot.core.decision.knowledge import Absent, Known, Present, value_of
 from fivespot.core.decision.observation import BlockedEviction, Failure, Observation, PodView
@@ -29,6 +30,8 @@ class Memory:
         tries: reconciles in a row in which an eviction was refused.
         stale_since: when the provider's answer was first seen to be about an older spec.
         provider_id: that of our last CAPI Machine.
+        owner_waits_since: when the kill switch or a reclaim was first seen with a Node.
+        stops_work: whether the head start of the removal is over (`down/stop_work.py`).
         spec_check: the last dry run, until status has it.
     """
 
@@ -40,6 +43,9 @@ class Memory:
     stale_since: datetime | None = None
     waiting_since: float | None = None
     spec_check: SpecCheck | None = None
+    owner_waits_since: float | None = None
+    stops_work: bool = False
+    pods_stopped_at: datetime | None = None
     pruned: Pruned | None = None
     provider_id: str = ""
     clock_origin: datetime | None = None
@@ -54,6 +60,16 @@ class Memory:
             self.waiting_since = now
         return until if (until := self.waiting_since + patience) > now else None
 
+    def head_start_until(self, now: float, *, owner_waits: bool) -> float | None:
+        """Return until when to leave the work on the host to the removal; None if there is no wait. Set `stops_work`."""
+        if not owner_waits:
+            self.owner_waits_since, self.stops_work, self.pods_stopped_at = None, False, None
+            return None
+        if self.owner_waits_since is None:
+            self.owner_waits_since = now
+        self.stops_work = now >= (until := self.owner_waits_since + HEAD_START)
+        return None if self.stops_work else until
+
     def recall(self, obs: Observation, now: datetime, monotonic: float) -> Observation:
         """Remember what only this observation may show. Return it together with all that is remembered."""
         capi = value_of(obs.capi_machine)
@@ -66,6 +82,7 @@ class Memory:
         return attrs.evolve(
             obs,
             pods=pods,
+            pods_stopped_at=self.pods_stopped_at,
             spec_check=Present(self.spec_check) if self.spec_check is not None else Absent(),
             former_provider_id=self.provider_id,
             blocked=self.blocked,

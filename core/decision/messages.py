@@ -229,6 +229,11 @@ KILLED: Final = "removed by the kill switch; to use the machine again, set spec.
 DISABLED: Final = "disabled: spec.enabled is false"
 
 
+def not_ours_to_kill(namespace: str, name: str) -> str:
+    command = f"kubectl delete machine.cluster.x-k8s.io -n {namespace} {name}"
+    return f"the kill switch has stopped nothing: Machine {name} does not belong to this ScheduledMachine. To stop its host: {command}"
+
+
 def leaving(why: str) -> str:
     return f"leaving the cluster: {why}"
 
@@ -379,6 +384,10 @@ def reclaim_in_progress(reason: str | None) -> str:
 def reclaim_held(reason: str | None, release: str = "") -> str:
     text = f"kept out of the cluster after a reclaim: {reason}"
     return f"{text}; to release it: {release}" if release else text
+
+
+def running_until_reset(pods: Sequence[str]) -> str:
+    return f"until the host is reset, these pods may still run: {listed(pods, 10)}"
 
 
 def reclaimed_again(minutes: int) -> str:

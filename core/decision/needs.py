@@ -20,7 +20,7 @@ def needs_pods(machine: MachineView, node: NodeView) -> bool:
     status, shutdown = machine.status, machine.status.shutdown
     reclaimed = is_reclaimed(machine, node)
     if reclaimed or (shutdown is not None and shutdown.manner is Manner.NOW):
-        # The kill switch does not stop pods, so it must not wait for their list.
+        # The kill switch deletes the Machine first, so it must not wait for the list.
         return reclaimed and not machine.intent.kill_switch
     return shutdown is not None or (status.last_node is not None and not status.machine_ref)
 
@@ -29,3 +29,10 @@ def needs_agent_config(machine: MachineView, node: NodeView | None) -> bool:
     """Whether the machine asks for the node agent, or its Node still has the label of one."""
     wanted = machine.spec is not None and bool(machine.spec.kill_if_commands)
     return wanted or (node is not None and is_labelled(node.labels))
+
+
+def owner_waits(machine: MachineView, node: NodeView | None) -> bool:
+    """Whether the kill switch or a reclaim forbids all work on the machine's host."""
+    record = machine.status.reclaim
+    reclaimed = reclaims.in_progress(record) or reclaims.held(record) or reclaims.is_requested(machine, node)
+    return machine.intent.kill_switch or reclaimed

@@ -206,7 +206,9 @@ class PodView:
 
     Attributes:
         owner: its controller, as `kind/name`; empty if it has none.
-        daemon: whether a drain skips it, because of a DaemonSet that owns it or a label of Cluster API.
+        daemon: whether a DaemonSet owns it.
+        skips_drain: whether a label of Cluster API exempts it from graceful drains.
+        forced: whether it is being deleted with a grace period of at most a second.
         mirror: whether it is the mirror pod of a static pod.
         claims: its PersistentVolumeClaims.
     """
@@ -216,6 +218,8 @@ class PodView:
     uid: str
     owner: str = ""
     daemon: bool = False
+    skips_drain: bool = False
+    forced: bool = False
     mirror: bool = False
     finished: bool = False
     deleting: bool = False
@@ -323,6 +327,8 @@ class Observation(DeprecatedObservationFields):
         unclaimed_nodes: all Nodes that name this machine, and whose provider id no CAPI Machine has.
         spec_check: a dry run that status does not have yet; absent without one. None if the caller makes no dry runs.
         pooled_host: the host that a pool has reserved for the machine; None until a decision asks for it.
+        pods_cached: whether `pods` come from a cache, which may lack some.
+        pods_stopped_at: when pods were deleted apart from the plan (`down/stop_work.py`); None if none were.
         machine_confirmed: whether `capi_machine` was read live for this decision.
     """
 
@@ -354,6 +360,8 @@ class Observation(DeprecatedObservationFields):
     spec_check: Known[SpecCheck] | None = None
     pooled_host: Known[HostAccess] | None = None
     machine_confirmed: bool = False
+    pods_cached: bool = False
+    pods_stopped_at: datetime | None = None
 
 
 def owned_by(metadata: Metadata, machine: Metadata) -> OwnerReference | None:

@@ -5,7 +5,8 @@ from typing import Final
 
 from fivespot.core.api.scheduled_machine import Manner
 from fivespot.core.decision import reclaim as reclaims
-from fivespot.core.decision.observation import MachineView, NodeView
+from fivespot.core.decision.observation import CapiMachineView, MachineView, NodeView
+from fivespot.core.names import EXCLUDE_NODE_DRAINING
 
 
 class Urgency(IntEnum):
@@ -56,3 +57,8 @@ URGENT_PATIENCE: Final = 3.0
 
 PATIENCE: Final = 5.0
 """Seconds to wait for the first answer of a watch or a child cluster, before deciding without it."""
+
+
+def leaves_without_drain(capi: CapiMachineView) -> bool:
+    """Whether Cluster API is freeing the host at once."""
+    return capi.metadata.deleting and EXCLUDE_NODE_DRAINING in capi.metadata.annotations

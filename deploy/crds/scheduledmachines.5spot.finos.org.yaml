@@ -772,6 +772,11 @@ spec:
                     pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                     format: date-time
                     maxLength: 35
+                  runningPods:
+                    description: 'Pods that end only with the reset of the host: those of DaemonSets, static ones, and those that were terminating already.'
+                    type: array
+                    items:
+                      type: string
                   node:
                     description: The Node.
                     type: object

@@ -9,7 +9,7 @@ import pytest
 from fivespot.core.instant import parse_instant
 from fivespot.core.names import RECLAIM_REQUESTED
 from tests.crashes.stories import ask_for_the_host, has_pod, up
-from tests.support.faultyapi.faults import Hold
+from tests.support.faultyapi.faults import Answer, Hold, Silence
 from tests.support.site.lab import lab
 from tests.support.site.scenario import DESK, run
 from tests.support.site.site import CAPI, MACHINES, Site, site
@@ -98,6 +98,28 @@ def test_machine_is_annotated_after_the_reclaim_is_stored() -> None:
             assert here.get(CAPI) == before
             stored.set()
             await here.until_phase("Disabled")
+            await here.end()
+
+    run_virtually(story)
+
+
+@pytest.mark.parametrize("fault", [Answer(500), Answer(403, "Forbidden"), Silence()], ids=repr)
+@pytest.mark.parametrize("killed", [False, True])
+def test_work_stops_while_the_management_cluster_refuses(fault, killed: bool) -> None:
+    async def story(clock: VirtualClock) -> None:
+        async with lab(clock) as here:
+            await here.live()
+            await up(here, reclaim={})
+            here.pod("web-0")
+            for verb in ("patch", "delete"):
+                here.management.faults.add(fault, verb=verb, times=None)
+            here.edit(killSwitch=True) if killed else ask_for_the_host(here)
+            await here.rest(2)
+            ((_, node),) = here.child.world.store.items("nodes")
+            assert (has_pod(here, "web-0"), node["spec"]["unschedulable"]) == (False, True)
+            assert killed or RECLAIM_REQUESTED in node["metadata"]["annotations"]
+            here.management.faults.clear()
+            await here.until_phase("Terminated" if killed else "Disabled")
             await here.end()
 
     run_virtually(story)

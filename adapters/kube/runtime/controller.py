@@ -84,6 +84,7 @@ class WorkerLoop:
         log_fields: returns the fields that name a key in the log.
         resync: seconds between resyncs; None for none.
         urgency: returns how urgent a changed key is.
+        on_change: called for each key that `enqueue` accepts.
         on_result: called after each reconcile, with its duration in seconds.
 
     Attributes:
@@ -103,6 +104,7 @@ class WorkerLoop:
         log_fields: Callable[[str], Mapping[str, str]],
         resync: float | None,
         urgency: Callable[[str], Urgency] = lambda _: Urgency.CHANGE,
+        on_change: Callable[[str], None] = lambda _: None,
         on_result: Callable[[str, Result, float], None] = lambda *_: None,
     ) -> None:
         self._gateway = gateway
@@ -113,6 +115,7 @@ class WorkerLoop:
         self._log_fields = log_fields
         self._resync_after = resync
         self._urgency = urgency
+        self._on_change = on_change
         self._on_result = on_result
         self._queue: WorkQueue[str] = WorkQueue(
             clock, urgency=urgency, waited=lambda seconds: metrics.waited(name, seconds)
@@ -127,6 +130,7 @@ class WorkerLoop:
         for key in keys:
             if key in self._keys:
                 self._queue.add(key, urgency)
+                self._on_change(key)
 
     def forget(self, key: str) -> None:
         """Reset the back-off of a deleted object."""

@@ -125,6 +125,10 @@ def until_gone(context: ReconcileContext, shutdown: Shutdown) -> Plan:
 
 def _waiting_for(context: ReconcileContext, shutdown: Shutdown, what: str, *groups: Group) -> Plan:
     plan = leaving(context, shutdown, reasons.MACHINE_DELETED, messages.waiting_for_deletion(what), *groups)
+    if plan.reclaim is not None and plan.reclaim.running_pods:
+        plan = attrs.evolve(
+            plan, message=f"{plan.message}; {messages.running_until_reset(plan.reclaim.running_pods)}"
+        )
     return overdue(context, await_deletion(context, plan), shutdown.deadline)
 
 

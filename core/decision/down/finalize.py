@@ -8,6 +8,7 @@ from datetime import timedelta
 import attrs
 
 from fivespot.core.api import reasons
+from fivespot.core.api.common import condition
 from fivespot.core.api.scheduled_machine import Decider, Manner, Reclaim
 from fivespot.core.decision import messages
 from fivespot.core.decision import reclaim as reclaims
@@ -19,6 +20,7 @@ from fivespot.core.decision.actions import (
     Group,
     Part,
     RemoveFinalizer,
+    Role,
     Severity,
     Uncordon,
 )
@@ -29,7 +31,7 @@ from fivespot.core.decision.machine_annotations import marks_of_removal
 from fivespot.core.decision.nodes import cordoned_by_us
 from fivespot.core.decision.observation import owned_by
 from fivespot.core.decision.ownership import reference
-from fivespot.core.decision.phase import State
+from fivespot.core.decision.phase import Phase, State
 from fivespot.core.decision.plan import Plan, ask, best_effort, groups_of, required
 from fivespot.core.decision.records import reclaim_record
 from fivespot.core.names import FINALIZER, ORPHAN
@@ -45,8 +47,16 @@ def finish(context: ReconcileContext) -> Plan:
     reason, message = _why_gone(context)
     until = record.hold_until if record is not None else None
     doubt = f"; {settled.doubt}" if settled.doubt else ""
+    state = None if context.target.decider is Decider.DELETED else State.GONE
+    if context.target.decider is Decider.KILL_SWITCH and Role.MACHINE in context.foreign:
+        meta = context.machine.metadata
+        state, reason, message = (
+            State.FAILING,
+            reasons.NAME_CONFLICT,
+            messages.not_ours_to_kill(meta.namespace, meta.name),
+        )
     return Plan(
-        state=None if context.target.decider is Decider.DELETED else State.GONE,
+        state=state,
         reason=reason,
         message=f"{settled.message or message}{_unreadable_node(context, settled)}{doubt}",
         groups=groups_of(*settled.groups, _clear_request(context), drop_finalizer(context)),
@@ -117,7 +127,9 @@ def _unconfirmed(context: ReconcileContext) -> tuple[Part, ...]:
     status = context.status
     recorded = status.machine_ref or status.bootstrap_ref or status.infrastructure_ref or status.shutdown
     if not recorded and not reclaims.in_progress(status.reclaim) and not _awaits_finalizer(context):
-        return ()
+        # The cache lacks a Machine that a user has taken over.
+        unproven = context.machine.intent.kill_switch and status.phase != Phase.TERMINATED.value
+        return (Part.MACHINE,) if unproven and not gone(context.capi) else ()
     return tuple(part for part, seen in context.parts if not gone(seen))
 
 
@@ -131,6 +143,8 @@ def _hold_after_reclaim(context: ReconcileContext) -> tuple[Reclaim | None, tupl
         return record if until == record.hold_until else attrs.evolve(record, hold_until=until), ()
     if not reclaims.in_progress(record):
         return record, ()
+    if condition(context.status.conditions, reasons.HOST_RESET) is None:
+        record = attrs.evolve(record, running_pods=None)
     after = context.machine.intent.rejoin_after
     held = reclaims.hold(record, context.now, timedelta(seconds=after.seconds) if after else None)
     text = messages.reclaim_held(record.reason, reclaims.kubectl_release(context.machine))

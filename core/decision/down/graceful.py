@@ -19,13 +19,14 @@ from fivespot.core.decision.down.common import (
     unreadable,
     until_gone,
     waiting_message,
+    without_drain,
 )
 from fivespot.core.decision.drain import Drain, drain_of
 from fivespot.core.decision.knowledge import Absent, Present, Unknown, gone, value_of
 from fivespot.core.decision.nodes import cordoned_by_us
 from fivespot.core.decision.observation import CapiMachineView, NodeView, PodView
 from fivespot.core.decision.ownership import is_elsewhere
-from fivespot.core.decision.plan import Plan, ask, best_effort, required
+from fivespot.core.decision.plan import Plan, ask, best_effort, groups_of, required
 from fivespot.core.deprecated.removal import WAITING_FOR_AGENT, agent_wait_ends
 from fivespot.core.instant import later
 from fivespot.core.names import SKIP_REMEDIATION
@@ -39,7 +40,12 @@ def graceful(context: ReconcileContext, shutdown: Shutdown) -> Plan:
         return unreadable(context, shutdown, context.capi)
     capi = value_of(context.capi)
     if capi is None or capi.metadata.deleting:
-        return until_gone(context, shutdown)
+        plan = until_gone(context, shutdown)
+        over = shutdown.drain_deadline is not None and context.removal_time >= shutdown.drain_deadline
+        if capi is None or not over or not shutdown.remaining_pods or _holds(context, shutdown):
+            return plan
+        # If only the annotations have failed, Cluster API would begin the drain again.
+        return attrs.evolve(plan, groups=groups_of(without_drain(capi), *plan.groups))
     if shutdown.started_at is None or context.paused_by is not None:
         reason = reasons.PAUSED if context.paused_by else reasons.WAITING_FOR_SLOT
         return leaving(context, shutdown, reason, waiting_message(context))

@@ -1,6 +1,6 @@
 """Plan the removal of a machine: first store the intent, then do one level-triggered step in each reconcile.
 
-A decision that starts a removal, or makes it more urgent, only stores `status.shutdown`, and may annotate the Machine. Steps that
+A decision that starts a removal, or makes it more urgent, only stores `status.shutdown`, and may annotate and cordon. Steps that
 cannot be undone require this stored intent. So status always says why a Machine was deleted, even after a write conflict, a crash or
 a change of leader.
 The kill switch needs no such status, because the spec has the intent.
@@ -16,11 +16,11 @@ from fivespot.core.decision import messages
 from fivespot.core.decision import reclaim as reclaims
 from fivespot.core.decision.actions import Event, Severity
 from fivespot.core.decision.context import ReconcileContext
-from fivespot.core.decision.down.common import leaving, overdue, waiting_message, without_drain
+from fivespot.core.decision.down.common import cordon, leaving, overdue, waiting_message, without_drain
 from fivespot.core.decision.down.emergency import urgent
 from fivespot.core.decision.down.finalize import finish, is_orphaned, release
 from fivespot.core.decision.down.graceful import graceful
-from fivespot.core.decision.drain import has_to_go
+from fivespot.core.decision.drain import has_to_go, unstoppable_pods
 from fivespot.core.decision.knowledge import Present, Unknown, value_of
 from fivespot.core.decision.leftovers.stale_request import clear_stale, stale_request
 from fivespot.core.decision.observation import Slot
@@ -156,10 +156,11 @@ def _store_removal(context: ReconcileContext, shutdown: Shutdown) -> Plan:
         # Later reconciles have the same text: a new one would need a status write before the pods are deleted.
         why = messages.reclaim_in_progress(context.facts.requested.reason)
         capi, shutdown = value_of(context.capi), _with_pod_count(context, shutdown)
-        # Without pods, the next step deletes the Machine, which needs these annotations.
+        # Without pods, the next step deletes the Machine, which needs these annotations. The cordon keeps the Node empty.
         group = None
         if capi is not None and not capi.metadata.deleting and not shutdown.remaining_pods:
-            group = without_drain(capi)
+            marks, node = without_drain(capi), value_of(context.node)
+            group = best_effort(*(marks.actions if marks else ()), *(cordon(context, node) if node else ()))
         plan = leaving(context, shutdown, "", messages.leaving(why), group)
         plan = _with_reclaim(context, attrs.evolve(plan, events=_unrecorded_machine_events(context)))
         return attrs.evolve(plan, scheduled=why) if context.target.decider is Decider.RECLAIM else plan
@@ -180,6 +181,9 @@ def _with_reclaim(context: ReconcileContext, plan: Plan) -> Plan:
     if request is None or node is None or plan.confirm:
         return plan
     record = reclaims.begin(request, context.status.reclaim, node, context.now)
+    pods = value_of(context.obs.pods)
+    if context.obs.pods_stopped_at is None:
+        record = attrs.evolve(record, running_pods=unstoppable_pods(pods or ()) or None)
     events = _reclaim_events(record, context.policy.rapid_reclaim_window)
     return attrs.evolve(plan, reclaim=record, events=plan.events + events)
 

@@ -12,7 +12,6 @@ import attrs
 from fivespot.core.api import reasons
 from fivespot.core.api.scheduled_machine import LastNode, NodeReference
 from fivespot.core.decision import messages
-from fivespot.core.decision import reclaim as reclaims
 from fivespot.core.decision.actions import (
     Cordon,
     DeleteNode,
@@ -23,8 +22,15 @@ from fivespot.core.decision.actions import (
     Severity,
 )
 from fivespot.core.decision.context import ReconcileContext
-from fivespot.core.decision.drain import NEVER_GONE, drain_of, forced_deletion, owner_of
+from fivespot.core.decision.drain import (
+    NEVER_GONE,
+    drain_of,
+    forced_deletions,
+    has_to_go,
+    owner_of,
+)
 from fivespot.core.decision.knowledge import Absent, Unknown, gone, value_of
+from fivespot.core.decision.needs import owner_waits
 from fivespot.core.decision.nodes import cordoned_by_us
 from fivespot.core.decision.observation import NodeView, machine_named_by, names_of
 from fivespot.core.decision.plan import best_effort, groups_of
@@ -164,12 +170,21 @@ def _drain(context: ReconcileContext, node: NodeView) -> tuple[Group, ...]:
     returning = context.obs.returning
     drain = drain_of(node, pods, context.obs.blocked, deadline=None, now=context.now, returning=returning)
     never_gone = {entry.owner for entry in returning if entry.times >= NEVER_GONE}
-    if all(owner_of(pod) in never_gone for pod in drain.remaining):
+    urgent = is_wanted_back(context, node)
+    running = [pod for pod in pods if urgent and has_to_go(pod) and not pod.deleting]
+    if all(owner_of(pod) in never_gone for pod in (*drain.remaining, *running)):
         return (best_effort(DeleteNode(node=node.name, uid=node.uid)),)
-    urgent = context.machine.intent.kill_switch or reclaims.held(context.status.reclaim)
     return groups_of(
-        best_effort(*(forced_deletion(pod, node) for pod in drain.evictions) if urgent else drain.evictions)
+        best_effort(*(forced_deletions(node, pods, returning, context.now) if urgent else drain.evictions))
     )
+
+
+def is_wanted_back(context: ReconcileContext, node: NodeView) -> bool:
+    """Whether the owner waits for the host of an orphaned Node, which no user has taken over."""
+    known = _recorded_node(context)
+    if known is not None and known.uid == node.uid and not cordoned_by_us(node, context.mark):
+        return False
+    return owner_waits(context.machine, node)
 
 
 def _event(node: NodeView) -> Event:

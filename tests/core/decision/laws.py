@@ -3,6 +3,7 @@
 The model checker, the crash tests and the random lives use them.
 """
 
+import itertools
 from collections.abc import Callable, Iterator, Mapping
 from datetime import datetime
 from functools import cached_property
@@ -150,7 +151,7 @@ def _machine_is_out_of_sight(seen: Seen) -> bool:
 
 
 def a_beginning_is_only_stored(seen: Seen) -> str | None:
-    """A decision that starts a removal, or makes it more urgent, only stores the status, and annotates the Machine.
+    """A decision that starts a removal, or makes it more urgent, only stores the status, annotates and cordons.
 
     The kill switch waits for no status.
     """
@@ -159,7 +160,11 @@ def a_beginning_is_only_stored(seen: Seen) -> str | None:
     begins = after is not None and (before is None or (tighter and before.manner is not Manner.NOW))
     reclaims = seen.status.reclaim is not None and seen.status.reclaim.state is ReclaimState.IN_PROGRESS
     begins = begins or (reclaims and not seen.reclaiming)
-    others = [action for action in seen.actions if not isinstance(action, (*_FIRST, act.AnnotateMachine))]
+    others = [
+        action
+        for action in seen.actions
+        if not isinstance(action, (*_FIRST, act.AnnotateMachine, act.Cordon))
+    ]
     return f"begins with {others}" if begins and others and not seen.killed else None
 
 
@@ -254,7 +259,8 @@ def a_killed_machine_is_deleted_at_once(seen: Seen) -> str | None:
         return None
     if capi.metadata.deleting or _foreign(seen, seen.obs.capi_machine, seen.stored.machine_ref) is not None:
         return None
-    if seen.some(act.Cordon, *_POD_ACTIONS):
+    before = itertools.takewhile(lambda action: not isinstance(action, act.Delete), seen.actions)
+    if any(isinstance(action, (act.Cordon, *_POD_ACTIONS)) for action in before):
         return "touches the node first"
     return None if [*seen.deleted(act.Role.MACHINE)] else "is not deleted"
 
@@ -353,7 +359,12 @@ def a_pause_stops_everything_but_kill_and_reclaim(seen: Seen) -> str | None:
     """During a pause, nothing is created, drained or deleted, except by the kill switch or a reclaim."""
     if not seen.paused or seen.killed or seen.reclaiming or seen.now_stored:
         return None
-    return repr(seen.actions) if seen.some(act.Create, act.Cordon, *_DESTRUCTIVE) else None
+    cordons = (
+        seen.some(act.Cordon)
+        and seen.status.phase != Phase.EMERGENCY_REMOVE.value
+        and seen.status.reclaim == seen.stored.reclaim
+    )
+    return repr(seen.actions) if cordons or seen.some(act.Create, *_DESTRUCTIVE) else None
 
 
 def a_reclaimed_machine_is_not_created(seen: Seen) -> str | None:

@@ -7,6 +7,7 @@ import pytest
 
 from fivespot.core.api.scheduled_machine import Manner, Provisioning, ReclaimState
 from fivespot.core.decision.actions import Create, Delete, Role
+from fivespot.core.decision.machine_annotations import MARKS_OF_REMOVAL
 from tests.core.decision.observations import (
     CACHED,
     GONE,
@@ -152,5 +153,7 @@ def test_kill_switch_ends_the_wait_for_a_replacement() -> None:
 
 
 def test_killed_machine_in_deletion_gets_no_new_action() -> None:
-    made = look(leaving_now(capi_machine=capi(deleting=True)))
+    made = look(
+        leaving_now(capi_machine=capi(deleting=True, annotations=dict.fromkeys(MARKS_OF_REMOVAL, "")))
+    )
     assert (made.groups, made.status.phase) == ((), "ShuttingDown")

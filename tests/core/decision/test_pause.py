@@ -123,7 +123,11 @@ def test_failed_machine_is_not_replaced_during_a_pause() -> None:
 
 
 def test_kill_switch_works_during_a_pause() -> None:
-    assert kinds(look(_by_cluster(told(up(), killSwitch=True)))) == ["AnnotateMachine", "Delete machine"]
+    assert kinds(look(_by_cluster(told(up(), killSwitch=True)))) == [
+        "AnnotateMachine",
+        "Delete machine",
+        "Cordon",
+    ]
     assert kinds(look(_by_cluster(leaving_now()))) == ["AnnotateMachine", "Delete machine"]
 
 

@@ -291,7 +291,7 @@ def test_empty_node_is_deleted_with_its_machine_at_once(pods: Any) -> None:
 
 def test_terminating_pods_do_not_delay_a_reclaim() -> None:
     made = look(_begun(pod(deleting=True)))
-    assert kinds(made) == ["AnnotateMachine", "Delete machine"]
+    assert kinds(made) == ["AnnotateMachine", "Delete machine", "Cordon"]
 
 
 @pytest.mark.parametrize("parts", [{"node": UNREACHABLE}, {"pods": UNREACHABLE}, {"node": GONE}])

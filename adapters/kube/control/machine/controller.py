@@ -29,6 +29,7 @@ from fivespot.adapters.telemetry.metrics import ERROR, OK, OUTDATED, Metrics, Sa
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
 from fivespot.core.decision.caps import Caps, Stage
 from fivespot.core.decision.memory import Memory
+from fivespot.core.decision.needs import owner_waits
 from fivespot.core.decision.observation import (
     MachineView,
 )
@@ -83,7 +84,21 @@ class MachineController:
             resync=resync,
             log_fields=lambda key: {"machine": key},
             urgency=self._urgency,
+            on_change=self._changed,
             on_result=self._count,
+        )
+        # Workers of their own: all others may hang in requests to the management cluster.
+        self._stopping = WorkerLoop(
+            gateway,
+            clock,
+            self._metrics,
+            name="stop-work",
+            reporter=FIELD_MANAGER,
+            keys=self._views,
+            workers={Urgency.NOW: _URGENT_WORKERS},
+            resync=None,
+            log_fields=lambda key: {"machine": key},
+            urgency=lambda _: Urgency.NOW,
         )
         self._slots = Slots(caps or {}, policy, clock, lambda key: self._loop.enqueue([key]))
         self._dry_runs = LaterDryRuns(clock, self._loop.quiet)
@@ -119,6 +134,9 @@ class MachineController:
                 key, self._views[key], self._memory.setdefault(key, Memory())
             )
 
+        def stop_work(key: str, *, urgent: bool) -> Awaitable[Result]:
+            return reconcilers[urgent].stop_work(self._views[key], self._memory.setdefault(key, Memory()))
+
         async def check_spec(key: str) -> None:
             if key in self._views and key in self._memory:
                 await reconcilers[False].check_spec(self._views[key], self._memory[key])
@@ -131,7 +149,12 @@ class MachineController:
             # Now leader: requeue all cached machines, at a lower priority than machines that change now.
             for key in self._views:
                 self._loop.enqueue([key], self._triggers.urgency(key, changed=False))
-            await self._loop.run(reconcile, self._slots.run, lambda: self._dry_runs.run(check_spec))
+            await self._loop.run(
+                reconcile,
+                self._slots.run,
+                lambda: self._dry_runs.run(check_spec),
+                lambda: self._stopping.run(stop_work),
+            )
         finally:
             await self._watches.close()
             await self._children.close()
@@ -139,10 +162,21 @@ class MachineController:
     def stop(self) -> None:
         """Start no new reconcile. `run` returns when those in progress have ended."""
         self._loop.stop()
+        self._stopping.stop()
 
     def checks(self) -> list[Check]:
         """Return the readiness checks: the watches of the management cluster. Child clusters do not count."""
         return self._watches.checks(required=(MACHINES, CLUSTERS, CAPI_MACHINES))
+
+    def _changed(self, key: str) -> None:
+        view, memory = self._views[key], self._memory.get(key)
+        if memory is not None and memory.owner_waits_since is not None:
+            # During its head start, the key has a timer.
+            due = memory.stops_work
+        else:
+            due = owner_waits(view, self._triggers.node_of(view) if view.intent.reclaim_enabled else None)
+        if due:
+            self._stopping.enqueue([key])
 
     def _urgency(self, key: str) -> Urgency:
         return self._triggers.urgency(key)

@@ -1,5 +1,6 @@
 """Reads the parts of an observation from the API server that a decision asks for. Each answer updates the cache."""
 
+import asyncio
 from typing import Any, TypeVar
 
 from fivespot.adapters.kube.client import resources
@@ -8,13 +9,14 @@ from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.operations import Operations
 from fivespot.adapters.kube.control.machine.children import Children, child_key, unreachable
 from fivespot.adapters.kube.control.machine.dry_run import dry_run
-from fivespot.adapters.kube.control.streams import CLUSTERS, NODES, role_stream, unreadable
+from fivespot.adapters.kube.control.streams import CLUSTERS, NODES, pods_stream, role_stream, unreadable
 from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
 from fivespot.core.decision.actions import Part, Role
-from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, value_of
+from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, all_of, value_of
 from fivespot.core.decision.nodes import last_node_name
 from fivespot.core.decision.observation import Observation
 from fivespot.core.decision.reading import read_pooled_host
+from fivespot.core.decision.urgency import URGENT_PATIENCE
 from fivespot.core.decision.volumes import attached_to, blocking_volumes
 from fivespot.core.names import K0SMOTRON_POOLED_KIND, group_of
 from fivespot.core.ports import Clock
@@ -39,11 +41,13 @@ class LiveReads:
         if part is Part.NODE:
             # The server cannot search by provider id, so the cache has to do.
             return Absent(live=True) if isinstance(obs.node, Absent) else obs.node
-        in_child = part in (Part.VOLUMES, Part.LAST_NODE)
+        in_child = part in (Part.PODS, Part.VOLUMES, Part.LAST_NODE)
         try:
             return await (self._in_child if in_child else self._in_management)(obs, part)
         except (ApiError, KindNotServed) as error:
             return (unreachable if in_child else unreadable)(error, "")
+        except TimeoutError:
+            return unreachable(None, f"its pods were not listed within {URGENT_PATIENCE:g} s")
 
     async def _in_management(self, obs: Observation, part: Part) -> Known[Any]:
         machine, meta = obs.machine, obs.machine.metadata
@@ -73,6 +77,11 @@ class LiveReads:
             )
         if (node := value_of(obs.node)) is None:
             return Absent()
+        if part is Part.PODS:
+            stream = pods_stream(node.name)
+            async with asyncio.timeout(URGENT_PATIENCE):
+                listed = await client.list(resources.PODS, field_selector=stream.fields)
+            return all_of([stream.read(item, None) for item in listed.each()])
         names = attached_to(node, (await client.list(resources.VOLUME_ATTACHMENTS)).each())
         volumes = {
             name: await unless_gone(client.get(resources.PERSISTENT_VOLUMES, None, name)) for name in names

@@ -12,7 +12,7 @@ from fivespot.adapters.kube.runtime.reflector import Reflector
 from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
 from fivespot.core.api import reasons
 from fivespot.core.decision.actions import Part, Role
-from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, value_of
+from fivespot.core.decision.knowledge import Absent, Known, Unknown, all_of, value_of
 from fivespot.core.decision.manifest import V1BETA2
 from fivespot.core.decision.memory import Memory
 from fivespot.core.decision.needs import is_reclaimed, needs_agent_config, needs_pods
@@ -50,8 +50,14 @@ class CacheObserver:
             capi = value_of(self._cached(streams.CAPI_MACHINES, meta.namespace, meta.name))
             own, last = _nodes(machine, capi, _readable(child), memory)
             wanted: list[WatchSpec[Any]] = []
-            if (node := value_of(own) or value_of(last)) is not None and needs_pods(machine, node):
-                wanted.append(streams.pods_stream(node.name, brief=is_reclaimed(machine, node)))
+            if (node := value_of(own) or value_of(last)) is not None and (
+                memory.stops_work or needs_pods(machine, node)
+            ):
+                wanted.append(
+                    streams.pods_stream(
+                        node.name, brief=is_reclaimed(machine, node) and not memory.stops_work
+                    )
+                )
             if needs_agent_config(machine, recorded_node(machine, child)):
                 wanted.append(streams.AGENT_CONFIGS)
             child.watches.want(meta.key, wanted)
@@ -84,7 +90,8 @@ class CacheObserver:
             last_node=last_node,
             last_node_claimed=claimed(value_of(last_node)),
             unclaimed_nodes=tuple(seen for seen in named if not claimed(seen)),
-            pods=_pods(machine, child, value_of(node) or value_of(last_node)),
+            pods=_pods(machine, child, value_of(node) or value_of(last_node), memory),
+            pods_cached=True,
             agent_config=_agent_config(machine, child, value_of(node)),
             capi_version=machines.resource.version if machines is not None else V1BETA2,
             same_host=self.same_host(machine.metadata.key) or "",
@@ -95,6 +102,7 @@ class CacheObserver:
         changes: dict[str, Any] = {part.value: await self.live.read(obs, part) for part in parts}
         changes["last_node_confirmed"] = obs.last_node_confirmed or Part.LAST_NODE in parts
         changes["machine_confirmed"] = obs.machine_confirmed or Part.MACHINE in parts
+        changes["pods_cached"] = obs.pods_cached and Part.PODS not in parts
         return attrs.evolve(obs, **changes)
 
     def _cached(self, stream: WatchSpec[Known[T]] | None, namespace: str, name: str) -> Known[T]:
@@ -137,18 +145,18 @@ def _nodes(
     return find_node(machine, capi, child), find_last_node(machine, capi, child, memory.provider_id)
 
 
-def _pods(machine: MachineView, child: Child | Unknown, node: NodeView | None) -> Known[tuple[PodView, ...]]:
+def _pods(
+    machine: MachineView, child: Child | Unknown, node: NodeView | None, memory: Memory
+) -> Known[tuple[PodView, ...]]:
     if isinstance(child, Unknown):
         return child
-    if node is None or not needs_pods(machine, node):
+    if node is None or not (memory.stops_work or needs_pods(machine, node)):
         return Absent()
     if isinstance(
         cache := _cache(child, streams.pods_stream(node.name), "its pods are being listed"), Unknown
     ):
         return cache
-    pods = cache.items()
-    unknown = next((pod for pod in pods if isinstance(pod, Unknown)), None)
-    return unknown or Present(tuple(pod.value for pod in pods if isinstance(pod, Present)))
+    return all_of(cache.items())
 
 
 def _agent_config(

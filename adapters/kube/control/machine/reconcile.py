@@ -12,7 +12,9 @@ from fivespot.adapters.kube.runtime.controller import Progress, Result
 from fivespot.adapters.telemetry.metrics import Metrics
 from fivespot.core.decision.actions import Decision, Part
 from fivespot.core.decision.caps import Stage, begins
+from fivespot.core.decision.context import context_of
 from fivespot.core.decision.decide import decide
+from fivespot.core.decision.down.stop_work import HEAD_START, node_to_stop, stop_work
 from fivespot.core.decision.knowledge import Unknown, value_of
 from fivespot.core.decision.memory import Memory
 from fivespot.core.decision.observation import (
@@ -86,6 +88,27 @@ class Reconciler:
         if changed and not decision.intent and not result.again and not self.dirty(key):
             return await self._report(view, decision, memory, result)
         return result
+
+    async def stop_work(self, view: MachineView, memory: Memory) -> Result:
+        """Stop the work on a host whose owner waits. This runs beside `reconcile`, and needs only the child cluster."""
+        context = context_of(self._observe(view, memory), self.clock.now(), self.policy)
+        node, followed = node_to_stop(context), memory.stops_work
+        if (
+            until := memory.head_start_until(self.clock.monotonic(), owner_waits=node is not None)
+        ) is not None:
+            return Result(Progress.WAITING, at=(until,))
+        if followed or memory.stops_work:
+            self.observer.follow(view, memory)
+        if node is None:
+            return Result()
+        outcome = await self.performer.perform(view, (stop_work(context, node),))
+        if outcome.evicted:
+            memory.evicted |= outcome.evicted
+            memory.pods_stopped_at = context.removal_time
+        # The pods may be in the cache already, and no event ends the back-off of those that keep coming back.
+        at = (self.clock.monotonic() + HEAD_START,) if context.obs.returning else ()
+        result = Result(Progress.OUTDATED if outcome.outdated else Progress.DONE, again=not followed, at=at)
+        return result if outcome.failed is None else result.failed(outcome.failed)
 
     async def check_spec(self, view: MachineView, memory: Memory) -> None:
         """Make the dry run of a machine for its next reconcile, unless a creation has needed it meanwhile."""

@@ -28,8 +28,9 @@ from fivespot.core.decision.memory import Memory
 from fivespot.core.decision.nodes import recorded_node, tokens_for, tokens_of
 from fivespot.core.decision.observation import (
     MachineView,
+    NodeView,
 )
-from fivespot.core.decision.urgency import Urgency, urgency_of
+from fivespot.core.decision.urgency import Urgency, leaves_without_drain, urgency_of
 from fivespot.core.names import AGENT_CONFIG_PREFIX
 from fivespot.core.ports import Clock
 
@@ -97,20 +98,25 @@ class Triggers:
         """Return how urgent a machine is."""
         if (view := self._views.get(key)) is None:
             return Urgency.ROUTINE
-        child = self.children.get(child_key(view))
-        node = recorded_node(view, child) if isinstance(child, Child) else None
+        node = self.node_of(view)
         created, released = self._capi_machine(view)
         return urgency_of(view, node, changed=changed, created=created, released=released)
 
+    def node_of(self, view: MachineView) -> NodeView | None:
+        """Return the machine's Node as far as status and the Node itself tell."""
+        child = self.children.get(child_key(view))
+        return recorded_node(view, child) if isinstance(child, Child) else None
+
     def _capi_machine(self, view: MachineView) -> tuple[bool, bool]:
-        """Return whether the CAPI Machine exists, and whether it is being deleted or was."""
+        """Return whether the CAPI Machine exists, and whether it is being deleted without a drain, or is gone."""
         machines, meta = self.watches.reflector(CAPI_MACHINES), view.metadata
         if machines is None:
             return False, False
         capi = value_of(machines.get(meta.namespace, meta.name))
         if capi is None:
             return False, machines.is_gone(meta.namespace, meta.name)
-        return not capi.metadata.deleting, capi.metadata.deleting
+        released = leaves_without_drain(capi)
+        return not released, released
 
     def _changed(
         self, stream: WatchSpec[Any], of: Key, old: Known[Any] | None, new: Known[Any] | None
