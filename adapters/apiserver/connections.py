@@ -12,7 +12,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from fivespot.adapters.apiserver.certs import CertificateAuthority
-from fivespot.adapters.apiserver.refusals import Object
+from fivespot.adapters.apiserver.errors import Object
 
 
 def kubeconfig(url: str, authority: CertificateAuthority | None, token: str) -> str:

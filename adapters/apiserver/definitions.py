@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+from fivespot.adapters.apiserver.errors import Object
 from fivespot.adapters.apiserver.kinds import CRD, kind_of
-from fivespot.adapters.apiserver.refusals import Object
 from fivespot.adapters.apiserver.world import Target, World
 
 CLEANUP = "customresourcecleanup.apiextensions.k8s.io"

@@ -10,8 +10,7 @@ from typing import Any
 
 from fivespot.adapters.apiserver import definitions
 from fivespot.adapters.apiserver.definitions import CLEANUP
-from fivespot.adapters.apiserver.kinds import CRD, NAMESPACE, POD
-from fivespot.adapters.apiserver.refusals import (
+from fivespot.adapters.apiserver.errors import (
     NotUnderstood,
     Object,
     bad_request,
@@ -19,6 +18,7 @@ from fivespot.adapters.apiserver.refusals import (
     details,
     invalid,
 )
+from fivespot.adapters.apiserver.kinds import CRD, NAMESPACE, POD
 from fivespot.adapters.apiserver.world import Target, World
 
 _OPTIONS = {"apiVersion", "kind", "preconditions", "gracePeriodSeconds", "propagationPolicy"}

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from fivespot.adapters.apiserver import openapi
+from fivespot.adapters.apiserver.errors import NotServed, Object, no_such_path
 from fivespot.adapters.apiserver.kinds import POD, Kind, Kinds
-from fivespot.adapters.apiserver.refusals import NotServed, Object, no_such_path
 
 _VERBS = ["create", "delete", "deletecollection", "get", "list", "patch", "update", "watch"]
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from fivespot.adapters.apiserver.refusals import Object
+from fivespot.adapters.apiserver.errors import Object
 
 _NAMES: Final = {
     "regarding": "involvedObject",

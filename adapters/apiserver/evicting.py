@@ -6,8 +6,8 @@ The server trusts the budget's status. Without a disruption controller, a client
 from __future__ import annotations
 
 from fivespot.adapters.apiserver.deleting import remove_pod
+from fivespot.adapters.apiserver.errors import NotUnderstood, Object, Refused, bad_request, budget_refused
 from fivespot.adapters.apiserver.kinds import BUDGET
-from fivespot.adapters.apiserver.refusals import NotUnderstood, Object, Refused, bad_request, budget_refused
 from fivespot.adapters.apiserver.selectors import matches_label_selector
 from fivespot.adapters.apiserver.store import Key
 from fivespot.adapters.apiserver.world import Target, World

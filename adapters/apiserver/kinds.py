@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Literal, TypeAlias
 
-from fivespot.adapters.apiserver.refusals import NotUnderstood, Object, label
+from fivespot.adapters.apiserver.errors import NotUnderstood, Object, label
 
 Path: TypeAlias = tuple[str, ...]
 """Field names from the top of an object, without list indexes."""

@@ -8,7 +8,7 @@ import json
 from collections.abc import Mapping
 from typing import Any
 
-from fivespot.adapters.apiserver.refusals import NotUnderstood, Object, bad_request
+from fivespot.adapters.apiserver.errors import NotUnderstood, Object, bad_request
 from fivespot.adapters.apiserver.selectors import selector
 from fivespot.adapters.apiserver.store import Key, list_expired
 from fivespot.adapters.apiserver.world import Target, World, shown

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
+from fivespot.adapters.apiserver.errors import NotServed, Object
 from fivespot.adapters.apiserver.kinds import Kind, Kinds
-from fivespot.adapters.apiserver.refusals import NotServed, Object
 
 _JSON: Final = "application/json"
 

@@ -17,8 +17,7 @@ from fivespot.adapters.apiserver import (
     schemas,
     writing,
 )
-from fivespot.adapters.apiserver.kinds import POD
-from fivespot.adapters.apiserver.refusals import (
+from fivespot.adapters.apiserver.errors import (
     NotServed,
     NotUnderstood,
     Object,
@@ -30,7 +29,8 @@ from fivespot.adapters.apiserver.refusals import (
     unrecognized,
     unsupported_media_type,
 )
-from fivespot.adapters.apiserver.requests import Asked
+from fivespot.adapters.apiserver.kinds import POD
+from fivespot.adapters.apiserver.requests import RequestInfo
 from fivespot.adapters.apiserver.strategic import strategically_merged
 from fivespot.adapters.apiserver.tables import table, wants_table
 from fivespot.adapters.apiserver.world import Target, World, shown
@@ -54,7 +54,7 @@ class Content:
     accept: str
 
 
-def target_of(world: World, asked: Asked) -> Target:
+def target_of(world: World, asked: RequestInfo) -> Target:
     """Return the object or collection that a request is about.
 
     Raises:
@@ -88,7 +88,7 @@ def _nowhere(world: World, group: str) -> Exception:
     return no_such_path() if built_in else NotServed()
 
 
-def perform(world: World, asked: Asked, content: Content) -> tuple[int, Object]:
+def perform(world: World, asked: RequestInfo, content: Content) -> tuple[int, Object]:
     """Perform a request, and return the HTTP status and the answer.
 
     Raises:

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from copy import deepcopy
 from typing import Any
 
-from fivespot.adapters.apiserver.refusals import bad_request, unprocessable
+from fivespot.adapters.apiserver.errors import bad_request, unprocessable
 
 
 def merged(document: Any, patch: Any) -> Any:

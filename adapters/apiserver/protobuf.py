@@ -10,7 +10,7 @@ import base64
 from collections.abc import Iterator, Mapping
 from typing import Any, Final
 
-from fivespot.adapters.apiserver.refusals import NotUnderstood, Object
+from fivespot.adapters.apiserver.errors import NotUnderstood, Object
 
 MEDIA_TYPE: Final = "application/vnd.kubernetes.protobuf"
 _MAGIC: Final = b"k8s\x00"

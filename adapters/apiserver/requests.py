@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from urllib.parse import unquote
 
-from fivespot.adapters.apiserver.refusals import NotUnderstood
+from fivespot.adapters.apiserver.errors import NotUnderstood
 
 _SELECTORS = {"labelSelector", "fieldSelector"}
 _WRITING = {"fieldManager", "fieldValidation"}
@@ -33,7 +33,7 @@ _VERBS = {"POST": "create", "PUT": "update", "PATCH": "patch", "DELETE": "delete
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Asked:
+class RequestInfo:
     """A request in the terms of an RBAC rule, and the API version.
 
     Attributes:
@@ -59,7 +59,7 @@ class Asked:
         return self.resource.startswith("/")
 
 
-def asked(method: str, raw_path: str, query: Mapping[str, str]) -> Asked:
+def asked(method: str, raw_path: str, query: Mapping[str, str]) -> RequestInfo:
     """Return the operation that a request asks for, by its method, path and query.
 
     Raises:
@@ -74,7 +74,7 @@ def asked(method: str, raw_path: str, query: Mapping[str, str]) -> Asked:
         case ["apis", group, version, *rest] if rest:
             pass
         case _:
-            return Asked(verb=_VERBS.get(method, "get"), resource=raw_path.rstrip("/") or "/")
+            return RequestInfo(verb=_VERBS.get(method, "get"), resource=raw_path.rstrip("/") or "/")
     namespace = ""
     match rest:
         case ["namespaces", home, plural, *more] if plural not in ("status", "finalize"):
@@ -87,7 +87,7 @@ def asked(method: str, raw_path: str, query: Mapping[str, str]) -> Asked:
         raise NotUnderstood(f"{verb} with {', '.join(sorted(unknown))} in the query")
     if "dryRun" in query and (subresource or query["dryRun"] != "All"):
         raise NotUnderstood("this dry run")
-    return Asked(
+    return RequestInfo(
         verb=verb,
         group=group,
         version=version,

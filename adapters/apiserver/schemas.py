@@ -9,8 +9,8 @@ import re
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any, TypeAlias
 
+from fivespot.adapters.apiserver.errors import Cause, Object, invalid
 from fivespot.adapters.apiserver.kinds import Kind
-from fivespot.adapters.apiserver.refusals import Cause, Object, invalid
 
 _TYPES: dict[str, tuple[type, ...]] = {
     "string": (str,),

@@ -6,9 +6,9 @@ import re
 from collections.abc import Callable, Mapping
 from typing import Any, TypeAlias
 
+from fivespot.adapters.apiserver.errors import NotUnderstood, Object, Refused, bad_request
 from fivespot.adapters.apiserver.events import core_event
 from fivespot.adapters.apiserver.kinds import CORE_EVENT, Kind
-from fivespot.adapters.apiserver.refusals import NotUnderstood, Object, Refused, bad_request
 
 Selector: TypeAlias = Callable[[Object], bool]
 

@@ -9,16 +9,16 @@ from datetime import datetime
 
 from aiohttp import web
 
-from fivespot.adapters.apiserver.answering import Answering
 from fivespot.adapters.apiserver.certs import CertificateAuthority
 from fivespot.adapters.apiserver.connections import kubeconfig, reset, tls_server
+from fivespot.adapters.apiserver.errors import Object
+from fivespot.adapters.apiserver.handler import RequestHandler
 from fivespot.adapters.apiserver.kinds import CRD
-from fivespot.adapters.apiserver.refusals import Object
 from fivespot.adapters.apiserver.world import Target
 from fivespot.adapters.apiserver.writing import create
 
 
-class ApiServer(Answering):
+class ApiServer(RequestHandler):
     """An API server on a free port of 127.0.0.1.
 
     Args:

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import TypeAlias
 
-from fivespot.adapters.apiserver.refusals import Object, expired, too_old
+from fivespot.adapters.apiserver.errors import Object, expired, too_old
 
 Key: TypeAlias = tuple[str, str]
 """Namespace and name. The namespace is empty for cluster-scoped objects."""

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, Final
 
+from fivespot.adapters.apiserver.errors import NotUnderstood
 from fivespot.adapters.apiserver.kinds import Merging, Path
-from fivespot.adapters.apiserver.refusals import NotUnderstood
 
 _HOW: Final = "$patch"
 _ORDER: Final = "$setElementOrder/"

@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import Any, Final, TypeAlias
 
+from fivespot.adapters.apiserver.errors import Object
 from fivespot.adapters.apiserver.kinds import Kind
-from fivespot.adapters.apiserver.refusals import Object
 from fivespot.adapters.apiserver.world import Target
 
 Cell: TypeAlias = Callable[[Object, datetime], Any]

@@ -9,9 +9,9 @@ from typing import Any
 import msgspec
 from aiohttp import web
 
+from fivespot.adapters.apiserver.errors import Object, Refused, bad_request
 from fivespot.adapters.apiserver.operations import Content
-from fivespot.adapters.apiserver.refusals import Object, Refused, bad_request
-from fivespot.adapters.apiserver.requests import Asked
+from fivespot.adapters.apiserver.requests import RequestInfo
 from fivespot.adapters.apiserver.selectors import selector
 from fivespot.adapters.apiserver.store import Change
 from fivespot.adapters.apiserver.tables import table, wants_table
@@ -36,7 +36,7 @@ class Stream:
         Refused: the query is invalid. Like the real server, report all other errors inside the stream.
     """
 
-    def __init__(self, world: World, target: Target, asked: Asked, content: Content) -> None:
+    def __init__(self, world: World, target: Target, asked: RequestInfo, content: Content) -> None:
         query = content.query
         self._table = wants_table(content.accept)
         self._headed = False

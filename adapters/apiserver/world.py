@@ -6,9 +6,9 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
 
+from fivespot.adapters.apiserver.errors import Cause, Object, not_found
 from fivespot.adapters.apiserver.events import core_event
 from fivespot.adapters.apiserver.kinds import CORE_EVENT, CRD, NAMESPACE, Kind, Kinds
-from fivespot.adapters.apiserver.refusals import Cause, Object, not_found
 from fivespot.adapters.apiserver.store import Key, Store
 
 

@@ -6,10 +6,8 @@ import secrets
 from collections.abc import Callable
 from dataclasses import replace
 
-from fivespot.adapters.apiserver import definitions, schemas, validity
-from fivespot.adapters.apiserver.changing import SYSTEM, change
-from fivespot.adapters.apiserver.kinds import CRD
-from fivespot.adapters.apiserver.refusals import (
+from fivespot.adapters.apiserver import definitions, schemas, validation
+from fivespot.adapters.apiserver.errors import (
     Object,
     Refused,
     already_exists,
@@ -20,6 +18,8 @@ from fivespot.adapters.apiserver.refusals import (
     precondition_failed,
     unrecognized,
 )
+from fivespot.adapters.apiserver.kinds import CRD
+from fivespot.adapters.apiserver.update import SYSTEM, change
 from fivespot.adapters.apiserver.world import Target, World
 
 _ALPHABET = "bcdfghjklmnpqrstvwxz2456789"
@@ -93,7 +93,7 @@ def typed(target: Target, body: Object) -> Object:
             f"the API version in the data ({version}) does not match the expected API version ({expected})"
         )
     item = {**body, "apiVersion": version, "kind": name}
-    validity.decodes(kind, item)
+    validation.decodes(kind, item)
     metadata = dict(item.get("metadata") or {})
     if kind.namespaced:
         if (metadata.get("namespace") or target.namespace) != target.namespace:
@@ -116,8 +116,8 @@ def _create(world: World, target: Target, item: Object, *, dry_run: bool = False
     metadata |= {"uid": _uid(), "creationTimestamp": world.now()}
     gone = () if kind.created_with_status or target.version not in kind.status else ("status",)
     item = {key: value for key, value in item.items() if key not in gone} | {"metadata": metadata}
-    item = validity.completed(kind, item) if metadata.get("name") else item
-    validity.check(kind, item)
+    item = validation.completed(kind, item) if metadata.get("name") else item
+    validation.check(kind, item)
     schemas.check(kind, target.version, item, world.validate)
     if (taken := world.store.get(kind.label, target.key)) is not None:
         going = bool(taken["metadata"].get("deletionTimestamp"))

@@ -15,8 +15,8 @@ from typing import Any, Final
 
 import attrs
 
-from fivespot.adapters.apiserver.answering import ADMIN
-from fivespot.adapters.apiserver.refusals import Cause, Object
+from fivespot.adapters.apiserver.errors import Cause, Object
+from fivespot.adapters.apiserver.handler import ADMIN
 from fivespot.adapters.apiserver.server import ApiServer
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.sandbox.clusterapi import ClusterApi

@@ -11,9 +11,9 @@ from collections import Counter, deque
 from collections.abc import Iterable
 from typing import Any, Final
 
+from fivespot.adapters.apiserver.errors import Object
 from fivespot.adapters.apiserver.evicting import is_ready
 from fivespot.adapters.apiserver.kinds import BUDGET, NODE, POD
-from fivespot.adapters.apiserver.refusals import Object
 from fivespot.adapters.apiserver.selectors import matches_label_selector
 from fivespot.adapters.apiserver.store import Change, Key, Store
 

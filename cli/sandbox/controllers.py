@@ -12,7 +12,7 @@ from typing import Any, Final
 import attrs
 import click
 
-from fivespot.adapters.apiserver.refusals import Refused
+from fivespot.adapters.apiserver.errors import Refused
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.control.machine.controller import MachineController
 from fivespot.adapters.kube.control.provider.controller import provider_controllers

@@ -11,7 +11,7 @@ from rich.console import Group, RenderableType
 from rich.table import Table
 from rich.text import Text
 
-from fivespot.adapters.apiserver.refusals import Object
+from fivespot.adapters.apiserver.errors import Object
 from fivespot.adapters.apiserver.store import Store
 from fivespot.adapters.kube.runtime.watch_state import Key
 from fivespot.cli.output import span

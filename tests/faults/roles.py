@@ -10,7 +10,7 @@ from typing import Any
 
 import yaml
 
-from fivespot.adapters.apiserver.requests import Asked
+from fivespot.adapters.apiserver.requests import RequestInfo
 from fivespot.core.doctor.permissions import kubeconfig_roles
 from tests.support.site.scenario import NAMESPACE
 
@@ -41,7 +41,7 @@ class Right:
     def __str__(self) -> str:
         return f"{self.verb} {','.join(self.resources)} in {','.join(self.groups) or 'core'} ({self.cluster})"
 
-    def allows(self, asked: Asked) -> bool:
+    def allows(self, asked: RequestInfo) -> bool:
         """Whether RBAC allows the request by this rule. Subresources count as resources; names do not restrict collections."""
         resource = f"{asked.resource}/{asked.subresource}" if asked.subresource else asked.resource
         return (
@@ -80,7 +80,7 @@ def _of_rule(cluster: str, role: dict[str, Any], number: int, rule: dict[str, An
         )
 
 
-def authorizer(cluster: str, without: Right | None = None) -> Callable[[str, Asked], bool]:
+def authorizer(cluster: str, without: Right | None = None) -> Callable[[str, RequestInfo], bool]:
     """Return an authorizer with our controller's rights in a cluster. Every user may read the discovery documents."""
     granted = [right for right in rights() if right.cluster == cluster and right != without]
     return lambda _, asked: asked.is_document or any(right.allows(asked) for right in granted)

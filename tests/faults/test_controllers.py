@@ -5,7 +5,7 @@ from collections import Counter
 
 import pytest
 
-from fivespot.adapters.apiserver.requests import Asked
+from fivespot.adapters.apiserver.requests import RequestInfo
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.adapters.telemetry.metrics import Metrics
@@ -270,7 +270,7 @@ def spoil(server: FakeApi, label: str, name: str, wrong: Object) -> None:
 
 def test_forbidden_create_is_reported_and_repeated() -> None:
     async def scenario() -> None:
-        def allowed(_: str, what: Asked) -> bool:
+        def allowed(_: str, what: RequestInfo) -> bool:
             return (what.verb, what.resource) != ("create", "machines")
 
         async with site() as here:

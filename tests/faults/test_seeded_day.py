@@ -17,7 +17,7 @@ from tempfile import TemporaryDirectory
 
 import pytest
 
-from fivespot.adapters.apiserver.requests import Asked
+from fivespot.adapters.apiserver.requests import RequestInfo
 from fivespot.adapters.kube.client.errors import ApiError, LeadershipLost
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.control.machine.controller import MachineController
@@ -234,7 +234,7 @@ async def _two_clusters(clock: VirtualClock, seed: int) -> AsyncIterator[Day]:
 def _watch_the_leader(here: Lab) -> None:
     """Report each write by a process that does not hold the Lease when the server receives the write."""
 
-    def allowed(user: str, asked: Asked) -> bool:
+    def allowed(user: str, asked: RequestInfo) -> bool:
         if asked.verb in WRITES and asked.resource not in ("leases", "events"):
             lease = here.management.world.store.get(LEASES, (SYSTEM_NAMESPACE, LEASE))
             holder = lease["spec"].get("holderIdentity") if lease else None

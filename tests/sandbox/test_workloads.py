@@ -4,7 +4,7 @@ import asyncio
 from datetime import UTC, datetime
 from typing import Any
 
-from fivespot.adapters.apiserver.refusals import Object
+from fivespot.adapters.apiserver.errors import Object
 from fivespot.adapters.apiserver.server import ApiServer
 from fivespot.adapters.sandbox.workloads import Workloads
 

@@ -17,8 +17,8 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any, TypeAlias
 
-from fivespot.adapters.apiserver.refusals import label
-from fivespot.adapters.apiserver.requests import Asked
+from fivespot.adapters.apiserver.errors import label
+from fivespot.adapters.apiserver.requests import RequestInfo
 
 
 @dataclass(frozen=True, slots=True)
@@ -122,9 +122,9 @@ class Match:
     namespace: str | None = None
     name: str | None = None
     subresource: str | None = None
-    when: Callable[[Asked], bool] | None = None
+    when: Callable[[RequestInfo], bool] | None = None
 
-    def __call__(self, asked: Asked) -> bool:
+    def __call__(self, asked: RequestInfo) -> bool:
         wanted = (
             (self.verb, (asked.verb,)),
             (self.resource, (asked.resource, label(asked.group, asked.resource))),
@@ -159,7 +159,7 @@ class Rule:
         async with self._news:
             await self._news.wait_for(lambda: self.hits >= count)
 
-    async def _take(self, asked: Asked) -> bool:
+    async def _take(self, asked: RequestInfo) -> bool:
         if self.hits == self._times or not self._match(asked):
             return False
         self.hits += 1
@@ -173,8 +173,8 @@ class Faults:
 
     def __init__(
         self,
-        streams: Callable[[], list[Asked]],
-        on_streams: Callable[[Callable[[Asked], bool], StreamEffect], int],
+        streams: Callable[[], list[RequestInfo]],
+        on_streams: Callable[[Callable[[RequestInfo], bool], StreamEffect], int],
     ) -> None:
         self._rules: list[Rule] = []
         self._streams = streams
@@ -185,7 +185,7 @@ class Faults:
         self,
         *effects: Effect,
         times: int | None = 1,
-        when: Callable[[Asked], bool] | None = None,
+        when: Callable[[RequestInfo], bool] | None = None,
         **match: str | None,
     ) -> Rule:
         """Add a rule for future requests.
@@ -227,7 +227,7 @@ class Faults:
         async with self._opened:
             self._opened.notify_all()
 
-    async def take(self, asked: Asked) -> tuple[Effect, ...]:
+    async def take(self, asked: RequestInfo) -> tuple[Effect, ...]:
         """Return the effects of the first rule that matches a request."""
         for rule in self._rules:
             if await rule._take(asked):

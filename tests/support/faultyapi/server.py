@@ -14,11 +14,11 @@ from typing import Any
 
 from aiohttp import web
 
-from fivespot.adapters.apiserver.answering import status_response
 from fivespot.adapters.apiserver.connections import reset
+from fivespot.adapters.apiserver.errors import Refused, forbidden
+from fivespot.adapters.apiserver.handler import status_response
 from fivespot.adapters.apiserver.operations import Content
-from fivespot.adapters.apiserver.refusals import Refused, forbidden
-from fivespot.adapters.apiserver.requests import Asked
+from fivespot.adapters.apiserver.requests import RequestInfo
 from fivespot.adapters.apiserver.server import ApiServer
 from fivespot.adapters.apiserver.world import Target
 from fivespot.adapters.kube.client.gateway import Gateway
@@ -56,7 +56,7 @@ class Entry:
         done: whether the server carried out the request, whatever it answered.
     """
 
-    asked: Asked
+    asked: RequestInfo
     user: str
     agent: str
     instant: datetime
@@ -84,7 +84,7 @@ class FakeApi(ApiServer):
         self.faults = Faults(lambda: self.streams, self._on_streams)
         self.audit: list[Entry] = []
         self.problems: list[Exception] = []
-        self.authorizer: Callable[[str, Asked], bool] | None = None
+        self.authorizer: Callable[[str, RequestInfo], bool] | None = None
         self._now = now
 
     async def start(self) -> None:
@@ -106,7 +106,7 @@ class FakeApi(ApiServer):
         return [entry for entry in self.audit if entry.asked.verb in WRITES]
 
     @property
-    def streams(self) -> list[Asked]:
+    def streams(self) -> list[RequestInfo]:
         """The requests of the watches that are open now."""
         return [stream.asked for stream in self._streams]
 
@@ -138,14 +138,14 @@ class FakeApi(ApiServer):
     def _failed(self, problem: Exception) -> None:
         self.problems.append(problem)
 
-    def _on_streams(self, match: Callable[[Asked], bool], effect: StreamEffect) -> int:
+    def _on_streams(self, match: Callable[[RequestInfo], bool], effect: StreamEffect) -> int:
         found = [stream for stream in self._streams if match(stream.asked)]
         for stream in found:
             stream.apply(effect)
         return len(found)
 
     async def _respond(
-        self, request: web.BaseRequest, user: str | None, what: Asked, content: Content
+        self, request: web.BaseRequest, user: str | None, what: RequestInfo, content: Content
     ) -> web.StreamResponse:
         """Return the answer to a request, or the one that a fault puts in its place."""
         agent, named = request.headers.get("User-Agent", ""), _with_name(what, content.body)
@@ -172,7 +172,7 @@ class FakeApi(ApiServer):
         return response
 
     def _stream(
-        self, request: web.BaseRequest, target: Target, what: Asked, content: Content
+        self, request: web.BaseRequest, target: Target, what: RequestInfo, content: Content
     ) -> FaultyStream:
         return FaultyStream(self.world, target, what, content, request[_EFFECTS])
 
@@ -218,7 +218,7 @@ async def fake_api(
         raise ExceptionGroup("the fake API server did not know what to do", server.problems)
 
 
-def _with_name(what: Asked, body: bytes) -> Asked:
+def _with_name(what: RequestInfo, body: bytes) -> RequestInfo:
     if what.verb != "create" or what.name:
         return what
     try:

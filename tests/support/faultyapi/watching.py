@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from typing import Any
 
 from fivespot.adapters.apiserver.operations import Content
-from fivespot.adapters.apiserver.requests import Asked
+from fivespot.adapters.apiserver.requests import RequestInfo
 from fivespot.adapters.apiserver.watching import Over, Stream, frame_of
 from fivespot.adapters.apiserver.world import Target, World
 from tests.support.faultyapi.faults import (
@@ -28,7 +28,7 @@ class FaultyStream(Stream):
         self,
         world: World,
         target: Target,
-        asked: Asked,
+        asked: RequestInfo,
         content: Content,
         effects: Iterable[StreamEffect],
     ) -> None:

@@ -13,7 +13,7 @@ from itertools import pairwise
 from typing import Any, NamedTuple
 
 from fivespot.adapters.apiserver.deleting import delete
-from fivespot.adapters.apiserver.requests import Asked
+from fivespot.adapters.apiserver.requests import RequestInfo
 from fivespot.adapters.apiserver.store import Change, Key
 from fivespot.adapters.apiserver.world import Target
 from fivespot.adapters.kube.client.errors import LeadershipLost
@@ -51,7 +51,7 @@ class Death:
 class Call(NamedTuple):
     """A request to either server, with the number of changes before it and its time in seconds."""
 
-    asked: Asked
+    asked: RequestInfo
     changes: int
     at: int
 
@@ -160,7 +160,7 @@ class Lab(Site):
         """
         doomed = asyncio.Event()
 
-        def is_the_one(asked: Asked) -> bool:
+        def is_the_one(asked: RequestInfo) -> bool:
             self.calls.append(Call(asked, len(self.changes), round(self.clock.monotonic())))
             if death is None or len(self.calls) != death.call:
                 return False
@@ -252,7 +252,7 @@ class Lab(Site):
     def meddle(self, **spec: Any) -> None:
         """Change the machine just before the next update of its status arrives."""
 
-        def now(asked: Asked) -> bool:
+        def now(asked: RequestInfo) -> bool:
             rules[0].remove()
             self.edit(**spec)
             return False

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from fivespot.adapters.apiserver import definitions, schemas, validity
+from fivespot.adapters.apiserver import definitions, schemas, validation
 from fivespot.adapters.apiserver.deleting import settle
+from fivespot.adapters.apiserver.errors import Object, Refused, conflict, invalid
 from fivespot.adapters.apiserver.kinds import CRD, NAMESPACE, POD
-from fivespot.adapters.apiserver.refusals import Object, Refused, conflict, invalid
 from fivespot.adapters.apiserver.world import Target, World
 
 SYSTEM = (
@@ -20,7 +20,7 @@ def change(world: World, target: Target, old: Object, item: Object) -> Object:
     kind, was, given = target.kind, old["metadata"], item["metadata"]
     version = given.get("resourceVersion") or ""
     if not version and not kind.unconditional:
-        cause = validity.wrong("metadata.resourceVersion", 0, "must be specified for an update")
+        cause = validation.wrong("metadata.resourceVersion", 0, "must be specified for an update")
         raise invalid(kind.group, kind.plural, target.name, cause)
     if not version.isdecimal() and version:
         raise Refused(500, "", f'strconv.ParseUint: parsing "{version}": invalid syntax')
@@ -71,7 +71,7 @@ def _check_change(world: World, target: Target, old: Object, new: Object, given:
     fixed = ("uid", *(() if was.get("deletionTimestamp") else ("deletionTimestamp",)))
     # A status write to a custom kind ignores the rest of the body, so other metadata is no error.
     causes = [
-        validity.wrong(f"metadata.{field}", given[field], "field is immutable")
+        validation.wrong(f"metadata.{field}", given[field], "field is immutable")
         for field in fixed
         if given.get(field)
         and given[field] != was.get(field)
@@ -81,16 +81,18 @@ def _check_change(world: World, target: Target, old: Object, new: Object, given:
     if added and was.get("deletionTimestamp"):
         shown = ", ".join(f'"{finalizer}"' for finalizer in added)
         rule = f"no new finalizers can be added if the object is being deleted, found new finalizers []string{{{shown}}}"
-        causes.append(validity.banned("metadata.finalizers", rule))
+        causes.append(validation.banned("metadata.finalizers", rule))
     if target.kind is POD and old.get("spec") != new.get("spec"):
         before, after = ({**spec, "tolerations": None} for spec in (old["spec"], new.get("spec") or {}))
         if before != after:
-            causes.append(validity.banned("spec", "pod updates may not change fields other than tolerations"))
+            causes.append(
+                validation.banned("spec", "pod updates may not change fields other than tolerations")
+            )
     if causes:
         raise invalid(target.kind.group, target.kind.kind, target.name, *causes)
     if target.kind.plural == "events":
-        validity.check_event_change(target.kind, old, new)
-    validity.check(target.kind, new)
+        validation.check_event_change(target.kind, old, new)
+    validation.check(target.kind, new)
     # A status is written much more often than a spec, and no such rule is about it.
     same = old.get("spec") == new.get("spec")
     schemas.check(target.kind, target.version, new, (lambda _: ()) if same else world.validate)

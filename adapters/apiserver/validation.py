@@ -7,8 +7,8 @@ import binascii
 import re
 from typing import Any
 
+from fivespot.adapters.apiserver.errors import Cause, NotUnderstood, Object, Refused, bad_request, invalid
 from fivespot.adapters.apiserver.kinds import CRD, NAMESPACE, NODE, POD, Kind
-from fivespot.adapters.apiserver.refusals import Cause, NotUnderstood, Object, Refused, bad_request, invalid
 
 _LABEL = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?")
 _SUBDOMAIN = re.compile(r"[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*")

@@ -10,15 +10,15 @@ from typing import Final
 import msgspec
 from aiohttp import web
 
-from fivespot.adapters.apiserver.operations import Content, perform, target_of
-from fivespot.adapters.apiserver.refusals import (
+from fivespot.adapters.apiserver.errors import (
     NotServed,
     NotUnderstood,
     Object,
     Refused,
     unauthorized,
 )
-from fivespot.adapters.apiserver.requests import Asked, asked
+from fivespot.adapters.apiserver.operations import Content, perform, target_of
+from fivespot.adapters.apiserver.requests import RequestInfo, asked
 from fivespot.adapters.apiserver.watching import Stream
 from fivespot.adapters.apiserver.world import Target, World
 
@@ -26,7 +26,7 @@ _LOG: Final = logging.getLogger(__name__)
 ADMIN: Final = "admin"
 
 
-class Answering:
+class RequestHandler:
     """The server without its socket: it handles requests.
 
     Attributes:
@@ -76,7 +76,7 @@ class Answering:
         return await self._respond(request, self._user(request), what, content)
 
     async def _respond(
-        self, request: web.BaseRequest, user: str | None, what: Asked, content: Content
+        self, request: web.BaseRequest, user: str | None, what: RequestInfo, content: Content
     ) -> web.StreamResponse:
         """Return the answer to a request. The tests override this to log requests, to refuse them and to inject faults."""
         try:
@@ -92,7 +92,9 @@ class Answering:
             return web.Response(status=404, text="404 page not found\n")
         return status_response(code, answer)
 
-    def _stream(self, request: web.BaseRequest, target: Target, what: Asked, content: Content) -> Stream:
+    def _stream(
+        self, request: web.BaseRequest, target: Target, what: RequestInfo, content: Content
+    ) -> Stream:
         """Return a new watch. The tests override this to inject faults."""
         del request
         return Stream(self.world, target, what, content)
