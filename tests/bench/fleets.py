@@ -22,7 +22,7 @@ from tests.live.product import ADMINS, CONTROLLER, IN_CHILD, PROVIDER, Process
 from tests.support import builders
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.ports import free_ports
-from tests.support.standins.providers import HOSTS
+from tests.support.k0smotron.releases import V1
 
 SM = Resource("5spot.finos.org", "v1beta1", "scheduledmachines", "ScheduledMachine", namespaced=True)
 PROVIDERS = Resource(
@@ -121,7 +121,9 @@ async def create_host(gateway: Gateway, namespace: str, name: str) -> None:
     """Create an infrastructure object like the controller's, from an otherwise idle client."""
     spec = builders.scheduled_machine(name)["spec"]["infrastructureSpec"]["spec"]
     labels = {"5spot.finos.org/made-by": "a-benchmark", "cluster.x-k8s.io/cluster-name": "grid"}
-    await gateway.create(HOSTS, namespace, {"metadata": {"name": name, "labels": labels}, "spec": spec})
+    await gateway.create(
+        V1.remote_machines, namespace, {"metadata": {"name": name, "labels": labels}, "spec": spec}
+    )
 
 
 async def join(gateway: Gateway, namespace: str, name: str) -> None:

@@ -26,8 +26,8 @@ from tests.live import product
 from tests.live.product import CONTROLLER, DIES_WITH_US, IN_CHILD
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.pytest_plugin import StartControlPlane
+from tests.support.k0smotron.releases import V1
 from tests.support.standins import crds
-from tests.support.standins.providers import BOOTSTRAPS, HOSTS
 
 ROUNDS = {1: 40, 100: 15, 1000: 3}
 KILLS = 30
@@ -142,7 +142,7 @@ def test_flip_to_machines(plane: ControlPlane, running: fleets.Running, count: i
 async def created(crowd: Crowd) -> dict[str, list[tuple[Resource, Object]]]:
     """Return the three objects of each machine as the controller has created them, in its order."""
     found: dict[str, list[tuple[Resource, Object]]] = {}
-    for kind in (BOOTSTRAPS, HOSTS, CAPI_MACHINES):
+    for kind in (V1.configs, V1.remote_machines, CAPI_MACHINES):
         for item in (await crowd.gateway.list(kind, crowd.namespace)).each():
             sent = ("name", "labels", "annotations", "ownerReferences")
             metadata = {field: value for field, value in item["metadata"].items() if field in sent}

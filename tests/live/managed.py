@@ -3,7 +3,7 @@
 import base64
 import contextlib
 import json
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any, Final
 from urllib.parse import urlsplit
@@ -11,10 +11,13 @@ from urllib.parse import urlsplit
 from fivespot.adapters.sandbox.kubelets import Hosts
 from fivespot.core.doctor.permissions import kubeconfig_roles
 from tests.live import product
-from tests.live.product import ADMINS, CONTROLLER, IN_CHILD, PROVIDER, ROOT, World
+from tests.live.product import ADMINS, CONTROLLER, IN_CHILD, PROVIDER, ROOT, STAND_IN, World
+from tests.support import provider_crds
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.waiting import wait_until
-from tests.support.standins import crds
+from tests.support.k0smotron.hosts import DOMAIN, SSH_KEY, Host, Network
+from tests.support.k0smotron.releases import V2, Release
+from tests.support.k0smotron.standin import K0smotron
 
 CLUSTER: Final = "grid"
 CLUSTERS: Final = "clusters.cluster.x-k8s.io"
@@ -27,10 +30,10 @@ _DEPLOY: Final = ROOT / "deploy"
 _ROLES: Final = (("clusterrolebinding", "clusterrole"), ("rolebinding", "role"))
 
 
-def install(plane: ControlPlane, child: ControlPlane | None = None) -> None:
-    """Install our CRDs and those of the providers, and grant our rights in both clusters, but omit Cluster API."""
+def install(plane: ControlPlane, child: ControlPlane | None = None, release: Release = V2) -> None:
+    """Install our CRDs and those of k0smotron, and grant our rights in both clusters, but omit Cluster API."""
     child = child or plane
-    crds.install(plane, (*crds.PROVIDERS, *crds.CLUSTERS))
+    provider_crds.install(plane, release.crds)
     product.install(plane)
     for part in ("controller", "providers"):
         plane.kubectl("apply", "-k", str(_DEPLOY / part))
@@ -47,15 +50,34 @@ def install(plane: ControlPlane, child: ControlPlane | None = None) -> None:
 
 @contextlib.contextmanager
 def world(
-    plane: ControlPlane, folder: Path, child: ControlPlane | None = None, hosts: Hosts | None = None
+    plane: ControlPlane,
+    folder: Path,
+    child: ControlPlane | None = None,
+    hosts: Hosts | None = None,
+    *,
+    release: Release = V2,
+    users: Sequence[str] = (CONTROLLER, PROVIDER),
 ) -> Iterator[World]:
-    """Run our processes and the stand-ins for the providers during the block. Call `install` before.
+    """Run our processes and the stand-in for k0smotron during the block. Call `install` before.
 
     If there are `hosts`, the Nodes have real kubelets. Otherwise they are simulated.
     """
-    providers = "tests.support.standins.providers"
-    with product.processes(plane, folder, child, stand_in=providers, hosts=hosts, groups=()) as running:
-        yield running
+    here, there = (cluster.kubeconfig(STAND_IN, ADMINS) for cluster in (plane, child or plane))
+    with Network(there, hosts) as network:
+        stand_in = K0smotron(release, here, there, network)
+        with product.processes(plane, folder, child, stand_in=stand_in, users=users, groups=()) as running:
+            yield running
+
+
+def k0smotron(running: World) -> K0smotron:
+    """Return the stand-in of a `world`."""
+    assert isinstance(running.stand_in, K0smotron)
+    return running.stand_in
+
+
+def host(running: World, name: str) -> Host:
+    """Return the host of a `machine`."""
+    return k0smotron(running).network.host(name)
 
 
 def namespaces_with_clusters(running: World, *namespaces: str) -> None:
@@ -73,11 +95,14 @@ def _with_cluster(running: World, namespace: str) -> Iterator[dict[str, Any]]:
     )
     yield _secret(namespace, "for-5spot", running.child.kubeconfig_text(IN_CHILD))
     yield from kubeconfig_roles([(namespace, "for-5spot")], {"kind": "User", "name": CONTROLLER})
+    yield _secret(namespace, "ssh", SSH_KEY)
     meta = {"name": CLUSTER, "namespace": namespace}
-    for group, version, kind, _ in crds.CLUSTERS:
-        yield {"apiVersion": f"{group}/{version}", "kind": kind, "metadata": meta, "status": _PROVISIONED}
+    release = k0smotron(running).release
+    kinds = (release.remote_clusters, release.control_planes)
+    for kind in kinds:
+        yield {"apiVersion": kind.api_version, "kind": kind.kind, "metadata": meta, "spec": {}}
     infrastructure, control_plane = (
-        {"apiGroup": group, "kind": kind, "name": CLUSTER} for group, _, kind, _ in crds.CLUSTERS
+        {"apiGroup": kind.group, "kind": kind.kind, "name": CLUSTER} for kind in kinds
     )
     yield {
         "apiVersion": "cluster.x-k8s.io/v1beta2",
@@ -91,39 +116,31 @@ def _with_cluster(running: World, namespace: str) -> Iterator[dict[str, Any]]:
     }
 
 
-_PROVISIONED: Final = {
-    "initialization": {"provisioned": True, "controlPlaneInitialized": True},
-    # Without this field, Cluster API would look for control plane Machines, and neither drain nor delete Nodes.
-    "externalManagedControlPlane": True,
-}
-
-
-def _secret(namespace: str, name: str, kubeconfig: str) -> dict[str, Any]:
+def _secret(namespace: str, name: str, value: str) -> dict[str, Any]:
     labels = {"cluster.x-k8s.io/cluster-name": CLUSTER}
     return {
         "apiVersion": "v1",
         "kind": "Secret",
         "type": "cluster.x-k8s.io/secret",
         "metadata": {"name": name, "namespace": namespace, "labels": labels},
-        "data": {"value": base64.b64encode(kubeconfig.encode()).decode()},
+        "data": {"value": base64.b64encode(value.encode()).decode()},
     }
 
 
-def machine(namespace: str, name: str, **spec: Any) -> dict[str, Any]:
-    """Return a machine of the Cluster on the schedule `nights`, with the kubeconfig for 5-Spot's role."""
-    return product.machine(namespace, name, kubeconfigSecretRef={"name": "for-5spot"}, **spec)
-
-
-def host(key: str, value: str) -> dict[str, Any]:
-    """Return an `infrastructureSpec` with an annotation."""
-    spec: dict[str, Any] = product.machine("", "")["spec"]["infrastructureSpec"]
-    return {**spec, "metadata": {"annotations": {key: value}}}
+def machine(namespace: str, name: str, release: Release = V2, **spec: Any) -> dict[str, Any]:
+    """Return a machine of the Cluster on the schedule `nights`, with its own host and the kubeconfig for 5-Spot's role."""
+    made = product.machine(namespace, name, kubeconfigSecretRef={"name": "for-5spot"})
+    made["spec"]["bootstrapSpec"]["apiVersion"] = release.configs.api_version
+    made["spec"]["infrastructureSpec"]["apiVersion"] = release.remote_machines.api_version
+    made["spec"]["infrastructureSpec"]["spec"] |= {"address": name + DOMAIN, "useSudo": True}
+    made["spec"] |= spec
+    return made
 
 
 def active(running: World, namespace: str, **spec: Any) -> str:
     """Create a machine, wait until it is Active, and return its name."""
     name = f"{namespace}-1"
-    running.apply(product.open_now(namespace), machine(namespace, name, **spec))
+    running.apply(product.open_now(namespace), machine(namespace, name, k0smotron(running).release, **spec))
     running.wait_for_phases(namespace, {name: "Active"})
     return name
 

@@ -245,24 +245,28 @@ def processes(
     folder: Path,
     child: ControlPlane | None = None,
     *,
-    stand_in: str = "tests.support.standins.clusterapi",
+    stand_in: InThread | None = None,
     hosts: Hosts | None = None,
+    users: Sequence[str] = (CONTROLLER, PROVIDER),
     groups: Sequence[str] = ADMINS,
 ) -> Iterator[World]:
-    """Run our processes as members of `groups`, and a stand-in, during the block. Install what they need before."""
+    """Run controller and provider as `users` in `groups`, and a stand-in, during the block. Install what they need before.
+
+    The default stand-in replaces all of Cluster API.
+    """
     child = child or plane
 
     def ours(user: str, *command: str) -> Process:
         kubeconfig = plane.kubeconfig(user, groups)
         line = [sys.executable, "-m", *command, "--kubeconfig", str(kubeconfig)]
-        return Process(line, folder / f"{user.partition(':')[2]}.log")
+        return Process(line, folder / f"{user.rpartition(':')[2]}.log")
 
     running = World(
         plane,
         folder,
-        ours(CONTROLLER, "fivespot", "controller", "run", "--allow-local-child"),
-        ours(PROVIDER, "fivespot", "provider", "run", "time-based"),
-        _stand_in(stand_in, plane, child, folder, hosts),
+        ours(users[0], "fivespot", "controller", "run", "--allow-local-child"),
+        ours(users[1], "fivespot", "provider", "run", "time-based"),
+        stand_in or _stand_in("tests.support.standins.clusterapi", plane, child, folder, hosts),
         child,
     )
     all_of_them = (running.controller, running.provider, running.stand_in)

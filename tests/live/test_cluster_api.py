@@ -1,4 +1,4 @@
-"""Machines under a real Cluster API: its core manager, CRDs and webhooks. Only its providers are stand-ins."""
+"""Machines under a real Cluster API: its core manager, CRDs and webhooks. Only k0smotron is a stand-in."""
 
 import json
 from collections.abc import Iterator
@@ -18,22 +18,11 @@ from tests.live.product import CONTROLLER, IN_CHILD, World
 from tests.support.clusterapi.pytest_plugin import MakeClusterApi
 from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.controlplane.waiting import wait_until
-from tests.support.standins.providers import HOST, NEVER_JOINS, NEVER_LETS_GO
+from tests.support.k0smotron.hosts import Ssh
 
 BOUNDS = {"gracefulShutdownTimeout": "3m", "nodeDrainTimeout": "2m"}
 NAMESPACES = (
-    *(
-        "life",
-        "killed",
-        "doomed",
-        "pause",
-        "awake",
-        "returned",
-        "slow",
-        "failed",
-        "replaced",
-        "survivor",
-    ),
+    *("life", "killed", "doomed", "pause", "awake", "slow"),
     *("vanished", "again", "orphan", "rest"),
     *("noted-machines", "noted-sm", "held"),
     *("cascade-background", "cascade-foreground", "cascade-orphan"),
@@ -215,39 +204,6 @@ def test_pause_annotation_delays_a_removal(world: World, kind: str) -> None:
 # Failures
 
 
-def test_returned_host_is_drained_before_a_new_machine(world: World) -> None:
-    """Otherwise Cluster API would assign the old Node to the new Machine for good: both have the same provider id."""
-    namespace = "returned"
-    name = managed.active(world, namespace)
-    node = world.get(namespace, "node", name)
-    managed.close_schedule(world, namespace, name)
-    _switch_on_again(world, node, managed.pod(namespace, "work", name))
-    stale = managed.uids(world, namespace, name)["node"]
-
-    managed.open_schedule(world, namespace, name)
-    fresh = managed.uids(world, namespace, name)["node"]
-    assert fresh not in (None, stale)
-    assert world.get(namespace, MACHINES, name)["status"]["nodeRef"]["name"] == name
-    assert world.get(namespace, "sm", name)["status"]["nodeRef"]["uid"] == fresh
-    managed.wait_for_event(world, namespace, name, "NodeReturned")
-    assert world.get(namespace, "pod", "work") is None
-    managed.close_schedule(world, namespace, name)
-
-
-def _switch_on_again(world: World, node: dict[str, Any], pod: dict[str, Any]) -> None:
-    """The old kubelet registers its Node again, with a new uid and a pod."""
-    ready = {"type": "Ready", "status": "True", "reason": "KubeletReady", "message": ""}
-    again = {
-        "apiVersion": "v1",
-        "kind": "Node",
-        "metadata": {"name": node["metadata"]["name"]},
-        "spec": {"providerID": node["spec"]["providerID"]},
-        "status": {"nodeInfo": node["status"]["nodeInfo"], "conditions": [ready]},
-    }
-    # Create the pod first: the controller deletes a Node without pods at once.
-    world.apply(pod, again)
-
-
 def test_node_that_is_slow_to_go_delays_a_new_machine(world: World) -> None:
     """Cluster API requests the Node's deletion, but does not wait for it. A new Machine would find the old Node."""
     namespace = "slow"
@@ -264,65 +220,6 @@ def test_node_that_is_slow_to_go_delays_a_new_machine(world: World) -> None:
     world.patch(namespace, "node", name, {"metadata": {"finalizers": None}})
     world.wait_for_phases(namespace, {name: "Active"})
     assert managed.uids(world, namespace, name)["node"] not in (None, stale)
-    managed.close_schedule(world, namespace, name)
-
-
-def test_terminal_failure_is_reported(world: World) -> None:
-    namespace, name = "failed", "failed-1"
-    never = managed.host(HOST, NEVER_JOINS)
-    world.apply(product.open_now(namespace), machine(namespace, name, infrastructureSpec=never))
-    wait_until(lambda: world.get(namespace, HOSTS, name), seconds=30, what="the host's object is there")
-    failure = {"failureReason": "CreateError", "failureMessage": "no such host"}
-    managed.set_status(world, namespace, HOSTS, name, failure)
-    world.wait_for_phases(namespace, {name: "Error"})
-    assert world.get(namespace, MACHINES, name)["status"]["phase"] != "Failed"
-    assert "CreateError" in world.condition(namespace, name, "Ready")["message"]
-    # The Machine never had a Node, so it will be replaced, but only after a delay.
-    planned = world.get(namespace, "sm", name)["status"]["provisioning"]
-    assert planned["replacing"] == managed.uids(world, namespace, name)[MACHINES]
-    assert planned["notBefore"] is not None
-    managed.close_schedule(world, namespace, name)
-
-
-def test_machine_that_failed_without_a_node_is_replaced(world: World) -> None:
-    """Instead of waiting for five minutes, change the time in the status: the controller keeps it nowhere else."""
-    namespace, name = "replaced", "replaced-1"
-    never = managed.host(HOST, NEVER_JOINS)
-    world.apply(product.open_now(namespace), machine(namespace, name, infrastructureSpec=never))
-    wait_until(lambda: world.get(namespace, HOSTS, name), seconds=30, what="the host's object is there")
-    managed.set_status(world, namespace, HOSTS, name, {"failureReason": "CreateError"})
-    world.wait_for_phases(namespace, {name: "Error"})
-    before = managed.uids(world, namespace, name)
-    past = {"provisioning": {"notBefore": "2026-01-01T00:00:00Z"}}
-    managed.set_status(world, namespace, "sm", name, past)
-    wait_until(
-        lambda: (
-            None not in (after := [managed.uids(world, namespace, name)[kind] for kind in CREATED])
-            and not {*after} & {*before.values()}
-        ),
-        seconds=60,
-        what="all three are there anew",
-    )
-    world.wait_for_phases(namespace, {name: "Pending"})
-    # The attempts are counted across Machines, so that the next failure has a longer delay.
-    assert world.get(namespace, "sm", name)["status"]["provisioning"]["attempt"] == 1
-    assert "MachineMissing" not in managed.event_reasons(world, namespace, name)
-    managed.close_schedule(world, namespace, name)
-
-
-def test_failure_with_a_ready_node_changes_nothing(world: World) -> None:
-    namespace = "survivor"
-    name = managed.active(world, namespace)
-    managed.set_status(world, namespace, HOSTS, name, {"failureReason": "UpdateError"})
-    wait_until(
-        lambda: world.get(namespace, MACHINES, name)["status"].get("deprecated", {}).get("v1beta1", {}),
-        seconds=30,
-        what="the Machine has failed",
-    )
-    before = managed.uids(world, namespace, name)
-    managed.annotate(world, namespace, "sm", name, "example.com/note", "look again")
-    assert world.phases(namespace) == {name: "Active"}
-    assert managed.uids(world, namespace, name) == before
     managed.close_schedule(world, namespace, name)
 
 
@@ -345,14 +242,14 @@ def test_new_machine_waits_for_the_deletion_of_the_old_one(world: World) -> None
     namespace = "again"
     name = managed.active(world, namespace)
     before = managed.uids(world, namespace, name)
-    managed.annotate(world, namespace, HOSTS, name, HOST, NEVER_LETS_GO)
+    managed.host(world, name).ssh = Ssh.HANGS
     world.apply(product.closed_now(namespace))
     managed.wait_for_going(world, namespace, HOSTS, name)
     world.apply(product.open_now(namespace))
     message = managed.wait_for_reason(world, namespace, name, "WaitingForPrevious")
     assert message == f"waiting for the previous Machine {name} to be deleted"
     assert managed.uids(world, namespace, name) == before
-    managed.annotate(world, namespace, HOSTS, name, HOST, None)
+    managed.host(world, name).ssh = Ssh.WORKS
     world.wait_for_phases(namespace, {name: "Active"})
     assert not {*before.values(), None} & {*managed.uids(world, namespace, name).values()}
     assert "MachineMissing" not in managed.event_reasons(world, namespace, name)

@@ -20,7 +20,7 @@ from tests.support.clusterapi.pytest_plugin import MakeClusterApi
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.controlplane.waiting import wait_until
-from tests.support.standins.providers import HOST, NEVER_JOINS
+from tests.support.k0smotron.releases import V1
 
 OLD, NEW = BOTH
 
@@ -29,7 +29,7 @@ OLD, NEW = BOTH
 def plane(start_control_plane: StartControlPlane) -> Iterator[ControlPlane]:
     """A control plane for this module only, because its CRDs change."""
     with start_control_plane() as running:
-        managed.install(running)
+        managed.install(running, release=V1)
         yield running
 
 
@@ -43,7 +43,7 @@ def api(plane: ControlPlane, make_cluster_api: MakeClusterApi) -> Iterator[Clust
 @pytest.fixture(scope="module")
 def world(plane: ControlPlane, tmp_path_factory: pytest.TempPathFactory) -> Iterator[World]:
     """The product without Cluster API."""
-    with managed.world(plane, tmp_path_factory.mktemp("product")) as running:
+    with managed.world(plane, tmp_path_factory.mktemp("product"), release=V1) as running:
         yield running
 
 
@@ -60,7 +60,7 @@ def _served(api: ClusterApi, *versions: str) -> Iterator[None]:
 def test_controller_waits_for_the_installation_of_cluster_api(world: World, api: ClusterApi) -> None:
     namespace, name = "late", "late-1"
     world.plane.kubectl("create", "namespace", namespace)
-    world.apply(product.open_now(namespace), machine(namespace, name))
+    world.apply(product.open_now(namespace), machine(namespace, name, V1))
     message = managed.wait_for_reason(world, namespace, name, "ReferencesInvalid")
     assert "Machine" in message
     assert world.get(namespace, HOSTS) == world.get(namespace, BOOTSTRAPS) == []
@@ -77,7 +77,7 @@ def test_machine_of_the_old_api_version_survives_an_upgrade(world: World, api: C
     namespace, name = "old", "old-1"
     managed.namespaces_with_clusters(world, namespace)
     with _served(api, OLD):
-        world.apply(product.open_now(namespace), machine(namespace, name))
+        world.apply(product.open_now(namespace), machine(namespace, name, V1))
         found = wait_until(
             lambda: _in(OLD, world, namespace, name), seconds=60, what="the Machine is there", every=0.2
         )
@@ -140,12 +140,11 @@ def test_end_of_a_pause_is_seen_in_the_old_api_version(world: World) -> None:
 
 def test_terminal_failure_is_seen_in_the_old_api_version(world: World) -> None:
     namespace, name = "old", "old-2"
-    world.apply(machine(namespace, name, infrastructureSpec=managed.host(HOST, NEVER_JOINS)))
-    wait_until(lambda: world.get(namespace, HOSTS, name), seconds=30, what="the host's object is there")
-    managed.set_status(world, namespace, HOSTS, name, {"failureReason": "CreateError"})
+    managed.host(world, name).switch_off()
+    world.apply(machine(namespace, name, V1))
     world.wait_for_phases(namespace, {name: "Error"})
     assert _created_in(world, name) == OLD
-    assert _in(OLD, world, namespace, name)["status"]["failureReason"] == "CreateError"
+    assert _in(OLD, world, namespace, name)["status"]["failureReason"] == "ProvisionFailed"
     world.plane.kubectl("delete", "sm", name, "-n", namespace, "--timeout=300s")
 
 
@@ -191,7 +190,7 @@ def lost(world: World, request: pytest.FixtureRequest) -> tuple[str, Backup, dic
     namespace = str(request.param)
     names = [f"{namespace}-{number}" for number in range(3)]
     managed.namespaces_with_clusters(world, namespace)
-    world.apply(*(machine(namespace, name) for name in names))
+    world.apply(*(machine(namespace, name, V1) for name in names))
     managed.open_schedule(world, namespace, *names)
     world.patch(namespace, CLUSTERS, CLUSTER, {"spec": {"paused": True}})
     backup = Backup.taken(world, namespace)

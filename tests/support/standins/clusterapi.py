@@ -1,6 +1,6 @@
 """The sandbox's stand-in for Cluster API, for a real API server.
 
-`tests.support.clusterapi` has the real one; there, `tests.support.standins.providers` replaces only the providers.
+`tests.support.clusterapi` has the real one; there, `tests.support.k0smotron` replaces only the providers.
 """
 
 import asyncio
@@ -9,19 +9,17 @@ from fivespot.adapters.clock import SystemClock
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.sandbox.clusterapi import ClusterApi
 from fivespot.adapters.sandbox.kubelets import Hosts
-from fivespot.adapters.sandbox.worker import Worker
-from tests.support.standins.kubelets import BeatingKubelets
-from tests.support.standins.providers import JOIN
-from tests.support.standins.working import serve
+from tests.support.standins.kubelets import JOIN, BeatingKubelets
+from tests.support.standins.working import Job, serve
 
 
-def workers(gateway: Gateway, child: Gateway, hosts: Hosts | None = None) -> tuple[Worker, ...]:
+def workers(gateway: Gateway, child: Gateway, hosts: Hosts | None = None) -> tuple[Job, ...]:
     """Return the stand-in, and simulated kubelets unless there are real hosts."""
     kubelets = BeatingKubelets(child) if hosts is None else None
     joined = hosts or kubelets
     assert joined is not None
     capi = ClusterApi(gateway, child, joined, SystemClock(), provision=JOIN, remove=0)
-    return (capi,) if kubelets is None else (capi, kubelets)
+    return (capi.run(),) if kubelets is None else (capi.run(), kubelets.run())
 
 
 if __name__ == "__main__":

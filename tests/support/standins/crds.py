@@ -13,17 +13,11 @@ PROVIDERS: tuple[Kind, ...] = (
     ("infrastructure.cluster.x-k8s.io", "v1beta1", "RemoteMachine", "remotemachines"),
 )
 KINDS: tuple[Kind, ...] = (*CLUSTER_API, *PROVIDERS)
-CLUSTERS: tuple[Kind, ...] = (
-    ("infrastructure.cluster.x-k8s.io", "v1beta1", "RemoteCluster", "remoteclusters"),
-    ("controlplane.cluster.x-k8s.io", "v1beta1", "K0sControlPlane", "k0scontrolplanes"),
-)
-"""Kinds that a Cluster refers to, for tests with a real Cluster API. No controller reconciles them, so status is no
-subresource and a test can create objects with a status."""
 
 
 def install(plane: ControlPlane, kinds: tuple[Kind, ...] = KINDS) -> None:
     """Install the CRDs, and wait until they are served."""
-    items = [crd(*kind, status=kind not in CLUSTERS) for kind in kinds]
+    items = [crd(*kind) for kind in kinds]
     plane.kubectl("apply", "-f", "-", input=json.dumps({"apiVersion": "v1", "kind": "List", "items": items}))
     names = [f"crd/{plural}.{group}" for group, _, _, plural in kinds]
     plane.kubectl("wait", "--for=condition=Established", "--timeout=300s", *names)

@@ -3,14 +3,21 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
+from collections.abc import Coroutine, Iterable
+from concurrent.futures import Future
 from pathlib import Path
 from threading import Event, Thread
+from typing import Any, Self, TypeVar
 
-from tests.support.standins.working import Makes, work
+from fivespot.adapters.kube.client.gateway import Gateway
+from tests.support.standins.working import Job, Makes, work
+
+T = TypeVar("T")
 
 
 class InThread:
-    """Stand-ins in a thread, with the same `start` and `stop` as a process."""
+    """Stand-ins in a thread, with the same `start` and `stop` as a process. If they crash, pytest reports the exception."""
 
     def __init__(self, management: Path, child: Path, make: Makes) -> None:
         self._clusters = (management, child)
@@ -18,8 +25,15 @@ class InThread:
         self._thread: Thread | None = None
         self._started = Event()
 
+    def __enter__(self) -> Self:
+        self.start()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.stop()
+
     def start(self) -> None:
-        """Start the thread, and return when it can be stopped."""
+        """Start the thread, and return when its jobs exist."""
         self._started.clear()
         self._thread = Thread(target=lambda: asyncio.run(self._run()), name="stand-in", daemon=True)
         self._thread.start()
@@ -27,18 +41,25 @@ class InThread:
 
     def stop(self) -> int:
         """Stop the thread and return 0, the exit code of a process that ends normally. Hosts that have joined stay."""
-        if self._thread is not None:
-            self._loop.call_soon_threadsafe(self._stopping.set)
+        if self._thread is not None and self._thread.is_alive():
+            self._working.get_loop().call_soon_threadsafe(self._working.cancel)
             self._thread.join()
-            self._thread = None
         return 0
 
+    def call(self, coroutine: Coroutine[Any, Any, T]) -> T:
+        """Run a coroutine in the thread, and return its result."""
+        return self.submit(coroutine).result()
+
+    def submit(self, coroutine: Coroutine[Any, Any, T]) -> Future[T]:
+        """Start a coroutine in the thread."""
+        return asyncio.run_coroutine_threadsafe(coroutine, self._working.get_loop())
+
     async def _run(self) -> None:
-        self._loop, self._stopping = asyncio.get_running_loop(), asyncio.Event()
+        self._working = asyncio.create_task(work(*self._clusters, self._made))
+        self._working.add_done_callback(lambda _: self._started.set())
+        with contextlib.suppress(asyncio.CancelledError):
+            await self._working
+
+    def _made(self, gateway: Gateway, child: Gateway) -> Iterable[Job]:
+        yield from self._make(gateway, child)
         self._started.set()
-        working = asyncio.ensure_future(work(*self._clusters, self._make))
-        stopping = asyncio.ensure_future(self._stopping.wait())
-        await asyncio.wait((working, stopping), return_when=asyncio.FIRST_COMPLETED)
-        for task in (working, stopping):
-            task.cancel()
-        await asyncio.gather(working, stopping, return_exceptions=True)

@@ -12,6 +12,8 @@ from fivespot.adapters.sandbox.kubelets import Kubelets
 
 LEASE_NAMESPACE = "kube-node-lease"
 HEARTBEAT = 10.0
+JOIN = 0.5
+"""Seconds until a host's kubelet starts. Real hosts need time to boot, and the delay makes the steps visible."""
 
 
 class BeatingKubelets(Kubelets):
