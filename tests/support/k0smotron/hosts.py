@@ -51,7 +51,6 @@ class Host:
         join: seconds from the provisioning until the kubelet registers.
         service: exists from `k0s install` until `k0s reset`, as does `kubelet.conf`. So the kubelet registers at each boot.
         running: whether k0s runs, or will continue when the host wakes up.
-        connections: how often k0smotron has tried to connect.
     """
 
     name: str
@@ -61,7 +60,6 @@ class Host:
     on: bool = True
     service: Service | None = None
     running: bool = False
-    connections: int = 0
     _starting: Future[None] | None = attrs.field(default=None, repr=False)
 
     @property
@@ -144,7 +142,6 @@ class Network(InThread):
         if not address.endswith(DOMAIN):
             raise ReconcileError(f"{failed}: no such host")
         host = self.host(address.removesuffix(DOMAIN))
-        host.connections += 1
         while host.ssh is Ssh.HANGS:  # noqa: ASYNC110 - another thread sets the attribute
             await asyncio.sleep(0.05)
         if not host.on:
