@@ -198,6 +198,7 @@ class NodeView:
     annotations: Mapping[str, str] = NO_TEXTS
     volumes_attached: tuple[str, ...] = ()
     kubelet_version: str = ""
+    deleting: bool = False
 
 
 @attrs.frozen(kw_only=True)

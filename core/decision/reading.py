@@ -367,6 +367,7 @@ def read_node(document: Mapping[str, Any]) -> NodeView:
         provider_id=_text(spec, "providerID"),
         system_uuid=_text(part(status, "nodeInfo"), "systemUUID"),
         kubelet_version=_text(part(status, "nodeInfo"), "kubeletVersion"),
+        deleting=metadata.deleting,
         ready=ready == "True",
         reachable=ready != "Unknown",
         unschedulable=spec.get("unschedulable") is True,

@@ -133,7 +133,8 @@ def _next_step(context: ReconcileContext, last: LastNode, node: NodeView) -> Set
     if context.paused_by is not None:
         text = messages.orphaned_node_paused(node.name, context.paused_by)
         return Settlement(last_node=last, node_ref=_recorded_node(context), message=text)
-    if node.uid == last.uid and not node.ready:
+    # A Node stays Ready for 50 seconds after its kubelet has stopped, and a finalizer may keep it for as long.
+    if node.uid == last.uid and (not node.ready or (node.deleting and node.unschedulable)):
         return Settlement(
             last_node=last,
             groups=(best_effort(DeleteNode(node=node.name, uid=node.uid)),),

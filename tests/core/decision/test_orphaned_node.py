@@ -56,7 +56,7 @@ def _up(seen: Known[NodeView], **parts: Any) -> Observation:
     return _down(seen, **{"provider": provider(), **parts})
 
 
-@pytest.mark.parametrize("obs", [_down(_LEFT), _up(_LEFT)])
+@pytest.mark.parametrize("obs", [_down(_LEFT), _up(_LEFT), _down(cordoned(deleting=True))])
 def test_orphaned_node_is_deleted_by_uid(obs: Observation) -> None:
     (action,) = actions(look(obs))
     assert isinstance(action, DeleteNode)
