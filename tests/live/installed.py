@@ -73,7 +73,7 @@ def installed(
             bound = (f"--{role}=5spot-controller-in-child", f"--user={IN_CHILD}", "-n", "5spot-system")
             child.kubectl("create", binding, "5spot-controller-in-child", *bound)
         pods = (Pods(node, "5spot-controller"), Pods(node, "5spot-provider"))
-        stand_in = product._stand_in("tests.support.standins.clusterapi", management, child, folder, None)
+        stand_in = product._stand_in(management, child, folder, None)
         stand_in.start()
         try:
             yield World(management, folder, *pods, stand_in, child)  # type: ignore[arg-type]
@@ -102,7 +102,7 @@ def add_cluster(world: World, namespace: str) -> None:
 def requests(plane: ControlPlane, user: str) -> set[tuple[str, str, str]]:
     """Return verb, resource and API group of all requests of a user, except for discovery."""
     found = (
-        (event["verb"], event["objectRef"])
+        (event["verb"].removesuffix(" (dry run)"), event["objectRef"])
         for event in plane.audit_events()
         if event["user"].get("username") == user and event.get("objectRef", {}).get("resource")
     )

@@ -2,7 +2,6 @@
 
 import base64
 import contextlib
-import importlib
 import json
 import os
 import signal
@@ -24,7 +23,7 @@ from tests.support import builders
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.errors import KubectlFailed
 from tests.support.controlplane.waiting import wait_until
-from tests.support.standins import crds
+from tests.support.standins import clusterapi, crds
 from tests.support.standins.inthread import InThread
 
 ROOT = Path(__file__).parents[2]
@@ -266,7 +265,7 @@ def processes(
         folder,
         ours(users[0], "fivespot", "controller", "run", "--allow-local-child"),
         ours(users[1], "fivespot", "provider", "run", "time-based"),
-        stand_in or _stand_in("tests.support.standins.clusterapi", plane, child, folder, hosts),
+        stand_in or _stand_in(plane, child, folder, hosts),
         child,
     )
     all_of_them = (running.controller, running.provider, running.stand_in)
@@ -280,13 +279,15 @@ def processes(
 
 
 def _stand_in(
-    module: str, plane: ControlPlane, child: ControlPlane, folder: Path, hosts: Hosts | None
+    plane: ControlPlane, child: ControlPlane, folder: Path, hosts: Hosts | None
 ) -> Process | InThread:
     identities = [cluster.kubeconfig(STAND_IN, ADMINS) for cluster in (plane, child)]
     if hosts is not None:
         # Run it in this process, because it needs the tests' host objects.
-        return InThread(*identities, partial(importlib.import_module(module).workers, hosts=hosts))
-    return Process([sys.executable, "-m", module, *map(str, identities)], folder / "stand-in.log")
+        return InThread(*identities, partial(clusterapi.workers, hosts=hosts))
+    return Process(
+        [sys.executable, "-m", clusterapi.__name__, *map(str, identities)], folder / "stand-in.log"
+    )
 
 
 def grant_kubeconfigs(plane: ControlPlane) -> None:

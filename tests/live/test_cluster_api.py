@@ -141,9 +141,11 @@ def test_deleted_cluster_deletes_its_machines(world: World) -> None:
     for kind in CREATED:
         assert world.get(namespace, kind) == []
     managed.wait_until_out(world, namespace, name)
-    # The controller neither cordons nor drains. It may delete the remaining Node if the child cluster still answers.
-    in_child = {(e["verb"], e["objectRef"]["resource"]) for e in world.writes(IN_CHILD, since=begun)}
-    assert in_child <= {("delete", "nodes")}
+    # No drain delays the Machine. Afterwards, the controller removes the Node if the child cluster still answers.
+    writes = [
+        (e["verb"], e["objectRef"]["resource"]) for e in world.writes(CONTROLLER, IN_CHILD, since=begun)
+    ]
+    assert ("create", "pods") not in writes[: writes.index(("delete", "machines"))]
     message = managed.wait_for_reason(world, namespace, name, "Provisioning")
     assert message == f"Cluster {CLUSTER} does not exist: create it, or correct spec.clusterName"
     world.plane.kubectl("delete", "node", name, "--ignore-not-found")

@@ -36,6 +36,13 @@ _FIRST_DEEDS = {
 }
 
 
+def _audit_event(line: bytes) -> dict[str, Any]:
+    event = json.loads(line)
+    if "dryRun=All" in event["requestURI"]:
+        event["verb"] += " (dry run)"
+    return event
+
+
 class ControlPlane(StoppedAtTheEnd):
     """An etcd, a kube-apiserver and a kube-controller-manager that run from construction until `stop`.
 
@@ -137,14 +144,17 @@ class ControlPlane(StoppedAtTheEnd):
         return done.stdout
 
     def audit_events(self) -> list[dict[str, Any]]:
-        """Return all requests so far, oldest first, at level Metadata. A watch has another entry for its beginning."""
+        """Return all requests so far, oldest first, at level Metadata. A watch has another entry for its beginning.
+
+        A dry run writes nothing, so it has its own verb, such as `create (dry run)`.
+        """
         if self._commands.audit_log.exists():
             with self._commands.audit_log.open("rb") as log:
                 log.seek(self._audit_read)
                 # Leave an incomplete last line for the next call.
                 whole = log.read().rpartition(b"\n")[0]
             self._audit_read += len(whole) + (1 if whole else 0)
-            self._audit_events += map(json.loads, whole.splitlines())
+            self._audit_events += map(_audit_event, whole.splitlines())
         return list(self._audit_events)
 
     def kill(self, name: str) -> None:
