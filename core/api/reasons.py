@@ -21,6 +21,7 @@ AGENT_PROJECTED: Final = "AgentProjected"
 SPEC_ACCEPTED: Final = "SpecAccepted"
 HOST_RESET: Final = "HostReset"
 PROGRESSING: Final = "Progressing"
+RETURNED_ON_TIME: Final = "ReturnedOnTime"
 
 CONDITION_TYPES: Final[Mapping[str, str]] = {
     READY: "whether the machine is Active with a Ready Node; if not, the reason says why",
@@ -36,6 +37,7 @@ CONDITION_TYPES: Final[Mapping[str, str]] = {
     SPEC_ACCEPTED: "whether the API server accepts the three objects of the machine in a strict dry run",
     HOST_RESET: "False after the removal of a host that could not be reached, until it joins again",
     PROGRESSING: "only during a wait: True for its first ten minutes, then False with the cause and a command",
+    RETURNED_ON_TIME: "False while the host is still lent after `status.returnDeadline`",
     STATUS_STORED: "False while the API server drops fields of this status",
 }
 
@@ -93,6 +95,7 @@ DRY_RUN_REFUSED: Final = "DryRunRefused"
 DRY_RUN_UNANSWERED: Final = "DryRunUnanswered"
 UNKNOWN_FIELDS: Final = "UnknownFields"
 STALLED: Final = "Stalled"
+LENT_TOO_LONG: Final = "LentTooLong"
 
 # Reasons of Events alone
 RAPID_RE_RECLAIM: Final = "RapidReReclaim"
@@ -201,6 +204,7 @@ REASONS: Final[Mapping[str, str]] = {
     DRY_RUN_UNANSWERED: "the dry run got no answer; it blocks nothing, and is repeated",
     UNKNOWN_FIELDS: "`bootstrapSpec.spec` or `infrastructureSpec.spec` has a field that its kind does not know",
     STALLED: "a wait has lasted for ten minutes; the message has the cause and a command",
+    LENT_TOO_LONG: "the host should be back with its owner, and is not",
     RAPID_RE_RECLAIM: "reclaimed for the third time within ten minutes",
     RECLAIM_REQUEST_STALE: "a reclaim request from before this machine existed was cleared",
     NODE_RETURNED: "a Node came back without its Machine; it is cordoned, drained and deleted",

@@ -525,6 +525,9 @@ class ScheduledMachineStatus:
         "When the machine will next be created or removed: at the end of an override, or when the provider changes its answer.",
         default=None,
     )
+    return_deadline: datetime | None = prop(
+        "From when a host that should be leaving is reported as lent too long.", default=None
+    )
     spot_schedule: SpotScheduleStatus | None = prop("The provider's answer.", default=None)
     spec_check: SpecCheck | None = prop("The dry run of the spec.", default=None)
     shutdown: Shutdown | None = prop("A removal in progress.", default=None)

@@ -287,6 +287,7 @@ class Decision:
         events: the Events to emit after the status was written.
         wake_at: when to requeue the machine, because time alone could change the decision; None for never.
         confirm: parts to read live before `decide` is called again. If there are any, the decision has no actions.
+        late_at: from when the host is lent too long, if nothing changes; None for never.
         check_spec: whether to make a dry run of the spec when no other work waits, and to decide again with its result.
     """
 
@@ -296,6 +297,7 @@ class Decision:
     events: tuple[Event, ...] = ()
     wake_at: datetime | None = None
     confirm: tuple[Part, ...] = ()
+    late_at: datetime | None = None
     check_spec: bool = False
 
     @property

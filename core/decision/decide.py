@@ -6,6 +6,7 @@ from typing import Final
 import attrs
 
 from fivespot.core.api.common import Metadata
+from fivespot.core.api.reasons import LENT_TOO_LONG
 from fivespot.core.api.scheduled_machine import Manner, ScheduledMachineStatus, Shutdown
 from fivespot.core.decision import verdict as verdicts
 from fivespot.core.decision.actions import (
@@ -38,6 +39,7 @@ from fivespot.core.names import FINALIZER
 _REPORTS: Final = frozenset(
     {"phase", "ready", "in_schedule", "message", "observed_generation", "conditions"}
     | {"next_activation", "next_cleanup", "next_transition", "last_join", "failed_joins", "spec_check"}
+    | {"return_deadline"}
 )
 """Status fields that only report. Their new values need not be stored before the actions."""
 _RELIED_ON: Final = tuple(
@@ -112,6 +114,7 @@ def _to_decision(context: ReconcileContext, plan: Plan, first: tuple[Group, ...]
         groups=first + plan.groups if first else plan.groups,
         events=() if quiet else made.events,
         wake_at=_earliest(context, plan, (*made.wakes, check_at)),
+        late_at=made.late_at,
         check_spec=check_at is not None and check_at <= context.now,
     )
 
@@ -125,7 +128,8 @@ def _store_status_first(
     if context.machine.intent.kill_switch:
         # A controller that takes over reads the kill switch again, and emits its Event.
         return any(getattr(context.status, name) != getattr(status, name) for name in _OF_THE_MACHINE)
-    if any(event.severity is Severity.WARNING for event in events):
+    # The report of a late removal must not delay it further.
+    if any(event.severity is Severity.WARNING and event.reason != LENT_TOO_LONG for event in events):
         return True
     lasting = any(not isinstance(action, UPKEEP) for group in plan.groups for action in group.actions)
     return lasting and status is not context.status and _is_relied_on(context.status, status)

@@ -32,6 +32,7 @@ class Memory:
         provider_id: that of our last CAPI Machine.
         owner_waits_since: when the kill switch or a reclaim was first seen with a Node.
         stops_work: whether the head start of the removal is over (`down/stop_work.py`).
+        return_deadline, late_at: those of the last decision.
         spec_check: the last dry run, until status has it.
     """
 
@@ -46,6 +47,8 @@ class Memory:
     owner_waits_since: float | None = None
     stops_work: bool = False
     pods_stopped_at: datetime | None = None
+    return_deadline: datetime | None = None
+    late_at: datetime | None = None
     pruned: Pruned | None = None
     provider_id: str = ""
     clock_origin: datetime | None = None
@@ -91,8 +94,13 @@ class Memory:
             failure=self.failure,
             status_written_at=self.status_written_at,
             clock_set_by=set_by,
+            return_deadline=self.return_deadline,
             pruned_fields=self.pruned.fields if self.pruned is not None else (),
         )
+
+    def decided(self, decision: Decision) -> None:
+        """Keep when the host is due back, because the write of the status may fail."""
+        self.return_deadline, self.late_at = decision.status.return_deadline, decision.late_at
 
     def remember(self, outcome: Outcome, now: datetime) -> bool:
         """Keep an outcome for the next observation. Return whether it calls for another reconcile at once."""

@@ -5,9 +5,11 @@ follows a colon. Change a wording here. The reasons beside these texts are in `c
 """
 
 from collections.abc import Sequence
+from datetime import datetime
 from typing import Final
 
 from fivespot.core.api.kinds import INSTALL_CRDS
+from fivespot.core.instant import format_instant
 from fivespot.core.names import DRAIN, RECLAIM_HOLD
 from fivespot.core.text import counted, listed
 
@@ -400,6 +402,23 @@ def stale_request_removed(reason: str) -> str:
 
 def request_ignored(requested_at: str | None, reason: str) -> str:
     return f"ignored a reclaim request of {requested_at or 'an unknown time'}: {reason}; to honour requests, set spec.killIfCommands or spec.reclaim"
+
+
+# A host that is lent too long
+
+REMOVAL_UNFINISHED: Final = "its removal has not finished; status.message says what it waits for"
+NODE_STAYS: Final = "its Node is in the cluster without a Machine; status.message says more"
+
+
+def end_not_confirmed(provider: str | None) -> str:
+    return (
+        f"{provider or 'its provider'} has not confirmed the end that it announced. "
+        "Repair the provider, or take the machine out with `5spot override`"
+    )
+
+
+def lent_too_long(deadline: datetime, why: str) -> str:
+    return f"the host was due back by {format_instant(deadline)}, but {why}"
 
 
 # Pauses, failures and the rest

@@ -324,6 +324,7 @@ class Observation(DeprecatedObservationFields):
         same_host: another ScheduledMachine with the same host, as `namespace/name`; empty if there is none.
         status_written_at: when this process last wrote the status; None if it has not.
         clock_set_by: how far the wall clock was changed since this process first saw the removal in progress.
+        return_deadline: `status.returnDeadline` of the last decision, even if it could not be stored.
         pruned_fields: the status fields that the API server dropped at the last write.
         unclaimed_nodes: all Nodes that name this machine, and whose provider id no CAPI Machine has.
         spec_check: a dry run that status does not have yet; absent without one. None if the caller makes no dry runs.
@@ -356,6 +357,7 @@ class Observation(DeprecatedObservationFields):
     capi_version: str = "v1beta2"
     status_written_at: datetime | None = None
     clock_set_by: timedelta = timedelta()
+    return_deadline: datetime | None = None
     pruned_fields: tuple[str, ...] = ()
     unclaimed_nodes: tuple[NodeView, ...] = ()
     spec_check: Known[SpecCheck] | None = None

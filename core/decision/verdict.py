@@ -14,7 +14,12 @@ import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.api.common import in_brief
-from fivespot.core.api.scheduled_machine import Decider, ScheduleReference, SpotScheduleStatus
+from fivespot.core.api.scheduled_machine import (
+    Decider,
+    ScheduledMachineStatus,
+    ScheduleReference,
+    SpotScheduleStatus,
+)
 from fivespot.core.decision import messages
 from fivespot.core.decision.knowledge import Absent, Known, Present
 from fivespot.core.decision.observation import ProviderView
@@ -139,7 +144,7 @@ def _instant(value: object) -> datetime | None:
 def overdue_at(verdict: Verdict) -> datetime | None:
     """Return when the announced transition is overdue; None if none is announced, or it has happened.
 
-    An overdue answer still counts. A condition and a metric report that the provider's controller may not be running.
+    An overdue answer still counts. A condition reports that the provider's controller may not be running.
     """
     due = verdict.next_transition
     if due is None or verdict.active is None:
@@ -147,6 +152,13 @@ def overdue_at(verdict: Verdict) -> datetime | None:
     if verdict.last_transition is not None and verdict.last_transition >= due:
         return None
     return later(due, OVERDUE)
+
+
+def announced_end(verdict: Verdict, status: ScheduledMachineStatus) -> datetime | None:
+    """Return when an active answer ends, as its provider announces, or did when it could last be read."""
+    if verdict.active is None:
+        return status.next_cleanup
+    return verdict.next_transition if verdict.active and overdue_at(verdict) is not None else None
 
 
 def stale_until(verdict: Verdict, now: datetime) -> datetime | None:

@@ -635,6 +635,12 @@ spec:
                 pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                 format: date-time
                 maxLength: 35
+              returnDeadline:
+                description: From when a host that should be leaving is reported as lent too long.
+                type: string
+                pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                format: date-time
+                maxLength: 35
               spotSchedule:
                 description: The provider's answer.
                 type: object

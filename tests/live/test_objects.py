@@ -62,6 +62,7 @@ FULL_STATUS: Manifest = {
     "nextActivation": INSTANT,
     "nextCleanup": INSTANT,
     "nextTransition": INSTANT,
+    "returnDeadline": INSTANT,
     "spotSchedule": {
         "resolved": False,
         "active": False,

@@ -36,7 +36,7 @@ NewCondition: TypeAlias = tuple[str, str, str, str]
 
 
 def conditions_of(
-    context: ReconcileContext, plan: Plan, *, ready: bool, message: str
+    context: ReconcileContext, plan: Plan, *, ready: bool, message: str, late: ConditionState | None
 ) -> tuple[tuple[Condition, ...], tuple[Event, ...]]:
     """Return the new conditions and their Events. Conditions that others set stay, if there is room."""
     stored = context.status.conditions
@@ -46,6 +46,7 @@ def conditions_of(
     warning = {
         reasons.SPEC_ACCEPTED: spec_condition(context.spec_check if context.machine.spec else None),
         reasons.HOST_RESET: reset_condition(context, plan),
+        reasons.RETURNED_ON_TIME: late,
         reasons.PROGRESSING: progress_condition(context, plan),
     }
     wanted = (

@@ -26,6 +26,7 @@ from fivespot.core.decision.plan import Plan
 from fivespot.core.decision.status.conditions import conditions_of
 from fivespot.core.decision.status.host_reset import reset_condition
 from fivespot.core.decision.status.progress import stalls_at
+from fivespot.core.decision.status.return_deadline import return_of
 from fivespot.core.instant import later
 
 _AT_ONCE: Final = frozenset({"Forbidden", "Invalid", reasons.REFERENCES_INVALID})
@@ -50,6 +51,7 @@ class Report:
     status: ScheduledMachineStatus
     events: tuple[Event, ...]
     wakes: tuple[datetime | None, ...]
+    late_at: datetime | None
 
 
 def report(context: ReconcileContext, plan: Plan) -> Report:
@@ -68,7 +70,10 @@ def report(context: ReconcileContext, plan: Plan) -> Report:
         message = f"{plan.message}; {context.target.why}"
     if plan.clear and plan.message and (missed := reset_condition(context, plan)) is not None:
         message = f"{missed[2]}; {message}"
-    conditions, told = conditions_of(context, plan, ready=ready, message=message or "")
+    due_back = return_of(context)
+    conditions, told = conditions_of(
+        context, plan, ready=ready, message=message or "", late=due_back.condition
+    )
     created = capi.metadata.created_at if capi is not None else None
     last_join, failed_joins = _join_history(context, created, ready=ready)
     status = ScheduledMachineStatus(
@@ -92,6 +97,7 @@ def report(context: ReconcileContext, plan: Plan) -> Report:
         next_activation=opens,
         next_cleanup=closes,
         next_transition=upcoming,
+        return_deadline=due_back.deadline,
         spot_schedule=context.spot,
         spec_check=context.spec_check,
         shutdown=plan.shutdown,
@@ -105,7 +111,9 @@ def report(context: ReconcileContext, plan: Plan) -> Report:
     return Report(
         status=status,
         events=_change_events(context, status, plan, told) if changed else (),
+        late_at=due_back.late_at,
         wakes=(
+            due_back.late_at,
             failed_until,
             throttled_until,
             stalls_at(context, plan),

@@ -116,6 +116,9 @@ class MachineController:
         self._metrics.watch_state(
             State("machines_by_phase", "Number of machines, by phase.", ("phase",), self._by_phase),
             State("machines_active", "Number of machines that are ready.", (), self._active),
+            State(
+                "machines_lent_too_long", "Number of hosts that should be back, and are not.", (), self._late
+            ),
             State("held_verdicts", "Number of machines whose provider cannot be read now.", (), self._held),
         )
 
@@ -224,6 +227,15 @@ class MachineController:
 
     def _active(self) -> Iterable[Sample]:
         return [Sample((), sum(view.status.ready is True for view in self._views.values()))]
+
+    def _late(self) -> Iterable[Sample]:
+        now, memory = self._clock.now(), self._memory
+        # A standby decides nothing, and relies on the stored status.
+        deadlines = (
+            memory[key].late_at if key in memory else view.status.return_deadline
+            for key, view in self._views.items()
+        )
+        return [Sample((), sum(at is not None and at <= now for at in deadlines))]
 
     def _held(self) -> Iterable[Sample]:
         answers = (view.status.spot_schedule for view in self._views.values())

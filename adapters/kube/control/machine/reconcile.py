@@ -63,6 +63,7 @@ class Reconciler:
             # No slot yet; the slot allocator enqueues this machine.
             return Result(Progress.WAITING)
         decision, now, unread = decided
+        memory.decided(decision)
         if decision.check_spec:
             self.check_later(key)
         changed = decision.status != view.status

@@ -1,0 +1,95 @@
+"""When a host has to be back with its owner, and the condition ReturnedOnTime after that (ADR/0042).
+
+The rule does not ask what delays a removal. It compares what exists with what is wanted, so it also covers unforeseen causes.
+"""
+
+from datetime import datetime, timedelta
+from typing import Final
+
+import attrs
+
+from fivespot.core.api import reasons
+from fivespot.core.api.scheduled_machine import Decider, Manner
+from fivespot.core.decision import messages
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.knowledge import Absent, Present, Unknown
+from fivespot.core.decision.leftovers.orphaned_node import settle
+from fivespot.core.decision.plan import ConditionState
+from fivespot.core.decision.verdict import OVERDUE, announced_end
+from fivespot.core.instant import later
+
+_RESET: Final = timedelta(minutes=5)
+"""The time that Cluster API and its provider get to reset a host."""
+
+
+@attrs.frozen(kw_only=True)
+class Return:
+    """When a host is due back.
+
+    Attributes:
+        deadline: the new `status.returnDeadline`.
+        late_at: from when the host is lent too long, by the wall clock, if nothing changes.
+        condition: None until then.
+    """
+
+    deadline: datetime | None = None
+    late_at: datetime | None = None
+    condition: ConditionState | None = None
+
+
+_NOT_DUE: Final = Return()
+
+
+def return_of(context: ReconcileContext) -> Return:
+    """Return when the host is due back, and whether it is late."""
+    if context.target.up:
+        return _by_announcement(context)
+    if _has_host(context):
+        return _by_removal(context, messages.REMOVAL_UNFINISHED)
+    return _by_removal(context, messages.NODE_STAYS) if _has_orphaned_node(context) else _NOT_DUE
+
+
+def _by_announcement(context: ReconcileContext) -> Return:
+    end = announced_end(context.verdict, context.status)
+    if end is None or context.target.decider is Decider.OVERRIDE or not _has_host(context):
+        return _NOT_DUE
+    deadline = later(end, OVERDUE)
+    if context.now < deadline:
+        # Not stored yet: it would shorten the time of a removal that begins punctually.
+        return Return(late_at=deadline)
+    why = messages.end_not_confirmed(context.spot.held_from)
+    return Return(deadline=deadline, late_at=deadline, condition=_late(deadline, why))
+
+
+def _by_removal(context: ReconcileContext, why: str) -> Return:
+    """Return a deadline that can only become earlier. Unlike those of the drain, it runs during a pause or a wait for a slot."""
+    urgent = context.target.manner is Manner.NOW or context.target.decider is Decider.RECLAIM
+    drain = timedelta(seconds=0 if urgent else context.machine.intent.graceful_shutdown_timeout.seconds)
+    from_now = later(context.removal_time, drain + _RESET).replace(microsecond=0)
+    deadline = min(filter(None, (from_now, context.status.return_deadline, context.obs.return_deadline)))
+    return Return(
+        deadline=deadline,
+        late_at=later(deadline, context.obs.clock_set_by),
+        condition=_late(deadline, why) if context.removal_time >= deadline else None,
+    )
+
+
+def _late(deadline: datetime, why: str) -> ConditionState:
+    return "False", reasons.LENT_TOO_LONG, messages.lent_too_long(deadline, why)
+
+
+def _has_host(context: ReconcileContext) -> bool:
+    """Whether the Machine or its infrastructure object exists. If they cannot be read, status decides."""
+    recorded = context.status.machine_ref is not None
+    return any(
+        isinstance(part, Present) or (recorded and isinstance(part, Unknown))
+        for part in (context.capi, context.infrastructure)
+    )
+
+
+def _has_orphaned_node(context: ReconcileContext) -> bool:
+    if isinstance(context.obs.last_node, Absent):
+        return False
+    settled = settle(context)
+    unreadable = settled.unknown is not None and settled.node_ref is not None
+    return settled.pending or (unreadable and context.status.return_deadline is not None)

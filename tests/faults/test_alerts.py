@@ -1,0 +1,39 @@
+"""The metrics that alerts rely on, during lasting faults."""
+
+from fivespot.adapters.kube.control.machine.controller import MachineController
+from fivespot.adapters.telemetry.metrics import Metrics
+from tests.support.faultyapi.faults import Answer
+from tests.support.site.lab import Lab, lab
+from tests.support.site.site import MACHINES
+from tests.support.site.virtual_time import VirtualClock, run_virtually
+
+
+async def _active(here: Lab) -> Metrics:
+    metrics = Metrics()
+    here.controller = MachineController(here.gateway, here.clock, allow_local_child=True, metrics=metrics)
+    await here.live()
+    here.add_machine()
+    await here.until_phase("Active")
+    return metrics
+
+
+def test_late_host_is_counted_without_its_status() -> None:
+    async def story(clock: VirtualClock) -> None:
+        async with lab(clock) as here:
+            read = (await _active(here)).registry.get_sample_value
+            webhook = here.management.faults.add(
+                Answer(500, "InternalError"), verb="patch", resource=MACHINES, times=None
+            )
+            here.change_cluster(paused=True)
+            here.schedule(active=False)
+            await here.rest(590)
+            assert read("fivespot_machines_lent_too_long") == 0
+            await here.rest(20)
+            assert (read("fivespot_machines_lent_too_long"), here.phase()) == (1, "Active")
+            webhook.remove()
+            here.change_cluster(paused=False)
+            await here.until_phase("Inactive")
+            assert read("fivespot_machines_lent_too_long") == 0
+            await here.end()
+
+    run_virtually(story)
