@@ -33,7 +33,7 @@ spec:
   policyName: 5spot-schedule-group
   validationActions: [Deny]
 ---
-# The controller creates the embedded objects with its own permissions. So whoever writes them needs the permission to create such objects, too.
+# The controller creates a machine's three objects, and reads its kubeconfig, with its own permissions. A user who specifies them needs these, too.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -52,7 +52,12 @@ spec:
     expression: >-
       !has(object.metadata.deletionTimestamp)
         && (oldObject == null || object.spec.?bootstrapSpec != oldObject.spec.?bootstrapSpec
-          || object.spec.?infrastructureSpec != oldObject.spec.?infrastructureSpec)
+          || object.spec.?infrastructureSpec != oldObject.spec.?infrastructureSpec
+          || object.spec.?clusterName != oldObject.spec.?clusterName
+          || object.spec.?kubeconfigSecretRef != oldObject.spec.?kubeconfigSecretRef
+          || object.spec.?machineTemplate != oldObject.spec.?machineTemplate
+          || object.spec.?version != oldObject.spec.?version
+          || object.spec.?failureDomain != oldObject.spec.?failureDomain)
   variables:
   - name: embedded
     expression: >-
@@ -71,6 +76,21 @@ spec:
     messageExpression: >-
       request.userInfo.username + ' needs the verb create for ' + variables.resources.map(found, found[1] + '.' + found[0]).join(' and ')
         + ' in namespace ' + request.namespace + ', because this machine consists of them'
+  # The cost limit of one expression allows only two checks.
+  - expression: >-
+      authorizer.group('cluster.x-k8s.io').resource('machines').namespace(request.namespace).check('create').allowed()
+    reason: Forbidden
+    messageExpression: >-
+      request.userInfo.username + ' needs the verb create for machines.cluster.x-k8s.io in namespace ' + request.namespace
+        + ', because this machine joins a Cluster'
+  - expression: >-
+      !has(object.spec.kubeconfigSecretRef)
+        || (oldObject != null && object.spec.?kubeconfigSecretRef == oldObject.spec.?kubeconfigSecretRef)
+        || authorizer.group('').resource('secrets').namespace(request.namespace).name(object.spec.kubeconfigSecretRef.name).check('get').allowed()
+    reason: Forbidden
+    messageExpression: >-
+      request.userInfo.username + ' needs the verb get for Secret ' + object.spec.kubeconfigSecretRef.name + ' in namespace ' + request.namespace
+        + ', because spec.kubeconfigSecretRef names it'
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

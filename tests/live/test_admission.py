@@ -147,23 +147,38 @@ def test_schedule_of_another_group_is_refused(plane: ControlPlane) -> None:
 
 def test_machine_needs_the_permission_to_create_its_objects(plane: ControlPlane) -> None:
     """Without it, everything else about a machine can still be changed."""
-    for name, rule in (("machines", "scheduledmachines"), ("hosts", "k0sworkerconfigs,remotemachines")):
+    rules = {
+        "machines": "scheduledmachines",
+        "hosts": "k0sworkerconfigs,remotemachines",
+        "clusters": "machines.cluster.x-k8s.io",
+        "kubeconfigs": "secrets",
+    }
+    for name, rule in rules.items():
         plane.kubectl("create", "clusterrole", name, "--verb=create,get,patch", f"--resource={rule}")
         plane.kubectl("create", "clusterrolebinding", name, f"--clusterrole={name}", f"--group={name}")
         product.wait_until_allowed(plane, "ann", "create", rule.partition(",")[0], f"--as-group={name}")
-    tenant, owner = (plane.kubeconfig("ann", groups) for groups in (["machines"], ["machines", "hosts"]))
-    body = json.dumps(builders.scheduled_machine("rented"))
-    said = "ann needs the verb create for k0sworkerconfigs.bootstrap.cluster.x-k8s.io and remotemachines.infrastructure"
-    with pytest.raises(KubectlFailed, match=re.escape(said)):
-        plane.kubectl("create", "-f", "-", input=body, kubeconfig=tenant)
-    plane.kubectl("create", "-f", "-", input=body, kubeconfig=owner)
-    for patch, allowed in (
-        ({"killSwitch": True}, True),
-        ({"infrastructureSpec": {"spec": {"address": "192.0.2.9"}}}, False),
+    tenant, lender, owner, admin = (plane.kubeconfig("ann", list(rules)[:count]) for count in (1, 2, 3, 4))
+    body = json.dumps(builders.scheduled_machine("rented", kubeconfigSecretRef={"name": "own"}))
+    for user, needs in (
+        (tenant, "create for k0sworkerconfigs.bootstrap.cluster.x-k8s.io and remotemachines.infrastructure"),
+        (lender, "create for machines.cluster.x-k8s.io"),
+        (owner, "get for Secret own"),
+    ):
+        with pytest.raises(KubectlFailed, match=re.escape(f"ann needs the verb {needs}")):
+            plane.kubectl("create", "-f", "-", input=body, kubeconfig=user)
+    plane.kubectl("create", "-f", "-", input=body, kubeconfig=admin)
+    for user, patch, needs in (
+        (tenant, {"killSwitch": True}, ""),
+        (tenant, {"infrastructureSpec": {"spec": {"address": "192.0.2.9"}}}, "create for k0s"),
+        (lender, {"clusterName": "other"}, "create for machines"),
+        (lender, {"machineTemplate": {"labels": {"a": "b"}}}, "create for machines"),
+        (lender, {"kubeconfigSecretRef": None}, "create for machines"),
+        (owner, {"kubeconfigSecretRef": {"name": "other"}}, "get for Secret other"),
+        (owner, {"clusterName": "other"}, ""),
     ):
         command = ("patch", "sm", "rented", "--type=merge", "-p", json.dumps({"spec": patch}))
-        with nullcontext() if allowed else pytest.raises(KubectlFailed, match="needs the verb create"):
-            plane.kubectl(*command, kubeconfig=tenant)
+        with pytest.raises(KubectlFailed, match=f"needs the verb {needs}") if needs else nullcontext():
+            plane.kubectl(*command, kubeconfig=user)
 
 
 def test_machine_with_such_a_schedule_can_be_killed(plane: ControlPlane) -> None:
