@@ -16,6 +16,7 @@ from typing import Any, Final
 
 from fivespot.core.api.common import Metadata
 from fivespot.core.api.duration import Duration
+from fivespot.core.api.packed import unpacked
 from fivespot.core.api.scheduled_machine import EmbeddedMetadata, EmbeddedTemplate, ScheduledMachineSpec
 from fivespot.core.decision.actions import Create, Role
 from fivespot.core.names import (
@@ -67,7 +68,7 @@ def spec_digest(spec: ScheduledMachineSpec, origin: str) -> str:
 
 def _content(embedded: EmbeddedTemplate) -> list[Any]:
     meta = embedded.metadata
-    return [embedded.api_version, embedded.kind, meta.labels, meta.annotations, embedded.spec]
+    return [embedded.api_version, embedded.kind, meta.labels, meta.annotations, unpacked(embedded.spec)]
 
 
 def _digest(value: Any) -> str:
@@ -171,7 +172,7 @@ def _dependent(
         "apiVersion": embedded.api_version,
         "kind": embedded.kind,
         "metadata": _metadata(machine, spec, meta.labels, meta.annotations, origin, controller=False),
-        "spec": embedded.spec,
+        "spec": unpacked(embedded.spec),
     }
 
 

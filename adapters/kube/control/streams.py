@@ -19,6 +19,7 @@ from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
 from fivespot.core.api import reasons
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
 from fivespot.core.api.kinds import scheduled_machine
+from fivespot.core.api.packed import packed
 from fivespot.core.decision import reading
 from fivespot.core.decision.actions import Role
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, value_of
@@ -62,10 +63,14 @@ def machines_stream(allowed: AllowedGroups) -> WatchSpec[Known[MachineView]]:
     kind = scheduled_machine(allowed)
 
     def read(item: Object, before: Known[MachineView] | None) -> Known[MachineView]:
+        cached = value_of(before)
         try:
-            return Present(reading.read_machine(item, value_of(before), kind))
+            view = reading.read_machine(item, cached, kind)
         except InvalidSpec as error:
             return _undecodable(item, error)
+        if view.spec is not None and (cached is None or cached.spec is not view.spec):
+            view = attrs.evolve(view, spec=packed(view.spec))
+        return Present(view)
 
     return WatchSpec(group=kind.group, kind=kind.name, version=kind.version, read=read)
 

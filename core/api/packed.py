@@ -1,0 +1,47 @@
+"""Keep large embedded specs as compressed JSON. As dicts and lists, they take up to 25 times the size of their JSON."""
+
+import json
+import zlib
+from collections.abc import Iterator, Mapping
+from typing import Any, Final
+
+import attrs
+
+from fivespot.core.api.scheduled_machine import EmbeddedTemplate, ScheduledMachineSpec
+
+_SMALL: Final = 1024
+"""Bytes of JSON up to which a spec stays as it is."""
+
+
+@attrs.frozen
+class _Packed(Mapping[str, Any]):
+    """A JSON object that is decoded at each access. To read many keys, call `unpacked` once."""
+
+    data: bytes = attrs.field(repr=False)
+
+    def __getitem__(self, key: str) -> Any:
+        return unpacked(self)[key]
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(unpacked(self))
+
+    def __len__(self) -> int:
+        return len(unpacked(self))
+
+
+def packed(spec: ScheduledMachineSpec) -> ScheduledMachineSpec:
+    """Return a spec with the same content, for a cache."""
+    return attrs.evolve(
+        spec, bootstrap_spec=_pack(spec.bootstrap_spec), infrastructure_spec=_pack(spec.infrastructure_spec)
+    )
+
+
+def unpacked(fields: Mapping[str, Any]) -> Mapping[str, Any]:
+    """Return an embedded spec as plain JSON values."""
+    return json.loads(zlib.decompress(fields.data)) if isinstance(fields, _Packed) else fields
+
+
+def _pack(template: EmbeddedTemplate) -> EmbeddedTemplate:
+    if isinstance(template.spec, _Packed) or len(text := json.dumps(template.spec)) <= _SMALL:
+        return template
+    return attrs.evolve(template, spec=_Packed(zlib.compress(text.encode(), level=1)))
