@@ -12,6 +12,8 @@ from prometheus_client.core import GaugeMetricFamily
 from prometheus_client.metrics_core import Metric
 from prometheus_client.registry import Collector
 
+from fivespot.core.api.scheduled_machine import SpotScheduleStatus
+from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.status.metrics import DRAINED, TIMED_OUT, ReclaimTimes, Tally
 
@@ -115,7 +117,7 @@ class Metrics:
         )
         self._resolutions = self.counter(
             "spot_schedule_resolutions",
-            "Provider answers at each status write: resolved, unresolved.",
+            "Provider answers at each reconcile: resolved, unresolved.",
             "namespace",
             "kind",
             "result",
@@ -204,8 +206,12 @@ class Metrics:
         """Count an error in a reconcile."""
         self._errors.labels(error_type).inc()
 
-    def resolved(self, namespace: str, kind: str, reason: str | None) -> None:
-        """Count a read of a provider's answer. `reason` says why it was unreadable; None if it was readable."""
+    def resolved(self, machine: MachineView, answer: SpotScheduleStatus | None) -> None:
+        """Count a read of a provider's answer."""
+        if answer is None:
+            return
+        namespace, schedule = machine.metadata.namespace, machine.intent.schedule
+        kind, reason = schedule.kind if schedule else "", None if answer.resolved else answer.reason
         self._resolutions.labels(namespace, kind, RESOLVED if reason is None else UNRESOLVED).inc()
         if reason is not None:
             self._unresolved.labels(namespace, kind, reason).inc()

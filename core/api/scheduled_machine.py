@@ -352,7 +352,7 @@ class SpotScheduleStatus:
     held_from: str | None = prop("The provider (kind/name) that gave this answer.", default=None)
     last_transition_time: datetime | None = prop("When `active` last changed.", default=None)
     ignored_answer: bool | None = prop(
-        "The present answer of the provider, if it is ignored because it changes too often.", default=None
+        "The present answer of a provider that changes it too often. Only true is ignored.", default=None
     )
     changed_at: tuple[datetime, ...] | None = prop(
         "When the answer last changed without an announcement or an edit. At most three instants.",

@@ -19,6 +19,8 @@ from fivespot.core.instant import STEERING
 
 _FIRST_EVICTION_RETRY: Final = 0.5
 _LONGEST_EVICTION_RETRY: Final = 10.0
+_RECOUNT: Final = 60.0
+"""Seconds between reconciles while the provider cannot be read. They send no request, and keep the rate of the error counter above 0."""
 
 
 @attrs.define(kw_only=True)
@@ -123,9 +125,11 @@ class Memory:
     def wake_times(self, decision: Decision, now: datetime, monotonic: float) -> tuple[datetime | float, ...]:
         """Return when to reconcile again, by the wall clock or the monotonic one."""
         times: list[datetime | float] = []
+        spot = decision.status.spot_schedule
+        if spot is not None and not spot.resolved:
+            times.append(monotonic + _RECOUNT)
         if decision.wake_at is not None:
             # Setting the wall clock must not prolong a removal, or the wait for a steady answer.
-            spot = decision.status.spot_schedule
             measured = decision.status.shutdown is not None or (spot and spot.ignored_answer is not None)
             times.append(
                 monotonic + (decision.wake_at - now).total_seconds() if measured else decision.wake_at

@@ -72,9 +72,12 @@ def provider_overdue(text: str) -> str:
     return f"{text}, but its announced change is overdue: is its controller running?"
 
 
-def provider_unsteady(provider: str | None, active: bool | None, minutes: int) -> str:  # noqa: FBT001 - a value
-    held = "active" if active else "inactive"
-    return f"{provider} changes its answer too often; {held} counts until the answer is the same for {counted(minutes, 'minute')}"
+def provider_unsteady(provider: str | None, minutes: int) -> str:
+    return f"{provider} changes its answer too often; the machine does not join until the answer is the same for {counted(minutes, 'minute')}"
+
+
+def answer_expired(provider: str | None, end: datetime) -> str:
+    return f"not creating the machine: the last answer of {provider} ended at {format_instant(end)}"
 
 
 def last_answer_counts(why: str, active: bool, provider: str | None) -> str:  # noqa: FBT001 - a value
@@ -437,7 +440,15 @@ CHILD_REACHABLE: Final = "the child cluster can be reached"
 
 
 def host_shared(machine: str, other: str, host: str) -> str:
-    return f"{machine} and {other} have the same host {host}: delete one of them, or give them schedules that never overlap"
+    return f"{machine} and {other} have the same host {host}: only one of them joins at a time"
+
+
+def host_in_use(host: str, other: str) -> str:
+    return f"waiting for host {host}: ScheduledMachine {other} still has it"
+
+
+def host_reclaimed(host: str, other: str) -> str:
+    return f"waiting for host {host}: its owner has reclaimed it from ScheduledMachine {other}; release that machine first"
 
 
 def crd_outdated(fields: Sequence[str]) -> str:

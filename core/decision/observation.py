@@ -321,7 +321,8 @@ class Observation(DeprecatedObservationFields):
         had_volumes: whether a pod that was seen during this drain had a PersistentVolumeClaim.
         volumes: those that the Node still has to detach; None until a decision asks for them.
         failure: that of the last reconcile. Its message must not change from retry to retry.
-        same_host: another ScheduledMachine with the same host, as `namespace/name`; empty if there is none.
+        same_host: another ScheduledMachine of the namespace with the same host, as `namespace/name`; empty if there is none.
+        host_taken: why such a machine keeps this one from being created (`shared_host.py`); empty if none does.
         status_written_at: when this process last wrote the status; None if it has not.
         clock_set_by: how far the wall clock was changed since this process first saw the removal in progress.
         return_deadline: `status.returnDeadline` of the last decision, even if it could not be stored.
@@ -354,6 +355,7 @@ class Observation(DeprecatedObservationFields):
     slot: Slot = Slot.GRANTED
     failure: Failure | None = None
     same_host: str = ""
+    host_taken: str = ""
     capi_version: str = "v1beta2"
     status_written_at: datetime | None = None
     clock_set_by: timedelta = timedelta()

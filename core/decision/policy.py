@@ -22,7 +22,7 @@ class Policy(DeprecatedPolicyFields):
         pod_stop_wait: how long the kubelet of a reclaimed Node keeps running after its pods were deleted, to end their containers.
         rapid_reclaim_window: the third reclaim of a machine within this time is reported.
         next_transition_interval: shortest time between two writes of status if only `nextTransition` changes.
-        unsteady_window: if a provider changes its answer for the third time within this time, the answer is ignored until it has been the
+        unsteady_window: if a provider changes its answer for the third time within this time, no machine joins until it has been the
             same for as long.
         force_finalizer_on_timeout: whether to remove the finalizer if a removal cannot finish.
     """

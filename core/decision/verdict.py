@@ -14,6 +14,7 @@ import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.api.common import in_brief
+from fivespot.core.api.kinds import KINDS
 from fivespot.core.api.scheduled_machine import (
     Decider,
     ScheduledMachineStatus,
@@ -161,6 +162,11 @@ def announced_end(verdict: Verdict, status: ScheduledMachineStatus) -> datetime 
     return verdict.next_transition if verdict.active and overdue_at(verdict) is not None else None
 
 
+def is_punctual(reference: ScheduleReference | None) -> bool:
+    """Whether a provider is of one of our own kinds, whose answers end when they announce it. Others may only estimate."""
+    return reference is not None and any(kind.name == reference.kind for kind in KINDS)
+
+
 def stale_until(verdict: Verdict, now: datetime) -> datetime | None:
     """Return when status will report a stale answer; None if it does so now, or the answer is not stale."""
     if verdict.reason != reasons.PROVIDER_STALE:
@@ -194,7 +200,7 @@ def spot_schedule(
         name = reference.label if reference is not None else None
         changes = _changes(verdict, stored, name, now, due)
         if _is_unsteady(stored, changes, now, window):
-            return _ignored(verdict, stored, changes, name, window)
+            return _unsteady(verdict, stored, changes, name, window)
         if (
             stored.resolved
             and stored.ignored_answer is None
@@ -248,7 +254,7 @@ def _changes(
 def _is_unsteady(
     stored: SpotScheduleStatus, changes: tuple[datetime, ...], now: datetime, window: timedelta
 ) -> bool:
-    """Whether to ignore the answer: from the third change within the window, until it was the same for a whole window."""
+    """Whether the answer is unsteady: from the third change within the window, until it was the same for a whole window."""
     if not changes or not window:
         return False
     if stored.ignored_answer is not None:
@@ -261,19 +267,23 @@ def _is_unsteady(
     )
 
 
-def _ignored(
+def _unsteady(
     verdict: Verdict,
     stored: SpotScheduleStatus,
     changes: tuple[datetime, ...],
     name: str | None,
     window: timedelta,
 ) -> SpotScheduleStatus:
+    """Return the status of an unsteady answer: it can remove the machine, but not create it (ADR/0034)."""
+    active = stored.active and verdict.active
     minutes = round(window.total_seconds() / 60)
     return attrs.evolve(
         stored,
         resolved=True,
+        active=active,
+        last_transition_time=stored.last_transition_time if active is stored.active else changes[-1],
         reason=reasons.PROVIDER_UNSTEADY,
-        message=messages.provider_unsteady(name, stored.active, minutes),
+        message=messages.provider_unsteady(name, minutes),
         ignored_answer=verdict.active,
         changed_at=changes,
     )
@@ -305,7 +315,7 @@ def effective(verdict: Verdict, spot: SpotScheduleStatus, *, machine_exists: boo
     A fleet that is restored from a backup has no status, and perhaps no provider yet: its machines must keep running. An answer that is
     stale for less than `STALE_GRACE` changes neither `spot` nor the result.
     """
-    if verdict.active is not None and spot.ignored_answer is None:
+    if verdict.active is not None and spot.active is verdict.active:
         return Effective(active=verdict.active, decider=Decider.PROVIDER, text=verdict.message)
     if verdict.active is not None:
         return Effective(active=bool(spot.active), decider=Decider.HELD, text=spot.message or "")

@@ -151,7 +151,7 @@ def _hosts(fleet: Fleet) -> Iterator[Finding]:
     for host, machines in users.items():
         for machine in machines if len(machines) > 1 else ():
             other = next(each for each in machines if each is not machine)
-            text = f"{other.key} has the same host; delete one of them, or give them schedules that never overlap"
+            text = f"{other.key} has the same host; only machines of one namespace take turns on a host, so correct the address unless you want that"
             field = "spec.infrastructureSpec.spec.address"
             yield _advice(machine.origin, f"ScheduledMachine {machine.key}", field, host, text)
 

@@ -15,8 +15,9 @@ from fivespot.core.api.codec import decode_valid
 from fivespot.core.api.common import condition
 from fivespot.core.api.providers import CompositeSpec
 from fivespot.core.api.scheduled_machine import ScheduleReference
+from fivespot.core.decision import messages
 from fivespot.core.decision.knowledge import value_of
-from fivespot.core.decision.verdict import STALE_GRACE, Verdict, stale_until, verdict_of
+from fivespot.core.decision.verdict import STALE_GRACE, Verdict, is_punctual, stale_until, verdict_of
 from fivespot.core.instant import format_instant, later
 from fivespot.core.provider.answer import Answer, Inputs, Look, Members, Outlook
 from fivespot.core.provider.forecast import Forecast
@@ -168,6 +169,10 @@ def _member(reference: ScheduleReference, members: Members, now: datetime) -> _M
     if due is not None and due <= now < later(due, STALE_GRACE):
         # When one member closes as another opens, the composite would flip until both have published their new answers.
         text = f"{reference.label} is about to publish its transition of {format_instant(due)}"
+        verdict = Verdict(active=None, reason=reasons.PROVIDER_STALE, message=text, stale_since=due)
+    elif due is not None and due <= now and is_punctual(reference):
+        # Otherwise the composite would repeat this answer without its end, and no machine could see that it is overdue.
+        text = messages.provider_overdue(verdict.message)
         verdict = Verdict(active=None, reason=reasons.PROVIDER_STALE, message=text, stale_since=due)
     return _Member(
         name=reference.label,

@@ -667,7 +667,7 @@ spec:
                     format: date-time
                     maxLength: 35
                   ignoredAnswer:
-                    description: The present answer of the provider, if it is ignored because it changes too often.
+                    description: The present answer of a provider that changes it too often. Only true is ignored.
                     type: boolean
                   changedAt:
                     description: When the answer last changed without an announcement or an edit. At most three instants.

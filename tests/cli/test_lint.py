@@ -131,7 +131,8 @@ def _refuse(constant: str) -> None:
 
 def test_two_machines_with_one_host_are_warnings(tmp_path: Path) -> None:
     names = ("desk-1", "desk-2")
-    done = run("lint", written(tmp_path, builders.time_based(), *map(builders.scheduled_machine, names)))
+    machines = [{**builders.scheduled_machine(), "metadata": {"name": name}} for name in names]
+    done = run("lint", written(tmp_path, builders.time_based(), *machines))
     for name, other in (names, names[::-1]):
         found = one_line(done.out, f"ScheduledMachine default/{name}", "spec.infrastructureSpec.spec.address")
         assert f"default/{other} has the same host" in found

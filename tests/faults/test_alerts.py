@@ -2,8 +2,10 @@
 
 from fivespot.adapters.kube.control.machine.controller import MachineController
 from fivespot.adapters.telemetry.metrics import Metrics
+from tests.support.builders import reference
 from tests.support.faultyapi.faults import Answer
 from tests.support.site.lab import Lab, lab
+from tests.support.site.scenario import NAMESPACE
 from tests.support.site.site import MACHINES
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
@@ -34,6 +36,23 @@ def test_late_host_is_counted_without_its_status() -> None:
             here.change_cluster(paused=False)
             await here.until_phase("Inactive")
             assert read("fivespot_machines_lent_too_long") == 0
+            await here.end()
+
+    run_virtually(story)
+
+
+def test_lost_provider_is_counted_each_minute() -> None:
+    async def story(clock: VirtualClock) -> None:
+        async with lab(clock) as here:
+            read = (await _active(here)).registry.get_sample_value
+            here.edit(schedule=reference("missing"))
+            labels = {"namespace": NAMESPACE, "kind": "TimeBasedSpotSchedule", "reason": "ProviderNotFound"}
+            await here.rest(30)
+            before = read("fivespot_spot_schedule_resolution_errors_total", labels) or 0
+            requests = len(here.management.audit)
+            await here.rest(180)
+            assert read("fivespot_spot_schedule_resolution_errors_total", labels) == before + 3
+            assert {entry.asked.verb for entry in here.management.audit[requests:]} <= {"watch"}
             await here.end()
 
     run_virtually(story)

@@ -117,11 +117,10 @@ def test_flapping_provider_costs_few_machines() -> None:
                 await here.rest(30)
             assert here.created(CAPI) <= 2
             assert here.condition("SpotScheduleResolved")["reason"] == "ProviderUnsteady"
-            here.schedule(active=False)
-            await here.rest(30)
+            assert here.phase() == "Inactive"
             clock.step(-7200)
             await here.rest(700)
-            assert here.phase() == "Inactive"
+            assert here.phase() == "Active"
             await here.end()
 
     run_virtually(story)

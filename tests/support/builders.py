@@ -16,7 +16,7 @@ _STEP = re.compile(r"\[(\d+)\]|([^.\[\]]+)")
 
 
 def scheduled_machine(name: str = "desk-042", **spec: Any) -> Manifest:
-    """A ScheduledMachine with every required field; `spec` replaces or adds fields of its spec."""
+    """A ScheduledMachine with every required field, and its own host; `spec` replaces or adds fields of its spec."""
     return {
         "apiVersion": _MACHINE_GROUP,
         "kind": "ScheduledMachine",
@@ -33,7 +33,7 @@ def scheduled_machine(name: str = "desk-042", **spec: Any) -> Manifest:
                 "apiVersion": "infrastructure.cluster.x-k8s.io/v1beta1",
                 "kind": "RemoteMachine",
                 "spec": {
-                    "address": "192.0.2.42",
+                    "address": "192.0.2.42" if name == "desk-042" else f"{name}.invalid",
                     "port": 22,
                     "user": "k0s",
                     "useSudo": True,

@@ -1,7 +1,7 @@
 """Indexes over keys: which keys refer to a thing, and which keys share one."""
 
 from bisect import insort
-from collections.abc import Hashable, Iterable
+from collections.abc import Hashable, Iterable, Iterator
 from typing import Generic, TypeVar
 
 K = TypeVar("K", bound=Hashable)
@@ -77,7 +77,9 @@ class Sharing(Generic[T]):
 
     def other(self, key: str) -> str:
         """Return the first other key with the same thing; empty if there is none."""
-        thing = self._thing.get(key)
-        return (
-            next((other for other in self._keys[thing][:2] if other != key), "") if thing is not None else ""
-        )
+        return next(self.others(key), "")
+
+    def others(self, key: str) -> Iterator[str]:
+        """Yield the other keys with the same thing, in order."""
+        if (thing := self._thing.get(key)) is not None:
+            yield from (other for other in self._keys[thing] if other != key)

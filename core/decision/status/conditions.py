@@ -103,15 +103,16 @@ def _warnings(stored: Sequence[Condition], states: Mapping[str, ConditionState |
 
 
 def _condition_events(context: ReconcileContext, ignored: NewCondition | None) -> tuple[Event, ...]:
-    """Return Events for an ignored reclaim request, and for a provider that is ignored from now on."""
+    """Return Events for an ignored reclaim request, and for a provider that has become unsteady or unreadable."""
     before = condition_of(context.status.conditions, ignored[0]) if ignored is not None else None
     found = []
     if ignored is not None and (before is None or before.message != ignored[3]):
         found.append(Event(severity=Severity.WARNING, reason=ignored[2], message=ignored[3]))
     stored, spot = context.status.spot_schedule, context.spot
-    if spot.ignored_answer is not None and (stored is None or stored.ignored_answer is None):
-        text = spot.message or ""
-        found.append(Event(severity=Severity.WARNING, reason=reasons.PROVIDER_UNSTEADY, message=text))
+    unsteady = spot.ignored_answer is not None and (stored is None or stored.ignored_answer is None)
+    lost = stored is not None and stored.resolved and not spot.resolved
+    if spot.reason is not None and (unsteady or lost):
+        found.append(Event(severity=Severity.WARNING, reason=spot.reason, message=spot.message or ""))
     return tuple(found)
 
 

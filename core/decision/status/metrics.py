@@ -25,7 +25,7 @@ class Tally:
     Attributes:
         killed: the kill switch took effect.
         transition: the provider's answer changed between active and inactive.
-        unsteady: the provider changes its answer too often, and is ignored from now on.
+        unsteady: the provider changes its answer too often, and creates no machine from now on.
         drain: how a drain ended, `drained` or `timed_out`; None if none ended.
         reclaim: an emergency reclaim began.
         rapid_reclaim: this reclaim was the third within the window.

@@ -209,8 +209,10 @@ def _next_changes(context: ReconcileContext) -> tuple[datetime | None, datetime 
         opens, closes = context.status.next_activation, context.status.next_cleanup
     else:
         opens, closes = (None, due) if verdict.active else (due, None)
-    overridden = context.target.decider is Decider.OVERRIDE
-    return context.target.until if overridden else opens or closes, opens, closes
+    if context.target.decider is not context.schedule.decider:
+        # A stronger rule decides, so the provider's next change moves nothing.
+        return context.target.until, opens, closes
+    return closes if context.target.up else opens, opens, closes
 
 
 def _throttled_until(context: ReconcileContext, status: ScheduledMachineStatus) -> datetime | None:

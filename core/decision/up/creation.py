@@ -26,6 +26,7 @@ from fivespot.core.decision.phase import RESTING_VALUES, State
 from fivespot.core.decision.plan import Plan, ask, best_effort, groups_of, required
 from fivespot.core.decision.records import reclaim_record
 from fivespot.core.decision.spec_check import blocks_creation
+from fivespot.core.decision.verdict import announced_end, is_punctual
 
 
 def _pending(context: ReconcileContext, reason: str, message: str, **more: Any) -> Plan:
@@ -213,6 +214,26 @@ def _unknown_fields(context: ReconcileContext) -> Plan | None:
     return _pending(context, reasons.UNKNOWN_FIELDS, check.message or "") if blocks_creation(check) else None
 
 
+def _answer_expired(context: ReconcileContext) -> Plan | None:
+    """Create nothing after the announced end of the answer: the owner may be at the desk."""
+    end = announced_end(context.verdict, context.status)
+    if end is None or context.now < end or context.target.decider is Decider.OVERRIDE:
+        return None
+    if not is_punctual(context.machine.intent.schedule):
+        return None
+    return _pending(
+        context,
+        reasons.PROVIDER_STALE,
+        messages.answer_expired(context.spot.held_from, end),
+        if_stalled=messages.RUN_DOCTOR,
+    )
+
+
+def _waits_for_host(context: ReconcileContext) -> Plan | None:
+    why = context.obs.host_taken
+    return _pending(context, reasons.HOST_SHARED, why) if why else None
+
+
 def _waits_for_slot(context: ReconcileContext) -> Plan | None:
     if context.obs.slot is Slot.GRANTED:
         return None
@@ -276,6 +297,8 @@ WITHOUT_MACHINE: tuple[Callable[[ReconcileContext], Plan | None], ...] = (
     _no_cluster,
     _orphaned_node,
     _unknown_fields,
+    _answer_expired,
+    _waits_for_host,
     _waits_for_slot,
     _create,
 )

@@ -7,7 +7,7 @@ import attrs
 import pytest
 
 from fivespot.core.api.reasons import PROVIDER_CRD_NOT_INSTALLED
-from fivespot.core.api.scheduled_machine import ScheduleReference, SpotScheduleStatus
+from fivespot.core.api.scheduled_machine import Reclaim, ReclaimState, ScheduleReference, SpotScheduleStatus
 from fivespot.core.decision.actions import Create
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown
 from fivespot.core.decision.observation import Observation, ProviderView
@@ -26,6 +26,7 @@ from tests.core.decision.observations import (
     deleted,
     down,
     events,
+    follow,
     look,
     machine,
     provider,
@@ -33,8 +34,10 @@ from tests.core.decision.observations import (
     stored,
     told,
     up,
+    warnings,
     with_status,
 )
+from tests.support.builders import reference
 
 _REFERENCE = machine().intent.schedule
 _READY = {"type": "Ready", "status": "True"}
@@ -273,30 +276,29 @@ def _flip(obs: Observation, active: bool, minutes: float, **status: Any) -> Obse
     return at_rest(attrs.evolve(obs, provider=provider(active, **status)), NOW + minutes * MINUTE)
 
 
-def test_third_change_within_ten_minutes_is_ignored() -> None:
+def _unsteady() -> Observation:
+    """Return a machine that is out, and whose provider has become active by its fourth change."""
+    obs = _flip(_flip(_flip(up(), False, 1), True, 2), False, 3)
+    return _flip(at_rest(down(obs.machine), NOW + 3 * MINUTE), True, 4)
+
+
+def test_unsteady_provider_removes_at_once() -> None:
     obs = _flip(_flip(up(), False, 1), True, 2)
-    before = obs.machine.status
     made = look(attrs.evolve(obs, provider=provider(False)), NOW + 3 * MINUTE)
-    assert (made.status.shutdown, made.status.decided_by) == (None, "Held")
-    assert events(made) == ["ProviderUnsteady"]
-    assert made.wake_at == NOW + 13 * MINUTE
+    assert (made.status.phase, made.status.decided_by) == ("ShuttingDown", "Provider")
+    assert "ProviderUnsteady" in events(made)
     said = condition(made.status, "SpotScheduleResolved")
     assert (said.status, said.reason) == ("True", "ProviderUnsteady")
-    assert "active counts until the answer is the same for 10 minutes" in said.message
-    assert before.phase == made.status.phase == "Active"
+    assert "does not join until the answer is the same for 10 minutes" in said.message
 
 
-def test_unsteady_provider_counts_again_once_steady() -> None:
-    obs = up()
-    for minute in range(1, 21):
+def test_unsteady_provider_creates_only_once_steady() -> None:
+    obs = _unsteady()
+    for minute in range(5, 21):
         obs = _flip(obs, minute % 2 == 0, minute)
-        assert obs.machine.status.phase == "Active" or minute < 3
-    obs = _flip(obs, False, 21)
-    assert look(obs, NOW + 30.9 * MINUTE).status.shutdown is None
-    made = look(obs, NOW + 31 * MINUTE)
-    assert made.status.shutdown is not None
-    assert made.status.spot_schedule is not None
-    assert made.status.spot_schedule.changed_at is None
+        assert not actions(look(obs, NOW + minute * MINUTE))
+    assert look(obs, NOW + 29 * MINUTE).wake_at == NOW + 30 * MINUTE
+    assert actions(look(obs, NOW + 30 * MINUTE))
 
 
 def test_announced_changes_always_count() -> None:
@@ -308,9 +310,8 @@ def test_announced_changes_always_count() -> None:
         spot = obs.machine.status.spot_schedule
         assert spot is not None
         assert (spot.active, spot.ignored_answer) == (minute % 2 == 0, None)
-    obs = _flip(_flip(up(), False, 1), True, 2)
-    obs = _flip(_flip(obs, False, 3), True, 4, nextTransitionTime=format_instant(NOW + 8 * MINUTE))
-    assert look(attrs.evolve(obs, provider=provider(False)), NOW + 8 * MINUTE).status.shutdown is not None
+    obs = _flip(_unsteady(), False, 5, nextTransitionTime=format_instant(NOW + 8 * MINUTE))
+    assert actions(look(attrs.evolve(obs, provider=provider()), NOW + 8 * MINUTE))
 
 
 def test_one_announcement_covers_one_change() -> None:
@@ -324,8 +325,7 @@ def test_one_announcement_covers_one_change() -> None:
 
 
 def test_set_back_clock_does_not_prolong_the_wait_for_a_steady_answer() -> None:
-    obs = _flip(_flip(_flip(up(), False, 1), True, 2), False, 3)
-    assert look(obs, NOW - 10 * MINUTE).status.shutdown is not None
+    assert actions(look(_unsteady(), NOW - 10 * MINUTE))
 
 
 def test_changes_after_an_edit_always_count() -> None:
@@ -339,18 +339,35 @@ def test_changes_after_an_edit_always_count() -> None:
 
 
 def test_edit_of_an_unsteady_provider_counts_at_once() -> None:
-    obs = _flip(_flip(_flip(up(), False, 1), True, 2), False, 3)
-    made = look(attrs.evolve(obs, provider=provider(False, generation=2)), NOW + 4 * MINUTE)
-    assert made.status.shutdown is not None
-
-
-@pytest.mark.parametrize("spec", [{"killSwitch": True}, {"enabled": False}])
-def test_stronger_rules_do_not_wait_for_a_steady_answer(spec: dict[str, Any]) -> None:
-    obs = _flip(_flip(_flip(up(), False, 1), True, 2), False, 3)
-    assert look(told(obs, **spec), NOW + 3 * MINUTE).status.shutdown is not None
+    assert actions(look(attrs.evolve(_unsteady(), provider=provider(generation=2)), NOW + 5 * MINUTE))
 
 
 def test_window_of_zero_lets_every_change_count() -> None:
-    obs = _flip(_flip(up(), False, 1), True, 2)
-    made = look(attrs.evolve(obs, provider=provider(False)), NOW + 3 * MINUTE, unsteady_window=timedelta(0))
-    assert made.status.shutdown is not None
+    assert actions(look(_unsteady(), NOW + 5 * MINUTE, unsteady_window=timedelta(0)))
+
+
+# A provider that is silent or lost
+
+
+@pytest.mark.parametrize(("kind", "creates"), [("TimeBasedSpotSchedule", False), ("PriceSchedule", True)])
+@pytest.mark.parametrize("lost", [False, True])
+def test_expired_answer_of_our_kinds_creates_nothing(kind: str, creates: bool, lost: bool) -> None:
+    ends = provider(nextTransitionTime=format_instant(NOW + MINUTE))
+    waited = at_rest(down(machine(schedule=reference(kind=kind)), provider=ends, cluster=GONE))
+    obs = down(waited.machine, provider=GONE if lost else ends)
+    assert actions(look(obs, NOW + MINUTE - SECOND))
+    assert bool(actions(look(obs, NOW + MINUTE))) is creates
+
+
+def test_lost_provider_causes_one_warning() -> None:
+    obs, made = follow(up(provider=GONE))
+    assert warnings(made) == ["ProviderNotFound"]
+    assert warnings(look(attrs.evolve(obs, provider=UNREADABLE))) == []
+
+
+def test_next_is_empty_while_a_stronger_rule_decides() -> None:
+    obs = down(provider=provider(False, nextTransitionTime=format_instant(NOW + MINUTE)))
+    held = with_status(obs, reclaim=Reclaim(state=ReclaimState.HELD))
+    for out in (told(obs, killSwitch=True), told(obs, enabled=False), held):
+        status = look(out).status
+        assert (status.next_transition, status.next_activation) == (None, NOW + MINUTE)

@@ -316,3 +316,10 @@ def test_composite_waits_for_a_renewed_override() -> None:
     edited = Present(attrs.evolve(old.value, generation=2, stale_since=NOW - timedelta(seconds=1)))
     found = ask("firstOf", edited, says(active=True))
     assert (found.active, found.settled, found.wake_at) == (None, False, NOW + timedelta(seconds=29))
+
+
+@pytest.mark.parametrize(("operator", "said"), [("allOf", True), ("not", False)])
+def test_overdue_member_of_our_kinds_is_unknown(operator: str, said: bool) -> None:
+    found = ask(operator, says(said, nextTransitionTime=hour(-3)))
+    assert (found.active, found.settled) == (None, True)
+    assert "overdue" in found.message

@@ -192,7 +192,7 @@ class MachineController:
                 children=self._children,
                 live=LiveReads(gateway, self._watches, self._children, clock, urgent=urgent),
                 clock=clock,
-                same_host=self._triggers.same_host,
+                same_host=self._triggers.hosts.other,
             ),
             performer=KubePerformer(gateway, self._watches, self._children, resource, metrics, urgent=urgent),
             writer=KubeStatusWriter(
@@ -204,6 +204,7 @@ class MachineController:
                 events=self._loop.events,
                 urgent=urgent,
             ),
+            hosts=self._triggers.hosts,
             slots=self._slots,
             clock=clock,
             policy=self._policy,

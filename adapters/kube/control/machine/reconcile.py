@@ -7,6 +7,7 @@ from typing import Final
 import attrs
 
 from fivespot.adapters.kube.client.errors import ApiError
+from fivespot.adapters.kube.control.machine.hosts import Hosts
 from fivespot.adapters.kube.control.machine.slots import Slots
 from fivespot.adapters.kube.runtime.controller import Progress, Result
 from fivespot.adapters.telemetry.metrics import Metrics
@@ -44,6 +45,7 @@ class Reconciler:
     observer: Observer
     performer: Performer
     writer: StatusWriter
+    hosts: Hosts
     slots: Slots
     clock: Clock
     policy: Policy
@@ -64,6 +66,7 @@ class Reconciler:
             return Result(Progress.WAITING)
         decision, now, unread = decided
         memory.decided(decision)
+        self.metrics.resolved(view, decision.status.spot_schedule)
         if decision.check_spec:
             self.check_later(key)
         changed = decision.status != view.status
@@ -150,8 +153,12 @@ class Reconciler:
     def _capped(
         self, view: MachineView, obs: Observation, decision: Decision, now: datetime
     ) -> Decision | None:
-        """Return the decision, or another one if the machine must wait for a slot. None: no answer about the slot yet."""
+        """Return the decision, or another one if the machine must wait for its host or a slot. None: no answer about the slot yet."""
         stage = begins(view.status, decision)
+        if stage is not Stage.PROVISIONING:
+            self.hosts.release(view.metadata.key)
+        elif taken := self.hosts.claim(view.metadata.key):
+            stage, decision = None, decide(attrs.evolve(obs, host_taken=taken), now, self.policy)
         if stage is None:
             self.slots.settled(view.metadata.key, decision.status)
             return decision

@@ -106,9 +106,6 @@ class KubeStatusWriter:
         kind = view.intent.schedule.kind if view.intent.schedule is not None else ""
         counted = tally(view.status, decision.status, decision.events)
         self._metrics.status_written(meta.namespace, meta.name, kind, counted)
-        answer = decision.status.spot_schedule
-        if answer is not None:
-            self._metrics.resolved(meta.namespace, kind, None if answer.resolved else answer.reason)
         for event in events:
             self._events.record(meta, SCHEDULED_MACHINE.api_version, SCHEDULED_MACHINE.name, event)
         before, after = view.status.phase, decision.status.phase

@@ -7,6 +7,7 @@ import attrs
 
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.control.machine.children import Child, ChildKey, Children, child_key
+from fivespot.adapters.kube.control.machine.hosts import Hosts
 from fivespot.adapters.kube.control.machine.slots import Slots
 from fivespot.adapters.kube.control.streams import (
     AGENT_CONFIGS,
@@ -18,7 +19,7 @@ from fivespot.adapters.kube.control.streams import (
     streams_of,
 )
 from fivespot.adapters.kube.runtime.controller import WorkerLoop
-from fivespot.adapters.kube.runtime.index import ReverseIndex, Sharing
+from fivespot.adapters.kube.runtime.index import ReverseIndex
 from fivespot.adapters.kube.runtime.rewrites import Rewrites
 from fivespot.adapters.kube.runtime.watch_state import Key
 from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
@@ -45,6 +46,7 @@ class Triggers:
     Attributes:
         watches: the caches of the management cluster.
         children: the child clusters, with their caches.
+        hosts: which machine has each shared host.
         rewrites: how often another program has replaced the status of each machine.
     """
 
@@ -67,7 +69,7 @@ class Triggers:
         self.rewrites: defaultdict[str, Rewrites] = defaultdict(Rewrites)
         self._by_provider: ReverseIndex[str, tuple[WatchSpec[Any], str, str]] = ReverseIndex()
         self._by_cluster: ReverseIndex[str, tuple[str, str]] = ReverseIndex()
-        self._hosts: Sharing[str] = Sharing()
+        self.hosts = Hosts(views, self._has_capi_machine, loop.enqueue)
         self._by_node: ReverseIndex[str, tuple[ChildKey, str]] = ReverseIndex()
         self.watches = Watches(
             gateway,
@@ -84,10 +86,6 @@ class Triggers:
             on_state=lambda _key, users: loop.enqueue(users),
             metrics=metrics,
         )
-
-    def same_host(self, key: str) -> str | None:
-        """Return the key of another machine with the same host."""
-        return self._hosts.other(key)
 
     def reread(self, namespace: str, name: str) -> None:
         """Take a machine from the cache again, as if it had changed."""
@@ -106,6 +104,10 @@ class Triggers:
         """Return the machine's Node as far as status and the Node itself tell."""
         child = self.children.get(child_key(view))
         return recorded_node(view, child) if isinstance(child, Child) else None
+
+    def _has_capi_machine(self, view: MachineView) -> bool:
+        machines, meta = self.watches.reflector(CAPI_MACHINES), view.metadata
+        return machines is not None and machines.get(meta.namespace, meta.name) is not None
 
     def _capi_machine(self, view: MachineView) -> tuple[bool, bool]:
         """Return whether the CAPI Machine exists, and whether it is being deleted without a drain, or is gone."""
@@ -167,7 +169,7 @@ class Triggers:
         self._by_provider.put(key, provider)
         self._by_cluster.put(key, [(namespace, view.intent.cluster_name)])
         self._index_node(key, view)
-        self._loop.enqueue(self._hosts.put(key, view.host or None))
+        self.hosts.changed(key)
         self.watches.want(key, streams_of(view))
         self.children.want(key, child_key(view) if view.intent.cluster_name else None)
 
@@ -187,7 +189,7 @@ class Triggers:
         self._slots.settled(key, None)
         for index in (self._by_provider, self._by_cluster, self._by_node):
             index.put(key, ())
-        self._loop.enqueue(self._hosts.put(key, None))
+        self.hosts.changed(key)
         self.watches.want(key, ())
         self.children.want(key, None)
         self._loop.forget(key)

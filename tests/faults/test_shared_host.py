@@ -1,0 +1,68 @@
+"""Two machines with one host take turns."""
+
+from fivespot.core.names import MACHINE_API_VERSION, RECLAIM_HOLD
+from tests.crashes.stories import ask_for_the_host, up
+from tests.support.site.lab import lab
+from tests.support.site.scenario import DESK, machine
+from tests.support.site.site import CAPI, MACHINES
+from tests.support.site.virtual_time import VirtualClock, run_virtually
+
+HOST = machine()["spec"]["infrastructureSpec"]
+
+
+def test_machines_that_are_wanted_at_once_take_turns() -> None:
+    async def story(clock: VirtualClock) -> None:
+        async with lab(clock, active=False) as here:
+            await here.live()
+            for name in "ab":
+                here.add_machine(name, infrastructureSpec=HOST)
+            await here.rest()
+            here.schedule(active=True)
+            await here.rest()
+            first, second = sorted("ab", key=here.phase)
+            assert (here.phase(first), here.created(CAPI)) == ("Active", 1)
+            assert here.condition("Ready", second)["reason"] == "HostShared"
+            await here.die()
+            await here.live()
+            here.edit(first, enabled=False)
+            await here.until(lambda: bool(here.made(second)))
+            assert here.made(first) == []
+            await here.until_phase("Active", name=second)
+            await here.end()
+
+    run_virtually(story)
+
+
+def test_hold_keeps_the_host_from_the_other_machine() -> None:
+    async def story(clock: VirtualClock) -> None:
+        async with lab(clock) as here:
+            await here.live()
+            await up(here, reclaim={})
+            here.add_machine("other", infrastructureSpec=HOST)
+            ask_for_the_host(here)
+            await here.until_phase("Disabled")
+            await here.rest()
+            assert here.made("other") == []
+            assert f"reclaimed it from ScheduledMachine {DESK}" in here.status("other")["message"]
+            here.edit(enabled=False)
+            await here.rest()
+            assert here.phase("other") == "Active"
+            await here.end()
+
+    run_virtually(story)
+
+
+def test_other_namespace_neither_sees_nor_blocks() -> None:
+    async def story(clock: VirtualClock) -> None:
+        async with lab(clock) as here:
+            held = {"name": "theirs", "namespace": "default", "annotations": {RECLAIM_HOLD: "{}"}}
+            here.management.create(
+                MACHINE_API_VERSION, "scheduledmachines", {**machine(), "metadata": held}, "default"
+            )
+            await here.live()
+            await up(here)
+            assert not here.condition("HostUnique")
+            assert "HostUnique" not in str(here.management.world.store.get(MACHINES, ("default", "theirs")))
+            await here.end()
+
+    run_virtually(story)
