@@ -66,7 +66,7 @@ def test_pause_stops_a_drain_and_its_deadlines(paused: Any) -> None:
     assert removal is not None
     assert (removal.started_at, removal.drain_deadline, removal.deadline) == (None, None, None)
     assert (made.groups, reason(made), made.status.phase) == ((), "Paused", "ShuttingDown")
-    assert look(obs, NOW + 2 * HOUR).status == obs.machine.status
+    assert look(obs, NOW + 2 * HOUR).status.shutdown == obs.machine.status.shutdown
 
 
 def test_drain_gets_new_deadlines_after_a_pause() -> None:

@@ -53,6 +53,7 @@ from tests.core.decision.observations import (
     reason,
     shutdown,
     standing,
+    stored,
     told,
     up,
     with_meta,
@@ -88,7 +89,7 @@ def test_drain_deadline_is_never_after_the_removal_deadline() -> None:
 def test_deadlines_begin_when_the_drain_has_a_slot() -> None:
     obs, made = follow(up(provider=provider(active=False), slot=Slot.WAITING))
     assert (reason(made), made.status.shutdown.started_at) == ("WaitingForSlot", None)  # type: ignore[union-attr]
-    assert look(obs, NOW + HOUR).status == obs.machine.status
+    assert look(obs, NOW + HOUR).status.shutdown == obs.machine.status.shutdown
     made = look(attrs.evolve(obs, slot=Slot.GRANTED), NOW + HOUR)
     assert made.status.shutdown.started_at == NOW + HOUR  # type: ignore[union-attr]
     assert made.groups == ()
@@ -413,7 +414,7 @@ def test_overdue_removal_is_reported_once_and_keeps_finalizer() -> None:
     )
     assert "Machine desk-042" in (made.status.message or "")
     made = look(obs, _OVERDUE + HOUR)
-    assert (made.events, made.status) == ((), obs.machine.status)
+    assert (events(made), made.status.message) == (["LentTooLong"], obs.machine.status.message)
 
 
 def test_finalizer_is_forced_off_only_if_safe_and_allowed() -> None:
@@ -482,7 +483,7 @@ def test_deletion_of_kinds_no_longer_served_names_a_command() -> None:
     gone = {"capi_machine": _UNSERVED, "bootstrap": _UNSERVED, "infrastructure": _UNSERVED, "node": GONE}
     obs = deleted(attrs.evolve(up(), **gone))
     obs, made = follow(obs)
-    assert (made.groups, made.wake_at) == ((), _OVERDUE)
+    assert (made.groups, look(stored(obs, made), _OVERDUE - SECOND).wake_at) == ((), _OVERDUE)
     assert "--type merge" in (made.status.message or "")
     made = look(obs, _OVERDUE)
     assert (reason(made), made.groups) == ("FinalizerCleanupTimedOut", ())

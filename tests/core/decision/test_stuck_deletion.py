@@ -117,7 +117,8 @@ def test_long_wait_warns_once_with_a_command(obs, command):
     assert look(obs, _SOON).wake_at is not None
     assert warnings(look(obs, _SOON)) == []
     obs, made = follow(obs, NOW + HOUR)
-    assert len(warnings(made)) == 1
-    assert command in made.events[0].message
+    (event,) = (event for event in made.events if event.reason != "LentTooLong")
+    assert event.reason in warnings(made)
+    assert command in event.message
     assert any(command in entry.message and entry.status == "False" for entry in made.status.conditions)
     assert look(obs, NOW + 2 * HOUR).events == ()
