@@ -51,6 +51,7 @@ def _order(world: World, verb: str) -> list[str]:
         and event["objectRef"]["resource"] == "machines"
         and event["objectRef"]["namespace"] == NAMESPACE
         and event["responseStatus"]["code"] < 300
+        and "dryRun" not in event["requestURI"]
     ]
 
 
