@@ -11,7 +11,7 @@ import attrs
 from fivespot.core.agent.commands import Origin, origins
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
-from fivespot.core.api.scheduled_machine import Decider, ScheduledMachineStatus, ScheduleReference
+from fivespot.core.api.scheduled_machine import Decider, Rejoin, ScheduledMachineStatus, ScheduleReference
 from fivespot.core.decision.actions import Create, Decision
 from fivespot.core.decision.context import context_of
 from fivespot.core.decision.decide import decide
@@ -19,12 +19,15 @@ from fivespot.core.decision.knowledge import Present
 from fivespot.core.decision.observation import Observation
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.policy import DEFAULT_POLICY
+from fivespot.core.decision.reclaim import held, release
 from fivespot.core.decision.target import Step, Target, chain
+from fivespot.core.decision.up.notice import Notice, notice_of
 from fivespot.core.decision.verdict import Verdict, verdict_of
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.fleet import Fleet, Machine
 from fivespot.core.instant import require_aware
-from fivespot.core.names import FINALIZER
+from fivespot.core.names import FINALIZER, RECLAIM_HOLD
+from fivespot.core.simulation.periods import next_window
 from fivespot.core.simulation.schedules import ProviderKey
 from fivespot.core.simulation.world import World
 
@@ -53,6 +56,9 @@ class Explanation:
         waiting: what its controller does or waits for, as `status.message` says it.
         next_transition: when the provider says its answer changes, None when it does not say.
         programs: how the node agent matches each entry of `killIfCommands`.
+        notice: the announced end; None without `spec.notice`, or if the machine is not wanted.
+        rejoin: `spec.reclaim.rejoin`.
+        rejoins_at: when the window opens that ends the hold; None if none does, or if it is unknown.
     """
 
     machine: str
@@ -71,6 +77,9 @@ class Explanation:
     waiting: str
     next_transition: datetime | None
     programs: tuple[Origin, ...] = ()
+    notice: Notice | None = None
+    rejoin: Rejoin | None = None
+    rejoins_at: datetime | None = None
 
     @property
     def until(self) -> datetime | None:
@@ -80,7 +89,7 @@ class Explanation:
         if self.target.decider is Decider.OVERRIDE:
             return self.target.until
         if self.target.decider is Decider.RECLAIM and self.stored.reclaim is not None:
-            return self.stored.reclaim.hold_until
+            return self.rejoins_at or self.stored.reclaim.hold_until
         return None
 
 
@@ -139,6 +148,8 @@ def explain_observation(obs: Observation, now: datetime) -> Explanation:
         stored=status,
         waiting=_waiting(decide(_adopted(obs), now)),
         next_transition=context.verdict.next_transition,
+        notice=notice_of(context),
+        rejoin=obs.machine.intent.rejoin,
         programs=origins(obs.machine.spec.kill_if_commands or () if obs.machine.spec is not None else ()),
     )
 
@@ -253,7 +264,9 @@ def _explained(
 def _placed(world: World, key: str, *, stored: bool) -> Explanation:
     """Explain one machine, with the zone and the start of its provider's answer."""
     place = world.places[key]
+    rejoins_at = _advance_hold(world, key, stored=stored)
     found = explain_observation(place.fake.observe(world.seen_by(key)), world.now)
+    found = attrs.evolve(found, rejoins_at=rejoins_at)
     said = place.fake.machine.status.message
     if stored and said:
         # The documents have no pods or Nodes. The controller saw them when it wrote this message.
@@ -265,3 +278,25 @@ def _placed(world: World, key: str, *, stored: bool) -> Explanation:
     since = world.providers.since(place.provider, world.now) if computed else found.since
     zone = world.providers.timezone(place.provider)
     return attrs.evolve(found, since=since, computed=computed, timezone=zone)
+
+
+def _advance_hold(world: World, key: str, *, stored: bool) -> datetime | None:
+    """Return when a window will end the machine's hold. Release the hold if that has happened by the computed answers."""
+    place = world.places[key]
+    machine, provider = place.fake.machine, place.provider
+    hold = machine.status.reclaim
+    if hold is None or not held(hold) or machine.intent.rejoin is not Rejoin.NEXT_WINDOW:
+        return None
+    if provider is None or provider not in world.providers:
+        return None
+    since = None if stored else hold.inactive_since or hold.observed_at
+    opens = next_window(world.providers, provider, since or world.now)
+    if opens is None or opens > world.now:
+        return opens
+    annotations = {name: text for name, text in machine.metadata.annotations.items() if name != RECLAIM_HOLD}
+    place.fake.machine = attrs.evolve(
+        machine,
+        metadata=attrs.evolve(machine.metadata, annotations=annotations),
+        status=attrs.evolve(machine.status, reclaim=release(hold)),
+    )
+    return None

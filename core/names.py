@@ -31,6 +31,11 @@ AGENT_CONFIG_PREFIX: Final = "reclaim-agent-"
 """The name of the agent's ConfigMap is this prefix and the name of the Node."""
 AGENT_CONFIG_KEY: Final = "reclaim.toml"
 
+# On the Node of a machine with `spec.notice`
+LEAVES_AT: Final = f"{MACHINE_GROUP}/leaves-at"
+"""A label with Unix seconds."""
+LEAVING_TAINT: Final = f"{MACHINE_GROUP}/leaving"
+
 # Annotations on a Node
 RECLAIM_REQUESTED: Final = f"{MACHINE_GROUP}/reclaim-requested"
 RECLAIM_REASON: Final = f"{MACHINE_GROUP}/reclaim-reason"

@@ -15,6 +15,8 @@ from fivespot.cli.output import clock, columns, echo_json, instant_or_null, outp
 from fivespot.core.api.codec import encode
 from fivespot.core.api.scheduled_machine import Decider, Reclaim, ReclaimState, Shutdown
 from fivespot.core.decision.manual_reclaim import release_command
+from fivespot.core.decision.reclaim import repeats_of
+from fivespot.core.decision.up.notice import Notice
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.explanation import Explanation, explain
 from fivespot.core.fleet import Fleet
@@ -108,6 +110,7 @@ def _as_lines(found: Explanation, timezone: str) -> Iterator[str]:
         ("last answer", _last_answer(found)),
         ("next", _next(found, instant(found.until) if found.until is not None else None)),
         ("controller", "" if found.waiting == found.target.why else found.waiting or "has nothing to do"),
+        *_notice(found.notice, instant),
         *_removal(found.stored.shutdown, instant),
         *_reclaim(found.stored.reclaim, instant),
         *(
@@ -159,7 +162,8 @@ def _next(found: Explanation, instant: str | None) -> str:
     provider = found.provider or "the provider"
     if found.target.decider is Decider.RECLAIM:
         namespace, _, name = found.machine.partition("/")
-        by_itself = f"released {instant}, or " if instant is not None else "released "
+        when = ", ".join(filter(None, ("at the next window" if found.rejoin else None, instant)))
+        by_itself = f"released {when}, or " if when else "released "
         return f"{by_itself}with: {release_command(namespace, name)}"
     if instant is not None and found.target.decider is Decider.OVERRIDE:
         return f"{provider} decides again {instant}"
@@ -175,6 +179,17 @@ def _next(found: Explanation, instant: str | None) -> str:
         Decider.HELD: f"when {provider} {'stops changing its answer' if found.verdict.resolved else 'can be read again'}",
         Decider.NEVER_RESOLVED: f"when {provider} can be read",
     }[found.target.decider]
+
+
+def _notice(notice: Notice | None, instant: Callable[[datetime], str]) -> Iterator[tuple[str, str]]:
+    if notice is None:
+        return
+    if notice.leaves_at is None:
+        yield "notice", "no end is announced, so the Node has neither label nor taint"
+        return
+    yield "notice", f"the Node is labelled to leave at {instant(notice.leaves_at)}"
+    if notice.taint_at is not None:
+        yield "", f"it takes no new pods from {instant(notice.taint_at)}"
 
 
 def _removal(shutdown: Shutdown | None, instant: Callable[[datetime], str]) -> Iterator[tuple[str, str]]:
@@ -203,6 +218,8 @@ def _reclaim(reclaim: Reclaim | None, instant: Callable[[datetime], str]) -> Ite
     yield "reclaim", f"{state}: {reclaim.reason or 'no reason given'}"
     if reclaim.observed_at is not None:
         yield "", f"noticed {instant(reclaim.observed_at)}"
+    if repeats := repeats_of(reclaim):
+        yield "", f"a repeated reclaim: rejoinAfter is doubled {counted(repeats, 'time')}, up to 24h"
 
 
 def _as_json(found: Explanation) -> dict[str, object]:
@@ -228,6 +245,12 @@ def _as_json(found: Explanation) -> dict[str, object]:
         "waiting": found.waiting,
         "shutdown": encode(shutdown) if shutdown is not None else None,
         "reclaim": encode(reclaim) if reclaim is not None else None,
+        "rejoin": found.rejoin.value if found.rejoin is not None else None,
+        "notice": found.notice
+        and {
+            "leavesAt": instant_or_null(found.notice.leaves_at),
+            "taintAt": instant_or_null(found.notice.taint_at),
+        },
         "programs": [
             {"entry": program.entry, "list": program.destination.value, "pattern": program.pattern}
             for program in found.programs

@@ -157,7 +157,7 @@ def status(namespace: str | None, cluster: ClusterAccess) -> None:
             "leaving" if out.leaving else "out",
             out.reason,
             format_instant(out.since.replace(microsecond=0)),
-            format_instant(out.until) if out.until is not None else "released",
+            format_instant(out.until) if out.until else "next window" if out.next_window else "released",
             release_command(out.namespace, out.name),
         )
         for out in found

@@ -195,18 +195,28 @@ def _story_as_lines(
     ends = [*(change.at for change in story.changes[1:]), end]
     rows = [
         (
-            format_instant(change.at),
-            clock(change.at, local),
+            change.at,
             change.after.value if change.after is not None else "gone",
             span(until - change.at) + ("+" if until is end else ""),
             _why(change, named),
         )
         for change, until in zip(story.changes, ends, strict=True)
     ]
+    rows += [
+        (
+            notice.at,
+            "(notice)",
+            span(max(notice.leaves_at - notice.at, timedelta())),
+            "the Node takes no new pods",
+        )
+        for notice in story.notices
+    ]
+    rows.sort(key=lambda row: row[0])
+    table = [(format_instant(at), clock(at, local), *cells) for at, *cells in rows]
     up = f"{hours(story.hours_active)} up, {counted(story.transitions, 'change')}"
     return [
         f"{story.namespace}/{story.name}  {named} {where}  {up}",
-        *columns([("UTC", f"LOCAL ({local.key})", "PHASE", "FOR", "WHY"), *rows], indent="  "),
+        *columns([("UTC", f"LOCAL ({local.key})", "PHASE", "FOR", "WHY"), *table], indent="  "),
         "",
     ]
 

@@ -29,7 +29,7 @@ CONDITION_TYPES: Final[Mapping[str, str]] = {
     SPOT_SCHEDULE_RESOLVED: "whether the provider's answer can be read",
     MACHINE_READY: "how far the CAPI Machine and its Node are",
     REFERENCES_VALID: "whether the spec is valid, and the objects that it refers to can be read",
-    NODE_TAINTED: "whether `nodeTaints` are on the Node; only while some are wanted or recorded",
+    NODE_TAINTED: "whether `nodeTaints` and the taint of `notice` are on the Node; only while some are wanted or recorded",
     CHILD_CLUSTER_REACHABLE: "whether the child cluster can be reached; only while a machine exists",
     AGENT_PROJECTED: "whether the node agent's ConfigMap and label are in the child cluster; only with `killIfCommands`",
     RECLAIM_HONOURED: "False while a reclaim request is on a Node whose machine has no emergency path",
@@ -100,6 +100,7 @@ LENT_TOO_LONG: Final = "LentTooLong"
 # Reasons of Events alone
 RAPID_RE_RECLAIM: Final = "RapidReReclaim"
 RECLAIM_REQUEST_STALE: Final = "ReclaimRequestStale"
+LEAVING_SOON: Final = "LeavingSoon"
 NODE_RETURNED: Final = "NodeReturned"
 DRAIN_BLOCKED: Final = "DrainBlocked"
 ORPHAN_ADOPTED: Final = "OrphanAdopted"
@@ -207,6 +208,7 @@ REASONS: Final[Mapping[str, str]] = {
     LENT_TOO_LONG: "the host should be back with its owner, and is not",
     RAPID_RE_RECLAIM: "reclaimed for the third time within ten minutes",
     RECLAIM_REQUEST_STALE: "a reclaim request from before this machine existed was cleared",
+    LEAVING_SOON: "the time of `spec.notice` has begun: the Node takes no new pods",
     NODE_RETURNED: "a Node came back without its Machine; it is cordoned, drained and deleted",
     DRAIN_BLOCKED: "a PodDisruptionBudget blocks the drain",
     ORPHAN_ADOPTED: "a Machine of 5-Spot that was missing from status was adopted",

@@ -56,6 +56,8 @@ _NAMES: Final[Sequence[tuple[str, str]]] = (
     ),
     (names.RECLAIM_REQUESTED_AT, "annotation on a Node: the time of the request"),
     (names.APPLIED_TAINTS, "annotation on a Node: the taints that 5-Spot has set, as JSON"),
+    (names.LEAVES_AT, "label on a Node with `spec.notice`: its announced end, in Unix seconds"),
+    (names.LEAVING_TAINT, "taint on a Node with `spec.notice`: it leaves soon"),
     (names.CORDONED_BY, "annotation on a Node: 5-Spot has cordoned it"),
     (
         names.RECLAIM_RELEASE,

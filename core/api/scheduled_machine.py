@@ -177,12 +177,31 @@ class KataFile:
     restart_service: str | None = prop("A unit of systemd.", default=None)
 
 
+class Rejoin(Enum):
+    """The event that ends a hold."""
+
+    NEXT_WINDOW = "NextWindow"
+
+
+@rules(
+    Rule(
+        cel="!(has(self.rejoin) && has(self.rejoinAfter))",
+        holds=lambda value: value.get("rejoin") is None or value.get("rejoinAfter") is None,
+        remedy="rejoin and rejoinAfter exclude each other; remove one of them",
+        field="rejoin",
+    )
+)
 @attrs.frozen(kw_only=True)
 class ReclaimPolicy:
     """Allows reclaim requests of people, even without `killIfCommands`."""
 
     rejoin_after: Duration | None = prop(
-        "How long a reclaimed machine stays out of its cluster. Without it, only `5spot reclaim release` lets the machine join again.",
+        "How long a reclaimed machine stays out of its cluster. Each repeated reclaim doubles this time, up to 24h. "
+        "Without this field and `rejoin`, only `5spot reclaim release` lets the machine join again.",
+        default=None,
+    )
+    rejoin: Rejoin | None = prop(
+        "NextWindow: a reclaimed machine joins again when its provider turns active after at least an hour of being inactive.",
         default=None,
     )
 
@@ -295,6 +314,11 @@ class ScheduledMachineSpec:
     reclaim: ReclaimPolicy | None = prop(
         "If set, `5spot reclaim` works for this machine, even without killIfCommands.", default=None
     )
+    notice: Duration | None = prop(
+        "This long before its announced end, the Node gets the taint 5spot.finos.org/leaving:NoSchedule. "
+        "From its join, it has that end in the label 5spot.finos.org/leaves-at.",
+        default=None,
+    )
     node_taints: tuple[NodeTaint, ...] = prop(
         "Taints that the Node has while the machine is in the cluster.",
         default=(),
@@ -402,6 +426,9 @@ class ReclaimRecord:
     observed_at: datetime | None = prop("When the controller noticed the request.", default=None)
     held_at: datetime | None = prop("When the machine had left its cluster.", default=None)
     reason: str | None = prop("The reason in the request.", default=None)
+    repeats: int | None = prop(
+        "How often `rejoinAfter` is doubled for this reclaim, because it followed others.", default=None
+    )
 
 
 class ReclaimState(Enum):
@@ -429,6 +456,12 @@ class Reclaim:
     node: ReclaimedNode | None = prop("The Node.", default=None)
     history: tuple[ReclaimRecord, ...] = prop("The last ten reclaims.", default=())
     hold_until: datetime | None = prop("When the machine may join again without a release.", default=None)
+    inactive_since: datetime | None = prop(
+        "For `rejoin: NextWindow`: since when the provider is inactive.", default=None
+    )
+    window_opened_at: datetime | None = prop(
+        "For `rejoin: NextWindow`: when the window opened that ends the hold.", default=None
+    )
     stale_cleared_for: str | None = prop(
         "The uid of the CAPI Machine for which an outdated request was removed.", default=None
     )

@@ -147,6 +147,15 @@ class SetTaints:
 
 
 @attrs.frozen(kw_only=True)
+class SetLeavesAt:
+    """Set the label that says when the Node leaves its cluster; None removes it."""
+
+    node: str
+    uid: str
+    value: str | None
+
+
+@attrs.frozen(kw_only=True)
 class WriteAgentConfig:
     """Create or change the ConfigMap of a Node's agent."""
 
@@ -233,6 +242,7 @@ Action: TypeAlias = (
     | Cordon
     | Uncordon
     | SetTaints
+    | SetLeavesAt
     | WriteAgentConfig
     | DeleteAgentConfig
     | LabelNode
@@ -244,7 +254,7 @@ Action: TypeAlias = (
 
 
 UPKEEP: Final = (
-    AddFinalizer, AdoptOwner, AnnotateMachine, LabelMachine, Cordon, Uncordon, SetTaints,
+    AddFinalizer, AdoptOwner, AnnotateMachine, LabelMachine, Cordon, Uncordon, SetTaints, SetLeavesAt,
     WriteAgentConfig, DeleteAgentConfig, LabelNode, CopyHold,
 )  # fmt: skip
 """Actions whose effect is recorded on the object itself, so that status need not be stored first."""

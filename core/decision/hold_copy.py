@@ -30,9 +30,13 @@ def restored_hold(context: ReconcileContext) -> Reclaim | None:
         copy = decode(json.loads(text), ReclaimRecord)
     except (ValueError, RecursionError, InvalidSpec):
         copy = ReclaimRecord()
+    if copy.observed_at and stored and any(past.observed_at == copy.observed_at for past in stored.history):
+        # Status has released this hold, and the annotation could not be removed before.
+        return None
     since = copy.observed_at or machine.metadata.created_at or context.now
     reason = one_line(copy.reason or messages.HOLD_UNREADABLE, reclaims.REASON_LENGTH)
-    record = reclaims.hold(attrs.evolve(stored or Reclaim(), observed_at=since, reason=reason), since, None)
+    begun = attrs.evolve(stored or Reclaim(), observed_at=since, reason=reason)
+    record = reclaims.hold(begun, since, None, copy.repeats or 0)
     with_hold = attrs.evolve(machine, status=attrs.evolve(context.status, reclaim=record))
     return None if reclaims.is_released(with_hold, context.now) else record
 
@@ -41,7 +45,9 @@ def copy_hold(context: ReconcileContext) -> CopyHold | None:
     """Return the action that makes the annotation agree with status; None if it does."""
     meta, record, text = context.machine.metadata, reclaim_record(context), None
     if record is not None and record.state is not None:
-        text = json.dumps(encode(ReclaimRecord(observed_at=record.observed_at, reason=record.reason)))
+        repeats = reclaims.repeats_of(record)
+        copy = ReclaimRecord(observed_at=record.observed_at, reason=record.reason, repeats=repeats)
+        text = json.dumps(encode(copy))
     if text == meta.annotations.get(RECLAIM_HOLD):
         return None
     return CopyHold(resource_version=meta.resource_version, text=text)

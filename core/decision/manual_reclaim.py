@@ -4,6 +4,7 @@ from datetime import datetime
 
 import attrs
 
+from fivespot.core.api.scheduled_machine import Rejoin
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reclaim import held, hold_until, in_progress
 from fivespot.core.errors import FivespotError
@@ -18,7 +19,8 @@ class ReclaimedMachine:
         leaving: whether the removal has not finished yet.
         reason: the reason in the request.
         since: when the controller noticed the request.
-        until: when the hold ends by itself; None if only a release ends it.
+        until: when `rejoinAfter` ends the hold; None if it does not.
+        next_window: whether the provider's next window ends the hold.
         release: the value of the annotation that releases the machine.
         running_pods: pods that end only with the reset of the host.
     """
@@ -31,6 +33,7 @@ class ReclaimedMachine:
     until: datetime | None
     release: str
     running_pods: tuple[str, ...] = ()
+    next_window: bool = False
 
 
 def reclaimed(machine: MachineView) -> ReclaimedMachine | None:
@@ -46,6 +49,7 @@ def reclaimed(machine: MachineView) -> ReclaimedMachine | None:
         since=stored.observed_at,
         until=hold_until(machine),
         running_pods=stored.running_pods or (),
+        next_window=machine.intent.rejoin is Rejoin.NEXT_WINDOW,
         release=format_instant(stored.observed_at),
     )
 

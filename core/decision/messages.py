@@ -10,7 +10,7 @@ from typing import Final
 
 from fivespot.core.api.kinds import INSTALL_CRDS
 from fivespot.core.instant import format_instant
-from fivespot.core.names import DRAIN, RECLAIM_HOLD
+from fivespot.core.names import DRAIN, LEAVING_TAINT, RECLAIM_HOLD
 from fivespot.core.text import counted, listed
 
 # What decides whether the machine is wanted
@@ -206,6 +206,10 @@ def node_not_in_cluster(machine: str, node: str) -> str:
 TAINTS_WAIT_FOR_NODE: Final = "the taints are set as soon as the Node exists"
 TAINTS_WAIT_FOR_PAUSE: Final = "the taints are set after the pause"
 SETTING_TAINTS: Final = "setting the taints"
+
+
+def leaving_soon(node: str, at: str) -> str:
+    return f"Node {node} leaves its cluster at {at}, and takes no new pods: it has the taint {LEAVING_TAINT}"
 
 
 def taints_set(count: int) -> str:

@@ -14,6 +14,7 @@ from fivespot.core.api.common import NO_TEXTS, Metadata, ObjectReference, OwnerR
 from fivespot.core.api.duration import Duration
 from fivespot.core.api.scheduled_machine import (
     DrainTimeout,
+    Rejoin,
     ScheduledMachineSpec,
     ScheduledMachineStatus,
     ScheduleReference,
@@ -53,6 +54,7 @@ class Intent:
     on_drain_timeout: DrainTimeout = DrainTimeout.FORCE
     reclaim_enabled: bool = False
     rejoin_after: Duration | None = None
+    rejoin: Rejoin | None = None
     kubeconfig_secret_ref: SecretKeyReference | None = None
 
     @property

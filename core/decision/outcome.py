@@ -20,8 +20,8 @@ def step_of(action: act.Action) -> tuple[StepKind, str]:  # noqa: C901 - a table
             return StepKind.EVICT, f"evict {action.namespace}/{action.name}"
         case act.WriteAgentConfig() | act.DeleteAgentConfig() | act.LabelNode():
             return StepKind.AGENT, f"{AGENT_STEP} of Node {action.node}"
-        case act.SetTaints():
-            text = f"taint node {action.node}"
+        case act.SetTaints() | act.SetLeavesAt():
+            text = f"{'taint' if isinstance(action, act.SetTaints) else 'label'} node {action.node}"
         case act.AddFinalizer() | act.RemoveFinalizer():
             text = f"{'add' if isinstance(action, act.AddFinalizer) else 'remove'} the finalizer"
         case act.DeletePod():

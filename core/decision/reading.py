@@ -46,6 +46,7 @@ from fivespot.core.names import (
     DRAIN,
     K0SMOTRON_FINALIZER,
     K0SMOTRON_MACHINE,
+    LEAVES_AT,
     MIRROR_POD,
     NODE_CLUSTER_NAMESPACE,
     NODE_MACHINE,
@@ -63,7 +64,7 @@ _DEFAULT_GRACE = 30
 _MESSAGE_LENGTH = 512
 _NODE_KEYS = frozenset(
     {AGENT_LABEL, K0SMOTRON_MACHINE, NODE_MACHINE, NODE_CLUSTER_NAMESPACE, APPLIED_TAINTS, CORDONED_BY}
-    | {RECLAIM_REQUESTED, RECLAIM_REASON, RECLAIM_REQUESTED_AT}
+    | {RECLAIM_REQUESTED, RECLAIM_REASON, RECLAIM_REQUESTED_AT, LEAVES_AT}
 )
 """The labels and annotations of a Node that decisions use."""
 
@@ -155,6 +156,7 @@ def _intent(spec: ScheduledMachineSpec) -> Intent:
         node_drain_timeout=spec.node_drain_timeout,
         on_drain_timeout=spec.on_drain_timeout,
         reclaim_enabled=bool(spec.kill_if_commands) or spec.reclaim is not None,
+        rejoin=spec.reclaim.rejoin if spec.reclaim is not None else None,
         rejoin_after=spec.reclaim.rejoin_after if spec.reclaim is not None else None,
         kubeconfig_secret_ref=spec.kubeconfig_secret_ref,
     )

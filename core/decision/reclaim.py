@@ -9,7 +9,15 @@ from typing import Final
 
 import attrs
 
-from fivespot.core.api.scheduled_machine import Reclaim, ReclaimedNode, ReclaimRecord, ReclaimState
+from fivespot.core.api.duration import LIMIT_SECONDS
+from fivespot.core.api.scheduled_machine import (
+    Reclaim,
+    ReclaimedNode,
+    ReclaimRecord,
+    ReclaimState,
+    Rejoin,
+    ScheduledMachineStatus,
+)
 from fivespot.core.decision.knowledge import Present
 from fivespot.core.decision.observation import CapiMachineView, MachineView, NodeView
 from fivespot.core.instant import format_instant, later, parse_instant
@@ -19,6 +27,11 @@ REASON_LENGTH: Final = 128
 _HISTORY: Final = 10
 RAPID: Final = 3
 """This many reclaims within the policy's window are reported."""
+_REPEATED_WITHIN: Final = timedelta(hours=1)
+"""A reclaim this soon after the end of the last hold is a repeated one: the owner's program probably still runs."""
+_LEAST_BACK_OFF: Final = timedelta(minutes=1)
+_MOST_REPEATS: Final = 11
+"""So many doublings take the least back-off to the longest duration."""
 
 
 @attrs.frozen(kw_only=True)
@@ -27,6 +40,7 @@ class Request:
 
     reason: str
     requested_at: str | None
+    node_uid: str = ""
 
 
 def request_on(node: NodeView | None) -> Request | None:
@@ -37,11 +51,12 @@ def request_on(node: NodeView | None) -> Request | None:
     return Request(
         reason=reason[:REASON_LENGTH] or "no reason given",
         requested_at=node.annotations.get(RECLAIM_REQUESTED_AT),
+        node_uid=node.uid,
     )
 
 
 def is_stale(request: Request, machine: MachineView, capi: CapiMachineView | None) -> bool:
-    """Whether a request was meant for the previous Machine: it is older than the present one.
+    """Whether a request was meant for the previous Machine: it is on that Machine's Node, and older than the present one.
 
     Once status records a Node, every request counts. So does one with a missing or malformed time, because workstation clocks are often
     wrong. If the Machine could not be read, its creation time in status is used. Only one request is cleared for each Machine: a
@@ -55,8 +70,19 @@ def is_stale(request: Request, machine: MachineView, capi: CapiMachineView | Non
     if created is None or asked is None or asked >= created:
         return False
     record = status.reclaim
-    cleared = record is not None and record.stale_cleared_for == _machine_uid(machine, capi)
-    return not cleared or (record is not None and record.requested_at == request.requested_at)
+    if record is not None and record.stale_cleared_for == _machine_uid(machine, capi):
+        return record.requested_at == request.requested_at
+    return _had_earlier_machine(status, request.node_uid)
+
+
+def _had_earlier_machine(status: ScheduledMachineStatus, node_uid: str) -> bool:
+    """Whether status proves that the Node is left from an earlier Machine.
+
+    The age of the present Machine does not: a restore and `clusterctl move` give a running Machine a new creation time. Nor does
+    `lastNode` alone: it has the Node also if the ScheduledMachine was restored before its Machine.
+    """
+    joined_before = status.last_join is not None or bool(status.reclaim and status.reclaim.history)
+    return joined_before and status.last_node is not None and status.last_node.uid == node_uid
 
 
 def _asked_at(request: Request) -> datetime | None:
@@ -105,15 +131,38 @@ def begin(request: Request, stored: Reclaim | None, node: NodeView, now: datetim
     )
 
 
-def hold(stored: Reclaim, now: datetime, rejoin_after: timedelta | None) -> Reclaim:
-    """Return the record after the machine has left: the hold begins, and the history grows."""
-    record = ReclaimRecord(observed_at=stored.observed_at, held_at=now, reason=stored.reason)
+def hold(stored: Reclaim, now: datetime, rejoin_after: timedelta | None, repeats: int = 0) -> Reclaim:
+    """Return the record after the machine has left: the hold begins, and the history grows.
+
+    `repeats` counts only if the history does not show a repeated reclaim.
+    """
+    if stored.history:
+        last = stored.history[-1]
+        ended = _hold_end(last, rejoin_after)
+        if ended is not None and (stored.observed_at or now) - ended < _REPEATED_WITHIN:
+            repeats = (last.repeats or 0) + 1
+    record = ReclaimRecord(
+        observed_at=stored.observed_at, held_at=now, reason=stored.reason, repeats=_bounded(repeats) or None
+    )
     return attrs.evolve(
         stored,
         state=ReclaimState.HELD,
         history=(*stored.history, record)[-_HISTORY:],
-        hold_until=later(now, rejoin_after) if rejoin_after is not None else None,
+        hold_until=_hold_end(record, rejoin_after),
     )
+
+
+def _bounded(repeats: int | None) -> int:
+    return max(0, min(repeats or 0, _MOST_REPEATS))
+
+
+def _hold_end(record: ReclaimRecord, rejoin_after: timedelta | None) -> datetime | None:
+    """Return when `rejoinAfter` ends a hold. Each repeat doubles it, up to the longest duration."""
+    if rejoin_after is None or record.held_at is None:
+        return None
+    if repeats := _bounded(record.repeats):
+        rejoin_after = max(rejoin_after, _LEAST_BACK_OFF) * 2**repeats
+    return later(record.held_at, min(rejoin_after, timedelta(seconds=LIMIT_SECONDS)))
 
 
 def hold_until(machine: MachineView) -> datetime | None:
@@ -122,12 +171,16 @@ def hold_until(machine: MachineView) -> datetime | None:
     after = machine.intent.rejoin_after
     if stored is None or stored.state is not ReclaimState.HELD or after is None or not stored.history:
         return None
-    held_at = stored.history[-1].held_at
-    return later(held_at, timedelta(seconds=after.seconds)) if held_at else None
+    return _hold_end(stored.history[-1], timedelta(seconds=after.seconds))
+
+
+def repeats_of(reclaim: Reclaim) -> int | None:
+    """Return how often `rejoinAfter` is doubled for the present hold; None if it is not."""
+    return reclaim.history[-1].repeats if held(reclaim) and reclaim.history else None
 
 
 def is_released(machine: MachineView, now: datetime) -> bool:
-    """Whether the hold is over, by the release annotation, `enabled: false` or `rejoinAfter`."""
+    """Whether the hold is over, by the release annotation, `enabled: false`, `rejoinAfter` or the next window."""
     stored = machine.status.reclaim
     if stored is None or stored.state is not ReclaimState.HELD:
         return False
@@ -137,6 +190,7 @@ def is_released(machine: MachineView, now: datetime) -> bool:
         (stored.observed_at is not None and named == format_instant(stored.observed_at))
         or not machine.intent.enabled
         or (until is not None and now >= until)
+        or (stored.window_opened_at is not None and machine.intent.rejoin is Rejoin.NEXT_WINDOW)
     )
 
 

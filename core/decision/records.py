@@ -7,6 +7,7 @@ from fivespot.core.api.scheduled_machine import (
 )
 from fivespot.core.decision import reclaim as reclaims
 from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.next_window import follow_provider
 from fivespot.core.decision.observation import (
     NodeView,
 )
@@ -35,8 +36,10 @@ def last_node(context: ReconcileContext, node: NodeView | None) -> LastNode | No
 
 
 def reclaim_record(context: ReconcileContext) -> Reclaim | None:
-    """Return `status.reclaim`; only its history if the hold was released."""
+    """Return the new `status.reclaim`; only its history if the hold was released."""
     record = context.status.reclaim
-    if record is None or not reclaims.held(record) or not reclaims.is_released(context.machine, context.now):
+    if record is None or not reclaims.held(record):
         return record
-    return reclaims.release(record)
+    if reclaims.is_released(context.machine, context.now):
+        return reclaims.release(record)
+    return follow_provider(context, record)

@@ -14,6 +14,7 @@ from fivespot.core.errors import InvalidSpec, shown
 from fivespot.core.fleet import Fleet, Machine, Origin, Problem, Provider, located
 from fivespot.core.instant import require_aware
 from fivespot.core.linting.embedded import pitfalls
+from fivespot.core.linting.timing import timing_pitfalls
 from fivespot.core.provider.kinds import BY_KIND
 from fivespot.core.provider.prometheus import comparison_that_keeps_zero
 from fivespot.core.schedule import lint_schedule
@@ -77,6 +78,7 @@ def lint(fleet: Fleet, *, at: datetime | None = None) -> tuple[Finding, ...]:
         *_references(fleet),
         *_hosts(fleet),
         *_embedded(fleet),
+        *_timing(fleet, at),
         *_overrides(fleet),
         *_providers(fleet),
     ]
@@ -161,6 +163,11 @@ def _embedded(fleet: Fleet) -> Iterator[Finding]:
         for found in pitfalls(machine.view.spec) if machine.view.spec is not None else ():
             text = f"{found.effect}; {found.remedy}"
             yield _advice(machine.origin, f"ScheduledMachine {machine.key}", found.field, found.value, text)
+
+
+def _timing(fleet: Fleet, at: datetime | None) -> Iterator[Finding]:
+    for machine, field, value, text in timing_pitfalls(fleet, at):
+        yield _advice(machine.origin, f"ScheduledMachine {machine.key}", field, value, text)
 
 
 def _overrides(fleet: Fleet) -> Iterator[Finding]:

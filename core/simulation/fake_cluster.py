@@ -36,6 +36,7 @@ from fivespot.core.names import (
     APPLIED_TAINTS,
     CORDONED_BY,
     FINALIZER,
+    LEAVES_AT,
     NODE_CLUSTER_NAMESPACE,
     NODE_MACHINE,
     RECLAIM_HOLD,
@@ -172,6 +173,9 @@ class FakeCluster:
                 applied = taints_annotation(action.applied)
                 marked = {**annotations, APPLIED_TAINTS: applied}
                 self.node = attrs.evolve(self.node, taints=action.taints, annotations=marked)
+            case act.SetLeavesAt():
+                labels = _merged(self.node.labels, {LEAVES_AT: action.value})
+                self.node = attrs.evolve(self.node, labels=labels)
             case act.LabelNode():
                 value = AGENT_LABEL_VALUE if action.agent else None
                 self.node = attrs.evolve(self.node, labels=_merged(self.node.labels, {AGENT_LABEL: value}))

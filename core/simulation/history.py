@@ -36,6 +36,14 @@ class Change:
     verdict: str
 
 
+@attrs.frozen(kw_only=True)
+class GivenNotice:
+    """A Node got the taint of `spec.notice` at `at`, for the announced end `leaves_at`."""
+
+    at: datetime
+    leaves_at: datetime
+
+
 @attrs.frozen
 class Step:
     """A change of phase, as in Change, `delay` after its episode began."""
@@ -68,6 +76,7 @@ class History:
 
     begun: datetime
     turn: Turn
+    notices: list[GivenNotice] = attrs.field(factory=list, kw_only=True)
     _steps: list[Step] = attrs.field(factory=list)
     _repeats: _Habit | None = None
     _episodes: list[tuple[datetime, Episode]] = attrs.field(factory=list)

@@ -13,7 +13,7 @@ from fivespot.core.fleet import Fleet, Problem
 from fivespot.core.instant import format_instant, require_aware
 from fivespot.core.simulation.delays import Delays
 from fivespot.core.simulation.grouping import MachineGroup, group_machines
-from fivespot.core.simulation.history import Change, History
+from fivespot.core.simulation.history import Change, GivenNotice, History
 from fivespot.core.simulation.world import World
 
 _HOUR = timedelta(hours=1)
@@ -76,6 +76,11 @@ class MachineStory:
     def intervals(self) -> tuple[PhaseInterval, ...]:
         """The phases in order, without those of zero length."""
         return _phases(self.changes, self.end) if self._intervals is None else self._intervals
+
+    @property
+    def notices(self) -> tuple[GivenNotice, ...]:
+        """Each time that the Node got the taint of `spec.notice`."""
+        return tuple(self._history.notices) if self._history is not None else ()
 
     @property
     def hours_active(self) -> float:
@@ -220,6 +225,11 @@ def _answers(flips: Sequence[tuple[datetime, bool | None]], end: datetime) -> tu
     )
 
 
+def _notices_as_json(story: MachineStory) -> dict[str, Any]:
+    found = [{"at": format_instant(it.at), "leavesAt": format_instant(it.leaves_at)} for it in story.notices]
+    return {"notices": found} if found else {}
+
+
 def as_json(run: Run) -> Mapping[str, Any]:
     """Return the run as the JSON value that `5spot simulate --output json` prints; docs/simulate.schema.json describes it."""
     return {
@@ -241,6 +251,7 @@ def as_json(run: Run) -> Mapping[str, Any]:
                 ],
                 "hoursActive": round(story.hours_active, 4),
                 "transitions": story.transitions,
+                **_notices_as_json(story),
             }
             for story in run.machines
         ],

@@ -122,6 +122,10 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
             return None
         return Forecast(self._members[key[1]], now, back=True).change(logic, active)
 
+    def members(self, namespace: str) -> Members:
+        """Return the providers that a composite in this namespace can refer to."""
+        return self._members[namespace]
+
     def _in_namespace(self, namespace: str) -> Members:
         """Return the providers of a namespace, for the composites in it."""
 

@@ -7,11 +7,12 @@ phases change only as `may_follow` permits.
 
 import heapq
 from collections.abc import Iterable
-from datetime import datetime, timedelta
+from datetime import UTC, datetime, timedelta
 from typing import Any, Final
 
 import attrs
 
+from fivespot.core.api import reasons
 from fivespot.core.decision.actions import Create, Decision, Delete, Role
 from fivespot.core.decision.decide import decide
 from fivespot.core.decision.knowledge import Absent, Known, Present
@@ -21,10 +22,10 @@ from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
 from fivespot.core.errors import FivespotError
 from fivespot.core.fleet import Fleet
 from fivespot.core.instant import later
-from fivespot.core.names import OVERRIDE
+from fivespot.core.names import LEAVES_AT, OVERRIDE
 from fivespot.core.simulation.delays import Delays
 from fivespot.core.simulation.fake_cluster import FakeCluster, cluster_from_status
-from fivespot.core.simulation.history import History
+from fivespot.core.simulation.history import GivenNotice, History
 from fivespot.core.simulation.schedules import ProviderKey, Providers
 
 _AT_ONCE: Final = Delays(provision=timedelta(), join=timedelta(), remove=timedelta())
@@ -183,11 +184,13 @@ class World:
         answering, machine = self.providers[provider], place.fake.machine
         # An override, or a hold after a reclaim, ends independently of the provider's answers.
         settled = not (place.under_way or OVERRIDE in machine.metadata.annotations or machine.status.reclaim)
+        # A notice is timed from the end of a window, and the windows differ in length.
+        noticed = machine.spec is not None and machine.spec.notice is not None
         known = place.history.answered(
             self.now,
             place.fake,
             active=answering.status.active,
-            settled=settled,
+            settled=settled and not noticed,
             until=answering.wake_at if answering.schedule is not None else None,
         )
         if known is None:
@@ -230,6 +233,10 @@ class World:
     def _store(self, place: _Place, decision: Decision) -> None:
         before = place.fake.machine.status
         place.fake.machine = attrs.evolve(place.fake.machine, status=decision.status)
+        node = place.fake.node
+        if node is not None and any(event.reason == reasons.LEAVING_SOON for event in decision.events):
+            leaves_at = datetime.fromtimestamp(int(node.labels[LEAVES_AT]), UTC)
+            place.history.notices.append(GivenNotice(at=self.now, leaves_at=leaves_at))
         if decision.status.phase != before.phase:
             ready = next((c.reason for c in decision.status.conditions if c.type == "Ready"), "")
             cause = f"{ready}: {decision.status.message}"

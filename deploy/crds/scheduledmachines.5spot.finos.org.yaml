@@ -334,13 +334,30 @@ spec:
                 type: object
                 properties:
                   rejoinAfter:
-                    description: How long a reclaimed machine stays out of its cluster. Without it, only `5spot reclaim release` lets the machine join again.
+                    description: How long a reclaimed machine stays out of its cluster. Each repeated reclaim doubles this time, up to 24h. Without this field and `rejoin`, only `5spot reclaim release` lets the machine join again.
                     type: string
                     pattern: ^[0-9]{1,8}[smh]$
                     maxLength: 9
                     x-kubernetes-validations:
                     - rule: '!self.matches(''^[0-9]{1,8}[smh]$'') || duration(self) <= duration(''24h'')'
                       message: write a whole number and one of s, m, h, at most 24h, such as 90s, 5m or 2h
+                  rejoin:
+                    description: 'NextWindow: a reclaimed machine joins again when its provider turns active after at least an hour of being inactive.'
+                    type: string
+                    enum:
+                    - NextWindow
+                x-kubernetes-validations:
+                - rule: '!(has(self.rejoin) && has(self.rejoinAfter))'
+                  message: rejoin and rejoinAfter exclude each other; remove one of them
+                  fieldPath: .rejoin
+              notice:
+                description: This long before its announced end, the Node gets the taint 5spot.finos.org/leaving:NoSchedule. From its join, it has that end in the label 5spot.finos.org/leaves-at.
+                type: string
+                pattern: ^[0-9]{1,8}[smh]$
+                maxLength: 9
+                x-kubernetes-validations:
+                - rule: '!self.matches(''^[0-9]{1,8}[smh]$'') || duration(self) <= duration(''24h'')'
+                  message: write a whole number and one of s, m, h, at most 24h, such as 90s, 5m or 2h
               nodeTaints:
                 description: Taints that the Node has while the machine is in the cluster.
                 type: array
@@ -815,8 +832,23 @@ spec:
                         reason:
                           description: The reason in the request.
                           type: string
+                        repeats:
+                          description: How often `rejoinAfter` is doubled for this reclaim, because it followed others.
+                          type: integer
                   holdUntil:
                     description: When the machine may join again without a release.
+                    type: string
+                    pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    format: date-time
+                    maxLength: 35
+                  inactiveSince:
+                    description: 'For `rejoin: NextWindow`: since when the provider is inactive.'
+                    type: string
+                    pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    format: date-time
+                    maxLength: 35
+                  windowOpenedAt:
+                    description: 'For `rejoin: NextWindow`: when the window opened that ends the hold.'
                     type: string
                     pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                     format: date-time

@@ -122,4 +122,5 @@ def test_status_lists_the_reclaimed_machines(tmp_path: Path) -> None:
         *("default/desk-7", "out", "process-match: java", "2026-03-02T06:30:00Z", "2026-03-02T08:30:05Z"),
         "5spot reclaim release sm/desk-7 -n default",
     ]
+    assert "  next window  " in reclaim("status", tmp_path, held, reclaim={"rejoin": "NextWindow"}).ended.out
     assert reclaim("status", tmp_path, {}).ended.out == "No machine is reclaimed.\n"

@@ -123,3 +123,23 @@ def test_work_stops_while_the_management_cluster_refuses(fault, killed: bool) ->
             await here.end()
 
     run_virtually(story)
+
+
+def test_next_window_ends_a_hold_across_a_restart() -> None:
+    async def story(clock: VirtualClock) -> None:
+        async with lab(clock) as here:
+            await here.live()
+            await up(here, reclaim={"rejoin": "NextWindow"})
+            ask_for_the_host(here)
+            await here.until_phase("Disabled")
+            here.schedule(active=False)
+            await here.until(lambda: "inactiveSince" in here.status()["reclaim"])
+            await here.die()
+            await here.rest(3600)
+            here.schedule(active=True)
+            await here.live()
+            await here.until_phase("Active")
+            await here.end()
+            assert (here.created(CAPI), list(here.status()["reclaim"])) == (2, ["history"])
+
+    run_virtually(story)

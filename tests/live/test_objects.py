@@ -92,8 +92,12 @@ FULL_STATUS: Manifest = {
         "observedAt": INSTANT,
         "podsDeletedAt": INSTANT,
         "node": {"name": "desk-042", "uid": "u4"},
-        "history": [{"observedAt": INSTANT, "heldAt": INSTANT, "reason": "process-match: java"}],
+        "history": [
+            {"observedAt": INSTANT, "heldAt": INSTANT, "repeats": 1, "reason": "process-match: java"}
+        ],
         "holdUntil": INSTANT,
+        "inactiveSince": INSTANT,
+        "windowOpenedAt": INSTANT,
         "staleClearedFor": "u0",
     },
     "provisioning": {"startedAt": INSTANT, "attempt": 2, "replacing": "u0", "notBefore": INSTANT},

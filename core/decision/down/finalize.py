@@ -34,6 +34,7 @@ from fivespot.core.decision.ownership import reference
 from fivespot.core.decision.phase import Phase, State
 from fivespot.core.decision.plan import Plan, ask, best_effort, groups_of, required
 from fivespot.core.decision.records import reclaim_record
+from fivespot.core.decision.up.notice import withdraw_notice
 from fivespot.core.names import FINALIZER, ORPHAN
 
 
@@ -81,11 +82,15 @@ def release(context: ReconcileContext) -> Plan:
         undo.append(AnnotateMachine(target=reference(capi), annotations=marks))
     if node is not None and cordoned_by_us(node, context.mark):
         undo.append(Uncordon(node=node.name, resource_version=node.resource_version))
+    groups = groups_of(best_effort(*undo), drop_finalizer(context))
+    if node is not None and context.obs.failure is None and (withdrawal := withdraw_notice(node)):
+        # In a step of its own, because it changes the Node's resourceVersion.
+        groups = (required(*withdrawal),)
     return Plan(
         state=None,
         reason=reasons.MACHINE_DELETED,
         message=messages.DELETED_WITHOUT_MACHINE,
-        groups=groups_of(best_effort(*undo), drop_finalizer(context)),
+        groups=groups,
         clear=True,
     )
 

@@ -43,7 +43,7 @@ def keep_machine(
         reason=reason,
         message=message + _changed_spec(context, capi),
         groups=tuple([best_effort(action) for action in actions]),
-        events=events,
+        events=events + upkeep.events,
         reclaim=record,
         shutdown=cancelled_shutdown(context, capi),
         provisioning=None if ready or was_ready(context) else _provisioning_status(context, capi, node),
@@ -51,7 +51,7 @@ def keep_machine(
         node_ref=node_reference(context, node),
         machine_ready=("True" if ready else "False", reasons.MACHINE_READY if ready else reason, message),
         taints=upkeep.taints,
-        wakes=wakes,
+        wakes=wakes + upkeep.wakes,
     )
 
 

@@ -4,6 +4,7 @@ All functions return only the differences between wanted and observed state. Dur
 """
 
 from collections.abc import Mapping
+from datetime import datetime
 
 import attrs
 
@@ -16,6 +17,7 @@ from fivespot.core.decision import messages
 from fivespot.core.decision.actions import (
     Action,
     AnnotateMachine,
+    Event,
     LabelMachine,
     SetTaints,
     Uncordon,
@@ -31,6 +33,7 @@ from fivespot.core.decision.ownership import reference
 from fivespot.core.decision.plan import ConditionState, Taints
 from fivespot.core.decision.provider_errors import failure_of
 from fivespot.core.decision.up.node_agent import set_up_agent
+from fivespot.core.decision.up.notice import Notice, label_actions, notice_events, notice_of, notice_taints
 from fivespot.core.decision.up.taints import TaintPlan, applied_taints, plan_taints
 from fivespot.core.names import (
     APPLIED_TAINTS,
@@ -64,19 +67,22 @@ def _changed(wanted: Mapping[str, str], found: Mapping[str, str], recorded: str)
 
 @attrs.frozen(kw_only=True)
 class NodeUpkeep:
-    """The changes to a Node, and what status reports about its taints."""
+    """The changes to a Node, what status and Events report about its taints, and when these change."""
 
     actions: tuple[Action, ...]
     taints: Taints | None
+    events: tuple[Event, ...] = ()
+    wakes: tuple[datetime, ...] = ()
 
 
 def node_upkeep(context: ReconcileContext, node: NodeView | None, capi: CapiMachineView) -> NodeUpkeep:
-    """Return the changes that keep a Node's cordon, taints and agent up to date."""
+    """Return the changes that keep a Node's cordon, taints, notice and agent up to date."""
     if node is None:
         return NodeUpkeep(actions=(), taints=_taints_without_node(context))
     found: list[Action] = []
     recorded = applied_taints(node.annotations)
-    plan = _taint_plan(context, node, recorded)
+    notice = notice_of(context)
+    plan = _taint_plan(context, node, recorded, notice)
     if context.paused_by is None:
         if not node.provider_id and failure_of(context, capi):
             pass  # `stray_nodes.py` cordons it
@@ -86,10 +92,17 @@ def node_upkeep(context: ReconcileContext, node: NodeView | None, capi: CapiMach
         elif cordoned_by_us(node, context.mark):
             # The machine is wanted again, or was adopted. Remove the cordon only if it is ours.
             found.append(Uncordon(node=node.name, resource_version=node.resource_version))
+        if context.machine.spec is not None:
+            found.extend(label_actions(notice, node))
         found.extend(set_up_agent(context, node))
     if context.stale is not None:
         found.extend(clear_stale(context, node, capi, context.stale))
-    return NodeUpkeep(actions=tuple(found), taints=_taints_status(context, recorded, plan))
+    return NodeUpkeep(
+        actions=tuple(found),
+        taints=_taints_status(context, recorded, plan),
+        events=notice_events(context, notice, node, recorded),
+        wakes=(notice.taint_at,) if notice is not None and notice.taint_at is not None else (),
+    )
 
 
 def _set_taints(node: NodeView, plan: TaintPlan) -> SetTaints:
@@ -101,12 +114,17 @@ def _set_taints(node: NodeView, plan: TaintPlan) -> SetTaints:
 # Taints
 
 
-def _taint_plan(context: ReconcileContext, node: NodeView, recorded: tuple[Taint, ...]) -> TaintPlan | None:
+def _taint_plan(
+    context: ReconcileContext, node: NodeView, recorded: tuple[Taint, ...], notice: Notice | None
+) -> TaintPlan | None:
     """Return None if no taint is wanted, and none is recorded as ours."""
     spec = context.machine.spec
-    if spec is None or not (spec.node_taints or APPLIED_TAINTS in node.annotations):
+    if spec is None:
         return None
-    return plan_taints(spec.node_taints, node.taints, recorded)
+    wanted = spec.node_taints + notice_taints(notice, context.now)
+    if not wanted and APPLIED_TAINTS not in node.annotations:
+        return None
+    return plan_taints(wanted, node.taints, recorded)
 
 
 def _taints_without_node(context: ReconcileContext) -> Taints | None:

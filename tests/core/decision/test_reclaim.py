@@ -9,6 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from fivespot.core.api.scheduled_machine import (
+    LastJoin,
     Manner,
     Reclaim,
     ReclaimedNode,
@@ -171,11 +172,33 @@ def test_request_counts_once_reclaim_is_enabled() -> None:
 
 # Stale requests
 
+_LAST_NODE = up().machine.status.last_node
+_LAST_JOIN = LastJoin(started_at=BORN - 24 * HOUR, joined_at=BORN - 24 * HOUR)
 _OLD = node(annotations=requested(format_instant(BORN - SECOND)))
 
 
 def _new(seen: Present[NodeView]) -> Observation:
-    return standing(machine(**_OPEN), node=seen)
+    """Return a new Machine that finds the Node of the previous one."""
+    return with_status(standing(machine(**_OPEN), node=seen), last_node=_LAST_NODE, last_join=_LAST_JOIN)
+
+
+@pytest.mark.parametrize(
+    "status",
+    [
+        pytest.param({}, id="no status"),
+        pytest.param({"last_node": _LAST_NODE}, id="restored before its Machine"),
+        pytest.param(
+            {"last_node": attrs.evolve(_LAST_NODE, uid="yesterday"), "last_join": _LAST_JOIN},
+            id="status of before the join",
+        ),
+    ],
+)
+@pytest.mark.parametrize("paused", [False, True])
+def test_request_made_during_a_restore_or_move_counts(status: dict[str, Any], paused: bool) -> None:
+    obs = with_status(standing(machine(**_OPEN), node=_OLD, cluster=cluster(paused=paused)), **status)
+    # The controller may reach the child cluster only after it has written a status.
+    late = attrs.evolve(at_rest(attrs.evolve(obs, node=UNREACHABLE)), node=_OLD)
+    assert look(obs).status.phase == look(late).status.phase == "EmergencyRemove"
 
 
 def test_stale_request_is_recorded_and_then_removed() -> None:
@@ -226,7 +249,7 @@ def test_stale_request_is_removed_during_a_removal() -> None:
 
 
 def test_stale_request_of_an_unreadable_machine_is_found() -> None:
-    obs = with_status(_asked(node=_OLD, capi_machine=UNREADABLE), node_ref=None)
+    obs = with_status(_asked(node=_OLD, capi_machine=UNREADABLE), node_ref=None, last_join=_LAST_JOIN)
     assert look(obs).status.reclaim is None
     assert look(attrs.evolve(obs, node=_ASKED)).status.reclaim is not None
 

@@ -322,8 +322,18 @@ for _field in ("version", "failureDomain"):
 _accepts("priority", "spec.priority", 0, 255, 50, 50.0, None)
 _refuses("priority that is none", "spec.priority", -1, 256, 50.5, "50", True, 2**63, 1e30)
 
+# reclaim.rejoin
+_accepts("rejoin", "spec.reclaim.rejoin", "NextWindow", None)
+_refuses("rejoin that is none", "spec.reclaim.rejoin", "", "nextWindow", "1h", True)
+_refuses("rejoin beside rejoinAfter", "spec.reclaim", {"rejoin": "NextWindow", "rejoinAfter": "1h"})
+
 # Durations
-for _field in ("spec.gracefulShutdownTimeout", "spec.nodeDrainTimeout", "spec.reclaim.rejoinAfter"):
+for _field in (
+    "spec.gracefulShutdownTimeout",
+    "spec.nodeDrainTimeout",
+    "spec.reclaim.rejoinAfter",
+    "spec.notice",
+):
     _accepts(f"{_field}", _field, "0s", "0h", "5m", "86400s", "1440m", "24h", "005m", "00000024h", None)
     _refuses(
         f"{_field} that is none",

@@ -32,6 +32,7 @@ from fivespot.core.names import (
     APPLIED_TAINTS,
     CORDONED_BY,
     FIELD_MANAGER,
+    LEAVES_AT,
     RECLAIM_REQUESTED,
     RECLAIM_REQUESTED_AT,
     SYSTEM_NAMESPACE,
@@ -60,6 +61,9 @@ class ChildWrites:
                 await self._patch_node(action.node, patch, FIELD_MANAGER)
             case act.SetTaints():
                 await self._set_taints(action)
+            case act.SetLeavesAt():
+                patch = {"metadata": {"uid": action.uid, "labels": {LEAVES_AT: action.value}}}
+                await self._patch_node(action.node, patch, FIELD_MANAGER)
             case act.EvictPod():
                 await self._evict(action, outcome)
             case act.DeletePod():

@@ -1,0 +1,111 @@
+"""`spec.notice`: a label on the Node says when it leaves, and a taint keeps new pods away shortly before.
+
+Both only report the announced end. They have no influence on when the machine leaves (ADR/0043).
+"""
+
+from collections.abc import Sequence
+from datetime import datetime, timedelta
+from typing import Final
+
+import attrs
+
+from fivespot.core.api import reasons
+from fivespot.core.api.scheduled_machine import Decider, NodeTaint, Taint, TaintEffect
+from fivespot.core.decision import messages
+from fivespot.core.decision.actions import Action, Event, SetLeavesAt, SetTaints, Severity
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.observation import NodeView
+from fivespot.core.decision.up.taints import applied_taints
+from fivespot.core.instant import format_instant, later
+from fivespot.core.names import LEAVES_AT, LEAVING_TAINT
+
+_TAINT: Final = NodeTaint(key=LEAVING_TAINT, effect=TaintEffect.NO_SCHEDULE)
+
+
+@attrs.frozen(kw_only=True)
+class Notice:
+    """The announced end of a machine's time in its cluster.
+
+    Attributes:
+        leaves_at: the instant in the label; None if no end is announced.
+        taint_at: when the Node gets the taint; None if the machine is not expected to leave.
+    """
+
+    leaves_at: datetime | None = None
+    taint_at: datetime | None = None
+
+
+def notice_of(context: ReconcileContext) -> Notice | None:
+    """Return the notice of a wanted machine with `spec.notice`; None for all others."""
+    spec, target = context.machine.spec, context.target
+    if spec is None or spec.notice is None or not target.up:
+        return None
+    end = change = _announced_change(context)
+    if target.decider is Decider.OVERRIDE:
+        if target.until is None:
+            return Notice()
+        if context.schedule.active:
+            end = max(change, target.until) if change is not None else None
+        elif change is not None and context.now < change <= target.until:
+            # A window opens before the override ends. The provider announces the end of that window only then.
+            return Notice(leaves_at=target.until)
+        else:
+            end = target.until
+    if end is None:
+        return Notice()
+    return Notice(leaves_at=end, taint_at=later(end, -timedelta(seconds=spec.notice.seconds)))
+
+
+def _announced_change(context: ReconcileContext) -> datetime | None:
+    """Return when the answer that counts will change. While the provider cannot be read, its last announcement counts."""
+    verdict, active = context.verdict, context.schedule.active
+    if verdict.active is not active:
+        return context.status.next_cleanup if active else context.status.next_activation
+    due, last = verdict.next_transition, verdict.last_transition
+    # A provider may keep the `nextTransitionTime` of a change that has happened.
+    return None if due is not None and last is not None and last >= due else due
+
+
+def notice_taints(notice: Notice | None, now: datetime) -> tuple[NodeTaint, ...]:
+    """Return the taints that the Node needs beside `spec.nodeTaints`."""
+    return (_TAINT,) if notice is not None and notice.taint_at is not None and now >= notice.taint_at else ()
+
+
+def label_actions(notice: Notice | None, node: NodeView) -> tuple[SetLeavesAt, ...]:
+    """Return the action that makes the Node's label agree with the notice, if it does not."""
+    end = notice.leaves_at if notice is not None else None
+    # A label value cannot begin with a minus.
+    value = str(max(0, int(end.timestamp()))) if end is not None else None
+    if node.labels.get(LEAVES_AT) == value:
+        return ()
+    return (SetLeavesAt(node=node.name, uid=node.uid, value=value),)
+
+
+def notice_events(
+    context: ReconcileContext, notice: Notice | None, node: NodeView, recorded: Sequence[Taint]
+) -> tuple[Event, ...]:
+    """Return an Event if the Node has got the taint since status was written. `recorded` are our taints on the Node."""
+    if notice is None or notice.leaves_at is None:
+        return ()
+    if not _has_taint(recorded) or _has_taint(context.status.applied_node_taints):
+        return ()
+    text = messages.leaving_soon(node.name, format_instant(notice.leaves_at))
+    return (Event(severity=Severity.NORMAL, reason=reasons.LEAVING_SOON, message=text),)
+
+
+def withdraw_notice(node: NodeView) -> tuple[Action, ...]:
+    """Return the next action that removes taint and label from a Node which stays without 5-Spot; none if it has neither."""
+    recorded = applied_taints(node.annotations)
+    if not _has_taint(recorded):
+        return label_actions(None, node)
+    untaint = SetTaints(
+        node=node.name,
+        resource_version=node.resource_version,
+        taints=tuple(taint for taint in node.taints if taint.key != LEAVING_TAINT),
+        applied=tuple(taint for taint in recorded if taint.key != LEAVING_TAINT),
+    )
+    return (untaint,)
+
+
+def _has_taint(taints: Sequence[Taint]) -> bool:
+    return any(taint.key == LEAVING_TAINT for taint in taints)

@@ -1,0 +1,123 @@
+"""Holds that end by themselves: at the next window, or after a time that backs off."""
+
+from datetime import timedelta
+from typing import Any
+
+import attrs
+import pytest
+
+from fivespot.core.api.scheduled_machine import Reclaim, ReclaimState, ScheduledMachineStatus
+from fivespot.core.decision import reclaim as reclaims
+from fivespot.core.decision.observation import Observation
+from fivespot.core.instant import format_instant
+from fivespot.core.names import RECLAIM_HOLD
+from tests.core.decision.observations import (
+    HOUR,
+    NOW,
+    UNREADABLE,
+    actions,
+    at_rest,
+    down,
+    kinds,
+    look,
+    machine,
+    provider,
+    told,
+    with_meta,
+    with_status,
+)
+
+_MINUTE = timedelta(minutes=1)
+_ON, _OFF = provider(), provider(active=False)
+_EDITED = provider(active=False, generation=2, observedGeneration=1)
+_BEGUN = Reclaim(state=ReclaimState.IN_PROGRESS, observed_at=NOW, reason="java")
+
+
+def _since(minute: int, *, active: bool) -> Any:
+    return provider(active, lastTransitionTime=format_instant(NOW + minute * _MINUTE))
+
+
+def _held(record: Reclaim = _BEGUN, **policy: str) -> Observation:
+    view = machine(ScheduledMachineStatus(reclaim=record), reclaim=policy or {"rejoin": "NextWindow"})
+    return at_rest(down(view, provider=_ON))
+
+
+def _after(obs: Observation, answers: dict[int, Any]) -> Observation:
+    """Let the provider answer at these minutes. Only the stored object is carried over, as in a restart."""
+    for minute, answer in answers.items():
+        obs = at_rest(attrs.evolve(obs, provider=answer), NOW + minute * _MINUTE)
+    return obs
+
+
+def _copy(obs: Observation) -> dict[str, str]:
+    return {RECLAIM_HOLD: actions(look(obs))[0].text}
+
+
+def _restored(obs: Observation, **policy: str) -> Observation:
+    return down(machine(annotations=_copy(obs), reclaim=policy))
+
+
+@pytest.mark.parametrize(
+    ("answers", "joins"),
+    [
+        pytest.param({600: _ON}, False, id="same window"),
+        pytest.param({10: _OFF, 70: _ON}, True, id="an hour"),
+        pytest.param({10: _OFF, 69: _ON, 600: _ON}, False, id="less"),
+        pytest.param({10: _OFF, 50: _ON, 90: _OFF, 130: _ON}, False, id="two short gaps"),
+        pytest.param({10: UNREADABLE, 600: _ON}, False, id="unreadable is not inactive"),
+        pytest.param({10: _OFF, 20: UNREADABLE, 600: _ON}, False, id="unreadable within the hour"),
+        pytest.param({10: _OFF, 600: UNREADABLE}, False, id="unreadable is not active"),
+        pytest.param({10: _OFF, 500: UNREADABLE, 600: _ON}, True, id="unreadable after the hour"),
+        pytest.param({10: _OFF, 20: _EDITED, 70: _ON}, True, id="edited"),
+        pytest.param({590: _since(10, active=False), 600: _ON}, True, id="down at the closing"),
+        pytest.param({10: _OFF, 600: _since(20, active=True)}, False, id="down during a short gap"),
+        pytest.param({10: _since(-600, active=False), 20: _ON}, False, id="time is never updated"),
+    ],
+)
+def test_hold_ends_at_an_opening_after_an_inactive_hour(answers: dict[int, Any], joins: bool) -> None:
+    obs = _after(_held(), answers)
+    assert reclaims.held(obs.machine.status.reclaim) is not joins
+    assert ("Create machine" in kinds(look(obs, NOW + max(answers) * _MINUTE))) is joins
+
+
+def test_window_releases_nothing_once_rejoin_is_removed() -> None:
+    obs = told(_after(_held(), {10: _OFF}), reclaim={})
+    assert reclaims.held(_after(obs, {600: _ON}).machine.status.reclaim)
+
+
+def test_restored_hold_waits_for_a_whole_new_gap() -> None:
+    obs = _after(_restored(_held(), rejoin="NextWindow"), {600: _since(600, active=True)})
+    assert (obs.machine.status.phase, kinds(look(obs, NOW + 10 * HOUR))) == ("Disabled", [])
+    (removal,) = actions(look(_after(obs, {660: _OFF, 720: _ON}), NOW + 12 * HOUR))
+    assert removal.text is None
+
+
+def test_copy_does_not_bring_a_released_hold_back() -> None:
+    obs = with_meta(_after(_held(), {10: _OFF, 70: _ON}), annotations=_copy(_held()))
+    made = look(obs, NOW + 2 * HOUR)
+    assert (made.status.reclaim.state, kinds(made)) == (None, ["CopyHold"])
+
+
+@pytest.mark.parametrize(
+    ("after", "lent", "holds"),
+    [
+        ("10m", [5, 59, 60, 5, 0], [10, 20, 40, 10, 20]),
+        ("8h", [5] * 13, [480, 960] + [1440] * 11),
+        ("0s", [5] * 3, [0, 2, 4]),
+    ],
+)
+def test_repeated_reclaims_double_the_hold(after: str, lent: list[int], holds: list[int]) -> None:
+    """`lent` has the minutes from the end of each hold to the next reclaim."""
+    obs, now, history, found = down(machine(reclaim={"rejoinAfter": after})), NOW, (), []
+    for minutes in lent:
+        begun = attrs.evolve(_BEGUN, observed_at=now, history=history)
+        record = look(with_status(obs, reclaim=begun), now).status.reclaim
+        found.append((record.hold_until - now) / _MINUTE)
+        now, history = record.hold_until + minutes * _MINUTE, record.history
+    assert found == holds
+
+
+def test_restored_hold_keeps_its_back_off() -> None:
+    held = _held(reclaims.hold(_BEGUN, NOW, None, repeats=2), rejoinAfter="1h")
+    obs = _after(_restored(held, rejoinAfter="1h"), {90: _ON})
+    assert obs.machine.status.reclaim.hold_until == NOW + 4 * HOUR
