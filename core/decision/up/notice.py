@@ -16,6 +16,7 @@ from fivespot.core.decision.actions import Action, Event, SetLeavesAt, SetTaints
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.up.taints import applied_taints
+from fivespot.core.decision.verdict import announced_end
 from fivespot.core.instant import format_instant, later
 from fivespot.core.names import LEAVES_AT, LEAVING_TAINT
 
@@ -40,13 +41,13 @@ def notice_of(context: ReconcileContext) -> Notice | None:
     spec, target = context.machine.spec, context.target
     if spec is None or spec.notice is None or not target.up:
         return None
-    end = change = _announced_change(context)
+    end = announced_end(context.verdict, context.status)
     if target.decider is Decider.OVERRIDE:
         if target.until is None:
             return Notice()
         if context.schedule.active:
-            end = max(change, target.until) if change is not None else None
-        elif change is not None and context.now < change <= target.until:
+            end = max(end, target.until) if end is not None else None
+        elif _opens_by(context, target.until):
             # A window opens before the override ends. The provider announces the end of that window only then.
             return Notice(leaves_at=target.until)
         else:
@@ -56,14 +57,9 @@ def notice_of(context: ReconcileContext) -> Notice | None:
     return Notice(leaves_at=end, taint_at=later(end, -timedelta(seconds=spec.notice.seconds)))
 
 
-def _announced_change(context: ReconcileContext) -> datetime | None:
-    """Return when the answer that counts will change. While the provider cannot be read, its last announcement counts."""
-    verdict, active = context.verdict, context.schedule.active
-    if verdict.active is not active:
-        return context.status.next_cleanup if active else context.status.next_activation
-    due, last = verdict.next_transition, verdict.last_transition
-    # A provider may keep the `nextTransitionTime` of a change that has happened.
-    return None if due is not None and last is not None and last >= due else due
+def _opens_by(context: ReconcileContext, at: datetime) -> bool:
+    opens = context.verdict.next_transition if context.verdict.active is False else None
+    return opens is not None and context.now < opens <= at
 
 
 def notice_taints(notice: Notice | None, now: datetime) -> tuple[NodeTaint, ...]:
