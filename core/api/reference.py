@@ -29,7 +29,7 @@ subresource. 5-Spot reads only these fields:
 | `status.active` | required | boolean: whether machines that refer to this provider should be in their cluster now |
 | `status.conditions[type=Ready].status` | recommended | if it exists and is not `True`, `active` is ignored |
 | `status.observedGeneration` | recommended | if it is lower than `metadata.generation`, `active` is stale and is ignored |
-| `status.lastTransitionTime`, `status.nextTransitionTime` | recommended | shown to people |
+| `status.lastTransitionTime`, `status.nextTransitionTime` | recommended | shown to people; a host that is still lent 5 minutes after the announced end is reported |
 
 While a machine's provider has no valid answer, the last valid answer counts. The providers of 5-Spot publish:
 """
