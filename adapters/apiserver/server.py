@@ -18,6 +18,17 @@ from fivespot.adapters.apiserver.world import Target
 from fivespot.adapters.apiserver.writing import create
 
 
+class _Web(web.Server):
+    """Resets a connection whose handshake ends after the server has stopped."""
+
+    stopped = False
+
+    def connection_made(self, handler: web.RequestHandler, transport: asyncio.Transport) -> None:
+        super().connection_made(handler, transport)
+        if self.stopped:
+            reset(transport)
+
+
 class ApiServer(RequestHandler):
     """An API server on a free port of 127.0.0.1.
 
@@ -37,6 +48,7 @@ class ApiServer(RequestHandler):
         if tls:
             self._authority, self._tls = tls_server()
         self._listener: asyncio.Server | None = None
+        self._web: _Web
         self._port = 0
         for name in ("default", "kube-system", "kube-public", "kube-node-lease"):
             self.create("v1", "namespaces", {"metadata": {"name": name}})
@@ -57,7 +69,7 @@ class ApiServer(RequestHandler):
 
     async def start(self) -> None:
         """Start listening. After a stop, use the same port again."""
-        self._web = web.Server(self._handle, access_log=None, handler_cancellation=True)
+        self._web = _Web(self._handle, access_log=None, handler_cancellation=True)
         loop = asyncio.get_running_loop()
         self._listener = await loop.create_server(self._web, "127.0.0.1", self._port, ssl=self._tls)
         self._port = self._listener.sockets[0].getsockname()[1]
@@ -67,6 +79,7 @@ class ApiServer(RequestHandler):
         """Refuse new connections and reset the open ones, as if the process had died. The data stays."""
         if self._listener is None:
             return
+        self._web.stopped = True
         self._listener.close()
         self._listener = None
         for connection in list(self._web.connections):

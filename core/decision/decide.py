@@ -21,7 +21,7 @@ from fivespot.core.decision.actions import (
 )
 from fivespot.core.decision.context import ReconcileContext, context_of
 from fivespot.core.decision.down.finalize import is_orphaned
-from fivespot.core.decision.down.removal import plan_down
+from fivespot.core.decision.down.removal import plan_down, reclaim_without_machine
 from fivespot.core.decision.hold_copy import copy_hold, restored_hold
 from fivespot.core.decision.knowledge import Absent, Present
 from fivespot.core.decision.leftovers.stray_nodes import with_stray_nodes_cordoned
@@ -78,6 +78,8 @@ def decide(observation: Observation, now: datetime, policy: Policy = DEFAULT_POL
             return Decision(status=attrs.evolve(status, reclaim=hold))
         if observation.failure is None:
             return Decision(status=status, groups=(best_effort(copy),))
+    if (begun := reclaim_without_machine(context)) is not None:
+        return begun
     plan = plan_up(context) if context.target.up else plan_down(context)
     if not is_orphaned(context):
         plan = with_stray_nodes_cordoned(context, plan)

@@ -71,7 +71,8 @@ class Memory:
             self.owner_waits_since, self.stops_work, self.pods_stopped_at = None, False, None
             return None
         if self.owner_waits_since is None:
-            self.owner_waits_since = now
+            # The back-off of a graceful drain must not keep the owner waiting.
+            self.owner_waits_since, self.drain = now, attrs.evolve(self.drain, returning=())
         self.stops_work = now >= (until := self.owner_waits_since + HEAD_START)
         return None if self.stops_work else until
 

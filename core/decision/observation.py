@@ -148,6 +148,7 @@ class HostAccess:
         addressed: whether there is an address, or a job that provisions without one.
     """
 
+    address: str = ""
     ssh_key: str = ""
     pooled: bool = False
     addressed: bool = False
@@ -281,6 +282,7 @@ class StepKind(Enum):
     DELETE = "delete"
     EVICT = "evict"
     AGENT = AGENT_STEP
+    COPY_HOLD = "copy the hold"
     OTHER = ""
 
 

@@ -33,7 +33,7 @@ def step_of(action: act.Action) -> tuple[StepKind, str]:  # noqa: C901 - a table
         case act.ClearReclaimRequest():
             text = f"clear the reclaim request on Node {action.node.name}"
         case act.CopyHold():
-            text = f"update the annotation {RECLAIM_HOLD}"
+            return StepKind.COPY_HOLD, f"update the annotation {RECLAIM_HOLD}"
         case act.UnblockDeletion() | act.AdoptOwner() | act.AnnotateMachine() | act.LabelMachine():
             text = f"update {action.target.kind} {action.target.name}"
     return StepKind.OTHER, text

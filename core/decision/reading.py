@@ -339,6 +339,7 @@ def read_dependent(document: Mapping[str, Any]) -> DependentView:
 def read_access(spec: Mapping[str, Any]) -> HostAccess:
     """Read the spec of a RemoteMachine."""
     return HostAccess(
+        address=_text(spec, "address"),
         ssh_key=_text(part(spec, "sshKeyRef"), "name"),
         pooled=bool(spec.get("pool")),
         addressed=bool(spec.get("address")) or spec.get("provisionJob") is not None,

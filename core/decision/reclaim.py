@@ -85,6 +85,12 @@ def _had_earlier_machine(status: ScheduledMachineStatus, node_uid: str) -> bool:
     return joined_before and status.last_node is not None and status.last_node.uid == node_uid
 
 
+def may_be_handled(request: Request, stored: Reclaim | None) -> bool:
+    """Whether a request may be that of the last reclaim, which could not be removed from its Node."""
+    held_at = stored.history[-1].held_at if stored is not None and stored.history else None
+    return held_at is not None and (_asked_at(request) or held_at) <= held_at
+
+
 def _asked_at(request: Request) -> datetime | None:
     try:
         return parse_instant(request.requested_at or "")

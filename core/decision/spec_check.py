@@ -60,7 +60,7 @@ def current_check(obs: Observation, capi: CapiMachineView | None) -> SpecCheck |
     """Return the new `status.specCheck`. It has no reason until the present spec is checked."""
     machine, status = obs.machine, obs.machine.status
     check = status.spec_check
-    if machine.spec is None or (check is None and obs.spec_check is None):
+    if (check is None and obs.spec_check is None) or (check is not None and machine.spec is None):
         return check
     if check is None:
         # The controller writes the field with its first status, so this status is from a release without it.
@@ -68,6 +68,8 @@ def current_check(obs: Observation, capi: CapiMachineView | None) -> SpecCheck |
             None,
             machine.metadata.generation,
         )
+        if inherited and machine.spec is None:
+            return None  # an invalid spec has no digest yet
         check = SpecCheck(digest=machine.digest, lenient=inherited or None)
     elif check.digest != machine.digest:
         check = SpecCheck(digest=machine.digest)

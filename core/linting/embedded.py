@@ -41,6 +41,13 @@ def pitfalls(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
     if infrastructure.kind == "RemoteMachine" and not infrastructure.spec.get("pool"):
         yield from _login(spec)
         yield from _clean_up(spec)
+    elif infrastructure.kind == "RemoteMachine" and (spec.kill_if_commands or spec.reclaim is not None):
+        yield Pitfall(
+            f"{_HOST}.pool",
+            infrastructure.spec["pool"],
+            "a reclaimed host returns to its pool, and another machine of this pool may lend it again at once",
+            "name the host by its address",
+        )
 
 
 def _versions(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:

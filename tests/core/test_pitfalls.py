@@ -33,6 +33,7 @@ ROWS: list[tuple[dict[str, Any], list[str]]] = [
     ({**KUBEADM, HOST: {"pool": "desks"}}, []),
     ({"spec.bootstrapSpec.kind": "KubeadmConfig"}, ["spec.version", OLD_COMMANDS]),
     ({"spec.bootstrapSpec.kind": "RKE2Config"}, ["spec.version", OLD_COMMANDS]),
+    ({HOST: {"pool": "desks"}, "spec.reclaim": {}}, [f"{HOST}.pool"]),
     ({KIND: "Metal3Machine"}, [KIND]),
     ({KIND: "TinkerbellMachine"}, [KIND, "spec.version"]),
 ]

@@ -70,9 +70,13 @@ def test_machines_are_created_before_most_statuses_are_written() -> None:
             for name in names:
                 here.add_machine(name)
             await here.until(lambda: all(here.phase(name) == "Inactive" for name in names))
+            await here.until(lambda: all(here.condition("SpecAccepted", name) for name in names))
+            before = len(here.management.writes)
             here.schedule(active=True)
             await here.until(lambda: here.created(CAPI) == len(names))
-            assert sum(here.phase(name) == "Pending" for name in names) < len(names) / 2
+            written = [entry.asked.resource for entry in here.management.writes[before:]]
+            last = max(index for index, resource in enumerate(written) if resource == "machines")
+            assert written[:last].count("scheduledmachines") < len(names) / 2
             await here.until(lambda: all(here.phase(name) == "Pending" for name in names))
 
     run(scenario())

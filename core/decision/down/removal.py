@@ -14,14 +14,15 @@ from fivespot.core.api import reasons
 from fivespot.core.api.scheduled_machine import Decider, Manner, Reclaim, Shutdown
 from fivespot.core.decision import messages
 from fivespot.core.decision import reclaim as reclaims
-from fivespot.core.decision.actions import Event, Severity
+from fivespot.core.decision.actions import Decision, Event, Severity
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.down.common import cordon, leaving, overdue, waiting_message, without_drain
 from fivespot.core.decision.down.emergency import urgent
 from fivespot.core.decision.down.finalize import finish, is_orphaned, release
 from fivespot.core.decision.down.graceful import graceful
 from fivespot.core.decision.drain import has_to_go, unstoppable_pods
-from fivespot.core.decision.knowledge import Present, Unknown, value_of
+from fivespot.core.decision.knowledge import Present, Unknown, gone, value_of
+from fivespot.core.decision.leftovers import orphaned_node
 from fivespot.core.decision.leftovers.stale_request import clear_stale, stale_request
 from fivespot.core.decision.observation import Slot
 from fivespot.core.decision.plan import Plan, best_effort, groups_of
@@ -48,6 +49,31 @@ def plan_down(context: ReconcileContext) -> Plan:
     if wanted.manner is Manner.GRACEFUL:
         return _without_stale_request(context, graceful(context, wanted))
     return urgent(context, wanted) if context.facts.requested is None else _store_removal(context, wanted)
+
+
+def reclaim_without_machine(context: ReconcileContext) -> Decision | None:
+    """Store a request that is first seen after the Machine has gone. Otherwise it would be deleted with its Node.
+
+    Between two windows such a request begins no hold: the host is not lent then.
+    """
+    node, status = value_of(context.obs.last_node), context.status
+    request = reclaims.request_on(node)
+    if node is None or request is None or not gone(context.capi) or not reclaims.is_awaited(context.machine):
+        return None
+    lent = context.target.up or status.machine_ref is not None
+    ours = orphaned_node.is_ours(context, node) and orphaned_node.is_wanted_back(context, node)
+    if (
+        not lent
+        or not ours
+        or context.machine.metadata.deleting
+        or reclaims.may_be_handled(request, status.reclaim)
+    ):
+        return None
+    record = reclaims.begin(request, status.reclaim, node, context.now)
+    return Decision(
+        status=attrs.evolve(status, reclaim=record),
+        events=_reclaim_events(record, context.policy.rapid_reclaim_window),
+    )
 
 
 def _without_stale_request(context: ReconcileContext, plan: Plan) -> Plan:

@@ -55,7 +55,6 @@ def _unblock(context: ReconcileContext, plan: Plan, host: DependentView, access:
         others = tuple(name for name in host.metadata.finalizers if name != K0SMOTRON_FINALIZER)
         action = attrs.evolve(action, finalizers=others)
     elif (key := _wanted_key(context, access)) and key != access.ssh_key:
-        # The address stays: the clean-up has to reach the host that may have been changed.
         action = attrs.evolve(action, ssh_key=key)
     else:
         return plan
@@ -81,12 +80,14 @@ def _never_provisioned(context: ReconcileContext, host: DependentView, access: H
 
 
 def _wanted_key(context: ReconcileContext, access: HostAccess) -> str:
-    """Return the SSH Secret that the user names now, in the pool or in the spec; empty if there is none."""
-    if access.pooled:
-        pooled = value_of(context.obs.pooled_host)
-        return pooled.ssh_key if pooled is not None else ""
-    spec = context.machine.spec
-    return read_access(spec.infrastructure_spec.spec).ssh_key if spec is not None else ""
+    """Return the SSH Secret that the user names now for the same address, in the pool or in the spec; empty for none.
+
+    If the address was wrong, too, a working key would let k0smotron reset somebody else's host.
+    """
+    spec, wanted = context.machine.spec, value_of(context.obs.pooled_host)
+    if not access.pooled and spec is not None:
+        wanted = read_access(spec.infrastructure_spec.spec)
+    return wanted.ssh_key if wanted is not None and wanted.address == access.address else ""
 
 
 def _advice(context: ReconcileContext) -> str:

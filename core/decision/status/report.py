@@ -57,7 +57,11 @@ class Report:
 def report(context: ReconcileContext, plan: Plan) -> Report:
     """Return the new status. Fields whose source could not be read stay as stored."""
     failed_until = None
-    if context.obs.failure is not None and not context.obs.failure.of_agent:
+    # The machine itself is as it should be after these failures. The log has them, and they are retried.
+    if context.obs.failure is not None and context.obs.failure.kind not in (
+        StepKind.AGENT,
+        StepKind.COPY_HOLD,
+    ):
         plan, failed_until = _overlay_failure(context, plan, context.obs.failure)
     stored = context.status
     phase = phase_of(context.goal, plan.state, stored.phase)

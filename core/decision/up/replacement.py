@@ -69,7 +69,9 @@ def replace_failed(context: ReconcileContext, capi: CapiMachineView) -> Plan | N
 
 
 def _may_have_joined(context: ReconcileContext, capi: CapiMachineView) -> bool:
-    if not capi.provider_id and not capi.node_name and failure_of(context, capi):
+    created = capi.metadata.created_at or context.now
+    stalled = context.now >= later(created, context.policy.stalled_after)
+    if not capi.provider_id and not capi.node_name and (stalled or failure_of(context, capi)):
         # If there is a Node, the kubelet of an earlier Machine has registered it.
         return False
     # A Node that cannot be read may exist once the Machine has a provider id. One without a provider id does exist.

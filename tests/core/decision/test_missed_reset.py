@@ -5,6 +5,7 @@ import pytest
 
 from fivespot.core.decision.actions import Cordon
 from fivespot.core.decision.observation import Slot
+from fivespot.core.names import CREATED_FROM
 from tests.core.decision.observations import (
     GONE,
     HOUR,
@@ -27,6 +28,7 @@ from tests.core.decision.observations import (
     node,
     provider,
     reporting,
+    requested,
     standing,
     told,
     warnings,
@@ -87,3 +89,16 @@ def test_failing_machine_is_replaced_despite_the_old_node():
 
 def test_slow_machine_is_not_replaced():
     assert "Delete machine" not in kinds(look(at_rest(_booted()), NOW + 9 * HOUR))
+
+
+def test_corrected_spec_replaces_despite_the_old_node():
+    capi = young_capi(annotations={CREATED_FROM: _VIEW.made_of}, created_at=NOW)
+    obs = at_rest(told(_booted(capi_machine=capi), version="v1.31.0"))
+    due = look(obs).wake_at
+    assert (kinds(look(obs)), kinds(look(at_rest(obs, due), due))) == ([], ["Delete machine"])
+
+
+@pytest.mark.parametrize(("wanted", "phase"), [(True, "Disabled"), (False, "Inactive")])
+def test_request_on_the_old_node_holds_during_a_window(wanted, phase):
+    obs = down(_VIEW, provider=provider(wanted), last_node=cordoned(provider_id="", annotations=requested()))
+    assert at_rest(obs).machine.status.phase == phase

@@ -180,7 +180,7 @@ def test_machine_without_node_is_replaced_after_edit(parts: dict[str, str]) -> N
     ],
 )
 def test_machine_that_may_have_a_node_survives_an_edit(parts: dict[str, Any]) -> None:
-    found = {"capi_machine": young_capi(annotations=_origin()), **parts}
+    found = {"capi_machine": young_capi(annotations=_origin(), created_at=NOW), **parts}
     obs = at_rest(told(at_rest(standing(**found)), infrastructureSpec=_CORRECTED))
     assert look(obs).groups == ()
 

@@ -20,7 +20,9 @@ from fivespot.core.decision import reclaim as reclaims
 from fivespot.core.decision.actions import ClearReclaimRequest, CopyHold, Delete, DeleteNode
 from fivespot.core.decision.drain import forced_deletion
 from fivespot.core.decision.knowledge import Present, Unknown
+from fivespot.core.decision.memory import Memory
 from fivespot.core.decision.observation import NodeView, Observation
+from fivespot.core.decision.outcome import Outcome, StepFailed
 from fivespot.core.instant import format_instant
 from fivespot.core.names import (
     RECLAIM_HOLD,
@@ -529,3 +531,10 @@ def test_release_removes_the_annotation_first(stored_hold: bool) -> None:
         (CopyHold(resource_version="7", text=None),),
         obs.machine.status,
     )
+
+
+def test_refused_copy_is_retried_without_a_status_write() -> None:
+    obs, memory = _held(), Memory()
+    memory.remember(Outcome(failed=StepFailed(actions(look(obs))[0], "Forbidden", "no")), NOW)
+    made = look(attrs.evolve(obs, failure=memory.failure), NOW + HOUR)
+    assert (made.status, kinds(made)) == (obs.machine.status, ["CopyHold"])

@@ -18,6 +18,7 @@ from tests.core.decision.observations import (
     follow,
     kinds,
     look,
+    machine,
     provider,
     reason,
     standing,
@@ -88,3 +89,8 @@ def test_other_errors_block_nothing_but_creates_are_strict(answered):
 def test_refusal_ends_when_the_objects_are_created():
     refused = _restarted(_answered(down(), "exceeded quota"))
     assert condition(look(standing(refused.machine)).status, "SpecAccepted").status == "True"
+
+
+def test_new_spec_that_was_invalid_at_first_is_not_exempt():
+    obs = at_rest(down(machine(nodeDrainTimeout="forever"), provider=provider(), spec_check=CACHED))
+    assert kinds(look(_answered(told(obs), _TYPO))) == []

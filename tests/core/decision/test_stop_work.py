@@ -5,8 +5,11 @@ import attrs
 from fivespot.core.decision.actions import Part
 from fivespot.core.decision.context import context_of
 from fivespot.core.decision.down.stop_work import node_to_stop
+from fivespot.core.decision.drain import DrainHistory
 from fivespot.core.decision.knowledge import Present
 from fivespot.core.decision.manual_reclaim import reclaimed
+from fivespot.core.decision.memory import Memory
+from fivespot.core.decision.observation import ReturningPods
 from fivespot.core.decision.policy import DEFAULT_POLICY
 from fivespot.core.decision.reading import read_pod
 from fivespot.core.names import DRAIN
@@ -14,6 +17,7 @@ from tests.core.decision.observations import (
     BORN,
     CACHED,
     GONE,
+    HOUR,
     NOW,
     SECOND,
     at_rest,
@@ -110,3 +114,10 @@ def test_status_names_pods_that_run_until_the_reset():
     assert reclaimed(obs.machine).running_pods == ("apps/cni", "apps/slow", "apps/static")
     assert obs.machine.status.message.endswith("apps/cni, apps/slow, apps/static")
     assert reclaimed(at_rest(attrs.evolve(obs, **_NOTHING)).machine).running_pods == ()
+
+
+def test_back_off_of_a_drain_ends_when_the_owner_waits():
+    back = ReturningPods(owner="apps/ReplicaSet/web", times=9, evicted_at=NOW + HOUR)
+    memory = Memory(drain=DrainHistory(returning=(back,)))
+    memory.head_start_until(0, owner_waits=True)
+    assert "DeletePod" in kinds(look(memory.recall(_reclaim(pod(owner="ReplicaSet/web")), NOW, 0)))

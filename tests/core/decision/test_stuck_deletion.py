@@ -33,7 +33,7 @@ from tests.core.decision.observations import (
 
 _SOON = NOW + 5 * SECOND
 _DIRECT = HostAccess(ssh_key="ssh", addressed=True)
-_WRONG_KEY = HostAccess(ssh_key="shh", addressed=True)
+_WRONG_KEY = HostAccess(address="192.0.2.42", ssh_key="shh", addressed=True)
 _POOLED = HostAccess(pooled=True)
 
 
@@ -89,7 +89,13 @@ def test_corrected_ssh_key_is_copied_from_spec_or_pool():
     assert _changes(_stuck(_WRONG_KEY)) == ["ssh"]
     pooled = _stuck(attrs.evolve(_WRONG_KEY, pooled=True))
     assert look(pooled, _SOON).confirm == (Part.POOLED_HOST,)
-    assert _changes(attrs.evolve(pooled, pooled_host=Present(HostAccess(ssh_key="pool")))) == ["pool"]
+    assert _changes(attrs.evolve(pooled, pooled_host=Present(attrs.evolve(_WRONG_KEY, ssh_key="pool")))) == [
+        "pool"
+    ]
+
+
+def test_wrong_address_never_gets_a_working_key():
+    assert _changes(_stuck(attrs.evolve(_WRONG_KEY, address="192.0.2.1")), NOW + HOUR) == []
 
 
 def test_key_that_has_worked_is_kept_for_ten_minutes():

@@ -1,11 +1,19 @@
 """The dry run of a machine's three objects. `core/decision/spec_check.py` says when it is due, and what it means."""
 
 import asyncio
+import logging
 from collections.abc import Awaitable, Callable
 from datetime import datetime
 from typing import Final
 
-from fivespot.adapters.kube.client.errors import AlreadyExists, ApiError, Forbidden, Invalid, KindNotServed
+from fivespot.adapters.kube.client.errors import (
+    AlreadyExists,
+    ApiError,
+    Forbidden,
+    Invalid,
+    KindNotServed,
+    LeadershipLost,
+)
 from fivespot.adapters.kube.client.operations import Operations
 from fivespot.adapters.kube.control.machine.management_writes import resource_for
 from fivespot.adapters.kube.runtime.workqueue import WorkQueue
@@ -17,6 +25,7 @@ from fivespot.core.decision.outcome import StepFailed
 from fivespot.core.decision.spec_check import DryRunError, result_of
 from fivespot.core.ports import Clock
 
+_LOG: Final = logging.getLogger(__name__)
 _PATIENCE: Final = 10.0
 _WORKERS: Final = 4
 
@@ -65,5 +74,10 @@ class LaterDryRuns:
     async def _work(self, check: Callable[[str], Awaitable[None]]) -> None:
         while (key := await self._queue.get()) is not None:
             await self._turn()
-            await check(key)
+            try:
+                await check(key)
+            except LeadershipLost:
+                raise
+            except Exception:  # noqa: BLE001 - one machine's error must not stop the controller
+                _LOG.exception("dry run failed", extra={"machine": key})
             self._queue.done(key)

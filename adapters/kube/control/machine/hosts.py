@@ -32,10 +32,10 @@ class Hosts:
 
     def changed(self, key: str) -> None:
         """Index a machine that was added, changed or deleted."""
-        view = self._views.get(key)
-        host = (view.metadata.namespace, view.host) if view is not None and view.host else None
-        self._enqueue(self._sharing.put(key, host))
-        if view is None:
+        # A host that is in use stays the machine's, even if its address is edited.
+        if key not in self._sharing or not self._use(key):
+            self._index(key)
+        if key not in self._views:
             self._creating.discard(key)
         self._wake(key)
 
@@ -45,6 +45,7 @@ class Hosts:
 
     def claim(self, key: str) -> str:
         """Reserve the host for a create. If another machine has it, return why, and requeue this one when that changes."""
+        self._index(key)
         for other in self._sharing.others(key):
             if use := self._use(other):
                 self._waiting.setdefault(other, {})[key] = use
@@ -57,6 +58,11 @@ class Hosts:
         """End the reservation of a machine that creates nothing now. Its CAPI Machine, if any, keeps the host."""
         self._creating.discard(key)
         self._wake(key)
+
+    def _index(self, key: str) -> None:
+        view = self._views.get(key)
+        host = (view.metadata.namespace, view.host) if view is not None and view.host else None
+        self._enqueue(self._sharing.put(key, host))
 
     def _use(self, key: str) -> str:
         if (view := self._views.get(key)) is None:
