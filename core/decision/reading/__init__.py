@@ -1,0 +1,27 @@
+"""Convert decoded JSON objects to the views of an observation."""
+
+from fivespot.core.decision.reading.child_cluster import read_agent_config, read_node, read_pod
+from fivespot.core.decision.reading.cluster_api import (
+    read_access,
+    read_capi_machine,
+    read_cluster,
+    read_dependent,
+    read_pooled_host,
+)
+from fivespot.core.decision.reading.fields import part
+from fivespot.core.decision.reading.machine import read_machine, read_provider, read_status
+
+__all__ = [
+    "part",
+    "read_access",
+    "read_agent_config",
+    "read_capi_machine",
+    "read_cluster",
+    "read_dependent",
+    "read_machine",
+    "read_node",
+    "read_pod",
+    "read_pooled_host",
+    "read_provider",
+    "read_status",
+]

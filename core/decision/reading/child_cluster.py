@@ -1,0 +1,123 @@
+"""Read Nodes, pods and the ConfigMaps of node agents."""
+
+from collections.abc import Mapping
+from typing import Any
+
+from fivespot.core.api.codec import decode_metadata
+from fivespot.core.api.common import NO_TEXTS
+from fivespot.core.decision.observation import (
+    AgentConfigView,
+    FoundTaint,
+    NodeView,
+    PodView,
+)
+from fivespot.core.decision.reading.fields import condition_status, entries, part, text_of
+from fivespot.core.names import (
+    AGENT_CONFIG_KEY,
+    AGENT_LABEL,
+    APPLIED_TAINTS,
+    CORDONED_BY,
+    DRAIN,
+    K0SMOTRON_MACHINE,
+    LEAVES_AT,
+    MIRROR_POD,
+    NODE_CLUSTER_NAMESPACE,
+    NODE_MACHINE,
+    RECLAIM_REASON,
+    RECLAIM_REQUESTED,
+    RECLAIM_REQUESTED_AT,
+)
+
+_FINISHED = ("Succeeded", "Failed")
+
+_DEFAULT_GRACE = 30
+
+_NODE_KEYS = frozenset(
+    {AGENT_LABEL, K0SMOTRON_MACHINE, NODE_MACHINE, NODE_CLUSTER_NAMESPACE, APPLIED_TAINTS, CORDONED_BY}
+    | {RECLAIM_REQUESTED, RECLAIM_REASON, RECLAIM_REQUESTED_AT, LEAVES_AT}
+)
+"""The labels and annotations of a Node that decisions use."""
+
+
+def read_node(document: Mapping[str, Any]) -> NodeView:
+    """Read a Node.
+
+    Raises:
+        InvalidSpec: the metadata cannot be read.
+    """
+    metadata = decode_metadata(document.get("metadata"))
+    spec, status = part(document, "spec"), part(document, "status")
+    ready = condition_status(status, "Ready")
+    return NodeView(
+        name=metadata.name,
+        uid=metadata.uid,
+        resource_version=metadata.resource_version,
+        provider_id=text_of(spec, "providerID"),
+        system_uuid=text_of(part(status, "nodeInfo"), "systemUUID"),
+        kubelet_version=text_of(part(status, "nodeInfo"), "kubeletVersion"),
+        deleting=metadata.deleting,
+        ready=ready == "True",
+        reachable=ready != "Unknown",
+        unschedulable=spec.get("unschedulable") is True,
+        taints=tuple(
+            [
+                FoundTaint(
+                    key=text_of(entry, "key"),
+                    value=text_of(entry, "value") or None,
+                    effect=text_of(entry, "effect"),
+                    time_added=text_of(entry, "timeAdded") or None,
+                )
+                for entry in entries(spec, "taints")
+            ]
+        ),
+        # Save memory: a Node has many more, and there are thousands of Nodes.
+        labels={key: value for key, value in metadata.labels.items() if key in _NODE_KEYS} or NO_TEXTS,
+        annotations={key: value for key, value in metadata.annotations.items() if key in _NODE_KEYS}
+        or NO_TEXTS,
+        volumes_attached=tuple([text_of(entry, "name") for entry in entries(status, "volumesAttached")]),
+    )
+
+
+def read_agent_config(document: Mapping[str, Any]) -> AgentConfigView:
+    """Read the ConfigMap of a Node's agent.
+
+    Raises:
+        InvalidSpec: the metadata cannot be read.
+    """
+    metadata = decode_metadata(document.get("metadata"))
+    return AgentConfigView(
+        uid=metadata.uid,
+        node_uid=next((owner.uid for owner in metadata.owners if owner.kind == "Node"), ""),
+        text=text_of(part(document, "data"), AGENT_CONFIG_KEY),
+    )
+
+
+def read_pod(document: Mapping[str, Any]) -> PodView:
+    """Read a Pod.
+
+    Raises:
+        InvalidSpec: the metadata cannot be read.
+    """
+    metadata = decode_metadata(document.get("metadata"))
+    grace = part(document, "spec").get("terminationGracePeriodSeconds")
+    claims = [
+        # The claim of a generic ephemeral volume is named `<pod>-<volume>`.
+        text_of(part(volume, "persistentVolumeClaim"), "claimName")
+        or (f"{metadata.name}-{text_of(volume, 'name')}" if "ephemeral" in volume else "")
+        for volume in entries(document.get("spec"), "volumes")
+    ]
+    owner = next((owner for owner in metadata.owners if owner.controller), None)
+    return PodView(
+        namespace=metadata.namespace,
+        name=metadata.name,
+        uid=metadata.uid,
+        owner=f"{owner.kind}/{owner.name}" if owner is not None else "",
+        daemon=owner is not None and owner.kind == "DaemonSet",
+        forced=part(document, "metadata").get("deletionGracePeriodSeconds") in (0, 1),
+        skips_drain=metadata.labels.get(DRAIN) == "skip",
+        mirror=MIRROR_POD in metadata.annotations,
+        finished=part(document, "status").get("phase") in _FINISHED,
+        deleting=metadata.deleting,
+        grace_seconds=grace if isinstance(grace, int) else _DEFAULT_GRACE,
+        claims=tuple([claim for claim in claims if claim]),
+    )

@@ -1,0 +1,135 @@
+"""Read the objects of Cluster API and its providers."""
+
+from collections.abc import Iterable, Mapping
+from typing import Any
+
+from fivespot.core.api.codec import decode_metadata
+from fivespot.core.api.common import ObjectReference
+from fivespot.core.decision.knowledge import Absent, Known, Present
+from fivespot.core.decision.observation import (
+    CapiMachineView,
+    ClusterView,
+    DependentView,
+    HostAccess,
+)
+from fivespot.core.decision.reading.fields import condition_in, condition_status, entries, part, text_of
+from fivespot.core.names import (
+    K0SMOTRON_FINALIZER,
+)
+from fivespot.core.text import one_line
+
+_MESSAGE_LENGTH = 512
+
+
+def read_cluster(document: Mapping[str, Any]) -> ClusterView:
+    """Read a CAPI Cluster.
+
+    Raises:
+        InvalidSpec: the metadata cannot be read.
+    """
+    metadata = decode_metadata(document.get("metadata"))
+    return ClusterView(
+        paused=part(document, "spec").get("paused") is True,
+        deleting=metadata.deleting,
+        generation=metadata.generation,
+    )
+
+
+def read_capi_machine(document: Mapping[str, Any]) -> CapiMachineView:
+    """Read a CAPI Machine of either API version.
+
+    Raises:
+        InvalidSpec: the metadata cannot be read.
+    """
+    spec, status = part(document, "spec"), part(document, "status")
+    return CapiMachineView(
+        metadata=decode_metadata(document.get("metadata")),
+        api_version=text_of(document, "apiVersion"),
+        phase=text_of(status, "phase"),
+        bootstrap=_reference(part(spec, "bootstrap").get("configRef")),
+        infrastructure=_reference(spec.get("infrastructureRef")),
+        provider_id=text_of(spec, "providerID"),
+        node_name=text_of(part(status, "nodeRef"), "name"),
+        failure=_failure(status),
+        unhealthy=_unhealthy(status),
+        bootstrapped=bool(text_of(part(spec, "bootstrap"), "dataSecretName")),
+        # In v1beta1, `status.conditions` never has Paused: it is in `status.v1beta2.conditions`.
+        paused_condition="True"
+        in (condition_status(status, "Paused"), condition_status(part(status, "v1beta2"), "Paused")),
+    )
+
+
+def _reference(raw: Any) -> ObjectReference | None:
+    if not isinstance(raw, Mapping):
+        return None
+    return ObjectReference(
+        api_version=text_of(raw, "apiVersion") or text_of(raw, "apiGroup"),
+        kind=text_of(raw, "kind"),
+        name=text_of(raw, "name"),
+    )
+
+
+def _explained(of: Mapping[str, Any], reason: str = "reason", message: str = "message") -> str:
+    """Return `reason: message`, short enough for a condition. A provider's message may have a command's whole output."""
+    said = [text for name in (reason, message) if isinstance(text := of.get(name), str) and text]
+    return one_line(": ".join(said), _MESSAGE_LENGTH) if said else ""
+
+
+def _failure(status: Mapping[str, Any]) -> str:
+    """Return the failure in a status. Version v1beta2 of Cluster API and of its providers has moved these fields."""
+    names = ("failureReason", "failureMessage")
+    return _explained(status, *names) or _explained(part(part(status, "deprecated"), "v1beta1"), *names)
+
+
+def _warning(status: Mapping[str, Any]) -> str:
+    for entry in entries(status, "conditions"):
+        if entry.get("status") == "False" and text_of(entry, "reason").endswith(("Failed", "Error")):
+            return _explained(entry)
+    return ""
+
+
+def _unhealthy(status: Mapping[str, Any]) -> str:
+    if condition_status(status, "OwnerRemediated") != "False":
+        return ""
+    # A health check leaves its request on a Machine that has recovered.
+    check = condition_in(status, "HealthCheckSucceeded")
+    return "" if check.get("status") == "True" else _explained(check) or "no reason given"
+
+
+def read_dependent(document: Mapping[str, Any]) -> DependentView:
+    """Read a bootstrap or infrastructure object of any kind.
+
+    Raises:
+        InvalidSpec: the metadata cannot be read.
+    """
+    metadata = decode_metadata(document.get("metadata"))
+    spec, status = part(document, "spec"), part(document, "status")
+    return DependentView(
+        metadata=metadata,
+        api_version=text_of(document, "apiVersion"),
+        kind=text_of(document, "kind"),
+        done=bool(spec.get("providerID") or status.get("dataSecretName")),
+        failure=_failure(status),
+        warning=_warning(status),
+        access=read_access(spec)
+        if metadata.deleting and K0SMOTRON_FINALIZER in metadata.finalizers
+        else None,
+    )
+
+
+def read_access(spec: Mapping[str, Any]) -> HostAccess:
+    """Read the spec of a RemoteMachine."""
+    return HostAccess(
+        address=text_of(spec, "address"),
+        ssh_key=text_of(part(spec, "sshKeyRef"), "name"),
+        pooled=bool(spec.get("pool")),
+        addressed=bool(spec.get("address")) or spec.get("provisionJob") is not None,
+    )
+
+
+def read_pooled_host(documents: Iterable[Mapping[str, Any]], machine: str) -> Known[HostAccess]:
+    """Return the one of a namespace's PooledRemoteMachines that is reserved for a machine."""
+    for document in documents:
+        if text_of(part(part(document, "status"), "machineRef"), "name") == machine:
+            return Present(read_access(part(part(document, "spec"), "machine")))
+    return Absent(live=True)

@@ -1,0 +1,34 @@
+"""Fields of other programs' objects. Any client may write them, so a field may have any type."""
+
+import sys
+from collections.abc import Mapping
+from typing import Any
+
+
+def part(of: Any, name: str) -> Mapping[str, Any]:
+    """Return a field that is an object; empty if it is absent or has another type."""
+    found = of.get(name) if isinstance(of, Mapping) else None
+    return found if isinstance(found, Mapping) else {}
+
+
+def entries(of: Any, name: str) -> list[Mapping[str, Any]]:
+    """Return the objects in a field that is a list; empty if it is absent or has another type."""
+    found = of.get(name) if isinstance(of, Mapping) else None
+    return [entry for entry in found if isinstance(entry, Mapping)] if isinstance(found, list) else []
+
+
+def text_of(of: Mapping[str, Any], name: str) -> str:
+    """Return a field that is a string; empty if it is absent or has another type."""
+    found = of.get(name)
+    # Save memory: objects of one machine contain the same names.
+    return sys.intern(found) if found.__class__ is str else ""
+
+
+def condition_in(status: Mapping[str, Any], of_type: str) -> Mapping[str, Any]:
+    """Return the condition of a type; empty without one."""
+    return next((entry for entry in entries(status, "conditions") if entry.get("type") == of_type), {})
+
+
+def condition_status(status: Mapping[str, Any], of_type: str) -> str:
+    """Return the status of a condition; empty without it."""
+    return text_of(condition_in(status, of_type), "status")

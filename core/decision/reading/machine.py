@@ -1,0 +1,179 @@
+"""Read a ScheduledMachine and its provider.
+
+The fields that a removal needs are read even if the rest of an object is invalid.
+"""
+
+from collections.abc import Mapping
+from typing import Any, TypeVar
+
+import attrs
+
+from fivespot.core.api.allowed import AllowedGroups
+from fivespot.core.api.codec import decode, decode_metadata
+from fivespot.core.api.common import Metadata
+from fivespot.core.api.duration import Duration
+from fivespot.core.api.kinds import SCHEDULED_MACHINE, Kind
+from fivespot.core.api.scheduled_machine import (
+    DrainTimeout,
+    ScheduledMachineSpec,
+    ScheduledMachineStatus,
+    ScheduleReference,
+    SecretKeyReference,
+)
+from fivespot.core.api.validate import problems_of
+from fivespot.core.decision.manifest import host_of, made_of, spec_digest
+from fivespot.core.decision.observation import (
+    Intent,
+    MachineView,
+    ProviderView,
+)
+from fivespot.core.decision.reading.fields import part
+from fivespot.core.errors import InvalidSpec
+from fivespot.core.names import (
+    group_of,
+)
+
+T = TypeVar("T")
+_DEFAULTS = Intent()
+
+
+def read_machine(
+    document: Mapping[str, Any], before: MachineView | None = None, kind: Kind = SCHEDULED_MACHINE
+) -> MachineView:
+    """Read a ScheduledMachine.
+
+    If the spec is invalid, `spec` is None, `problems` says why, and `intent` has the fields that a removal needs.
+
+    `before` is the previous view; its spec is used again if the generation is the same. `kind` defines which API groups may be embedded.
+
+    Raises:
+        InvalidSpec: the metadata or `status.reclaim` is invalid; such an object is left alone.
+    """
+    metadata = decode_metadata(document.get("metadata"))
+    leaves = metadata.deleting or part(document, "spec").get("killSwitch") is True
+    status = _with_allowed_kinds(read_status(document.get("status"), held=not leaves), kind.allowed)
+    if before is not None and _identity(before.metadata) == _identity(metadata) and metadata.generation:
+        return attrs.evolve(before, metadata=metadata, status=status)
+    raw = document.get("spec")
+    problems = problems_of(kind.schema.properties["spec"], raw, "spec")
+    spec = None
+    if not problems:
+        spec = decode(raw, ScheduledMachineSpec)
+    origin = made_of(spec) if spec is not None else ""
+    return MachineView(
+        metadata=metadata,
+        intent=_intent(spec) if spec is not None else _intent_of_invalid(raw),
+        spec=spec,
+        status=status,
+        problems=problems,
+        made_of=origin,
+        digest=spec_digest(spec, origin) if spec is not None else "",
+        host=host_of(spec) if spec is not None else "",
+    )
+
+
+def _identity(metadata: Metadata) -> tuple[str, int]:
+    return metadata.uid, metadata.generation
+
+
+def read_status(raw: Any, *, held: bool = False) -> ScheduledMachineStatus:
+    """Read a status. Each invalid field counts as absent: a user who may write status must not prevent a removal.
+
+    Raises:
+        InvalidSpec: `reclaim` is invalid, and may keep the machine out of its cluster (`held`).
+    """
+    try:
+        return decode(raw if raw is not None else {}, ScheduledMachineStatus)
+    except InvalidSpec as error:
+        fields = raw if isinstance(raw, Mapping) else {}
+        valid = {name: value for name, value in fields.items() if _is_status({name: value})}
+        if held and fields.get("reclaim") is not None and "reclaim" not in valid:
+            raise error.below("status") from error
+        return decode(valid, ScheduledMachineStatus)
+
+
+def _with_allowed_kinds(
+    status: ScheduledMachineStatus, allowed: AllowedGroups | None
+) -> ScheduledMachineStatus:
+    """Return the status without references to kinds that no spec may embed, because the controller reads these kinds."""
+    of_bootstrap, of_host = status.bootstrap_ref, status.infrastructure_ref
+    if allowed is None:
+        return status
+    if of_bootstrap is not None and group_of(of_bootstrap.api_version) not in allowed.bootstrap:
+        status = attrs.evolve(status, bootstrap_ref=None)
+    if of_host is not None and group_of(of_host.api_version) not in allowed.infrastructure:
+        status = attrs.evolve(status, infrastructure_ref=None)
+    return status
+
+
+def _is_status(raw: Mapping[str, Any]) -> bool:
+    try:
+        decode(raw, ScheduledMachineStatus)
+    except InvalidSpec:
+        return False
+    return True
+
+
+def _intent(spec: ScheduledMachineSpec) -> Intent:
+    return Intent(
+        enabled=spec.enabled,
+        kill_switch=spec.kill_switch,
+        cluster_name=spec.cluster_name,
+        schedule=spec.schedule,
+        graceful_shutdown_timeout=spec.graceful_shutdown_timeout,
+        node_drain_timeout=spec.node_drain_timeout,
+        on_drain_timeout=spec.on_drain_timeout,
+        reclaim_enabled=bool(spec.kill_if_commands) or spec.reclaim is not None,
+        rejoin=spec.reclaim.rejoin if spec.reclaim is not None else None,
+        rejoin_after=spec.reclaim.rejoin_after if spec.reclaim is not None else None,
+        kubeconfig_secret_ref=spec.kubeconfig_secret_ref,
+    )
+
+
+def _intent_of_invalid(raw: Any) -> Intent:
+    """Read each field by itself. An invalid field gets its default."""
+    fields = raw if isinstance(raw, Mapping) else {}
+
+    def read(name: str, model: type[T], default: T) -> T:
+        try:
+            return decode(fields[name], model) if fields.get(name) is not None else default
+        except InvalidSpec:
+            return default
+
+    timeout = _DEFAULTS.graceful_shutdown_timeout
+    commands, reclaim = fields.get("killIfCommands"), fields.get("reclaim")
+    return Intent(
+        enabled=read("enabled", bool, _DEFAULTS.enabled),
+        kill_switch=read("killSwitch", bool, _DEFAULTS.kill_switch),
+        cluster_name=read("clusterName", str, ""),
+        schedule=_reference_of_invalid(fields.get("schedule")),
+        graceful_shutdown_timeout=read("gracefulShutdownTimeout", Duration, timeout),
+        node_drain_timeout=read("nodeDrainTimeout", Duration, timeout),
+        on_drain_timeout=read("onDrainTimeout", DrainTimeout, _DEFAULTS.on_drain_timeout),
+        reclaim_enabled=bool(commands) or isinstance(reclaim, Mapping),
+        kubeconfig_secret_ref=(
+            read("kubeconfigSecretRef", SecretKeyReference, SecretKeyReference(name=""))
+            if fields.get("kubeconfigSecretRef") is not None
+            else None
+        ),
+    )
+
+
+def _reference_of_invalid(raw: Any) -> ScheduleReference | None:
+    try:
+        found = decode(raw, ScheduleReference)
+    except InvalidSpec:
+        return None
+    # This is the third check of the group, after schema and CEL.
+    bounds = SCHEDULED_MACHINE.schema.properties["spec"].properties["schedule"]
+    return None if problems_of(bounds, raw) else found
+
+
+def read_provider(document: Mapping[str, Any]) -> ProviderView:
+    """Read a provider of any kind: only its generation and its status."""
+    status = document.get("status")
+    generation = part(document, "metadata").get("generation")
+    return ProviderView(
+        generation=generation if isinstance(generation, int) else 0,
+        status=status if isinstance(status, Mapping) else None,
+    )
