@@ -68,7 +68,7 @@ def _never_provisioned(context: ReconcileContext, host: DependentView, access: H
     pool's reservation comes first.
     """
     capi, bootstrap = value_of(context.capi), value_of(context.bootstrap)
-    if host.done or context.unknown is not None or context.foreign:
+    if host.done or context.unknown is not None or (context.foreign and has_capi_owner(host)):
         return False
     if not access.addressed and (not access.pooled or gone(context.obs.pooled_host)):
         return True

@@ -35,6 +35,7 @@ _SOON = NOW + 5 * SECOND
 _DIRECT = HostAccess(ssh_key="ssh", addressed=True)
 _WRONG_KEY = HostAccess(address="192.0.2.42", ssh_key="shh", addressed=True)
 _POOLED = HostAccess(pooled=True)
+_THEIRS = young_capi(ours=False, bootstrap=None, infrastructure=None)
 
 
 def _stuck(access=_DIRECT, *, bootstrapped=True, taken=True, done=False, **parts):
@@ -58,6 +59,7 @@ def _changes(obs, now=_SOON):
     [
         {"bootstrapped": False},
         {"capi_machine": GONE, "taken": False},
+        {"capi_machine": _THEIRS, "taken": False},
         {"access": _POOLED, "pooled_host": GONE},
         {"access": HostAccess()},
     ],
@@ -73,6 +75,7 @@ def test_finalizer_is_removed_if_provisioning_never_began(case, wanted):
     [
         _stuck(),
         _stuck(capi_machine=GONE),
+        _stuck(HostAccess(ssh_key="ssh"), capi_machine=_THEIRS),
         _stuck(capi_machine=GONE, taken=False, done=True),
         _stuck(capi_machine=GONE, taken=False, bootstrap=reporting(bootstrap(), done=True)),
         attrs.evolve(_stuck(taken=False), capi_machine=GONE),
