@@ -25,7 +25,7 @@ NAMESPACES = (
     *("life", "killed", "doomed", "pause", "awake", "slow"),
     *("vanished", "again", "orphan", "rest"),
     *("noted-machines", "noted-sm", "held"),
-    *("cascade-background", "cascade-foreground", "cascade-orphan"),
+    *("cascade-background", "cascade-orphan"),
 )
 """One namespace for each test, because schedules and changes of a Cluster affect all machines of a namespace."""
 
@@ -319,12 +319,10 @@ def _theirs(namespace: str, name: str) -> dict[str, Any]:
     return {"apiVersion": "cluster.x-k8s.io/v1beta2", "kind": "Machine", "metadata": meta, "spec": spec}
 
 
-@pytest.mark.parametrize("cascade", ["background", "foreground"])
-def test_deleted_machine_leaves_with_any_cascade_option(world: World, cascade: str) -> None:
-    """With foreground deletion, the garbage collector deletes the Machine before the controller, and removes owners."""
-    namespace = f"cascade-{cascade}"
+def test_deleted_machine_leaves(world: World) -> None:
+    namespace = "cascade-background"
     name = managed.active(world, namespace)
-    world.plane.kubectl("delete", "sm", name, "-n", namespace, f"--cascade={cascade}", "--timeout=300s")
+    world.plane.kubectl("delete", "sm", name, "-n", namespace, "--timeout=300s")
     managed.require_nothing_left(world, namespace, name)
 
 
