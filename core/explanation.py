@@ -16,12 +16,12 @@ from fivespot.core.decision.actions import Create, Decision
 from fivespot.core.decision.context import context_of
 from fivespot.core.decision.decide import decide
 from fivespot.core.decision.knowledge import Present
+from fivespot.core.decision.notice import Notice, notice_of
 from fivespot.core.decision.observation import Observation
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.policy import DEFAULT_POLICY
 from fivespot.core.decision.reclaim import held, release
 from fivespot.core.decision.target import Step, Target, chain
-from fivespot.core.decision.up.notice import Notice, notice_of
 from fivespot.core.decision.verdict import Verdict, verdict_of
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.fleet import Fleet, Machine

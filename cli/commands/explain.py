@@ -15,8 +15,8 @@ from fivespot.cli.output import clock, columns, echo_json, instant_or_null, outp
 from fivespot.core.api.codec import encode
 from fivespot.core.api.scheduled_machine import Decider, Reclaim, ReclaimState, Shutdown
 from fivespot.core.decision.manual_reclaim import release_command
+from fivespot.core.decision.notice import Notice
 from fivespot.core.decision.reclaim import repeats_of
-from fivespot.core.decision.up.notice import Notice
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.explanation import Explanation, explain
 from fivespot.core.fleet import Fleet

@@ -5,7 +5,7 @@ from fivespot.core.decision.observation import MachineView
 from fivespot.core.names import RECLAIM_HOLD
 
 
-def use_of_host(machine: MachineView, *, created: bool) -> str:
+def use_of_host(machine: MachineView, host: str, *, created: bool) -> str:
     """Return why no other machine may have this machine's host now, as a message; empty if one may.
 
     `created` says that its CAPI Machine exists or is being created, which status records later. The other objects of an interrupted
@@ -13,6 +13,6 @@ def use_of_host(machine: MachineView, *, created: bool) -> str:
     """
     meta, status = machine.metadata, machine.status
     if RECLAIM_HOLD in meta.annotations or (status.reclaim is not None and status.reclaim.state is not None):
-        return messages.host_reclaimed(machine.host, meta.name)
+        return messages.host_reclaimed(host, meta.name)
     lent = created or status.machine_ref is not None or status.return_deadline is not None
-    return messages.host_in_use(machine.host, meta.name) if lent else ""
+    return messages.host_in_use(host, meta.name) if lent else ""

@@ -28,7 +28,7 @@ from fivespot.core.decision.observation import (
 )
 from fivespot.core.decision.ownership import CAPI_MACHINE_KIND
 from fivespot.core.decision.reading import read_capi_machine, read_dependent
-from fivespot.core.decision.up.taints import taints_annotation
+from fivespot.core.decision.taints import taints_annotation
 from fivespot.core.instant import format_instant
 from fivespot.core.names import (
     AGENT_LABEL,

@@ -41,7 +41,7 @@ def test_hold_keeps_the_host_from_the_other_machine() -> None:
             here.add_machine("other", infrastructureSpec=HOST)
             ask_for_the_host(here)
             await here.until_phase("Disabled")
-            here.edit(infrastructureSpec={"spec": {"address": "192.0.2.250"}})
+            here.edit(infrastructureSpec=HOST | {"spec": {"address": "192.0.2.250"}})
             await here.rest()
             assert here.made("other") == []
             assert f"reclaimed it from ScheduledMachine {DESK}" in here.status("other")["message"]

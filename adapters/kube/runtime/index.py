@@ -55,8 +55,9 @@ class Sharing(Generic[T]):
         self._thing: dict[str, T] = {}
         self._keys: dict[T, list[str]] = {}
 
-    def __contains__(self, key: str) -> bool:
-        return key in self._thing
+    def get(self, key: str) -> T | None:
+        """Return the thing of a key."""
+        return self._thing.get(key)
 
     def put(self, key: str, thing: T | None) -> tuple[str, ...]:
         """Set the thing of a key; None removes it. Return the keys for which `other` may have changed."""

@@ -29,12 +29,12 @@ from fivespot.core.decision.knowledge import Unknown, gone, value_of
 from fivespot.core.decision.leftovers.orphaned_node import Settlement, is_ours, settle
 from fivespot.core.decision.machine_annotations import marks_of_removal
 from fivespot.core.decision.nodes import cordoned_by_us
+from fivespot.core.decision.notice import withdraw_notice
 from fivespot.core.decision.observation import owned_by
 from fivespot.core.decision.ownership import reference
 from fivespot.core.decision.phase import Phase, State
 from fivespot.core.decision.plan import Plan, ask, best_effort, groups_of, required
 from fivespot.core.decision.records import reclaim_record
-from fivespot.core.decision.up.notice import withdraw_notice
 from fivespot.core.names import FINALIZER, ORPHAN
 
 

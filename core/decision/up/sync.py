@@ -28,13 +28,13 @@ from fivespot.core.decision.leftovers.stale_request import clear_stale
 from fivespot.core.decision.machine_annotations import marks_of_removal, unpause
 from fivespot.core.decision.manifest import template_keys
 from fivespot.core.decision.nodes import cordoned_by_us
+from fivespot.core.decision.notice import Notice, label_actions, notice_events, notice_of, notice_taints
 from fivespot.core.decision.observation import CapiMachineView, NodeView
 from fivespot.core.decision.ownership import reference
 from fivespot.core.decision.plan import ConditionState, Taints
 from fivespot.core.decision.provider_errors import failure_of
+from fivespot.core.decision.taints import TaintPlan, applied_taints, plan_taints
 from fivespot.core.decision.up.node_agent import set_up_agent
-from fivespot.core.decision.up.notice import Notice, label_actions, notice_events, notice_of, notice_taints
-from fivespot.core.decision.up.taints import TaintPlan, applied_taints, plan_taints
 from fivespot.core.names import (
     APPLIED_TAINTS,
     TEMPLATE_KEYS,

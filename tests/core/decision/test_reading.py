@@ -324,7 +324,7 @@ def test_pod_facts_are_read(changes: dict[str, Any], fact: str) -> None:
     }
     plain, special = reading.read_pod(document), reading.read_pod(changed(document, changes))
     facts = ("mirror", "daemon", "skips_drain", "finished", "deleting")
-    assert [getattr(plain, name) for name in facts] == [False] * 4
+    assert [getattr(plain, name) for name in facts] == [False] * len(facts)
     assert [name for name in facts if getattr(special, name)] == [fact]
     assert (plain.grace_seconds, reading.read_pod({"metadata": _META}).grace_seconds) == (7, 30)
 

@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 
 from fivespot.core.api.scheduled_machine import NodeTaint, Taint, TaintEffect
 from fivespot.core.decision.observation import FoundTaint
-from fivespot.core.decision.up.taints import TaintPlan, applied_taints, plan_taints, taints_annotation
+from fivespot.core.decision.taints import TaintPlan, applied_taints, plan_taints, taints_annotation
 from fivespot.core.names import APPLIED_TAINTS, PAUSED
 from tests.core.decision.observations import (
     actions,

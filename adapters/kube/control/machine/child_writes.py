@@ -22,7 +22,7 @@ from fivespot.core.decision import actions as act
 from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.observation import BlockedEviction, FoundTaint
 from fivespot.core.decision.outcome import Outcome
-from fivespot.core.decision.up.taints import taints_annotation
+from fivespot.core.decision.taints import taints_annotation
 from fivespot.core.names import (
     AGENT_CONFIG_KEY,
     AGENT_CONFIG_PREFIX,

@@ -33,7 +33,7 @@ class Hosts:
     def changed(self, key: str) -> None:
         """Index a machine that was added, changed or deleted."""
         # A host that is in use stays the machine's, even if its address is edited.
-        if key not in self._sharing or not self._use(key):
+        if not self._use(key):
             self._index(key)
         if key not in self._views:
             self._creating.discard(key)
@@ -65,9 +65,9 @@ class Hosts:
         self._enqueue(self._sharing.put(key, host))
 
     def _use(self, key: str) -> str:
-        if (view := self._views.get(key)) is None:
+        if (view := self._views.get(key)) is None or (host := self._sharing.get(key)) is None:
             return ""
-        return use_of_host(view, created=key in self._creating or self._exists(view))
+        return use_of_host(view, host[1], created=key in self._creating or self._exists(view))
 
     def _wake(self, key: str) -> None:
         if key in self._waiting and set(self._waiting[key].values()) != {self._use(key)}:

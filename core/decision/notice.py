@@ -15,7 +15,7 @@ from fivespot.core.decision import messages
 from fivespot.core.decision.actions import Action, Event, SetLeavesAt, SetTaints, Severity
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.observation import NodeView
-from fivespot.core.decision.up.taints import applied_taints
+from fivespot.core.decision.taints import applied_taints
 from fivespot.core.decision.verdict import announced_end
 from fivespot.core.instant import format_instant, later
 from fivespot.core.names import LEAVES_AT, LEAVING_TAINT
