@@ -248,12 +248,15 @@ def _it_runs_as_before(world: World, namespace: str, nodes: dict[str, Any]) -> N
 
 
 def _cluster_api_has_taken_it_up(world: World, namespace: str, nodes: dict[str, Any]) -> None:
-    """Wait until the Machines are Running, and check that each is the only Machine that owns its host's objects."""
+    """Wait until the Machines have their Nodes, and check that each is the only Machine that owns its host's objects.
+
+    They never become Running: k0smotron does not restore the status of a RemoteMachine that has a provider id.
+    """
     for name in nodes:
         wait_until(
-            lambda of=name: world.get(namespace, MACHINES, of).get("status", {}).get("phase") == "Running",
+            lambda of=name: world.get(namespace, MACHINES, of).get("status", {}).get("nodeRef"),
             seconds=60,
-            what=f"Machine {name} runs",
+            what=f"Machine {name} has its Node",
         )
         uid = world.get(namespace, MACHINES, name)["metadata"]["uid"]
         for kind in (HOSTS, BOOTSTRAPS):
