@@ -186,7 +186,7 @@ REFUSED = [
     ),
     Case(
         id="another encoding than UTF-8",
-        text=GOOD.replace("desk-1", "büro-1"),
+        text=GOOD.replace("desk-1", "büro-1", 1),
         encoding="latin-1",
         at="büro",
         says=("byte fc", "save it as UTF-8"),

@@ -128,7 +128,7 @@ def test_kill_switch_works_during_a_pause() -> None:
         "Delete machine",
         "Cordon",
     ]
-    assert kinds(look(_by_cluster(leaving_now()))) == ["AnnotateMachine", "Delete machine"]
+    assert kinds(look(_by_cluster(leaving_now()))) == ["AnnotateMachine", "Delete machine", "Cordon"]
 
 
 def test_killed_machine_reports_the_pause() -> None:

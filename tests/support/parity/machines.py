@@ -325,7 +325,12 @@ _refuses("priority that is none", "spec.priority", -1, 256, 50.5, "50", True, 2*
 # reclaim.rejoin
 _accepts("rejoin", "spec.reclaim.rejoin", "NextWindow", None)
 _refuses("rejoin that is none", "spec.reclaim.rejoin", "", "nextWindow", "1h", True)
-_refuses("rejoin beside rejoinAfter", "spec.reclaim", {"rejoin": "NextWindow", "rejoinAfter": "1h"})
+_refuses(
+    "rejoin beside rejoinAfter",
+    "spec.reclaim",
+    {"rejoin": "NextWindow", "rejoinAfter": "1h"},
+    at="spec.reclaim.rejoin",
+)
 
 # Durations
 for _field in (
