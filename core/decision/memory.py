@@ -19,6 +19,7 @@ from fivespot.core.instant import STEERING
 
 _FIRST_EVICTION_RETRY: Final = 0.5
 _LONGEST_EVICTION_RETRY: Final = 10.0
+_STATUS_RETRY: Final = timedelta(minutes=5)
 _RECOUNT: Final = 60.0
 """Seconds between reconciles while the provider cannot be read. They send no request, and keep the rate of the error counter above 0."""
 
@@ -123,6 +124,13 @@ class Memory:
         # The watch of the pods may begin later than the next step.
         return changed or bool(outcome.evicted) or (before is not None and self.failure is None)
 
+    @property
+    def status_retry_at(self) -> datetime | None:
+        """When to write a status again that the server has refused as invalid: an admission policy may refuse only for a while."""
+        if self.pruned is None or self.pruned.fields or self.status_written_at is None:
+            return None
+        return self.status_written_at + _STATUS_RETRY
+
     def wake_times(self, decision: Decision, now: datetime, monotonic: float) -> tuple[datetime | float, ...]:
         """Return when to reconcile again, by the wall clock or the monotonic one."""
         times: list[datetime | float] = []
@@ -135,6 +143,8 @@ class Memory:
             times.append(
                 monotonic + (decision.wake_at - now).total_seconds() if measured else decision.wake_at
             )
+        if (retry_at := self.status_retry_at) is not None and retry_at > now:
+            times.append(retry_at)
         if self.blocked:
             # No event says when a PodDisruptionBudget would allow an eviction.
             times.append(

@@ -40,16 +40,22 @@ def graceful(context: ReconcileContext, shutdown: Shutdown) -> Plan:
         return unreadable(context, shutdown, context.capi)
     capi = value_of(context.capi)
     if capi is None or capi.metadata.deleting:
-        plan = until_gone(context, shutdown)
-        over = shutdown.drain_deadline is not None and context.removal_time >= shutdown.drain_deadline
-        if capi is None or not over or not shutdown.remaining_pods or _holds(context, shutdown):
-            return plan
-        # If only the annotations have failed, Cluster API would begin the drain again.
-        return attrs.evolve(plan, groups=groups_of(without_drain(capi), *plan.groups))
+        return _await_cluster_api(context, shutdown, capi)
     if shutdown.started_at is None or context.paused_by is not None:
         reason = reasons.PAUSED if context.paused_by else reasons.WAITING_FOR_SLOT
         return leaving(context, shutdown, reason, waiting_message(context))
     return _node_steps(context, shutdown, capi)
+
+
+def _await_cluster_api(context: ReconcileContext, shutdown: Shutdown, capi: CapiMachineView | None) -> Plan:
+    """Wait for a deleted Machine. If it lacks our annotations, Cluster API drains its Node: end that at our deadline."""
+    plan, deadline = until_gone(context, shutdown), shutdown.drain_deadline
+    marks = without_drain(capi) if capi is not None and not isinstance(context.node, Absent) else None
+    if marks is None or deadline is None or context.paused_by is not None or _holds(context, shutdown):
+        return plan
+    if context.removal_time < deadline:
+        return attrs.evolve(plan, wakes=(*plan.wakes, later(deadline, context.obs.clock_set_by)))
+    return attrs.evolve(plan, groups=groups_of(marks, *plan.groups))
 
 
 def _node_steps(context: ReconcileContext, shutdown: Shutdown, capi: CapiMachineView) -> Plan:

@@ -185,7 +185,9 @@ def _store_removal(context: ReconcileContext, shutdown: Shutdown) -> Plan:
         # Without pods, the next step deletes the Machine, which needs these annotations. The cordon keeps the Node empty.
         group = None
         if capi is not None and not capi.metadata.deleting and not shutdown.remaining_pods:
-            marks, node = without_drain(capi), value_of(context.node)
+            # If the pods could not be listed, the cordon would only be a second wait for a silent cluster.
+            node = None if isinstance(context.obs.pods, Unknown) else value_of(context.node)
+            marks = without_drain(capi)
             group = best_effort(*(marks.actions if marks else ()), *(cordon(context, node) if node else ()))
         plan = leaving(context, shutdown, "", messages.leaving(why), group)
         plan = _with_reclaim(context, attrs.evolve(plan, events=_unrecorded_machine_events(context)))

@@ -334,6 +334,14 @@ def test_only_the_machine_is_deleted_while_it_exists() -> None:
     assert (reason(made), "Machine desk-042" in (made.status.message or "")) == ("MachineDeleted", True)
 
 
+def test_drain_by_cluster_api_ends_at_our_deadline() -> None:
+    """A user has deleted the Machine before the removal began."""
+    obs = leaving(pod(), capi_machine=capi(deleting=True))
+    assert kinds(look(obs)) == []
+    assert kinds(look(obs, NOW + timedelta(minutes=5))) == ["AnnotateMachine"]
+    assert kinds(look(leaving(pod(), view=_HOLD, capi_machine=capi(deleting=True)), NOW + HOUR)) == []
+
+
 def test_orphaned_dependents_are_deleted_after_live_reads() -> None:
     obs = leaving(**{**_NOTHING, "infrastructure": infrastructure(), "bootstrap": bootstrap()})
     assert [part.value for part in look(attrs.evolve(obs, capi_machine=CACHED)).confirm] == ["capi_machine"]

@@ -69,7 +69,8 @@ class Reconciler:
         self.metrics.resolved(view, decision.status.spot_schedule)
         if decision.check_spec:
             self.check_later(key)
-        changed = decision.status != view.status
+        retry_at = memory.status_retry_at
+        changed = decision.status != view.status or (retry_at is not None and retry_at <= now)
         reports_only = changed and not decision.groups and not self.urgent
         # Another installation may replace each of our statuses.
         begun = self.clock.monotonic()
