@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 
 import attrs
 
-from fivespot.adapters.kube.client.backoff import Backoff
+from fivespot.adapters.kube.client.backoff import URGENT, Backoff
 from fivespot.adapters.kube.client.errors import ApiError, Conflict, NotFound
 from fivespot.agent.access import NoAccess
 from fivespot.agent.status import Status
@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 _REFRESH: Final = 10.0
 """Seconds between two reads of the Node. They also keep the connection open."""
-_RETRY: Final = Backoff(first=0.1, most=_REFRESH)
+_RETRY: Final = Backoff(first=0.1, most=URGENT.most)
 _PART: Final = "node"
 
 

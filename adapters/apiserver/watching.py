@@ -77,7 +77,7 @@ class Stream:
         quiet = self._world.store.listen(self._heard)
         try:
             first = self._first_frames()
-            self._began = self._world.store.revision
+            self._began = max(self._world.store.revision, self._since)
             end = loop.time() + self._seconds
             await response.prepare(request)
             await self._begin()
@@ -142,7 +142,8 @@ class Stream:
         return last if now < last < now + _BOOKMARK_SECONDS else now + _BOOKMARK_SECONDS
 
     def _heard(self, change: Change) -> None:
-        if change.resource == self.target.kind.label:
+        # Like the real server, accept a version in the future, and stay silent until it is reached.
+        if change.resource == self.target.kind.label and change.revision > self._since:
             self._queue.put_nowait(change)
 
     def _here(self, namespace: str) -> bool:

@@ -60,7 +60,7 @@ def command() -> None:
     show_default=True,
     envvar="FIVESPOT_WORKERS",
     show_envvar=True,
-    help="How many machines the controller reconciles at the same time.",
+    help="How many machines the controller reconciles at the same time. Urgent machines and waiting namespaces get spare workers.",
 )
 @click.option(
     "--unsteady-window",

@@ -5,7 +5,8 @@ from typing import Final
 
 from fivespot.core.api.scheduled_machine import Manner
 from fivespot.core.decision import reclaim as reclaims
-from fivespot.core.decision.observation import CapiMachineView, MachineView, NodeView
+from fivespot.core.decision.observation import CapiMachineView, MachineView, NodeView, ProviderView
+from fivespot.core.decision.override import Override, override_of
 from fivespot.core.names import EXCLUDE_NODE_DRAINING
 
 
@@ -15,7 +16,7 @@ class Urgency(IntEnum):
     NOW = 0
     """The kill switch and reclaims: a person waits for the host."""
     REMOVAL = 1
-    """Removals: they have deadlines."""
+    """Removals that are due or under way: they have deadlines."""
     CHANGE = 2
     """Machines with a known change, such as a new answer of their provider."""
     ROUTINE = 3
@@ -29,6 +30,7 @@ def urgency_of(
     changed: bool = True,
     created: bool = False,
     released: bool = False,
+    provider: ProviderView | None = None,
 ) -> Urgency:
     """Return how urgent a machine is.
 
@@ -38,6 +40,7 @@ def urgency_of(
         changed: whether there is a known change.
         created: whether its CAPI Machine exists.
         released: whether its CAPI Machine is being deleted. Then Cluster API frees the host, and only the clean-up is left.
+        provider: its provider.
     """
     status, intent = machine.status, machine.intent
     exists = created or status.machine_ref is not None or status.shutdown is not None
@@ -45,10 +48,24 @@ def urgency_of(
     leaving_now = status.shutdown is not None and status.shutdown.manner is Manner.NOW
     if not released and (asked or leaving_now or reclaims.in_progress(status.reclaim)):
         return Urgency.NOW
-    if status.shutdown is not None or machine.metadata.deleting:
+    if (
+        status.shutdown is not None
+        or machine.metadata.deleting
+        or (exists and _may_have_to_leave(machine, provider))
+    ):
         return Urgency.REMOVAL
     unreported = created and status.machine_ref is None
     return Urgency.CHANGE if changed and not unreported else Urgency.ROUTINE
+
+
+def _may_have_to_leave(machine: MachineView, provider: ProviderView | None) -> bool:
+    """Whether the spec, an override or the provider says no. This estimate only orders the queue."""
+    override = override_of(machine.metadata.annotations)
+    return (
+        not machine.intent.enabled
+        or (isinstance(override, Override) and not override.active)
+        or (provider is not None and (provider.status or {}).get("active") is False)
+    )
 
 
 URGENT_PATIENCE: Final = 3.0

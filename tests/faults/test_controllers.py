@@ -132,8 +132,8 @@ def test_server_that_refuses_everything_gets_fewer_requests(effect: RequestEffec
             refusing = here.management.faults.add(effect, times=None)
             here.management.faults.on_streams(CutStream())
             await here.rest(600)
-            # There are seven streams and a Secret. The gateway repeats a failed list up to three times.
-            assert refusing.hits <= 8 * 30
+            # Three of the streams are urgent. The gateway repeats a failed list up to three times.
+            assert refusing.hits <= 3 * 600 + 5 * 30 * 4
             refusing.remove()
             await down(here)
 

@@ -171,8 +171,7 @@ def test_failing_handler_loses_no_change() -> None:
     everywhere(check)
 
 
-@pytest.mark.parametrize("forgotten", [False, True], ids=["and remembers it", "and forgets it"])
-def test_thousand_changes_during_an_outage_are_read(forgotten: bool) -> None:
+def test_thousand_changes_during_an_outage_are_read() -> None:
     async def scenario() -> None:
         async with following(kind("ScheduledMachine")) as here:
             store, label = here.server.world.store, here.watched.label
@@ -198,8 +197,6 @@ def test_thousand_changes_during_an_outage_are_read(forgotten: bool) -> None:
                         put(f"desk-{number}", 2)
                     case _:
                         put(f"desk-{number}", 1)
-            if forgotten:
-                here.server.compact()
             before = len(here.told)
             here.clock.advance(LONGEST_PAUSE)
             await here.clock.asleep()
@@ -213,7 +210,7 @@ def test_thousand_changes_during_an_outage_are_read(forgotten: bool) -> None:
             )
             told = {key for key, *_ in here.told[before:]}
             assert len(told) == 1100
-            assert here.count("list") == 4 + 3 * forgotten, "three pages each"
+            assert here.count("list") == 7, "three pages each: after an outage, the reflector lists again"
 
     run(scenario())
 

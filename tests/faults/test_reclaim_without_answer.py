@@ -21,7 +21,7 @@ def test_reclaimed_machine_is_deleted_without_its_child(verbs: tuple[str, ...]) 
                 await up(here, reclaim={})
                 here.pod("web-0")
                 for verb in verbs:
-                    here.child.faults.add(Silence(), verb=verb)
+                    here.child.faults.add(Silence(), times=None, verb=verb)
                 asked = clock.now()
                 ask_for_the_host(here)
                 await here.until(lambda: any(entry.asked.verb == "delete" for entry in here.management.audit))

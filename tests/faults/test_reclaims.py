@@ -11,7 +11,7 @@ from fivespot.core.names import RECLAIM_REQUESTED
 from tests.crashes.stories import ask_for_the_host, has_pod, up
 from tests.support.faultyapi.faults import Answer, Hold, Silence
 from tests.support.site.lab import lab
-from tests.support.site.scenario import DESK, run
+from tests.support.site.scenario import DESK
 from tests.support.site.site import CAPI, MACHINES, Site, site
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
@@ -28,8 +28,8 @@ PHASES: dict[str, Callable[[Site], bool]] = {
 @pytest.mark.parametrize("server", ["management", "child"])
 @pytest.mark.parametrize("phase", PHASES)
 def test_reclaim_goes_on_after_an_outage(phase: str, server: str) -> None:
-    async def scenario() -> None:
-        async with site() as here:
+    async def scenario(clock: VirtualClock) -> None:
+        async with site(clock=clock) as here:
             here.add_machine(killIfCommands=["java"])
             await here.until_phase("Active")
             here.add_pod("busy")
@@ -47,7 +47,7 @@ def test_reclaim_goes_on_after_an_outage(phase: str, server: str) -> None:
             deletions = [one for one in asked if (one.verb, one.resource) == ("delete", "machines")]
             assert len(deletions) == 1
 
-    run(scenario())
+    run_virtually(scenario)
 
 
 def test_pods_are_deleted_after_a_single_status_write() -> None:

@@ -105,7 +105,7 @@ def test_watch_waits_as_long_as_the_server_asks() -> None:
         here.clock.advance(here.clock.pauses[-1])
         await here.clock.asleep()
         assert isinstance(here.watches.fault(here.stream), Throttled)
-        assert 20 <= here.clock.pauses[-1] <= 30
+        assert here.clock.pauses[-1] == pytest.approx(2 if here.stream.urgent else 20)
 
     everywhere(check)
 
@@ -120,7 +120,9 @@ def test_throttled_list_is_not_repeated_early() -> None:
                 for here in every:
                     await here.clock.asleep()
                     assert here.count("list") == 1
-                    assert 20 <= here.clock.pauses[-1] <= 30, here.watched
+                    assert here.clock.pauses[-1] == pytest.approx(2 if here.stream.urgent else 20), (
+                        here.watched
+                    )
 
     run(scenario())
 
@@ -217,7 +219,7 @@ def test_missing_token_is_logged_and_slows_requests_down(tmp_path: Path) -> None
                 await here.clock.asleep()
                 assert isinstance(here.watches.fault(here.stream), Unauthorized)
                 assert len(here.cache()) == len(here.watched.names)
-                assert here.count("watch") <= 12
+                assert here.reflector.restarts <= (21 if here.stream.urgent else 12)
                 here.change_everything("while nobody knows us")
             account.give("new")
             for here in every:

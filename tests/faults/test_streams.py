@@ -127,6 +127,26 @@ def test_reset_connection_is_opened_again() -> None:
     everywhere(check)
 
 
+@pytest.mark.parametrize("caught_up", [False, True])
+def test_cache_follows_a_restore_of_etcd(caught_up: bool) -> None:
+    """Either the reflector misses the outage, or the versions have passed its own when the server is back."""
+
+    async def check(here: Following) -> None:
+        snapshot = here.server.snapshot()
+        here.change_everything("after the snapshot")
+        await here.until_current()
+        here.server.faults.on_streams(EndStream(), **here.match)
+        await here.clock.asleep()
+        here.server.restore(snapshot)
+        if caught_up:
+            here.server.faults.add(Answer(503), **here.match)
+            here.server.world.store.revision += 100
+        async with here.clock.passing():
+            await here.until_watched()
+
+    everywhere(check)
+
+
 def test_version_too_old_for_a_watch_causes_a_list() -> None:
     async def check(here: Following) -> None:
         here.server.faults.on_streams(EndStream(), **here.match)
@@ -195,10 +215,10 @@ def test_repeated_410_after_a_bookmark_is_followed_by_back_off() -> None:
 
 
 async def rarely_asked(here: Following) -> None:
-    """Check that there are at most twelve lists in a hundred seconds."""
+    """Check that there are at most twelve lists in a hundred seconds; in ten, if the stream is urgent."""
     for _ in range(20):
         await here.clock.asleep()
-        here.clock.advance(5)
+        here.clock.advance(0.5 if here.stream.urgent else 5)
     assert here.count("list") <= 12
 
 
@@ -312,7 +332,8 @@ def test_back_off_of_watches_ignores_the_wall_clock() -> None:
             await here.clock.asleep()
             here.clock.step(3600.0 if count % 2 else -3600.0)
             here.clock.advance(here.clock.pauses[-1])
-        longest = [min(30.0, 0.8 * 2**tries) for tries in range(10)]
+        first, last = (0.5, 2.0) if here.stream.urgent else (0.8, 30.0)
+        longest = [min(last, first * 2**tries) for tries in range(10)]
         for pause, most in zip(here.clock.pauses, longest, strict=True):
             assert most / 2 <= pause <= most
 

@@ -68,7 +68,7 @@ def test_machine_deleted_meanwhile_is_forgotten() -> None:
             rule = here.management.faults.add(UNSERVED, times=100, resource=MACHINES)
             here.management.faults.on_streams(EndStream(), resource=MACHINES)
             await here.rest(10)
-            assert 1 < rule.hits < 10, "the list is repeated, with pauses"
+            assert 1 < rule.hits < 15, "the list is repeated, with pauses"
             here.management.world.store.remove(MACHINES, (NAMESPACE, DESK))
             rule.remove()
             await here.rest(2 * MINUTE)

@@ -91,4 +91,6 @@ def test_hundred_reclaims_do_not_delay_other_machines(world: World) -> None:
         for event in world.writes(product.CONTROLLER)
         if (event["verb"], event["objectRef"]["resource"]) == ("delete", "machines")
     ]
-    assert sorted(name for name in deleted if name in owned) == sorted(owned)
+    # A slow server receives an urgent request twice.
+    assert set(deleted) >= set(owned)
+    assert not set(deleted) & set(others)

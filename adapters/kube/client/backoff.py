@@ -30,16 +30,26 @@ class Backoff:
         return step * random.uniform(0.5, 1.0)
 
 
+JITTER = Random()  # noqa: S311 - not a secret
+"""The generator that the client and the runtime share. With a seed, a run in virtual time can be repeated."""
+
 REQUEST = Backoff(first=0.2, most=2.0)
 STREAM = Backoff(first=0.8, most=30.0)
 WORK = Backoff(first=0.5, most=300.0)
+REMOVAL = Backoff(first=0.5, most=30.0)
+URGENT = Backoff(first=0.5, most=2.0)
+"""For all that a reclaim or a kill switch needs: they resume within 5 s after a fault. `most` also limits a Retry-After."""
 
 _TRIES = 4
+_URGENT_TRIES = 2
+"""Fewer, because the caller retries within seconds, too."""
 _PATIENCE = 10.0
 """Seconds within which a read is retried. After that, its caller has to handle the unreachable server."""
 
 
-def before_retry(error: ApiError, tries: int, elapsed: float, random: Random) -> float | None:
+def before_retry(
+    error: ApiError, tries: int, elapsed: float, random: Random, *, urgent: bool = False
+) -> float | None:
     """Return the seconds to wait before a *read* is retried; None if it must not be retried.
 
     Args:
@@ -47,10 +57,11 @@ def before_retry(error: ApiError, tries: int, elapsed: float, random: Random) ->
         tries: how many there were, at least 1.
         elapsed: seconds since the first one began.
         random: for the jitter.
+        urgent: whether a person may be waiting.
     """
-    if tries >= _TRIES or not isinstance(error, Throttled | Unavailable):
+    if tries >= (_URGENT_TRIES if urgent else _TRIES) or not isinstance(error, Throttled | Unavailable):
         return None
     delay = REQUEST.delay(tries, random)
     if error.retry_after is not None:
         delay += error.retry_after
-    return delay if elapsed + delay <= _PATIENCE else None
+    return delay if elapsed + delay <= (URGENT.most if urgent else _PATIENCE) else None

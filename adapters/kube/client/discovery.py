@@ -59,7 +59,11 @@ class Resolver:
 
     def forget(self, resource: Resource) -> None:
         """Remove a kind from the cache, in all versions, because the server has answered 404 for its path."""
-        for wanted in [key for key in self._known if key[:2] == (resource.group, resource.kind)]:
+        self.forget_kind(resource.group, resource.kind)
+
+    def forget_kind(self, group: str, kind: str) -> None:
+        """Let the next `resolve` of a kind ask the server, even if the kind was missing a moment ago."""
+        for wanted in [key for key in self._known if key[:2] == (group, kind)]:
             del self._known[wanted]
 
     def _remember(self, wanted: _Wanted, resource: Resource | None) -> _Found:

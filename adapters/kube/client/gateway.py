@@ -31,6 +31,7 @@ from fivespot.adapters.kube.client.http import (
     uncounted,
     unfenced,
 )
+from fivespot.adapters.kube.client.in_flight import InFlight
 from fivespot.adapters.kube.client.kubeconfig import KubeconfigRejected, inline_kubeconfig
 from fivespot.adapters.kube.client.operations import Operations
 from fivespot.adapters.kube.client.service_account import SERVICE_ACCOUNT, in_cluster
@@ -39,7 +40,7 @@ from fivespot.adapters.network.addresses import LOCAL, is_local
 _LOG: Final = logging.getLogger(__name__)
 
 IN_FLIGHT: Final = 8
-"""The most requests in flight. With 16, a real API server does no more work than with 8."""
+"""The limit on requests in flight (`InFlight`). With 16, a real API server does no more work than with 8."""
 RESERVED: Final = 16
 """More requests in flight, for urgent machines only. 16 delete the 40 pods of a busy node in 1.2 s, 4 in 1.9 s."""
 ANSWER_BYTES: Final = 512 * 1024 * 1024
@@ -48,6 +49,8 @@ CHILD_ANSWER_BYTES: Final = 64 * 1024 * 1024
 
 _KEEP_ALIVE: Final = 45.0
 """Seconds for which an idle connection is kept; the API server closes it after 90."""
+_TCP_PROBES: Final = {"TCP_KEEPIDLE": 2, "TCP_KEEPINTVL": 1, "TCP_KEEPCNT": 4}
+"""With these, the kernel notices a dead connection within 6 s. A quiet watch would stay blind until its time-out."""
 _TURNS_TO_CLOSE: Final = 10
 """Turns of the event loop that asyncio may need to close a TLS connection whose socket is shut down. It needs 3."""
 _LOOK_SECONDS: Final = 10.0
@@ -96,11 +99,15 @@ class Gateway(Operations):
             "heard": self._heard,
         }
         self.gate = UrgentGate()
-        slots, turn = asyncio.Semaphore(in_flight), self.gate.turn
-        super().__init__(Transport(self._send, slots=slots, turn=turn, fence=self._fence, **shared))
-        reserved = Transport(self._send, slots=asyncio.Semaphore(RESERVED), fence=self._fence, **shared)
-        self.reserved = Operations(reserved, self._resolver)
-        self.unfenced = Operations(Transport(self._send, slots=None, **shared), self._resolver)
+        self.reserved = Operations(
+            Transport(self._send, slots=InFlight(RESERVED), fence=self._fence, urgent=True, **shared)
+        )
+        # Discovery uses the reserved slots, because urgent work may wait for its answer.
+        ordinary = Transport(
+            self._send, slots=InFlight(in_flight), turn=self.gate.turn, fence=self._fence, **shared
+        )
+        super().__init__(ordinary, self.reserved.resolver)
+        self.unfenced = Operations(Transport(self._send, slots=None, **shared), self.resolver)
 
     @classmethod
     async def connect(
@@ -341,6 +348,10 @@ class _Connection:
         if self._guarded and is_local(str(target[0])):
             raise OSError(errno.EACCES, f"its name resolves to {target[0]}, which is {LOCAL}")
         opened = socket.socket(family, kind, protocol)
+        opened.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
+        for name, value in _TCP_PROBES.items():
+            if hasattr(socket, name):
+                opened.setsockopt(socket.IPPROTO_TCP, getattr(socket, name), value)
         self._sockets.add(opened)
         return opened
 

@@ -4,8 +4,6 @@ This module knows no Kubernetes kinds. The gateway provides the function that se
 """
 
 import asyncio
-import random
-import time
 from collections.abc import AsyncGenerator, Awaitable, Callable, Iterator, Mapping
 from contextlib import AbstractAsyncContextManager, AsyncExitStack, contextmanager, nullcontext, suppress
 from http import HTTPStatus
@@ -14,8 +12,10 @@ from typing import Protocol, TypeAlias
 import aiohttp
 
 from fivespot.adapters.kube.client import frames
-from fivespot.adapters.kube.client.backoff import before_retry
+from fivespot.adapters.kube.client.backoff import JITTER, before_retry
 from fivespot.adapters.kube.client.errors import ApiError, ApiRequest, Unavailable, error_of
+from fivespot.adapters.kube.client.hedging import hedged
+from fivespot.adapters.kube.client.in_flight import InFlight
 
 CONNECT = 5.0
 """Seconds to open a connection, with TCP and TLS, or to get a free one."""
@@ -113,29 +113,31 @@ class Transport:
         turn: awaited before each request, but not before a watch.
         fence: called immediately before each write. A write that is in flight for longer than the fence allows is
             cancelled. Otherwise it could wait in a queue here and be applied while another process leads.
+        urgent: whether to hedge requests, except creations. All other writes are idempotent or have a precondition.
     """
 
     def __init__(
         self,
         send: Send,
         *,
-        slots: asyncio.Semaphore | None,
+        slots: InFlight | None,
         bound: int,
         server: str,
         answered: Answered = uncounted,
         heard: Callable[[], None] = lambda: None,
         turn: Callable[[], Awaitable[None]] = no_wait,
         fence: Fence = unfenced,
+        urgent: bool = False,
     ) -> None:
+        self._urgent = urgent
         self._send = send
         self._turn = turn
         self._answered = answered
         self._heard = heard
         self._fence = fence
         self._server = server
-        self._slots: AbstractAsyncContextManager[None] = nullcontext() if slots is None else slots
+        self._slots = slots
         self._bound = bound
-        self._random = random.Random()  # noqa: S311 - for jitter
 
     async def read(self, asked: ApiRequest, path: str, params: Params | None = None) -> bytes:
         """Send a GET and return the answer. Retry a few times within seconds if the server is unavailable or throttles.
@@ -143,13 +145,14 @@ class Transport:
         Raises:
             ApiError: the server answered with an error, or not at all.
         """
-        begun, tries = time.monotonic(), 0
+        now = asyncio.get_running_loop().time
+        begun, tries = now(), 0
         while True:
             tries += 1
             try:
                 return await self.once(asked, "GET", path, params=params)
             except ApiError as error:
-                delay = before_retry(error, tries, time.monotonic() - begun, self._random)
+                delay = before_retry(error, tries, now() - begun, JITTER, urgent=self._urgent)
                 if delay is None:
                     raise
             await asyncio.sleep(delay)
@@ -172,20 +175,22 @@ class Transport:
         """
         content = None if body is None else frames.encode(body)
         await self._turn()
-        async with self._slots:
+        async with nullcontext() if self._slots is None else self._slots.slot(asked):
             deadline = min(DEADLINE, self._fence()) if asked.writes else DEADLINE
             try:
-                async with (
-                    asyncio.timeout(deadline),
-                    self._send(
-                        method,
-                        path,
-                        params=params or {},
-                        content=content,
-                        headers={"Accept": JSON, "Content-Type": content_type},
-                        timeout=aiohttp.ClientTimeout(total=None, connect=CONNECT, sock_read=SILENCE),
-                    ) as response,
-                ):
+                async with asyncio.timeout(deadline), AsyncExitStack() as stack:
+                    response = await self._open(
+                        asked,
+                        stack,
+                        lambda: self._send(
+                            method,
+                            path,
+                            params=params or {},
+                            content=content,
+                            headers={"Accept": JSON, "Content-Type": content_type},
+                            timeout=aiohttp.ClientTimeout(total=None, connect=CONNECT, sock_read=SILENCE),
+                        ),
+                    )
                     answer = await self._whole(response)
             except _TRANSPORT as error:
                 self._answered(asked.verb, 0)
@@ -219,8 +224,10 @@ class Transport:
             async with AsyncExitStack() as stack:
                 # This limit ends with the headers. It detects a server that accepts connections but never answers.
                 async with asyncio.timeout(SILENCE):
-                    response = await stack.enter_async_context(
-                        self._send(
+                    response = await self._open(
+                        asked,
+                        stack,
+                        lambda: self._send(
                             "GET",
                             path,
                             params=params,
@@ -228,7 +235,7 @@ class Transport:
                             # A proxy that compresses would hold events back until it has enough of them.
                             headers={"Accept": JSON, "Accept-Encoding": "identity"},
                             timeout=aiohttp.ClientTimeout(total=None, connect=CONNECT, sock_read=silence),
-                        )
+                        ),
                     )
                     self._told(asked, response)
                     if not _succeeded(response):
@@ -245,6 +252,23 @@ class Transport:
     def _told(self, asked: ApiRequest, response: aiohttp.ClientResponse) -> None:
         self._heard()
         self._answered(asked.verb, response.status)
+
+    async def _open(
+        self,
+        asked: ApiRequest,
+        stack: AsyncExitStack,
+        send: Callable[[], AbstractAsyncContextManager[aiohttp.ClientResponse]],
+    ) -> aiohttp.ClientResponse:
+        """Return the response as soon as its headers have arrived. `stack` closes it."""
+        if not self._urgent or asked.verb == "create":
+            return await stack.enter_async_context(send())
+
+        async def attempt() -> aiohttp.ClientResponse:
+            if asked.writes:
+                self._fence()
+            return await stack.enter_async_context(send())
+
+        return await hedged(attempt)
 
     async def _whole(self, response: aiohttp.ClientResponse) -> bytes:
         pieces, size = [], 0

@@ -4,7 +4,7 @@ The exceptions are in `errors`. NotFound says whether the object or its kind is 
 about the object.
 
 A write that follows from a decision needs a precondition: a resourceVersion in the body, a uid, or a `test` in a JSON
-patch. Writes are never retried. After Unavailable, a write may have been applied.
+patch. A failed write is never retried. After Unavailable, a write may have been applied.
 """
 
 import asyncio
@@ -71,7 +71,7 @@ class Operations:
 
     def __init__(self, transport: Transport, resolver: Resolver | None = None) -> None:
         self._transport = transport
-        self._resolver = resolver or Resolver(self._document, _monotonic)
+        self.resolver = resolver or Resolver(self._document, _monotonic)
 
     async def get(self, resource: Resource, namespace: str | None, name: str) -> Object:
         """Return the current state of an object.
@@ -110,6 +110,15 @@ class Operations:
                 if not limit:
                     raise
         raise AssertionError  # the last round returns or raises
+
+    async def current_version(
+        self, resource: Resource, namespace: str | None, field_selector: str | None
+    ) -> str:
+        """Return the resourceVersion that a list would have now. It reads one object at most, and does not retry."""
+        asked = ApiRequest("list", resource.label, namespace)
+        params: dict[str, str | int] = {**_selectors(None, field_selector), "limit": 1}
+        answer = await self._transport.once(asked, "GET", resource.path(namespace), params=params)
+        return _page(asked, resource, answer).resource_version
 
     async def watch(
         self,
@@ -155,7 +164,7 @@ class Operations:
             KindNotServed: no version of the group has the kind.
             ApiError: the request failed. The kind may or may not exist.
         """
-        return await self._resolver.resolve(group, kind, version)
+        return await self.resolver.resolve(group, kind, version)
 
     async def version(self) -> Object:
         """Return the server's version information: `gitVersion` and more."""
@@ -341,11 +350,7 @@ class Operations:
         pages: list[Page] = []
         params: dict[str, str | int] = {**selectors, **({"limit": limit} if limit else {})}
         while True:
-            answer = await self._transport.read(asked, path, params)
-            try:
-                page = frames.decode_page(answer, resource)
-            except frames.BadAnswer as error:
-                raise Unavailable(asked, message=str(error)) from error
+            page = _page(asked, resource, await self._transport.read(asked, path, params))
             pages.append(page)
             if not page.more:
                 return ListResult(asked, tuple(pages), page.resource_version)
@@ -358,7 +363,7 @@ class Operations:
             yield
         except NotFound as error:
             if error.kind_not_served:
-                self._resolver.forget(resource)
+                self.resolver.forget(resource)
             raise
 
 
@@ -371,6 +376,13 @@ def decoded(asked: ApiRequest, answer: bytes) -> Object:
     """Return the object in an answer; raise Unavailable if it cannot be decoded."""
     try:
         return frames.decode_object(answer)
+    except frames.BadAnswer as error:
+        raise Unavailable(asked, message=str(error)) from error
+
+
+def _page(asked: ApiRequest, resource: Resource, answer: bytes) -> Page:
+    try:
+        return frames.decode_page(answer, resource)
     except frames.BadAnswer as error:
         raise Unavailable(asked, message=str(error)) from error
 

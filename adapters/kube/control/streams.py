@@ -72,7 +72,7 @@ def machines_stream(allowed: AllowedGroups) -> WatchSpec[Known[MachineView]]:
             view = attrs.evolve(view, spec=packed(view.spec))
         return Present(view)
 
-    return WatchSpec(group=kind.group, kind=kind.name, version=kind.version, read=read)
+    return WatchSpec(group=kind.group, kind=kind.name, version=kind.version, urgent=True, read=read)
 
 
 def _undecodable(item: Object, error: Exception) -> Unknown:
@@ -101,11 +101,12 @@ CAPI_MACHINES: Final = WatchSpec[Known[CapiMachineView]](
     kind=CAPI_MACHINE_KIND,
     version=V1BETA2,
     label=MACHINE_LABEL,
+    urgent=True,
     read=known(reading.read_capi_machine),
     tokens=_provider_ids,
 )
 NODES: Final = WatchSpec[Known[NodeView]](
-    group="", kind="Node", version="v1", read=known(reading.read_node), tokens=_node_tokens
+    group="", kind="Node", version="v1", urgent=True, read=known(reading.read_node), tokens=_node_tokens
 )
 
 
@@ -176,14 +177,26 @@ AGENT_CONFIGS: Final = WatchSpec[Known[AgentConfigView]](
 def pods_stream(node: str, *, brief: bool = False) -> WatchSpec[Known[PodView]]:
     """Return the stream of one Node's pods. The pods of a whole cluster are never cached."""
     return WatchSpec(
-        group="", kind="Pod", version="v1", fields=f"spec.nodeName={node}", brief=brief, read=_POD
+        group="",
+        kind="Pod",
+        version="v1",
+        fields=f"spec.nodeName={node}",
+        brief=brief,
+        urgent=True,
+        read=_POD,
     )
 
 
 def secret_stream(namespace: str, name: str) -> WatchSpec[Object]:
     """Return the stream of a single Secret, so that the controller needs no permission to read all of them."""
     return WatchSpec(
-        group="", kind="Secret", version="v1", namespace=namespace, fields=f"metadata.name={name}", read=whole
+        group="",
+        kind="Secret",
+        version="v1",
+        namespace=namespace,
+        fields=f"metadata.name={name}",
+        urgent=True,
+        read=whole,
     )
 
 

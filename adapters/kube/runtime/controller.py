@@ -6,7 +6,6 @@ A reconcile never requeues its key. It returns a result or raises, so no early r
 import asyncio
 import logging
 from collections.abc import Awaitable, Callable, Collection, Coroutine, Iterable, Mapping
-from contextlib import nullcontext
 from datetime import datetime
 from enum import Enum, auto
 from typing import Any, Final, Protocol
@@ -16,7 +15,7 @@ import attrs
 from fivespot.adapters.kube.client.errors import ApiError, LeadershipLost
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.runtime.recorder import EventRecorder
-from fivespot.adapters.kube.runtime.workqueue import WorkQueue
+from fivespot.adapters.kube.runtime.workqueue import WorkQueue, namespace_of
 from fivespot.adapters.telemetry.metrics import Metrics
 from fivespot.core.decision.urgency import Urgency
 from fivespot.core.errors import FivespotError
@@ -27,6 +26,10 @@ RESYNC: Final = 600.0
 """Seconds from the end of one resync to the start of the next."""
 _RESYNC_RATE: Final = 20
 """Keys that a resync enqueues in a second. Reconciles without a request do not yield, so more would delay urgent keys."""
+_SPARE_WORKERS: Final = 8
+"""So many more namespaces may hang before they have every worker (`queue_state`)."""
+_PREEMPT_AFTER: Final = 1.0
+"""Seconds that an ordinary reconcile may go on after its key has become urgent."""
 _STEPS: Final = 8
 """Reconciles of one key in a row before other keys get their turn."""
 
@@ -117,8 +120,9 @@ class WorkerLoop:
         self._urgency = urgency
         self._on_change = on_change
         self._on_result = on_result
+        self._preemptible: dict[str, asyncio.Timeout] = {}
         self._queue: WorkQueue[str] = WorkQueue(
-            clock, urgency=urgency, waited=lambda seconds: metrics.waited(name, seconds)
+            clock, urgency=urgency, tenant=namespace_of, waited=lambda seconds: metrics.waited(name, seconds)
         )
         self.events = EventRecorder(
             gateway, clock, reporter, on_dropped=metrics.event_dropped, turn=self._queue.quiet
@@ -127,8 +131,10 @@ class WorkerLoop:
 
     def enqueue(self, keys: Iterable[str], urgency: Urgency | None = None) -> None:
         """Report that something about these keys has changed."""
-        for key in keys:
+        for key in sorted(keys):
             if key in self._keys:
+                if key in self._preemptible and self._urgency(key) is Urgency.NOW:
+                    self._preemptible.pop(key).reschedule(asyncio.get_running_loop().time() + _PREEMPT_AFTER)
                 self._queue.add(key, urgency)
                 self._on_change(key)
 
@@ -152,11 +158,12 @@ class WorkerLoop:
         """
         async with asyncio.TaskGroup() as group:
             others = [group.create_task(work()) for work in (self.events.run, self._resync, *beside)]
+            workers = [(least, 0) for least, count in self._workers.items() for _ in range(count)]
+            workers += [max(self._workers.items())] * _SPARE_WORKERS
             await asyncio.wait(
                 [
-                    group.create_task(self._work(reconcile, least), name=f"{self._name} worker")
-                    for least, count in self._workers.items()
-                    for _ in range(count)
+                    group.create_task(self._work(reconcile, *worker), name=f"{self._name} worker")
+                    for worker in workers
                 ]
             )
             await self.events.finish()
@@ -177,8 +184,8 @@ class WorkerLoop:
                 self.enqueue(keys[first : first + _RESYNC_RATE], Urgency.ROUTINE)
                 await self._clock.sleep_until(self._clock.monotonic() + 1)
 
-    async def _work(self, reconcile: Reconcile, least: Urgency) -> None:
-        while (key := await self._queue.get(least)) is not None:
+    async def _work(self, reconcile: Reconcile, least: Urgency, spare: int) -> None:
+        while (key := await self._queue.get(least, spare)) is not None:
             try:
                 for step in range(_STEPS):
                     # `_goes_on` removes the key from the queue, so call it only if a step follows.
@@ -203,8 +210,11 @@ class WorkerLoop:
             return Result()
         begun, urgent = self._clock.monotonic(), least is Urgency.NOW or self._urgency(key) is Urgency.NOW
         try:
-            with self._gateway.gate.urgent() if urgent else nullcontext():
-                result = await reconcile(key, urgent=urgent)
+            if urgent:
+                with self._gateway.gate.urgent():
+                    result = await reconcile(key, urgent=True)
+            else:
+                result = await self._until_preempted(reconcile, key)
         except LeadershipLost:
             raise
         except Exception as error:  # noqa: BLE001 - one object's error must not stop the others
@@ -215,6 +225,20 @@ class WorkerLoop:
             _LOG.error("reconcile failed", exc_info=result.error, extra=self._log_fields(key))
         self._on_result(key, result, self._clock.monotonic() - begun)
         return result
+
+    async def _until_preempted(self, reconcile: Reconcile, key: str) -> Result:
+        """Reconcile a key, but cancel that if the key becomes urgent. The effect is that of a lost answer."""
+        limit = asyncio.timeout(None)
+        try:
+            async with limit:
+                self._preemptible[key] = limit
+                return await reconcile(key, urgent=False)
+        except TimeoutError:
+            if not limit.expired():
+                raise
+            return Result(Progress.WAITING, again=True)
+        finally:
+            self._preemptible.pop(key, None)
 
     def _requeue(self, key: str, result: Result) -> None:
         if result.progress is Progress.DONE:

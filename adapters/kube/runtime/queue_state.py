@@ -11,8 +11,10 @@ A key is in one of these states:
 * A dirty key may run again at once (`again`), unless a more urgent key waits.
 * An appointment (`add_at`, `add_on`) adds the key at a later time. For each clock, only the earliest one counts. Taking
   a key cancels its appointments, so each run has to make a new one.
-* The most urgent key is taken first; of equally urgent keys, the one that has waited longest. Every FAIR-th take serves
-  the least urgent keys first, so that they never starve.
+* The most urgent key is taken first. Tenants with equally urgent keys take turns, each with the key that has waited longest.
+  Every FAIR-th take serves the least urgent keys first, so that they never starve.
+* A flow is the urgent keys of one tenant, or its removals, or its other keys. A spare worker serves only flows of which no key
+  is being processed. So a flow whose requests hang does not stop the others.
 """
 
 import heapq
@@ -22,7 +24,7 @@ from datetime import datetime
 from random import Random
 from typing import Generic, TypeVar
 
-from fivespot.adapters.kube.client.backoff import WORK, Backoff
+from fivespot.adapters.kube.client.backoff import REMOVAL, URGENT, WORK, Backoff
 from fivespot.core.decision.urgency import Urgency
 
 K = TypeVar("K", bound=Hashable)
@@ -30,24 +32,32 @@ W = TypeVar("W", float, datetime)
 """A time: a reading of the monotonic clock, or an instant of the wall clock."""
 
 FAIR = 16
+_ORDER = tuple(Urgency)
+_SOONER = {Urgency.NOW: URGENT, Urgency.REMOVAL: REMOVAL}
 
 
 class Queue(Generic[K]):
     """Keys that are ready, being processed, or have an appointment.
 
     Args:
-        backoff: delays between failures of one key.
+        backoff: delays between failures of one key, unless it is urgent or a removal.
         urgency: returns the urgency of a key that is added without one, for example by an appointment.
+        tenant: returns the tenant of a key.
     """
 
     def __init__(
-        self, backoff: Backoff = WORK, urgency: Callable[[K], Urgency] = lambda _: Urgency.CHANGE
+        self,
+        backoff: Backoff = WORK,
+        urgency: Callable[[K], Urgency] = lambda _: Urgency.CHANGE,
+        tenant: Callable[[K], str] = lambda _: "",
     ) -> None:
+        self._tenant = tenant
         self._backoff = backoff
         self._urgency = urgency
-        # One lane for each urgency. Dictionaries are ordered sets here: first in, first out, and quick to look up.
-        self._lanes: tuple[dict[K, None], ...] = tuple({} for _ in Urgency)
-        self._processing: set[K] = set()
+        # One lane for each urgency, by tenant. Dictionaries are ordered sets here: first in, first out.
+        self._lanes: tuple[dict[str, dict[K, None]], ...] = tuple({} for _ in Urgency)
+        self._ready: dict[K, Urgency] = {}
+        self._processing: dict[K, tuple[str, Urgency]] = {}
         self._dirty: dict[K, Urgency] = {}
         self._due: _Appointments[K, float] = _Appointments()
         self._dates: _Appointments[K, datetime] = _Appointments()
@@ -56,7 +66,7 @@ class Queue(Generic[K]):
 
     def __len__(self) -> int:
         """The number of keys that can be taken now. A dirty key counts only after `done`."""
-        return sum(map(len, self._lanes))
+        return len(self._ready)
 
     @property
     def processing(self) -> frozenset[K]:
@@ -69,12 +79,20 @@ class Queue(Generic[K]):
         if key in self._processing:
             self._dirty[key] = min(wanted, self._dirty.get(key, wanted))
             return
-        for lane in self._lanes[: wanted + 1]:
-            if key in lane:
+        if key in self._ready:
+            if self._ready[key] <= wanted:
                 return
-        for lane in self._lanes[wanted + 1 :]:
-            lane.pop(key, None)
-        self._lanes[wanted][key] = None
+            self._leave_lane(key)
+        self._ready[key] = wanted
+        self._lanes[wanted].setdefault(self._tenant(key), {})[key] = None
+
+    def _leave_lane(self, key: K) -> None:
+        """Remove a ready key, and move its tenant to the end of the lane."""
+        lane, tenant = self._lanes[self._ready.pop(key)], self._tenant(key)
+        keys = lane.pop(tenant)
+        del keys[key]
+        if keys:
+            lane[tenant] = keys
 
     def add_at(self, key: K, when: float) -> None:
         """Enqueue the key at a reading of the monotonic clock, or earlier if it has an earlier appointment."""
@@ -87,7 +105,8 @@ class Queue(Generic[K]):
     def retry(self, key: K, now: float, random: Random, at_least: float = 0.0) -> float:
         """Requeue a failed key after a back-off that grows with each failure in a row. Return the delay in seconds."""
         self._failures[key] = failures = self._failures.get(key, 0) + 1
-        delay = max(self._backoff.delay(failures, random), min(at_least, self._backoff.most))
+        backoff = _SOONER.get(self._urgency(key), self._backoff)
+        delay = max(backoff.delay(failures, random), min(at_least, backoff.most))
         self.add_at(key, now + delay)
         return delay
 
@@ -95,33 +114,43 @@ class Queue(Generic[K]):
         """Reset the key's back-off after a success."""
         self._failures.pop(key, None)
 
-    def take(self, now: float, at: datetime | None = None, *, least: Urgency = Urgency.ROUTINE) -> K | None:
+    def take(
+        self, now: float, at: datetime | None = None, *, least: Urgency = Urgency.ROUTINE, spare: int = 0
+    ) -> K | None:
         """Return the next key and mark it as being processed; None if no key is ready.
 
         Args:
             now: the monotonic clock, for the appointments of `add_at`.
             at: the wall clock, for the appointments of `add_on`.
             least: keys that are less urgent than this are not taken.
+            spare: for a spare worker, the number of regular ones. It takes nothing while fewer keys are being processed.
         """
         while (due := self._due.pop(now)) is not None:
             self.add(due)
         while at is not None and (due := self._dates.pop(at)) is not None:
             self.add(due)
-        lanes = self._lanes[: least + 1]
-        if least is Urgency.ROUTINE:
+        order = _ORDER[: least + 1]
+        if least is Urgency.ROUTINE and not spare:
             self._taken += 1
-            lanes = lanes if self._taken % FAIR else lanes[::-1]
-        for lane in lanes:
-            for key in lane:
-                del lane[key]
-                self._processing.add(key)
-                self._drop_appointments(key)
-                return key
-        return None
+            order = order if self._taken % FAIR else order[::-1]
+        if (key := self._next(order, spare)) is not None:
+            self._processing[key] = _flow(self._tenant(key), self._ready[key])
+            self._leave_lane(key)
+            self._drop_appointments(key)
+        return key
 
-    def ready(self, least: Urgency) -> bool:
-        """Whether a key waits that is at least this urgent."""
-        return any(self._lanes[: least + 1])
+    def ready(self, least: Urgency, spare: int = 0) -> bool:
+        """Whether a key waits that `take` would return."""
+        return self._next(_ORDER[: least + 1], spare) is not None
+
+    def _next(self, order: tuple[Urgency, ...], spare: int) -> K | None:
+        if len(self._processing) < spare:
+            return None
+        for urgency in order:
+            for tenant, keys in self._lanes[urgency].items():
+                if not spare or _flow(tenant, urgency) not in self._processing.values():
+                    return next(iter(keys))
+        return None
 
     def dirty(self, key: K) -> bool:
         """Whether a key that is being processed will run once more."""
@@ -157,7 +186,7 @@ class Queue(Generic[K]):
         if key not in self._processing:
             message = f"{key!r} is not being processed"
             raise ValueError(message)
-        self._processing.discard(key)
+        del self._processing[key]
         if key in self._dirty:
             self.add(key, self._dirty.pop(key))
 
@@ -168,6 +197,10 @@ class Queue(Generic[K]):
     def next_date(self) -> datetime | None:
         """Return the time of the next appointment by the wall clock."""
         return self._dates.next()
+
+
+def _flow(tenant: str, urgency: Urgency) -> tuple[str, Urgency]:
+    return tenant, min(urgency, Urgency.CHANGE)
 
 
 class _Appointments(Generic[K, W]):

@@ -3,6 +3,9 @@
 The reflector never waits for the users of the cache: it updates the cache and calls `on_change`, which enqueues a key and
 returns. `watch_state` decides how an event changes the cache. This module sends the requests, waits between them and calls
 the callbacks. `control` chooses the resources.
+
+After a restore of etcd, the server accepts a watch from a version in its future, and sends nothing. So the reflector lists again
+when the server was down. After any other interruption, it compares versions before it resumes.
 """
 
 import logging
@@ -13,8 +16,15 @@ from contextlib import aclosing
 from random import Random
 from typing import Generic
 
-from fivespot.adapters.kube.client.backoff import STREAM
-from fivespot.adapters.kube.client.errors import ApiError, Forbidden, Gone, NotFound, Unauthorized
+from fivespot.adapters.kube.client.backoff import JITTER, STREAM, URGENT
+from fivespot.adapters.kube.client.errors import (
+    ApiError,
+    Forbidden,
+    Gone,
+    NotFound,
+    Unauthorized,
+    Unavailable,
+)
 from fivespot.adapters.kube.client.operations import Operations
 from fivespot.adapters.kube.client.resources import Object, Resource
 from fivespot.adapters.kube.runtime.watch_state import Change, Key, Read, Tokens, V, Watching, no_tokens
@@ -30,6 +40,8 @@ _PATIENCE = 60.0
 """The longest Retry-After that is respected, in seconds: a wrong header must not stop the reflector for good."""
 _MOMENT = 0.5
 """Seconds before the watch of a `brief` reflector. It saves a connection if the cache is not needed any more by then."""
+_PUNCTUAL = 5.0
+"""A watch that ends within so many seconds of its timeout was not interrupted."""
 _SETTLED = 30.0
 """A watch that lasted so many seconds was healthy, even if no event came."""
 
@@ -54,6 +66,7 @@ class Reflector(Generic[V]):
         lasting: the shortest and the longest timeout of a watch, in seconds.
         brief: whether the cache is needed at once, and perhaps only for a moment. Then the first list comes from the
             server's cache, and the watch begins half a second later.
+        urgent: whether reclaims and kill switches need the cache. Then it retries within seconds, however long a fault lasts.
 
     Attributes:
         synced: set after the first list, or when the kind is not served.
@@ -79,6 +92,7 @@ class Reflector(Generic[V]):
         random: Random | None = None,
         lasting: tuple[float, float] = (SHORTEST, LONGEST),
         brief: bool = False,
+        urgent: bool = False,
     ) -> None:
         self.resource = resource
         self.synced = Event()
@@ -91,9 +105,11 @@ class Reflector(Generic[V]):
         self._on_served_change = on_served_change or (lambda _: None)
         self._on_end = on_end or (lambda _: None)
         self._on_failing = on_failing or (lambda: None)
-        self._random = random or Random()  # noqa: S311 - for jitter
+        self._random = random or JITTER
         self._lasting = lasting
         self._brief = brief
+        self._backoff, self._patience = (URGENT, URGENT.most) if urgent else (STREAM, _PATIENCE)
+        self._interrupted = False
         self._state = Watching(read, tokens, labelled=label_selector is not None)
         self._before_unserved: dict[Key, V] = {}
         self._failures = 0
@@ -182,6 +198,8 @@ class Reflector(Generic[V]):
 
     async def _list(self) -> float:
         was_served, brief = self._state.served, self._brief and not self.synced.is_set()
+        if not brief:
+            self._state.listing()
         try:
             result = await self._gateway.list(self.resource, *self._selection, cached=brief)
             changes = self._state.listed(result.each(), result.resource_version)
@@ -189,6 +207,7 @@ class Reflector(Generic[V]):
             return self._not_served(error)
         except ApiError as error:
             return self._failed(error)
+        self._interrupted = False
         self._alive()
         if not was_served:
             _LOG.info("the API server now serves this kind", extra={"resource": self.resource.label})
@@ -203,6 +222,13 @@ class Reflector(Generic[V]):
         begun = self._clock.monotonic()
         delivered, error = False, None
         try:
+            if self._interrupted and await self._went_back():
+                _LOG.warning(
+                    "resource versions went back, as after a restore of etcd; listing again",
+                    extra={"resource": self.resource.label},
+                )
+                self._state.expired()
+                return 0.0
             async with aclosing(
                 self._gateway.watch(
                     self.resource,
@@ -218,11 +244,20 @@ class Reflector(Generic[V]):
                     self._report(self._state.event(event))
         except ApiError as raised:
             error = raised
-        settled = self._clock.monotonic() - begun >= _SETTLED
+        lasted = self._clock.monotonic() - begun
+        self._interrupted = error is not None or abs(lasted - seconds) > _PUNCTUAL
+        # A restored server may have passed our version by the time that it answers.
+        if isinstance(error, Unavailable) and error.asked.verb == "list":
+            self._state.expired()
+        settled = lasted >= _SETTLED
         # Events followed by "too old" are no progress, so the back-off must not start again.
         if settled or (delivered and not isinstance(error, Gone | NotFound)):
             self._failures, self._outdated = 0, False
         return self._ended(error)
+
+    async def _went_back(self) -> bool:
+        namespace, _, fields = self._selection
+        return self._state.went_back(await self._gateway.current_version(self.resource, namespace, fields))
 
     def _ended(self, error: ApiError | None) -> float:
         # A 404 may mean that the kind is no longer served. The next list will tell. The version is useless in both cases.
@@ -238,7 +273,7 @@ class Reflector(Generic[V]):
             return self._failed(error)
         self._count("end")
         self._failures += 1
-        return STREAM.delay(self._failures, self._random)
+        return self._backoff.delay(self._failures, self._random)
 
     def _count(self, reason: str) -> None:
         self.restart_reasons[reason] += 1
@@ -262,13 +297,16 @@ class Reflector(Generic[V]):
         # The first failure is no warning: a server that has just started forbids everything until it has read its roles.
         for_people = isinstance(error, Forbidden | Unauthorized) and self._failures > 1
         level = logging.WARNING if for_people else logging.INFO
+        # An urgent reflector fails every two seconds, so log ever more seldom.
         _LOG.log(
-            level,
+            level if self._backoff is STREAM or self._failures.bit_count() == 1 else logging.DEBUG,
             "%s; retrying",
             error,
             extra={"resource": self.resource.label, "failures": self._failures},
         )
-        return max(STREAM.delay(self._failures, self._random), min(error.retry_after or 0.0, _PATIENCE))
+        return max(
+            self._backoff.delay(self._failures, self._random), min(error.retry_after or 0.0, self._patience)
+        )
 
     def _alive(self) -> None:
         self._heard = self._clock.monotonic()

@@ -13,6 +13,9 @@ Our own writes enter the cache before the watch delivers them, so that the next 
 one resource can be compared as integers (KEP-5504, for Kubernetes 1.35 and later; true of etcd before that). If they
 are not decimal, the last event wins.
 
+After a restore of etcd, versions go back and deleted objects return. So a list overrules all that was known when it was
+requested (`listing`), whatever the versions say.
+
 The cache keeps what `read` returns for an object, with its uid and version. Ten thousand objects as decoded JSON would
 need 150 MB, and every user of the cache would have to parse them again and again.
 
@@ -95,6 +98,15 @@ class Watching(Generic[V]):
         self._buried: dict[Key, _Stamp] = {}
         # The last version that the watch has reached. It stays when `version` expires.
         self._reached = ""
+        self._overruled: tuple[dict[Key, _Stamp], dict[Key, _Stamp]] = ({}, {})
+
+    def went_back(self, current: str) -> bool:
+        """Whether the server's current version is older than one that a list or the watch has reached."""
+        return older(current, self._reached)
+
+    def listing(self) -> None:
+        """Note that a consistent list is being requested: it includes all our writes so far."""
+        self._overruled = ({key: self._stamps[key] for key in self._ahead}, dict(self._buried))
 
     def listed(self, items: Iterable[Object], version: str) -> list[Change[V]]:
         """Replace the cache by a list, and return the difference. Keys that are ahead of the list stay.
@@ -104,22 +116,29 @@ class Watching(Generic[V]):
         before, stamps = self.objects, self._stamps
         after: dict[Key, V] = {}
         stamped: dict[Key, _Stamp] = {}
-        buried = {key: stamp for key, stamp in self._buried.items() if older(version, stamp.version)}
+        written, deleted = (stamps, self._buried) if self.went_back(version) else self._overruled
+        graves = {key: stamp for key, stamp in self._buried.items() if deleted.get(key) != stamp}
+        buried = {key: stamp for key, stamp in graves.items() if older(version, stamp.version)}
         for item in items:
             if (key := key_of(item)) is None:
                 continue
             stamp = _stamp(item)
-            if self._is_buried(key, stamp):
+            if key in graves and self._is_buried(key, stamp):
                 buried[key] = self._buried[key]
                 continue
             stamped[key] = stamp
             kept = key in before and _same(stamps[key], stamp)
             after[key] = before[key] if kept else self._read(item, before.get(key))
-        ahead = {key for key in self._ahead if older(version, stamps[key].version)}
+        ahead = {
+            key
+            for key in self._ahead
+            if older(version, stamps[key].version) and written.get(key) != stamps[key]
+        }
         after.update({key: before[key] for key in ahead})
         stamped.update({key: stamps[key] for key in ahead})
         self.objects, self._stamps, self.version, self.served = after, stamped, version, True
         self._ahead, self._buried, self._reached = ahead, buried, version
+        self._overruled = ({}, {})
         self._gone -= after.keys()
         changes = [
             Change(key, old, after.get(key))

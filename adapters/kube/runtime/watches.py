@@ -11,6 +11,7 @@ from typing import Any, Final, Generic, TypeAlias
 import attrs
 
 from fivespot.adapters.clock import event_or_time
+from fivespot.adapters.kube.client.backoff import JITTER, URGENT
 from fivespot.adapters.kube.client.errors import ApiError, Forbidden, KindNotServed
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Object, Resource
@@ -41,7 +42,7 @@ class WatchSpec(Generic[V]):
         namespace: the only namespace to watch; None for all.
         label: the label that an object must have, with any value.
         fields: a field selector, as in a URL.
-        brief: see `Reflector`. The first user decides.
+        brief, urgent: see `Reflector`. The first user decides.
         read: returns what the cache keeps of an object.
         tokens: returns the index keys of an object, such as its provider id.
     """
@@ -53,6 +54,7 @@ class WatchSpec(Generic[V]):
     label: str | None = None
     fields: str | None = None
     brief: bool = attrs.field(default=False, eq=False)
+    urgent: bool = attrs.field(default=False, eq=False)
     read: Read[V] = attrs.field(eq=False, repr=False)
     tokens: Tokens[V] = attrs.field(default=no_tokens, eq=False, repr=False)
 
@@ -93,7 +95,7 @@ class Watches:
         self._clock = clock
         self._on_change = on_change
         self._on_state = on_state
-        self._random = random or Random()  # noqa: S311 - jitter, not a secret
+        self._random = random or JITTER
         self._running: dict[WatchSpec[Any], _Running] = {}
         self._wanted: dict[str, frozenset[WatchSpec[Any]]] = {}
         self._stopping: set[asyncio.Task[None]] = set()
@@ -110,7 +112,7 @@ class Watches:
             self._wanted[user] = wanted
         else:
             self._wanted.pop(user, None)
-        for stream in wanted - before:
+        for stream in sorted(wanted - before, key=lambda stream: stream.kind):
             self._join(user, stream)
         for stream in before - wanted:
             self._leave(user, stream)
@@ -246,7 +248,7 @@ class Watches:
             self._report(stream, running)
             if math.isinf(reflector.age):
                 # Discovery names the kind, but no list has succeeded. Without a pause, this loop would flood the server.
-                await self._clock.sleep_until(self._clock.monotonic() + _TRY_AGAIN)
+                await self._pause(stream, _TRY_AGAIN)
 
     async def _until_lost(self, stream: WatchSpec[Any], resource: Resource, lost: asyncio.Event) -> None:
         """Return when the kind is not served any more, or when the preferred version has replaced another one."""
@@ -275,12 +277,13 @@ class Watches:
         self, stream: WatchSpec[V], running: _Running, resource: Resource, lost: asyncio.Event
     ) -> Reflector[V]:
         return Reflector(
-            self._gateway,
+            self._gateway.operations(urgent=stream.urgent),
             resource,
             namespace=stream.namespace,
             label_selector=stream.label,
             field_selector=stream.fields,
             brief=stream.brief,
+            urgent=stream.urgent,
             clock=self._clock,
             read=stream.read,
             tokens=stream.tokens,
@@ -341,7 +344,13 @@ class Watches:
                 self._report(stream, running)
             # Not earlier: discovery caches for that long that a kind was not found.
             jitter = self._random.uniform(1.01, 1.2)
-            await self._clock.sleep_until(self._clock.monotonic() + wait * jitter)
+            await self._pause(stream, wait * jitter)
+
+    async def _pause(self, stream: WatchSpec[Any], seconds: float) -> None:
+        """Wait before a kind is resolved again. An urgent stream hardly waits: a proxy answers 404 during an outage."""
+        await self._clock.sleep_until(self._clock.monotonic() + (URGENT.most if stream.urgent else seconds))
+        if stream.urgent:
+            self._gateway.resolver.forget_kind(stream.group, stream.kind)
 
     def _report(self, stream: WatchSpec[Any], running: _Running) -> None:
         self._on_state(stream, frozenset(running.users))

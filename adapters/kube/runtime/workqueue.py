@@ -16,10 +16,18 @@ from typing import Generic
 import attrs
 
 from fivespot.adapters.clock import event_or_time
-from fivespot.adapters.kube.client.backoff import WORK, Backoff
+from fivespot.adapters.kube.client.backoff import JITTER, WORK, Backoff
 from fivespot.adapters.kube.runtime.queue_state import K, Queue
 from fivespot.core.decision.urgency import Urgency
 from fivespot.core.ports import Clock
+
+_STALLED = 2.0
+"""Seconds in which no regular worker has taken a key. Then they all wait for answers, and the processor is free."""
+
+
+def namespace_of(key: str) -> str:
+    """Return the tenant of the key `namespace/name`."""
+    return key.rpartition("/")[0]
 
 
 class WorkQueue(Generic[K]):
@@ -30,6 +38,7 @@ class WorkQueue(Generic[K]):
         backoff: delays between failures of one key.
         random: for jitter.
         urgency: returns the urgency of a key that is added without one.
+        tenant: returns the tenant of a key.
         waited: called with the seconds that a ready key has waited for a worker.
     """
 
@@ -40,15 +49,17 @@ class WorkQueue(Generic[K]):
         backoff: Backoff = WORK,
         random: Random | None = None,
         urgency: Callable[[K], Urgency] = lambda _: Urgency.CHANGE,
+        tenant: Callable[[K], str] = lambda _: "",
         waited: Callable[[float], None] | None = None,
     ) -> None:
         self._clock = clock
         self._waited = waited or (lambda _: None)
         self._since: dict[K, float] = {}
-        self._random = random or Random()  # noqa: S311 - for jitter
-        self._queue: Queue[K] = Queue(backoff, urgency)
+        self._random = random or JITTER
+        self._queue: Queue[K] = Queue(backoff, urgency, tenant)
+        self._taken_at = clock.monotonic()
         # In each group of workers, one waits for the clock and for new keys. The others wait in order for its lock.
-        self._watchers: defaultdict[Urgency, _Watcher] = defaultdict(_Watcher)
+        self._watchers: defaultdict[tuple[Urgency, int], _Watcher] = defaultdict(_Watcher)
         self._closed = False
         self._drained = asyncio.Event()
 
@@ -105,10 +116,14 @@ class WorkQueue(Generic[K]):
         self._drained.set()
 
     async def quiet(self) -> None:
-        """Wait until no key waits for a worker, or the queue is closed. For tasks that are less important than the keys."""
+        """Wait until no key waits for a worker, the workers are stalled, or the queue is closed. For less important tasks."""
         while len(self._queue) and not self._closed:
+            now = self._clock.monotonic()
+            stalled_at = (self._taken_at if self.processing else now) + _STALLED
+            if stalled_at <= now:
+                return
             self._drained.clear()
-            await self._drained.wait()
+            await event_or_time(self._drained, self._clock, stalled_at)
 
     def dirty(self, key: K) -> bool:
         """Whether a key was added again while a worker is processing it."""
@@ -128,19 +143,24 @@ class WorkQueue(Generic[K]):
         self._since.pop(key, None)
         return True
 
-    async def get(self, least: Urgency = Urgency.ROUTINE) -> K | None:
+    async def get(self, least: Urgency = Urgency.ROUTINE, spare: int = 0) -> K | None:
         """Return the next key; None if the queue is closed. No other worker gets this key before `done`.
 
         Keys that are less urgent than `least` are left to other workers, so that this one is free for urgent keys.
+        For `spare`, see `Queue.take`.
         """
-        watcher = self._watchers[least]
+        watcher = self._watchers[least, spare]
         async with watcher.turn:
             while not self._closed:
                 now = self._clock.monotonic()
-                if (key := self._queue.take(now, self._clock.now(), least=least)) is not None:
+                if (key := self._queue.take(now, self._clock.now(), least=least, spare=spare)) is not None:
                     # A key whose time has just come has no entry in `_since`: it has not waited.
                     self._waited(now - self._since.pop(key, now))
-                    if not len(self._queue):
+                    if least is Urgency.ROUTINE and not spare:
+                        self._taken_at = now
+                    if len(self._queue):
+                        self._notify()
+                    else:
                         self._drained.set()
                     return key
                 watcher.news.clear()
@@ -152,8 +172,8 @@ class WorkQueue(Generic[K]):
     def _notify(self) -> None:
         """Wake the groups of workers for which a key is ready, or whose next appointment has changed."""
         times = self._queue.next_due(), self._queue.next_date()
-        for least, watcher in self._watchers.items():
-            if self._closed or self._queue.ready(least) or watcher.waits_for != times:
+        for group, watcher in self._watchers.items():
+            if self._closed or self._queue.ready(*group) or watcher.waits_for != times:
                 watcher.news.set()
 
 

@@ -505,6 +505,9 @@ def test_repeated_expiry_is_followed_by_back_off() -> None:
 
 def test_broken_watch_resumes_without_a_list() -> None:
     async def handler(request: Request, reply: Reply) -> None:
+        if request.query.get("limit") == "1":
+            await reply.json({"metadata": {"resourceVersion": "100"}, "items": []})
+            return
         if "watch" not in request.query:
             await reply.json({"metadata": {"resourceVersion": "5"}, "items": [config_map("a", 4)]})
             return
@@ -532,7 +535,11 @@ def test_broken_watch_resumes_without_a_list() -> None:
             await until(lambda: len(changes) >= 4)
             task.cancel()
             await asyncio.gather(task, return_exceptions=True)
-            versions = [request.query.get("resourceVersion") for request in server.requests]
+            versions = [
+                request.query.get("resourceVersion")
+                for request in server.requests
+                if request.query.get("limit") != "1"
+            ]
             assert versions[:4] == [None, "5", "7", "9"]
             assert (
                 reflector.get("ns", "a") == config_map("a", 10) | {"apiVersion": "v1", "kind": "ConfigMap"}

@@ -6,10 +6,10 @@ import attrs
 
 from fivespot.core.api.common import ObjectReference
 from fivespot.core.api.scheduled_machine import Manner, ScheduledMachineStatus, Shutdown
-from fivespot.core.decision.observation import MachineView, NodeView
+from fivespot.core.decision.observation import MachineView, NodeView, ProviderView
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.decision.urgency import Urgency, urgency_of
-from fivespot.core.names import RECLAIM_REQUESTED
+from fivespot.core.names import OVERRIDE, RECLAIM_REQUESTED
 from tests.support import builders
 
 
@@ -30,6 +30,15 @@ def test_new_machine_that_only_lacks_its_report_waits_for_the_others_unless_it_i
     assert urgency_of(machine) is Urgency.CHANGE
     assert urgency_of(machine, created=True) is Urgency.ROUTINE
     assert urgency_of(_machine(killSwitch=True), created=True) is Urgency.NOW
+
+
+def test_removal_is_preferred_as_soon_as_it_is_due() -> None:
+    machine, closed = _machine(), ProviderView(status={"active": False})
+    off = attrs.evolve(machine, metadata=attrs.evolve(machine.metadata, annotations={OVERRIDE: "off"}))
+    assert urgency_of(machine, provider=closed) is Urgency.CHANGE
+    assert urgency_of(machine, provider=closed, created=True) is Urgency.REMOVAL
+    assert urgency_of(_machine(enabled=False), created=True) is Urgency.REMOVAL
+    assert urgency_of(off, created=True) is Urgency.REMOVAL
 
 
 def test_reclaim_request_is_urgent_if_the_machine_exists() -> None:

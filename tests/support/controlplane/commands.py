@@ -71,13 +71,16 @@ class Commands:
         }.items():
             (self._folder / name).write_bytes(content)
 
+    def etcd_data(self, ports: Ports) -> Path:
+        """Return etcd's folder. Each try has a new one: etcd refuses data from another peer address."""
+        return self._folder / f"etcd-{ports.etcd_peer}"
+
     def etcd(self, ports: Ports) -> list[str]:
         """Return the command line of etcd. It does not wait for the disk."""
         client, peer = f"http://127.0.0.1:{ports.etcd_client}", f"http://127.0.0.1:{ports.etcd_peer}"
         return [
             str(self._programs / "etcd"),
-            # Use a new folder for each try: etcd refuses data from another peer address.
-            f"--data-dir={self._folder / f'etcd-{ports.etcd_peer}'}",
+            f"--data-dir={self.etcd_data(ports)}",
             f"--listen-client-urls={client}",
             f"--advertise-client-urls={client}",
             f"--listen-peer-urls={peer}",

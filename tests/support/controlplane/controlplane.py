@@ -6,6 +6,7 @@ import itertools
 import json
 import os
 import shlex
+import shutil
 import signal
 import ssl
 import subprocess
@@ -182,15 +183,42 @@ class ControlPlane(StoppedAtTheEnd):
         Raises:
             ControlPlaneFailed: etcd refuses, because the revision is already compacted or in the future.
         """
+        self._ask_etcd("compaction", {"revision": str(revision)})
+
+    def use_up_revisions(self, count: int) -> None:
+        """Advance etcd's revision, as the other clients of a busy cluster do."""
+        for _ in range(count):
+            self._ask_etcd("put", {"key": "busy"})
+
+    def snapshot(self) -> Path:
+        """Return a copy of etcd's data."""
+        self.send_signal("etcd", signal.SIGSTOP)
+        try:
+            return shutil.copytree(
+                self._commands.etcd_data(self._ports), self.folder / f"snapshot-{next(self._numbers)}"
+            )
+        finally:
+            self.send_signal("etcd", signal.SIGCONT)
+
+    def restore(self, snapshot: Path) -> None:
+        """Start all programs again with the data of a snapshot. Resource versions go back."""
+        for name in reversed(self._argv):
+            self.kill(name)
+        shutil.rmtree(data := self._commands.etcd_data(self._ports))
+        shutil.copytree(snapshot, data)
+        for name in self._argv:
+            self.restart(name)
+
+    def _ask_etcd(self, operation: str, body: Mapping[str, str]) -> None:
         connection = HTTPConnection("127.0.0.1", self._ports.etcd_client, timeout=240)
         try:
-            connection.request("POST", "/v3/kv/compaction", json.dumps({"revision": str(revision)}))
+            connection.request("POST", f"/v3/kv/{operation}", json.dumps(body))
             answer = connection.getresponse()
             said = answer.read().decode(errors="replace")
         finally:
             connection.close()
         if answer.status != HTTPStatus.OK:
-            raise ControlPlaneFailed(f"etcd does not compact revision {revision}: {said}")
+            raise ControlPlaneFailed(f"etcd refuses the {operation} of {body}: {said}")
 
     def _start_on_free_ports(self, for_apiserver: Sequence[str], for_manager: Sequence[str]) -> None:
         tries = 5

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import copy
 import json
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
@@ -17,9 +18,10 @@ from aiohttp import web
 from fivespot.adapters.apiserver.connections import reset
 from fivespot.adapters.apiserver.errors import Refused, forbidden
 from fivespot.adapters.apiserver.handler import status_response
-from fivespot.adapters.apiserver.operations import Content
+from fivespot.adapters.apiserver.operations import Content, perform
 from fivespot.adapters.apiserver.requests import RequestInfo
 from fivespot.adapters.apiserver.server import ApiServer
+from fivespot.adapters.apiserver.store import Store
 from fivespot.adapters.apiserver.world import Target
 from fivespot.adapters.kube.client.gateway import Gateway
 from tests.support.controlplane.ports import free_ports
@@ -54,6 +56,7 @@ class Entry:
         user: empty if the server does not know the token.
         code: the HTTP status; 0 before the answer, and if the connection was cut.
         done: whether the server carried out the request, whatever it answered.
+        probe: whether it is a list of one object, with which a reflector asks for the current version.
     """
 
     asked: RequestInfo
@@ -62,6 +65,7 @@ class Entry:
     instant: datetime
     code: int = 0
     done: bool = False
+    probe: bool = False
 
 
 _ENTRY = web.RequestKey("entry", Entry)
@@ -73,6 +77,7 @@ class FakeApi(ApiServer):
     Attributes:
         authorizer: whether a user may make a request. None allows everything.
         faults: the faults to inject.
+        stale: a snapshot that answers the lists which accept any version, as a lagging watch cache does.
         audit: all requests so far, oldest first.
         problems: unsupported requests and exceptions in the server itself; `fake_api` raises them at its end.
     """
@@ -85,6 +90,7 @@ class FakeApi(ApiServer):
         self.audit: list[Entry] = []
         self.problems: list[Exception] = []
         self.authorizer: Callable[[str, RequestInfo], bool] | None = None
+        self.stale: Store | None = None
         self._now = now
 
     async def start(self) -> None:
@@ -116,6 +122,17 @@ class FakeApi(ApiServer):
         store._history.clear()
         store._pages.clear()
         store.oldest = store.revision
+
+    def snapshot(self) -> Store:
+        """Return a copy of all objects and their version."""
+        made = Store()
+        _copy(self.world.store, made)
+        return made
+
+    def restore(self, snapshot: Store) -> None:
+        """Go back to a snapshot, as a restore of etcd does. Stop the server first."""
+        _copy(snapshot, self.world.store)
+        self.compact()
 
     def bookmark(self) -> None:
         """Send a bookmark on every stream whose client accepts bookmarks."""
@@ -151,6 +168,7 @@ class FakeApi(ApiServer):
         agent, named = request.headers.get("User-Agent", ""), _with_name(what, content.body)
         named = replace(named, verb=DRY_RUN) if "dryRun" in content.query else named
         entry = Entry(asked=named, user=user or "", agent=agent, instant=self._now())
+        entry.probe = content.query.get("limit") == "1"
         request[_ENTRY] = entry
         self.audit.append(entry)
         effects = await self.faults.take(entry.asked)
@@ -160,7 +178,7 @@ class FakeApi(ApiServer):
         try:
             response: web.StreamResponse | None = await _instead(early)
             if response is None:
-                response = self._refusal(entry)
+                response = self._refusal(entry) or self._stale_list(what, content)
                 if response is None:
                     response = await super()._respond(request, user, what, content)
                     entry.done = response.status < _REFUSED
@@ -170,6 +188,13 @@ class FakeApi(ApiServer):
             return web.Response(status=500)
         entry.code = response.status
         return response
+
+    def _stale_list(self, what: RequestInfo, content: Content) -> web.Response | None:
+        if self.stale is None or what.verb != "list" or content.query.get("resourceVersion") != "0":
+            return None
+        world = copy.copy(self.world)
+        world.store = self.stale
+        return status_response(*perform(world, what, content))
 
     def _stream(
         self, request: web.BaseRequest, target: Target, what: RequestInfo, content: Content
@@ -216,6 +241,11 @@ async def fake_api(
         await server.stop()
     if server.problems:
         raise ExceptionGroup("the fake API server did not know what to do", server.problems)
+
+
+def _copy(source: Store, target: Store) -> None:
+    target._objects = {resource: dict(objects) for resource, objects in source._objects.items()}
+    target.revision = source.revision
 
 
 def _with_name(what: RequestInfo, body: bytes) -> RequestInfo:

@@ -298,8 +298,12 @@ class Following:
         return {"resource": self.watched.label}
 
     def count(self, verb: str) -> int:
-        """Return the number of requests with this verb for the kind."""
-        asked = Counter(entry.asked.verb for entry in self.server.audit if self._mine(entry.asked.resource))
+        """Return the number of requests with this verb for the kind, without probes."""
+        asked = Counter(
+            entry.asked.verb
+            for entry in self.server.audit
+            if self._mine(entry.asked.resource) and not entry.probe
+        )
         return asked[verb]
 
     def _mine(self, plural: str) -> bool:

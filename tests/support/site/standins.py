@@ -12,7 +12,7 @@ from typing import Any
 
 from fivespot.adapters.apiserver.store import Change, Key
 from fivespot.adapters.kube.client.resources import Object
-from fivespot.core.names import PAUSED
+from fivespot.core.names import EXCLUDE_NODE_DRAINING, PAUSED
 from tests.support.faultyapi import FakeApi
 from tests.support.site.scenario import NAMESPACE
 from tests.support.site.site import BOOTSTRAPS, CAPI, CLUSTER, HOSTS, MACHINES
@@ -36,6 +36,7 @@ class Others:
         slow_pods: the names of pods that need their whole grace period to end.
         joins: whether hosts join the cluster as Nodes.
         adopts: whether Cluster API reconciles Machines.
+        drains: whether Cluster API waits for the pods of a deleted Machine, as it does if a budget protects them.
     """
 
     def __init__(self, management: FakeApi, children: Mapping[str, FakeApi]) -> None:
@@ -43,6 +44,7 @@ class Others:
         self.collects = True
         self.joins = True
         self.adopts = True
+        self.drains = False
         self.slow_pods: set[str] = set()
         self._management, self._children = management.world.store, children
         self._timers: set[asyncio.TimerHandle] = set()
@@ -58,7 +60,7 @@ class Others:
         resource, key, new = change.resource, change.key, change.new
         if resource in MADE:
             self._later(STEP, self._reconcile, key)
-        if resource == CLUSTERS:
+        if resource == CLUSTERS or (self.drains and resource == "pods" and new is None):
             self.look_again()
         if resource in (CAPI, MACHINES) and new is None:
             self._later(STEP, self.collect)
@@ -77,6 +79,13 @@ class Others:
 
         timer = asyncio.get_running_loop().call_later(seconds, now)
         self._timers.add(timer)
+
+    def restart(self) -> None:
+        """Forget which hosts are booting, and reconcile every object."""
+        self._booting.clear()
+        for label in MADE:
+            for key, _ in self._management.items(label):
+                self._later(STEP, self._reconcile, key)
 
     def look_again(self) -> None:
         """Reconcile all Machines again."""
@@ -157,13 +166,16 @@ class Others:
 
     def _take_down(self, key: Key, machine: Object) -> None:
         """Delete infrastructure, bootstrap object, Node and Machine, one in each step."""
-        for label in (HOSTS, BOOTSTRAPS):
-            if self._management.get(label, key) is not None:
-                self._delete(label, key)
-                self._later(STEP, self._release, label, key)
-                return
         node = ("", ((machine.get("status") or {}).get("nodeRef") or {}).get("name", ""))
         nodes = self._child_of(machine).world.store
+        drains = self.drains and EXCLUDE_NODE_DRAINING not in (machine["metadata"].get("annotations") or {})
+        if drains and any(pod["spec"].get("nodeName") == node[1] for _, pod in nodes.items("pods")):
+            return
+        for label in (HOSTS, BOOTSTRAPS):
+            if self._management.get(label, key) is not None:
+                self.delete(label, key)
+                self._later(STEP, self._release, label, key)
+                return
         if self.reaches_child and nodes.get("nodes", node) is not None:
             nodes.remove("nodes", node)
             self._later(STEP, self._reconcile, key)
@@ -173,7 +185,7 @@ class Others:
     def _child_of(self, machine: Object) -> FakeApi:
         return self._children[machine["spec"]["clusterName"]]
 
-    def _delete(self, label: str, key: Key) -> None:
+    def delete(self, label: str, key: Key) -> None:
         item = self._management.get(label, key)
         if item is None or _going(item):
             return
@@ -200,7 +212,7 @@ class Others:
             for key, item in self._management.items(label):
                 owners = item["metadata"].get("ownerReferences") or []
                 if owners and not any(owner["uid"] in there for owner in owners):
-                    self._delete(label, key)
+                    self.delete(label, key)
 
     # Kubelets
 

@@ -19,6 +19,7 @@ _GRAIN = 1e-5
 _TURN = 2e-9
 _PATIENCE = 60.0
 _JUMPS = 60_000
+_BUSY_TURNS = 100_000
 
 
 class Stuck(AssertionError):  # noqa: N818 - describes the state of a story
@@ -33,10 +34,12 @@ class _Selector(IdleSelector):
     def __init__(self, clock: VirtualClock) -> None:
         super().__init__(clock, None)
         self._jumps = 0
-        self.turns = 0
+        self.turns = self._idle_at = 0
 
     def select(self, timeout: float | None = None) -> list[tuple[selectors.SelectorKey, int]]:
         self.turns += 1
+        if self.turns - self._idle_at == _BUSY_TURNS:
+            raise Stuck("a loop never waits, so the clock stands still")
         return super().select(timeout)
 
     def idle(self, timeout: float | None) -> list[tuple[selectors.SelectorKey, int]]:
@@ -48,6 +51,7 @@ class _Selector(IdleSelector):
                 return found
             raise Stuck("nothing is left to wait for")
         self._jumps += 1
+        self._idle_at = self.turns
         if self._jumps > _JUMPS:
             raise Stuck("it goes on for ever")
         self._clock.advance(max(_GRAIN, min(due)))

@@ -12,6 +12,7 @@ from typing import Any, Final
 import attrs
 
 from fivespot.adapters.clock import event_or_time
+from fivespot.adapters.kube.client.backoff import URGENT
 from fivespot.adapters.kube.client.errors import ApiError, Forbidden, Unauthorized
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.kubeconfig import KubeconfigRejected
@@ -210,7 +211,8 @@ class Children:
                 # No watch event says that a child has fallen silent, or that it answers again without a change.
                 silent = not silent
                 self._on_state(key, frozenset(entry.users))
-            await event_or_time(entry.news, self._clock, self._clock.monotonic() + _LISTEN)
+            pause = URGENT.first if silent else _LISTEN
+            await event_or_time(entry.news, self._clock, self._clock.monotonic() + pause)
 
     async def _follow(self, key: ChildKey, entry: _Entry) -> None:
         """Connect with the kubeconfig that the Secret has now. On failure, `get` returns the reason.

@@ -16,7 +16,7 @@ from fivespot.adapters.kube.client.errors import (
 )
 from fivespot.adapters.kube.client.operations import Operations
 from fivespot.adapters.kube.control.machine.management_writes import resource_for
-from fivespot.adapters.kube.runtime.workqueue import WorkQueue
+from fivespot.adapters.kube.runtime.workqueue import WorkQueue, namespace_of
 from fivespot.core.api.scheduled_machine import SpecCheck
 from fivespot.core.decision.actions import Create
 from fivespot.core.decision.manifest import creations
@@ -27,7 +27,8 @@ from fivespot.core.ports import Clock
 
 _LOG: Final = logging.getLogger(__name__)
 _PATIENCE: Final = 10.0
-_WORKERS: Final = 4
+_WORKERS: Final = 2
+"""Each sends three requests at once, so together they leave slots free. As many spare workers serve other namespaces."""
 
 
 async def dry_run(client: Operations, machine: MachineView, capi_version: str, now: datetime) -> SpecCheck:
@@ -57,7 +58,7 @@ class LaterDryRuns:
     """Calls `check` for each added key, after `turn` has returned. So no reconcile waits for these dry runs."""
 
     def __init__(self, clock: Clock, turn: Callable[[], Awaitable[None]]) -> None:
-        self._queue: WorkQueue[str] = WorkQueue(clock)
+        self._queue: WorkQueue[str] = WorkQueue(clock, tenant=namespace_of)
         self._turn = turn
 
     def add(self, key: str) -> None:
@@ -68,11 +69,11 @@ class LaterDryRuns:
     async def run(self, check: Callable[[str], Awaitable[None]]) -> None:
         """Work until cancelled."""
         async with asyncio.TaskGroup() as group:
-            for _ in range(_WORKERS):
-                group.create_task(self._work(check))
+            for spare in (0, _WORKERS) * _WORKERS:
+                group.create_task(self._work(check, spare))
 
-    async def _work(self, check: Callable[[str], Awaitable[None]]) -> None:
-        while (key := await self._queue.get()) is not None:
+    async def _work(self, check: Callable[[str], Awaitable[None]], spare: int) -> None:
+        while (key := await self._queue.get(spare=spare)) is not None:
             await self._turn()
             try:
                 await check(key)

@@ -26,10 +26,11 @@ from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
 from fivespot.adapters.telemetry.metrics import Metrics
 from fivespot.core.decision.knowledge import Known, Present, value_of
 from fivespot.core.decision.memory import Memory
-from fivespot.core.decision.nodes import recorded_node, tokens_for, tokens_of
+from fivespot.core.decision.nodes import find_node, recorded_node, tokens_for, tokens_of
 from fivespot.core.decision.observation import (
     MachineView,
     NodeView,
+    ProviderView,
 )
 from fivespot.core.decision.urgency import Urgency, leaves_without_drain, urgency_of
 from fivespot.core.names import AGENT_CONFIG_PREFIX
@@ -98,12 +99,25 @@ class Triggers:
             return Urgency.ROUTINE
         node = self.node_of(view)
         created, released = self._capi_machine(view)
-        return urgency_of(view, node, changed=changed, created=created, released=released)
+        return urgency_of(
+            view, node, changed=changed, created=created, released=released, provider=self._provider(view)
+        )
+
+    def _provider(self, view: MachineView) -> ProviderView | None:
+        stream, schedule = provider_stream(view), view.intent.schedule
+        if stream is None or schedule is None or (providers := self.watches.reflector(stream)) is None:
+            return None
+        return value_of(providers.get(view.metadata.namespace, schedule.name))
 
     def node_of(self, view: MachineView) -> NodeView | None:
-        """Return the machine's Node as far as status and the Node itself tell."""
-        child = self.children.get(child_key(view))
-        return recorded_node(view, child) if isinstance(child, Child) else None
+        """Return the machine's Node. While status cannot be written, perhaps only the CAPI Machine names it."""
+        child, machines = self.children.get(child_key(view)), self.watches.reflector(CAPI_MACHINES)
+        if not isinstance(child, Child):
+            return None
+        if (node := recorded_node(view, child)) is not None or machines is None:
+            return node
+        capi = value_of(machines.get(view.metadata.namespace, view.metadata.name))
+        return value_of(find_node(view, capi, child))
 
     def _has_capi_machine(self, view: MachineView) -> bool:
         machines, meta = self.watches.reflector(CAPI_MACHINES), view.metadata

@@ -120,6 +120,8 @@ class Electing:
         self.leads_until = _NEVER
         # The latest version seen. It stays when the Lease is deleted, because another candidate may create it again.
         self._newest = ""
+        # `_newest` when the last request was sent. Its answer is older only after a restore of etcd.
+        self._newest_at_request = ""
         # Whether `record` may be current. If not, the next step is a read.
         self._known = False
         self._free_at = _NEVER
@@ -139,6 +141,7 @@ class Electing:
             now: the monotonic clock.
             at: the wall clock, for the times in the Lease. They are for people only.
         """
+        self._newest_at_request = self._newest
         if not self._known:
             return Read() if now >= self._next_read else Wait(self._next_read)
         when = max(self._free_at, self._next_write)
@@ -167,10 +170,20 @@ class Electing:
         elif before is None or record.version != before.version:
             self._changed(record, now)
 
+    def answered(self, record: Record, now: float) -> None:
+        """Report the Lease in the answer to the last step. Unlike an event of the watch, it counts if versions went back."""
+        went_back = older(record.version, self._newest_at_request)
+        if went_back:
+            self._newest = ""
+        self.seen(record, now)
+        if went_back and record.holder != self.identity:
+            # Even if the restored Lease is free, a later holder may still lead.
+            self._free_at = now + self._patience(record)
+
     def written(self, write: Write, record: Record, now: float) -> None:
         """Report a successful write; `record` is the server's answer."""
         overtaken = self._overtaken
-        self.seen(record, now)
+        self.answered(record, now)
         if overtaken:
             # Another candidate updated the Lease before our response arrived.
             self._known = False

@@ -24,7 +24,7 @@ from fivespot.adapters.kube.client.resources import LEASES, Object
 from fivespot.adapters.kube.runtime.election.election_state import Electing, Read, Timing, Wait, Write
 from fivespot.adapters.kube.runtime.election.lease import Record, lease_body, read_lease
 from fivespot.adapters.kube.runtime.reflector import Reflector
-from fivespot.adapters.kube.runtime.watch_state import Key, whole
+from fivespot.adapters.kube.runtime.watch_state import Key, older, version_of, whole
 from fivespot.core.errors import FivespotError
 from fivespot.core.ports import Clock
 
@@ -148,8 +148,10 @@ class Elector:
     def _shown(self) -> str:
         return f"{self._namespace}/{self._name}"
 
-    def _changed(self, _key: Key, _old: Object | None, new: Object | None) -> None:
+    def _changed(self, _key: Key, old: Object | None, new: Object | None) -> None:
         self._seen(read_lease(new) if new is not None else None)
+        if old is not None and new is not None and older(version_of(new), version_of(old)):
+            self._electing.doubted()
         self._news.set()
 
     def _seen(self, record: Record | None) -> None:
@@ -178,7 +180,8 @@ class Elector:
             self._electing.unread(self._clock.monotonic())
             self._failed(error)
         else:
-            self._seen(read_lease(body))
+            self._electing.answered(read_lease(body), self._clock.monotonic())
+            self._report()
 
     async def _write(self, write: Write) -> None:
         try:

@@ -94,7 +94,7 @@ def test_wanted_version_is_used_once_it_is_served() -> None:
                 assert await version() == "v1beta1"
                 kinds = await gateway.resolve("apiextensions.k8s.io", "CustomResourceDefinition")
                 await gateway.merge_patch(kinds, None, f"machines.{GROUP}", crd("v1beta1", "v1beta2"))
-                gateway._resolver._known.clear()
+                gateway.resolver._known.clear()
                 while not clock.sleepers:  # noqa: ASYNC110 - nobody tells when somebody falls asleep
                     await asyncio.sleep(0)
                 told.clear()

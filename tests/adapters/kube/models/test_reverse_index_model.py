@@ -155,7 +155,7 @@ class MachinesAndStreams(RuleBasedStateMachine):
         """Let discovery ask again. It measures its 30 s with the real clock, which a test cannot advance."""
         for kind in KINDS:
             if kind in self.server.kinds and self.watches.fault(STREAMS[kind]) is not None:
-                self.gateway._resolver.forget(Resource(GROUP, "", "", kind, namespaced=True))
+                self.gateway.resolver.forget(Resource(GROUP, "", "", kind, namespaced=True))
 
     def until(self, holds: Callable[[], object]) -> None:
         async def wait() -> None:

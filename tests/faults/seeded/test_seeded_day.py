@@ -10,25 +10,19 @@ import asyncio
 import itertools
 from collections import Counter
 from collections.abc import AsyncIterator
-from contextlib import AsyncExitStack, asynccontextmanager
-from pathlib import Path
+from contextlib import aclosing, asynccontextmanager
 from random import Random
-from tempfile import TemporaryDirectory
 
 import pytest
 
 from fivespot.adapters.apiserver.requests import RequestInfo
-from fivespot.adapters.kube.client.errors import ApiError, LeadershipLost
-from fivespot.adapters.kube.client.gateway import Gateway
-from fivespot.adapters.kube.control.machine.controller import MachineController
-from fivespot.adapters.kube.runtime.election.election_state import Timing
-from fivespot.adapters.kube.runtime.election.elector import Elector
 from fivespot.core.names import SYSTEM_NAMESPACE
-from tests.faults.random_faults import Weather, forecast
+from tests.faults.seeded.random_faults import Weather, forecast
+from tests.faults.seeded.replicas import Deployment
 from tests.support import builders
 from tests.support.faultyapi import FakeApi, fake_api
 from tests.support.faultyapi.server import WRITES
-from tests.support.site.lab import DOWN_FOR, LEASE, Lab, lab
+from tests.support.site.lab import LEASE, Lab, lab
 from tests.support.site.scenario import NAMESPACE
 from tests.support.site.site import CLUSTER, MACHINES
 from tests.support.site.standins import MADE
@@ -43,93 +37,6 @@ FAULTS = 40
 SEEDS = (1,)
 
 
-class Replica:
-    """One replica of a Deployment. Whenever its process ends, a new one starts."""
-
-    def __init__(self, here: Lab, names: itertools.count[int]) -> None:
-        self._here = here
-        self._names = names
-        self.name = ""
-        self._work: asyncio.Task[None] | None = None
-        self._controller: MachineController | None = None
-        self._task = asyncio.ensure_future(self._keep())
-
-    async def _keep(self) -> None:
-        while True:
-            self._work = asyncio.ensure_future(self._live())
-            await asyncio.wait([self._work])
-            error = None if self._work.cancelled() else self._work.exception()
-            if error is not None and not _ends_a_process(error):
-                raise error
-            await asyncio.sleep(DOWN_FOR)
-
-    async def _live(self) -> None:
-        self.name = f"replica-{next(self._names)}"
-        here = self._here
-        async with _gateway(here.management, self.name) as gateway:
-            elector = Elector(
-                gateway.unfenced,
-                here.clock,
-                identity=self.name,
-                namespace=SYSTEM_NAMESPACE,
-                name=LEASE,
-                timing=Timing(),
-            )
-            gateway.fence = elector.left
-            self._controller = MachineController(gateway, here.clock, allow_local_child=True)
-            electing = asyncio.ensure_future(elector.run())
-            working = asyncio.ensure_future(self._controller.run(elector.won))
-            try:
-                await asyncio.wait([electing, working], return_when=asyncio.FIRST_COMPLETED)
-                orderly = working.done() and not working.exception()
-            finally:
-                for task in (electing, working):
-                    task.cancel()
-                await asyncio.gather(electing, working, return_exceptions=True)
-            if orderly:
-                await elector.release()
-            for task in (electing, working):
-                if not task.cancelled():
-                    task.result()
-
-    async def kill(self) -> None:
-        """End the process as SIGKILL does."""
-        if self._work is not None:
-            self._work.cancel()
-
-    def hand_over(self) -> None:
-        """End the process as SIGTERM does."""
-        if self._controller is not None:
-            self._controller.stop()
-
-    async def end(self) -> None:
-        """Stop the replica. Fail if it has ended with an unexpected exception."""
-        failed = self._task.done()
-        self._task.cancel()
-        if self._work is not None:
-            self._work.cancel()
-            await asyncio.gather(self._work, return_exceptions=True)
-        await asyncio.gather(self._task, return_exceptions=True)
-        assert not failed, self._task.exception()
-
-
-def _ends_a_process(error: BaseException) -> bool:
-    """Whether a process may end with this error: it lost its Lease, or the server refused its first requests."""
-    if isinstance(error, BaseExceptionGroup):
-        return all(map(_ends_a_process, error.exceptions))
-    return isinstance(error, LeadershipLost | ApiError)
-
-
-@asynccontextmanager
-async def _gateway(server: FakeApi, token: str) -> AsyncIterator[Gateway]:
-    """Connect the product's gateway with its own user name."""
-    with TemporaryDirectory() as folder:
-        path = Path(folder) / "kubeconfig"
-        path.write_text(server.kubeconfig(token))
-        async with await Gateway.connect(kubeconfig=path) as gateway:
-            yield gateway
-
-
 class Day:
     """The machines and schedules of the site, and what changes during a day."""
 
@@ -141,7 +48,6 @@ class Day:
 
     def build(self, second: FakeApi) -> None:
         here, management = self.here, self.here.management
-        management.create("v1", "namespaces", {"metadata": {"name": SYSTEM_NAMESPACE}})
         here.children[OTHER] = second
         body = {"metadata": {"name": OTHER}, "spec": {}}
         management.create("cluster.x-k8s.io/v1beta2", "clusters", body, NAMESPACE)
@@ -254,27 +160,12 @@ class _Anybody(dict[str, str]):
 
 
 async def _lived(clock: VirtualClock, seed: int) -> None:
-    async with _two_clusters(clock, seed) as day, AsyncExitStack() as stack:
-        here, names = day.here, itertools.count(1)
+    async with _two_clusters(clock, seed) as day, aclosing(Deployment(day.here, 2)) as deployment:
+        here = day.here
         _watch_the_leader(here)
-        replicas = [Replica(here, names) for _ in range(2)]
-        for replica in replicas:
-            stack.push_async_callback(replica.end)
-
-        def leader() -> Replica:
-            lease = here.management.world.store.get(LEASES, (SYSTEM_NAMESPACE, LEASE)) or {"spec": {}}
-            holder = lease["spec"].get("holderIdentity")
-            return next((replica for replica in replicas if replica.name == holder), replicas[0])
-
-        async def hand_over() -> None:
-            leader().hand_over()
-
-        async def kill() -> None:
-            await leader().kill()
-
         servers = (here.management, *here.children.values())
         faults = forecast(seed, faults=FAULTS, begin=5, end=NIGHT, clusters=len(servers))
-        weather = asyncio.ensure_future(Weather(servers, kill=kill, hand_over=hand_over).run(faults))
+        weather = asyncio.ensure_future(Weather(servers, deployment.faults).run(faults))
         await asyncio.sleep(MORNING)
         await day.flip(active=True, within=60)
         await day.until_all("Active")

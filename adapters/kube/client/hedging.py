@@ -1,0 +1,31 @@
+"""Hedged requests: send a request again while its answer is late, and take the first answer.
+
+A short time-out would also replace a lost request, but on a slow server no request would ever succeed.
+"""
+
+import asyncio
+from collections.abc import Callable, Coroutine
+from typing import Any, Final, TypeVar
+
+T = TypeVar("T")
+HEDGE_AFTER: Final = 2.5
+"""Seconds without an answer after which an urgent request is sent again."""
+
+
+async def hedged(attempt: Callable[[], Coroutine[Any, Any, T]]) -> T:
+    """Return or raise what the quickest attempt does. Only the first and the latest attempt are in flight."""
+    tasks = [asyncio.create_task(attempt())]
+    try:
+        while True:
+            first, latest = tasks[0], tasks[-1]
+            await asyncio.wait({first, latest}, timeout=HEDGE_AFTER, return_when=asyncio.FIRST_COMPLETED)
+            if first.done() or latest.done():
+                return tasks.pop(0 if first.done() else -1).result()
+            if latest is not first:
+                latest.cancel()
+            tasks.append(asyncio.create_task(attempt()))
+    finally:
+        if tasks:
+            for task in tasks:
+                task.cancel()
+            await asyncio.gather(*tasks, return_exceptions=True)

@@ -1,0 +1,38 @@
+"""Caches and the election after a restore of etcd."""
+
+import pytest
+
+from fivespot.adapters.kube.client.resources import Object
+from fivespot.adapters.kube.runtime.election.election_state import Electing, Timing, Wait, Write
+from fivespot.adapters.kube.runtime.election.lease import Record
+from fivespot.adapters.kube.runtime.watch_state import Watching, whole
+from tests.support.site.scenario import NOON
+
+
+def item(name: str, version: int) -> Object:
+    return {"metadata": {"name": name, "uid": name, "resourceVersion": str(version)}}
+
+
+@pytest.mark.parametrize("version", ["20", "55"])
+def test_list_overrules_our_earlier_writes(version: str) -> None:
+    restored, state = [item("changed", 10), item("deleted", 11)], Watching(whole)
+    state.listed(restored, "50")
+    state.fed(item("changed", 60))
+    state.fed(item("created", 61))
+    state.forgotten(("", "deleted"), None)
+    state.listing()
+    state.listed(restored, version)
+    assert list(state.objects.values()) == restored
+
+
+@pytest.mark.parametrize("holder", ["other", ""])
+def test_standby_claims_a_restored_lease_after_its_duration(holder: str) -> None:
+    electing = Electing("me", Timing())
+    electing.seen(Record(holder="other", version="900"), 0)
+    electing.doubted()
+    electing.step(20, NOON)
+    electing.answered(Record(holder=holder, version="100"), 20)
+    assert electing.step(20, NOON) == Wait(35)
+    write = electing.step(35, NOON)
+    assert isinstance(write, Write)
+    assert write.record.version == "100"

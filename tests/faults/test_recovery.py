@@ -1,0 +1,103 @@
+"""Urgent work resumes within seconds after a fault, and a hanging webhook delays no removal. All times are virtual."""
+
+import asyncio
+
+import pytest
+
+from tests.crashes.stories import ask_for_the_host, has_pod, up
+from tests.support.faultyapi.faults import Answer, EndStream, RequestEffect, Silence
+from tests.support.faultyapi.server import DRY_RUN
+from tests.support.site.lab import Lab, lab
+from tests.support.site.site import CAPI
+from tests.support.site.virtual_time import VirtualClock, run_virtually
+
+
+async def deleted_within(here: Lab, seconds: float) -> None:
+    await here.rest(seconds)
+    capi = here.get(CAPI)
+    await here.end()
+    assert capi is None or "deletionTimestamp" in capi["metadata"]
+
+
+@pytest.mark.parametrize("verb", ["delete", None])
+@pytest.mark.parametrize(
+    "effect",
+    [Answer(429, headers={"Retry-After": "300"}), Answer(404), Silence()],
+    ids=["429", "404", "lost"],
+)
+def test_kill_switch_resumes_after_a_long_fault(effect: RequestEffect, verb: str | None) -> None:
+    async def story(clock: VirtualClock) -> None:
+        async with lab(clock) as here:
+            await here.live()
+            await up(here)
+            rule = here.management.faults.add(effect, times=None, verb=verb)
+            here.management.faults.on_streams(EndStream())
+            here.edit(killSwitch=True)
+            await here.rest(70)
+            rule.remove()
+            await deleted_within(here, 5)
+
+    run_virtually(story)
+
+
+def test_work_stops_on_a_node_that_status_never_recorded() -> None:
+    async def story(clock: VirtualClock) -> None:
+        async with lab(clock) as here:
+            await here.live()
+            here.add_machine(reclaim={})
+            await here.until(lambda: here.created(CAPI) > 0)
+            here.management.faults.add(Answer(500), times=None, subresource="status")
+            await here.rest(10)
+            here.pod("web-0")
+            ask_for_the_host(here)
+            await here.rest(2)
+            await here.end()
+            assert not has_pod(here, "web-0")
+
+    run_virtually(story)
+
+
+def test_status_that_was_refused_as_invalid_is_stored_later() -> None:
+    async def story(clock: VirtualClock) -> None:
+        async with lab(clock) as here:
+            await here.live()
+            await up(here)
+            rule = here.management.faults.add(Answer(422, "Invalid"), times=None, subresource="status")
+            here.schedule(active=False)
+            await here.rest(400)
+            rule.remove()
+            await here.rest(300)
+            await here.end()
+            assert (here.phase(), rule.hits < 15) == ("Inactive", True)
+
+    run_virtually(story)
+
+
+def test_kill_switch_preempts_a_hanging_reconcile() -> None:
+    async def story(clock: VirtualClock) -> None:
+        async with lab(clock) as here:
+            await here.live()
+            await up(here)
+            hanging = here.management.faults.add(Silence(), subresource="status")
+            here.schedule(active=False)
+            await hanging.hit()
+            here.edit(killSwitch=True)
+            await deleted_within(here, 2)
+
+    run_virtually(story)
+
+
+@pytest.mark.parametrize("verb", ["create", DRY_RUN])
+def test_hanging_creations_delay_no_removal(verb: str) -> None:
+    async def story(clock: VirtualClock) -> None:
+        async with lab(clock) as here:
+            await here.live()
+            await up(here)
+            here.management.faults.add(Silence(), times=None, verb=verb)
+            for number in range(20):
+                here.add_machine(f"new-{number}")
+            await asyncio.sleep(3)
+            here.edit(enabled=False)
+            await deleted_within(here, 2)
+
+    run_virtually(story)
