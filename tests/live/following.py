@@ -201,13 +201,14 @@ def _key(item: Object) -> Key:
 
 
 def asked(plane: ControlPlane, user: str, verb: str, resource: str) -> list[dict[str, Any]]:
-    """Return all answered requests of a user with this verb and resource, from the audit log."""
+    """Return all answered requests of a user with this verb and resource, without a reflector's probes for the version."""
     return [
         event
         for event in plane.audit_events()
         if event["user"].get("username") == user
         and event["verb"] == verb
         and event.get("objectRef", {}).get("resource") == resource
+        and not event["requestURI"].endswith("limit=1")
         and event["stage"] == "ResponseComplete"
     ]
 
