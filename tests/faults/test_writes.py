@@ -152,9 +152,21 @@ def test_stale_request_with_a_lost_response_is_cleared_once(
             asked = {RECLAIM_REQUESTED: "true", RECLAIM_REQUESTED_AT: "2026-03-02T11:00:00Z"}
             node = {"metadata": {"name": DESK, "annotations": asked}, "spec": {"providerID": f"x://{DESK}"}}
             conditions = [{"type": "Ready", "status": "True"}]
-            here.child.create("v1", "nodes", {**node, "status": {"conditions": conditions}})
+            old = here.child.create("v1", "nodes", {**node, "status": {"conditions": conditions}})
             rule = here.child.faults.add(effect, verb="patch", resource="nodes")
+            here.joins = False
             here.add_machine(killIfCommands=["game"])
+            await here.until_phase("Pending")
+            # Only status proves that the Node is an earlier Machine's.
+            here.claim_in_status(
+                lastNode={
+                    "cluster": here.machine()["spec"]["clusterName"],
+                    "name": DESK,
+                    "uid": old["metadata"]["uid"],
+                },
+                lastJoin={"joinedAt": "2026-03-01T12:00:00Z"},
+            )
+            here.join(DESK)
             await here.until_phase("Active")
             await here.rest(60)
             found = here.child.world.store.get("nodes", ("", DESK))
