@@ -18,6 +18,8 @@ pytest_plugins = [
     "tests.support.provider_crds",
 ]
 
+pytest.register_assert_rewrite("tests.live.k0smotron.cases")
+
 SLOW_FOLDERS = {"crashes", "live", "packaging", "models"}
 
 # A shell makes its background jobs ignore SIGINT. Child processes inherit that, and tests interrupt child processes.
