@@ -31,7 +31,7 @@ class Backoff:
 
 
 JITTER = Random()  # noqa: S311 - not a secret
-"""The generator that the client and the runtime share. With a seed, a run in virtual time can be repeated."""
+"""The generator that the client and the runtime share. The runs with random faults seed it."""
 
 REQUEST = Backoff(first=0.2, most=2.0)
 STREAM = Backoff(first=0.8, most=30.0)

@@ -1,5 +1,6 @@
-"""The owners of three desks want them back, while up to four faults happen. A seed chooses the faults and all times.
+"""The owners of three desks want them back, while up to four faults happen. A seed chooses the faults and their times.
 
+All limits are in virtual time. The order of simultaneous requests may differ between two runs of a seed.
 FIVESPOT_SEEDS=100-2099 runs these seeds instead of the usual ones.
 """
 

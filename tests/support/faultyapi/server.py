@@ -157,7 +157,7 @@ class FakeApi(ApiServer):
 
     def _on_streams(self, match: Callable[[RequestInfo], bool], effect: StreamEffect) -> int:
         found = [stream for stream in self._streams if match(stream.asked)]
-        for stream in found:
+        for stream in sorted(found, key=lambda stream: str(stream.asked)):
             stream.apply(effect)
         return len(found)
 
