@@ -135,7 +135,7 @@ def explain_observation(obs: Observation, now: datetime) -> Explanation:
     status, meta, schedule = obs.machine.status, obs.machine.metadata, obs.machine.intent.schedule
     spot = status.spot_schedule
     return Explanation(
-        machine=f"{meta.namespace}/{meta.name}",
+        machine=meta.key,
         at=now,
         provider=schedule.label if schedule is not None else "",
         verdict=context.verdict,

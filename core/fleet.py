@@ -106,7 +106,7 @@ class Machine:
     @property
     def key(self) -> str:
         """`namespace/name`."""
-        return f"{self.view.metadata.namespace}/{self.view.metadata.name}"
+        return self.view.metadata.key
 
     @property
     def provider_key(self) -> tuple[str, str, str] | None:

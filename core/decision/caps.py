@@ -189,7 +189,7 @@ def claim_of(machine: MachineView) -> Claim:
     """Return the claim of a machine."""
     meta, spec = machine.metadata, machine.spec
     claim = Claim(
-        key=f"{meta.namespace}/{meta.name}",
+        key=meta.key,
         cluster=(meta.namespace, machine.intent.cluster_name),
         failed=bool(machine.status.failed_joins),
         created_at=meta.created_at,

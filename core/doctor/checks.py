@@ -218,7 +218,7 @@ def _cluster(subject: str, count: int, known: Known[ClusterView] | None) -> Find
 def cluster_api_acts(machines: Sequence[CapiMachineView], now: datetime) -> Finding:
     """Check whether the manager of Cluster API runs. It sets a phase on every Machine."""
     waiting = [
-        f"{view.metadata.namespace}/{view.metadata.name}"
+        view.metadata.key
         for view in machines
         if not view.phase
         and view.metadata.created_at is not None

@@ -61,7 +61,7 @@ def _grouped(found: Iterable[tuple[MachineView, Finding]]) -> list[Finding]:
     """Return the first finding of each level and subject, with the names of the machines that have such a finding."""
     groups: dict[tuple[Level, str], dict[str, Finding]] = {}
     for machine, finding in found:
-        name = f"{machine.metadata.namespace}/{machine.metadata.name}"
+        name = machine.metadata.key
         groups.setdefault((finding.level, finding.subject), {}).setdefault(name, finding)
     merged = []
     for group in groups.values():

@@ -229,7 +229,7 @@ def _host_unique(context: ReconcileContext) -> NewCondition | None:
     if not other:
         return None
     meta = context.machine.metadata
-    text = messages.host_shared(f"{meta.namespace}/{meta.name}", other, context.machine.host)
+    text = messages.host_shared(meta.key, other, context.machine.host)
     return reasons.HOST_UNIQUE, "False", reasons.HOST_SHARED, text
 
 
