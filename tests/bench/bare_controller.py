@@ -42,16 +42,22 @@ async def run(kubeconfig: str, namespace: str) -> None:
 async def remove(gateway: Gateway, namespace: str, name: str, node: str) -> None:
     """Send what a removal needs: the annotations that keep Cluster API from draining, the deletion, and the status.
 
-    A reclaim of a `node` first stores its status, and lists the pods meanwhile.
+    A reclaim of a `node` first stores its status, and meanwhile makes sure that the Node is empty.
     """
     status = {"status": {"phase": "ShuttingDown", "ready": False, "message": "removed"}}
     write = gateway.merge_patch(SM, namespace, name, status, subresource="status")
     if node:
-        await asyncio.gather(write, gateway.list(PODS, field_selector=f"spec.nodeName={node}", cached=True))
+        await asyncio.gather(write, check_empty(gateway, node))
     excluded = {"metadata": {"annotations": {"example.com/excluded": ""}}}
     await gateway.merge_patch(CAPI_MACHINES, namespace, name, excluded)
     await gateway.delete(CAPI_MACHINES, namespace, name)
     await (gateway.delete(NODES, None, node) if node else write)
+
+
+async def check_empty(gateway: Gateway, node: str) -> None:
+    """Cordon the Node, then list its pods live. With less, it could be deleted under a running pod."""
+    await gateway.merge_patch(NODES, None, node, {"spec": {"unschedulable": True}})
+    await gateway.list(PODS, field_selector=f"spec.nodeName={node}")
 
 
 if __name__ == "__main__":
