@@ -13,6 +13,7 @@ from tests.faults.seeded.office import (
     OF_REQUESTS,
     OF_SERVERS,
     RECLAIMED,
+    TWIN,
     Desk,
     Office,
     annotations_of,
@@ -73,7 +74,7 @@ class Laws:
         )
 
     def _check_morning(self, desk: Desk, *, due: bool) -> None:
-        waits = due and self._here.phase(desk.name) == "Active"
+        waits = due and self._here.phase(desk.name) == "Active" and not self._office.provider_silent
         alone = all(fault.kind == NEIGHBOUR for fault in self._office.weather.ends)
         self._limit("a removal waits for another namespace", 2, wrong=waits and alone)
 
@@ -100,6 +101,10 @@ class Laws:
 
     def _changed(self, change: Change) -> None:
         desk = self._office.desks[RECLAIMED]
+        if (change.resource, change.key[1], change.old) == (CAPI, TWIN, None) and (
+            desk.held or self._here.get(CAPI, RECLAIMED)
+        ):
+            self.report("law 3: a second machine takes a host that is held or in use")
         if change.key[1] != RECLAIMED or desk.wanted_back is None:
             return
         if change.resource == MACHINES and change.new and has_hold(change.new):

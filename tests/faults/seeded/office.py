@@ -23,6 +23,8 @@ from tests.support.site.standins import CLUSTERS
 
 RECLAIMED, KILLED, CLOSED = "reclaimed", "killed", "closed"
 """The desks, named after the way in which their owners get them back."""
+TWIN = "twin"
+"""A second machine with the host of RECLAIMED."""
 OF_REQUESTS = ("requests fail", "requests hang", "requests are lost")
 OF_SERVERS = (*OF_REQUESTS, "streams end", "a server is away", "etcd is restored", "a backup is restored")
 NEIGHBOUR = "a neighbour's webhook hangs"
@@ -101,6 +103,7 @@ class Office:
         self._without_pods = here.child.snapshot()
         self._pod_labels = {DRAIN: "skip"} if chance.random() < 0.1 else {}
         self._pauses = 0
+        self.provider_silent = False
         here.others.drains = True
         here.protect_pods()
         here.child.world.store.listen(self._employ)
@@ -142,9 +145,34 @@ class Office:
         if draining and desk.name != CLOSED:
             here.schedule(active=False, name=desk.name)
             await asyncio.sleep(2)
+        if desk.name == CLOSED:
+            await self._disturb_provider(desk)
+        elif desk.name == RECLAIMED and here.node(RECLAIMED) and self._chance.random() < 0.15:
+            self._add_machine(NAMESPACE, TWIN, 0, RECLAIMED)
         self._ask(desk)
         if draining and desk.name != CLOSED:
             here.schedule(active=True, name=desk.name)
+
+    async def _disturb_provider(self, desk: Desk) -> None:
+        """In some runs, the provider is down across the end that it has announced, or is unsteady before it."""
+        here, draw = self.here, self._chance.random()
+        if draw < 0.02:
+            found = here.get(SCHEDULES, CLOSED)
+            status = found["status"] | {"nextTransitionTime": format_instant(here.clock.now())}
+            here.management.world.store.put(SCHEDULES, (NAMESPACE, CLOSED), found | {"status": status})
+            self.provider_silent, desk.wanted_back = True, here.clock.monotonic()
+            await asyncio.sleep(400)
+            self.provider_silent = False
+        elif draw < 0.15:
+            for active in (False, True):
+                here.schedule(active=active, name=CLOSED)
+                await asyncio.sleep(1)
+
+    async def retire_twin(self) -> None:
+        """Give the twin time to take the host. Then disable it, so that the first machine can have the host again."""
+        if self.here.get(MACHINES, TWIN):
+            await asyncio.sleep(15)
+            self.here.edit(TWIN, enabled=False)
 
     def _ask(self, desk: Desk) -> None:
         here = self.here

@@ -61,6 +61,7 @@ async def morning(clock: VirtualClock, seed: int) -> tuple[Office, Laws]:
         async with asyncio.TaskGroup() as group:
             checking = group.create_task(laws.run())
             await asyncio.gather(office.weather.run(faults), office.owners_come())
+            await office.retire_twin()
             await _settle(office, laws)
             if chance.random() < 0.25:
                 office.release()
