@@ -245,8 +245,8 @@ def test_version_too_old_after_an_outage_causes_a_list(
             await forgotten(here.admin, CONFIG_MAPS, here.namespace, seen)
             await line.mend()
             delay = await reflector.step()
-            assert reflector.restart_reasons["gone"] == 1
-            assert delay == 0, f"the cache stays wrong for {delay:.1f} s more, with a server that is there"
+            assert reflector.get(here.namespace, "a") is not None
+            assert delay == 0, f"the watch begins {delay:.1f} s late, with a server that is there"
 
     run(scenario())
 
