@@ -57,7 +57,9 @@ CLAIMS = {
         }
     },
     "our-label": {"machineTemplate": {"labels": {"5spot.finos.org/scheduled-machine": "another"}}},
-    "sub-domain": {"machineTemplate": {"annotations": {"controller.cluster.x-k8s.io/pre-drain.delete": "x"}}},
+    "sub-domain": {
+        "machineTemplate": {"annotations": {"pre-drain.delete.hook.machine.cluster.x-k8s.io/wait": "x"}}
+    },
     "node-role": {"machineTemplate": {"labels": {"node-role.kubernetes.io/control-plane": ""}}},
     "template-label": {
         "infrastructureSpec": embedded(

@@ -51,7 +51,7 @@ def _unblock(context: ReconcileContext, plan: Plan, host: DependentView, access:
     action = UnblockDeletion(target=reference(host), resource_version=host.metadata.resource_version)
     if _never_provisioned(context, host, access):
         if not context.obs.machine_confirmed:
-            return ask(Part.MACHINE)
+            return ask(Part.MACHINE, Part.BOOTSTRAP)
         others = tuple(name for name in host.metadata.finalizers if name != K0SMOTRON_FINALIZER)
         action = attrs.evolve(action, finalizers=others)
     elif (key := _wanted_key(context, access)) and key != access.ssh_key:
@@ -74,9 +74,12 @@ def _never_provisioned(context: ReconcileContext, host: DependentView, access: H
         return True
     if capi is not None:
         return not capi.bootstrapped
+    if bootstrap is not None:
+        # Also if there was a Machine: one that is deleted before Cluster API has seen it is gone at once.
+        return not bootstrap.done and not host.failure
     # The garbage collector removes the owner reference to a deleted Machine, so look for its other traces, too.
     had_machine = has_capi_owner(host) or context.status.machine_ref is not None or host.failure
-    return not had_machine and (bootstrap is None or not bootstrap.done)
+    return not had_machine
 
 
 def _wanted_key(context: ReconcileContext, access: HostAccess) -> str:

@@ -67,18 +67,18 @@ def _changes(obs, now=_SOON):
 def test_finalizer_is_removed_if_provisioning_never_began(case, wanted):
     obs = _stuck(provider=provider(wanted), **case)
     assert (_changes(obs, NOW), look(obs).wake_at, _changes(obs)) == ([], _SOON, [("other",)])
-    assert look(attrs.evolve(obs, machine_confirmed=False), _SOON).confirm == (Part.MACHINE,)
+    assert look(attrs.evolve(obs, machine_confirmed=False), _SOON).confirm == (Part.MACHINE, Part.BOOTSTRAP)
 
 
 @pytest.mark.parametrize(
     "obs",
     [
         _stuck(),
-        _stuck(capi_machine=GONE),
+        _stuck(capi_machine=GONE, bootstrap=GONE),
         _stuck(HostAccess(ssh_key="ssh"), capi_machine=_THEIRS),
         _stuck(capi_machine=GONE, taken=False, done=True),
         _stuck(capi_machine=GONE, taken=False, bootstrap=reporting(bootstrap(), done=True)),
-        attrs.evolve(_stuck(taken=False), capi_machine=GONE),
+        attrs.evolve(_stuck(taken=False), capi_machine=GONE, bootstrap=GONE),
         _stuck(_POOLED, pooled_host=Present(HostAccess(addressed=True))),
         _stuck(_POOLED, pooled_host=UNREADABLE),
         _stuck(bootstrapped=False, cluster=cluster(paused=True)),
@@ -86,6 +86,10 @@ def test_finalizer_is_removed_if_provisioning_never_began(case, wanted):
 )
 def test_finalizer_stays_without_proof(obs):
     assert _changes(obs, NOW + HOUR) == []
+
+
+def test_machine_that_cluster_api_never_saw_blocks_nothing():
+    assert _changes(attrs.evolve(_stuck(taken=False), capi_machine=GONE)) == [("other",)]
 
 
 def test_corrected_ssh_key_is_copied_from_spec_or_pool():
