@@ -27,6 +27,8 @@ Ongoing = dict[Workstation, tuple[Time, Course]]
 """The mishaps that have not ended, and the time that each waits for."""
 
 
+# Larger groups start first. In a group of its own, the longest test would start last.
+@pytest.mark.xdist_group("test_cases")
 @pytest.mark.timeout(2400)
 def test_ten_hosts_are_lent_and_returned_for_thirty_nights(
     start_control_plane: StartControlPlane, make_cluster_api: MakeClusterApi, tmp_path: Path
