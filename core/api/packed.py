@@ -10,7 +10,7 @@ import attrs
 from fivespot.core.api.scheduled_machine import EmbeddedTemplate, ScheduledMachineSpec
 
 _SMALL: Final = 1024
-"""Bytes of JSON up to which a spec stays as it is."""
+"""Bytes of JSON up to which a spec is not compressed."""
 
 
 @attrs.frozen

@@ -1,4 +1,4 @@
-"""What has to be read in the child cluster, beside the Nodes."""
+"""When a decision needs the pods of a Node, or the ConfigMap of its agent."""
 
 from fivespot.core.agent.node import is_labelled
 from fivespot.core.api.scheduled_machine import Manner

@@ -1,4 +1,4 @@
-"""What has become of a decision's actions."""
+"""The result of performing a decision's actions."""
 
 import attrs
 

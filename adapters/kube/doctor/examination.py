@@ -137,7 +137,7 @@ class Examination:
         return [read_deployment(item) for item in listed.each()]
 
     async def _installation(self, *, has_leader: bool) -> tuple[list[Finding], str | None]:
-        """Check the Deployments. Also return the controller's ServiceAccount; None if our own user stands for it."""
+        """Check the Deployments. Also return the controller's ServiceAccount; None to check the current user instead."""
         try:
             found = await self._deployments()
         except ApiError as error:

@@ -40,7 +40,7 @@ class Progress(Enum):
     DONE = auto()
     """It did all that can be done now. The key's back-off is reset."""
     WAITING = auto()
-    """It waits for an event or a time. The back-off stays as it is."""
+    """The key waits for an event or a time. Its back-off is unchanged."""
     OUTDATED = auto()
     """Its data was stale or incomplete. The key is retried after a back-off, because the watch may report nothing."""
     FAILED = auto()

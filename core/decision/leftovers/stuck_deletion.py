@@ -85,7 +85,7 @@ def _never_provisioned(context: ReconcileContext, host: DependentView, access: H
 def _wanted_key(context: ReconcileContext, access: HostAccess) -> str:
     """Return the SSH Secret that the user names now for the same address, in the pool or in the spec; empty for none.
 
-    If the address was wrong, too, a working key would let k0smotron reset somebody else's host.
+    If the address was wrong, too, a working key would let k0smotron reset an unrelated host.
     """
     spec, wanted = context.machine.spec, value_of(context.obs.pooled_host)
     if not access.pooled and spec is not None:

@@ -57,7 +57,7 @@ class Report:
 def report(context: ReconcileContext, plan: Plan) -> Report:
     """Return the new status. Fields whose source could not be read stay as stored."""
     failed_until = None
-    # The machine itself is as it should be after these failures. The log has them, and they are retried.
+    # A failed set-up of the agent or copy of the hold does not change the phase. The controller logs and retries it.
     if context.obs.failure is not None and context.obs.failure.kind not in (
         StepKind.AGENT,
         StepKind.COPY_HOLD,
