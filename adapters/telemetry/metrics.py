@@ -1,7 +1,7 @@
 """The metrics of a process, with a method for each event that they count.
 
 Counters start at 0 for every label value that is known beforehand, so that a rate exists before the first event.
-Gauges read the state of a controller only when Prometheus scrapes them (`watch_state`). docs/operating.md describes every metric.
+Gauges read the state of a controller only when Prometheus scrapes them (`watch_state`). docs/monitoring.md describes every metric.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Mapping

@@ -1,4 +1,4 @@
-"""docs/operating.md names every metric with its labels."""
+"""docs/monitoring.md names every metric with its labels."""
 
 import asyncio
 import re
@@ -14,7 +14,7 @@ from fivespot.core.provider.kinds import PROVIDER_KINDS
 from tests.support.clock import FakeClock
 from tests.support.faultyapi import fake_api
 
-PAGE = Path(__file__).parents[3] / "docs" / "operating.md"
+PAGE = Path(__file__).parents[3] / "docs" / "monitoring.md"
 NOON = datetime(2026, 3, 2, 12, tzinfo=UTC)
 
 
