@@ -204,6 +204,15 @@ class ReclaimPolicy:
         "NextWindow: a reclaimed machine joins again when its provider turns active after at least an hour of being inactive.",
         default=None,
     )
+    owner_first: bool | None = prop(
+        "true: while the host is lent, its own processes get processor time and disk before the pods. Needs killIfCommands.",
+        default=None,
+    )
+    require_agent: bool | None = prop(
+        "true: the Node takes no new pods while the condition AgentReady is not True. Needs killIfCommands. "
+        "The kubelet has to register with the taint 5spot.finos.org/agent-not-ready:NoSchedule.",
+        default=None,
+    )
 
 
 _IMMUTABLE: Final = (
@@ -240,6 +249,20 @@ def _given(value: Mapping[str, Any]) -> dict[str, Any]:
     return {key: item for key, item in value.items() if item is not None}
 
 
+def _needs_commands(field: str) -> Rule:
+    """Return the rule that `field` of spec.reclaim may be true only for a machine that has a node agent."""
+    return Rule(
+        cel=(
+            f"!(has(self.reclaim) && has(self.reclaim.{field}) && self.reclaim.{field}) || "
+            "(has(self.killIfCommands) && size(self.killIfCommands) > 0)"
+        ),
+        holds=lambda spec: not (spec.get("reclaim") or {}).get(field) or bool(spec.get("killIfCommands")),
+        remedy=f"{field} needs the node agent; list the owner's programs in spec.killIfCommands, or remove {field}",
+        field=f"reclaim.{field}",
+    )
+
+
+@rules(_needs_commands("ownerFirst"), _needs_commands("requireAgent"))
 @attrs.frozen(kw_only=True)
 class ScheduledMachineSpec:
     """The desired state of a machine."""

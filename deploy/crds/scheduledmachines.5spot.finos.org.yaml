@@ -346,6 +346,12 @@ spec:
                     type: string
                     enum:
                     - NextWindow
+                  ownerFirst:
+                    description: 'true: while the host is lent, its own processes get processor time and disk before the pods. Needs killIfCommands.'
+                    type: boolean
+                  requireAgent:
+                    description: 'true: the Node takes no new pods while the condition AgentReady is not True. Needs killIfCommands. The kubelet has to register with the taint 5spot.finos.org/agent-not-ready:NoSchedule.'
+                    type: boolean
                 x-kubernetes-validations:
                 - rule: '!(has(self.rejoin) && has(self.rejoinAfter))'
                   message: rejoin and rejoinAfter exclude each other; remove one of them
@@ -442,6 +448,13 @@ spec:
             - clusterName
             - bootstrapSpec
             - infrastructureSpec
+            x-kubernetes-validations:
+            - rule: '!(has(self.reclaim) && has(self.reclaim.ownerFirst) && self.reclaim.ownerFirst) || (has(self.killIfCommands) && size(self.killIfCommands) > 0)'
+              message: ownerFirst needs the node agent; list the owner's programs in spec.killIfCommands, or remove ownerFirst
+              fieldPath: .reclaim.ownerFirst
+            - rule: '!(has(self.reclaim) && has(self.reclaim.requireAgent) && self.reclaim.requireAgent) || (has(self.killIfCommands) && size(self.killIfCommands) > 0)'
+              message: requireAgent needs the node agent; list the owner's programs in spec.killIfCommands, or remove requireAgent
+              fieldPath: .reclaim.requireAgent
           status:
             description: The observed state.
             type: object
