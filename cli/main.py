@@ -8,6 +8,7 @@ import click
 
 from fivespot._version import VERSION
 from fivespot.cli.lazy import Lazy, LazyGroup
+from fivespot.cli.terminal import escaped_output
 
 _NAME = "5spot"
 _COMPLETION = "_5SPOT_COMPLETE"
@@ -74,6 +75,7 @@ def main() -> None:
     sys.exit(run(sys.argv[1:]))
 
 
+@escaped_output()
 def run(arguments: list[str]) -> int:
     """Run a command, print its error, and return the exit status. Click's own `main` treats a closed pipe as a failure."""
     try:

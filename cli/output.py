@@ -10,6 +10,7 @@ from zoneinfo import ZoneInfo
 import click
 
 from fivespot.core.instant import format_instant
+from fivespot.core.text import one_line
 
 F = TypeVar("F", bound=Callable[..., Any])
 _DAYS: Final = ("Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun")
@@ -49,7 +50,7 @@ def echo_yaml(value: Any) -> None:
             Dumper.add_implicit_resolver(tag, pattern, [first])
 
     def text(dumper: yaml.SafeDumper, value: str) -> yaml.ScalarNode:
-        style = '"' if _CLOCK_OR_DATE.fullmatch(value) else None
+        style = '"' if _CLOCK_OR_DATE.fullmatch(value) or not value.replace("\n", "").isprintable() else None
         return dumper.represent_scalar("tag:yaml.org,2002:str", value, style=style)
 
     Dumper.add_representer(str, text)
@@ -63,7 +64,8 @@ def instant_or_null(at: datetime | None) -> str | None:
 
 def columns(rows: Iterable[Sequence[str]], *, indent: str = "") -> Iterable[str]:
     """Yield the rows as lines with aligned columns. The last column is not padded."""
-    table = [list(row) for row in rows]
+    # A line end in a cell would look like another row.
+    table = [[cell if cell.isprintable() else one_line(cell) for cell in row] for row in rows]
     widths = [max(map(len, column)) for column in zip(*table, strict=True)]
     for row in table:
         cells = [cell.ljust(width) for cell, width in zip(row[:-1], widths, strict=False)]

@@ -7,12 +7,14 @@ import asyncio
 import functools
 import logging
 import signal
+import sys
 from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING
 
 import click
 
 from fivespot.cli.options.process import ProcessOptions
+from fivespot.cli.terminal import unescaped
 from fivespot.core.errors import FivespotError
 
 if TYPE_CHECKING:
@@ -38,7 +40,7 @@ def serve(run: "Callable[[Process], Awaitable[None]]", options: ProcessOptions) 
     """
     from fivespot.adapters.telemetry import logs  # noqa: PLC0415 - not for --help
 
-    logs.configure(options.log_level, options.log_format)
+    logs.configure(options.log_level, options.log_format, unescaped(sys.stderr))
     try:
         asyncio.run(_until_signal(run, options))
     except* FivespotError as group:

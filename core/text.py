@@ -1,6 +1,21 @@
 """Clean texts from outside for messages, headers and URLs, and write counts and lists in words."""
 
+import re
 from collections.abc import Collection
+from typing import Final
+
+_CONTROL: Final = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069]")
+"""What a terminal obeys instead of showing, except tab and line feed; and the marks that reverse the order of letters."""
+
+
+def escape_controls(text: str) -> str:
+    r"""Return the text with control characters written as `\u001b`. A quoted string of JSON or YAML keeps its value."""
+    return _CONTROL.sub(lambda found: f"\\u{ord(found[0]):04x}", text)
+
+
+def without_controls(text: str) -> str:
+    """Return the text without the characters that `escape_controls` escapes."""
+    return _CONTROL.sub("", text)
 
 
 def one_line(said: str, most: int | None = None) -> str:

@@ -12,6 +12,8 @@ from typing import Any, Final, Literal, TextIO, TypeAlias
 
 import structlog
 
+from fivespot.core.text import escape_controls
+
 Format: TypeAlias = Literal["auto", "text", "json"]
 LONGEST: Final = 4000
 """Longest value, in characters. Our status messages are much shorter; a logged Kubernetes object is longer."""
@@ -45,6 +47,7 @@ def configure(level: str, form: Format, stream: TextIO | None = None) -> None:
     ]
     if form == "text" or (form == "auto" and terminal):
         rendering: list[structlog.typing.Processor] = [
+            structlog.processors.format_exc_info,
             _careful,
             structlog.dev.ConsoleRenderer(colors=terminal, exception_formatter=structlog.dev.plain_traceback),
         ]
@@ -71,8 +74,8 @@ def configure(level: str, form: Format, stream: TextIO | None = None) -> None:
 
 
 def careful(text: str) -> str:
-    """Return the text with everything that looks like a secret replaced, and cut after LONGEST characters."""
-    clean = _SECRET.sub(STRUCK, text)
+    """Return the text with everything that looks like a secret replaced, control characters escaped, and cut after LONGEST characters."""
+    clean = escape_controls(_SECRET.sub(STRUCK, text))
     return clean if len(clean) <= LONGEST else f"{clean[:LONGEST]}... ({len(clean)} characters)"
 
 

@@ -39,7 +39,7 @@ def test_help_lists_every_command_and_imports_none() -> None:
     )
     done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=True)
     assert all(f"  {name} " in done.stdout for name in COMMANDS)
-    assert done.stdout.endswith("[]\n")
+    assert done.stdout.endswith("['fivespot.core', 'fivespot.core.text']\n")
 
 
 @pytest.mark.parametrize("name", COMMANDS)

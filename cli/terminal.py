@@ -1,0 +1,111 @@
+"""The way to the terminal: text from users and clusters stays text, and long work shows progress."""
+
+import contextlib
+import sys
+import threading
+from collections.abc import Callable, Iterable, Iterator
+from typing import TYPE_CHECKING, Any, Final, TextIO
+
+from fivespot.core.text import escape_controls, without_controls
+
+if TYPE_CHECKING:
+    from rich.console import Console
+
+_PROGRESS_AFTER_SECONDS: Final = 2.0
+_spinners: Final[list[Callable[[], None]]] = []
+"""The function that stops the present spinner, if there is one."""
+
+
+class _Escaping:
+    """A stream that writes control characters as visible text."""
+
+    # With another value, click would write to the buffer below this stream.
+    encoding = "utf-8"
+
+    def __init__(self, stream: TextIO) -> None:
+        self.stream = stream
+
+    def write(self, text: str) -> int:
+        shown = escape_controls(text)
+        if _spinners and shown and self.stream.isatty():
+            _stop_spinner()
+        self.stream.write(shown)
+        return len(text)
+
+    def writelines(self, lines: Iterable[str]) -> None:
+        for line in lines:
+            self.write(line)
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self.stream, name)
+
+
+@contextlib.contextmanager
+def escaped_output() -> Iterator[None]:
+    """Escape the control characters in standard output and standard error during the block."""
+    before = sys.stdout, sys.stderr
+    # A stream is None if the shell has closed it.
+    sys.stdout, sys.stderr = (stream and _Escaping(stream) for stream in before)
+    try:
+        yield
+    finally:
+        sys.stdout, sys.stderr = before
+
+
+def unescaped(stream: Any) -> TextIO:
+    """Return the stream below `escaped_output`, for a writer that adds colours and cleans its own text."""
+    below: TextIO = stream.stream if isinstance(stream, _Escaping) else stream
+    return below
+
+
+def console(*, stderr: bool = False, **options: Any) -> "Console":
+    """Return a Console of rich that reads no markup, and drops control characters from text."""
+    from rich.console import Console  # noqa: PLC0415 - most commands do not need rich
+    from rich.segment import Segment  # noqa: PLC0415
+
+    class Cleaning(Console):
+        def render(self, renderable: Any, options: Any = None) -> Iterable[Segment]:
+            for part in super().render(renderable, options):
+                # rich has counted them as zero cells, so a visible form would break its columns.
+                yield part if part.control else Segment(without_controls(part.text), part.style)
+
+    options.setdefault("file", unescaped(sys.stderr if stderr else sys.stdout))
+    return Cleaning(markup=False, emoji=False, highlight=False, **options)
+
+
+@contextlib.contextmanager
+def progress(doing: str, *, after_seconds: float = _PROGRESS_AFTER_SECONDS) -> Iterator[None]:
+    """Show a spinner on standard error if that is a terminal and the block takes long. Output to the terminal ends it."""
+    if _spinners or not sys.stderr or not sys.stderr.isatty():
+        yield
+        return
+    done = threading.Event()
+    thread = threading.Thread(target=_spin, args=(doing, after_seconds, done), daemon=True)
+
+    def stop() -> None:
+        done.set()
+        thread.join()
+
+    thread.start()
+    _spinners.append(stop)
+    try:
+        yield
+    finally:
+        _stop_spinner()
+
+
+def _stop_spinner() -> None:
+    if _spinners:
+        _spinners.pop()()
+
+
+def _spin(doing: str, after_seconds: float, done: threading.Event) -> None:
+    if done.wait(after_seconds):
+        return
+    from rich.live import Live  # noqa: PLC0415 - likewise
+    from rich.spinner import Spinner  # noqa: PLC0415
+    from rich.text import Text  # noqa: PLC0415
+
+    spinner, to = Spinner("dots", Text(doing)), console(stderr=True)
+    with Live(spinner, console=to, transient=True, redirect_stdout=False, redirect_stderr=False):
+        done.wait()
