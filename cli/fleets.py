@@ -1,22 +1,87 @@
-"""Shared by the commands that read manifests: the PATH argument, loading, and the refusal of a fleet with problems."""
+"""Shared by the commands that read manifests: PATH, `-f` and `-k`, loading, and the refusal of a fleet with problems."""
 
+import functools
 from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any, Final, TypeVar, cast
 
 import click
 
-from fivespot.core.text import counted
+from fivespot.core.text import counted, listed
 
 if TYPE_CHECKING:
     from fivespot.core.api.allowed import AllowedGroups
-    from fivespot.core.fleet import Fleet
+    from fivespot.core.fleet import Document, Fleet, Problem
 
 F = TypeVar("F", bound=Callable[..., Any])
+PATH: Final = click.Path(allow_dash=True, readable=False)
+"""The shell completes it. The reader reports a path that cannot be read."""
+_KUSTOMIZE: Final = "fivespot.kustomize"
+"""Key in `click.Context.meta`: `-k` was given."""
+
+
+def kustomize_option(command: F) -> F:
+    """Add the flag `-k` to a command whose paths are arguments. `load_fleet` and `load_documents` obey it."""
+    return click.option(
+        "--kustomize",
+        "-k",
+        is_flag=True,
+        expose_value=False,
+        callback=lambda ctx, _, value: ctx.meta.update({_KUSTOMIZE: value}),
+        help="Build each folder that has a kustomization.yaml, with kustomize or kubectl.  [default: read the files as they are]",
+    )(command)
 
 
 def paths_argument(command: F) -> F:
-    """Add the argument `PATH...` to a command: files, folders, or `-` for standard input."""
-    return click.argument("paths", nargs=-1, required=True, metavar="PATH...")(command)
+    """Add `-k` and the argument `PATH...` to a command: files, folders, or `-` for standard input."""
+    return click.argument("paths", nargs=-1, required=True, type=PATH, metavar="PATH...")(
+        kustomize_option(command)
+    )
+
+
+def file_options(command: F) -> F:
+    """Add `-f PATH` and `-k DIR` to a command whose arguments are no paths. It gets both as `paths`, which may be empty."""
+
+    @click.option(
+        "--file",
+        "-f",
+        "paths",
+        multiple=True,
+        type=PATH,
+        metavar="PATH",
+        help="Manifests, or the output of `kubectl get fivespot -A -o yaml`. - is standard input. May be repeated.  [default: none]",
+    )
+    @click.option(
+        "--kustomize",
+        "-k",
+        multiple=True,
+        type=PATH,
+        metavar="DIR",
+        help="Build this folder with kustomize or kubectl, and read the result. May be repeated.  [default: none]",
+    )
+    @functools.wraps(command)
+    def gathered(*args: Any, paths: tuple[str, ...], kustomize: tuple[str, ...], **others: Any) -> Any:
+        click.get_current_context().meta[_KUSTOMIZE] = bool(kustomize)
+        return command(*args, paths=(*kustomize, *paths), **others)
+
+    return cast("F", gathered)
+
+
+def load_documents(paths: Sequence[str]) -> tuple[list["Document"], list["Problem"]]:
+    """Return the objects of all kinds, and what cannot be read. Print on standard error which files were left out."""
+    from fivespot.adapters.files.fleet import read_contents  # noqa: PLC0415 - the YAML reader is only needed here
+
+    ctx = click.get_current_context(silent=True)
+    found = read_contents(paths, kustomize=ctx is not None and ctx.meta.get(_KUSTOMIZE, False))
+    if files := found.skipped_files:
+        count = counted(len(files), "file that is no manifest", "files that are no manifests")
+        click.echo(f"skipped {count}: {listed(files)}", err=True)
+    if files := found.ignored_kustomizations:
+        click.echo(
+            f"warning: {listed(files)} {'is' if len(files) == 1 else 'are'} not applied, so a cluster may get other objects; "
+            "use -k with the folder of the kustomization that you deploy",
+            err=True,
+        )
+    return found.documents, found.problems
 
 
 def load_fleet(paths: Sequence[str], allowed: "AllowedGroups | None" = None) -> "Fleet":
@@ -26,10 +91,10 @@ def load_fleet(paths: Sequence[str], allowed: "AllowedGroups | None" = None) -> 
         paths: files, folders, or `-` for standard input.
         allowed: the API groups whose kinds machines may use; None for the defaults.
     """
-    from fivespot.adapters.files.fleet import load  # noqa: PLC0415 - the YAML reader is only needed here
-    from fivespot.core.api.allowed import DEFAULT_GROUPS  # noqa: PLC0415 - likewise
+    from fivespot.core.api.allowed import DEFAULT_GROUPS  # noqa: PLC0415 - not for --help
+    from fivespot.core.fleet import Fleet  # noqa: PLC0415 - likewise
 
-    fleet = load(paths, allowed=allowed or DEFAULT_GROUPS)
+    fleet = Fleet.from_documents(*load_documents(paths), allowed or DEFAULT_GROUPS)
     if fleet.skipped:
         counts = ", ".join(f"{count} {kind}" for kind, count in fleet.skipped.items())
         click.echo(f"skipped objects of other kinds: {counts}", err=True)

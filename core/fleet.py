@@ -121,12 +121,16 @@ class Fleet:
 
     Attributes:
         skipped: number of objects of each kind that 5-Spot does not define.
+        skipped_files: files of folders that are no manifests, such as a chart's values.
+        ignored_kustomizations: kustomization files that were found, but not applied.
     """
 
     machines: tuple[Machine, ...] = ()
     providers: tuple[Provider, ...] = ()
     problems: tuple[Problem, ...] = ()
     skipped: Mapping[str, int] = attrs.field(factory=dict)
+    skipped_files: tuple[str, ...] = ()
+    ignored_kustomizations: tuple[str, ...] = ()
 
     @classmethod
     def from_documents(

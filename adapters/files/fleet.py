@@ -3,59 +3,108 @@
 from collections.abc import Iterator, Sequence
 from functools import partial
 from pathlib import Path
+from typing import Any
 
+import attrs
+
+from fivespot.adapters.files.foreign import is_in_chart, is_meant_as_ours, is_object, names_our_kind
+from fivespot.adapters.files.kustomize import KUSTOMIZATIONS
 from fivespot.adapters.files.paths import Text, problem, read_files
 from fivespot.adapters.files.yaml import Source, Unreadable, read_text
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
 from fivespot.core.fleet import Document, Fleet, Origin, Problem
 
 
+@attrs.frozen
+class Contents:
+    """What was found in files and folders. The attributes are those of Fleet."""
+
+    documents: list[Document] = attrs.field(factory=list)
+    problems: list[Problem] = attrs.field(factory=list)
+    skipped_files: list[str] = attrs.field(factory=list)
+    ignored_kustomizations: list[str] = attrs.field(factory=list)
+
+
 def load(
     paths: Sequence[str | Path] | str | Path,
     *,
     allowed: AllowedGroups = DEFAULT_GROUPS,
+    kustomize: bool = False,
 ) -> Fleet:
     """Read machines and providers from files, folders and `-` (standard input).
 
     `Fleet.problems` has what cannot be read and what a cluster would refuse. `allowed` has the API groups of the
-    objects that machines may embed.
+    objects that machines may embed. With `kustomize`, a folder with a kustomization is built.
     """
-    documents, problems = read_documents([paths] if isinstance(paths, str | Path) else paths)
-    return Fleet.from_documents(documents, problems, allowed)
+    found = read_contents([paths] if isinstance(paths, str | Path) else paths, kustomize=kustomize)
+    return attrs.evolve(
+        Fleet.from_documents(found.documents, found.problems, allowed),
+        skipped_files=tuple(found.skipped_files),
+        ignored_kustomizations=tuple(found.ignored_kustomizations),
+    )
 
 
 def read_documents(paths: Sequence[str | Path]) -> tuple[list[Document], list[Problem]]:
     """Return the objects of files, folders and `-` (standard input) in order, and what cannot be read."""
-    documents: list[Document] = []
-    problems: list[Problem] = []
-    for text in read_files(paths):
+    found = read_contents(paths)
+    return found.documents, found.problems
+
+
+def read_contents(paths: Sequence[str | Path], *, kustomize: bool = False) -> Contents:
+    """Return the objects of files, folders and `-` in order, what cannot be read, and what was left out."""
+    found = Contents()
+    for text in read_files(paths, kustomize=kustomize):
         if isinstance(text, Problem):
-            problems.append(text)
+            found.problems.append(text)
+        else:
+            _add(found, text)
+    return found
+
+
+def _add(found: Contents, text: Text) -> None:
+    parts = [text.fault] if text.fault else list(_parts(text))
+    values = [part[0] for part in parts if not isinstance(part, Problem)]
+    if not any(map(is_meant_as_ours, values)):
+        if Path(text.file).name in KUSTOMIZATIONS:
+            found.ignored_kustomizations.append(text.file)
+            return
+        if text.in_folder and _is_foreign(text, values, broken=len(values) < len(parts)):
+            found.skipped_files.append(text.file)
+            return
+    for part in parts:
+        if isinstance(part, Problem):
+            found.problems.append(part)
             continue
-        for found in _objects(text):
-            if isinstance(found, Document):
-                documents.append(found)
-            else:
-                problems.append(problem(text.file, found.line, found.value, found.remedy, found.field))
-    return documents, problems
+        value, source, place = part
+        if isinstance(value, dict):
+            found.documents.append(
+                Document(value, Origin(file=text.file, line_of=partial(_line_of, source, place)))
+            )
+        else:
+            remedy = "an object is a mapping with apiVersion, kind and metadata"
+            found.problems.append(problem(text.file, source.line_of(place), value, remedy, place))
 
 
-def _objects(text: Text) -> Iterator[Document | Unreadable]:
+def _is_foreign(text: Text, values: list[Any], *, broken: bool) -> bool:
+    """Return whether a file without a readable object of ours is no manifest."""
+    chart = is_in_chart(text.file)
+    return (
+        not names_our_kind(text.content, chart=chart) if broken else chart or not all(map(is_object, values))
+    )
+
+
+def _parts(text: Text) -> Iterator[tuple[Any, Source, str] | Problem]:
+    """Yield each document, or each item of a List, with its place in the source."""
     for found in read_text(text.content):
         if isinstance(found, Unreadable):
-            yield found
+            yield problem(text.file, found.line, found.value, found.remedy, found.field)
             continue
         value, source = found
-        parts = [("", value)]
         # kubectl reads each object with `items` as a list.
         if isinstance(value, dict) and isinstance(value.get("items"), list):
-            parts = [(f"items[{index}]", item) for index, item in enumerate(value["items"])]
-        for place, part in parts:
-            if isinstance(part, dict):
-                yield Document(part, Origin(file=text.file, line_of=partial(_line_of, source, place)))
-            else:
-                remedy = "an object is a mapping with apiVersion, kind and metadata"
-                yield Unreadable(source.line_of(place), place, part, remedy)
+            yield from ((item, source, f"items[{index}]") for index, item in enumerate(value["items"]))
+        else:
+            yield value, source, ""
 
 
 def _line_of(source: Source, place: str, field: str) -> int:

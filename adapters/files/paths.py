@@ -11,21 +11,29 @@ from typing import Any, Final
 
 import attrs
 
+from fivespot.adapters.files.kustomize import KUSTOMIZATIONS, build, kustomized_folder
+from fivespot.core.errors import InvalidSpec
 from fivespot.core.fleet import Problem
 
 MAX_BYTES: Final = 64 * 2**20
 """A larger file is refused; 10,000 machines as `kubectl get -o yaml` prints them are 40 MB."""
 
 _ENDINGS: Final = (".yaml", ".yml", ".json")
-_NOT_MANIFESTS: Final = ("kustomization.yaml", "kustomization.yml")
 
 
 @attrs.frozen
 class Text:
-    """What a file holds, and its name as messages show it."""
+    """What a file holds, and its name as messages show it.
+
+    Attributes:
+        in_folder: the user named its folder, not the file. So it may be another tool's file.
+        fault: why `content` is only a guess, with one character for each byte.
+    """
 
     file: str
     content: str
+    in_folder: bool = False
+    fault: Problem | None = None
 
 
 def problem(file: str, line: int, value: Any, remedy: str, field: str = "") -> Problem:
@@ -33,17 +41,34 @@ def problem(file: str, line: int, value: Any, remedy: str, field: str = "") -> P
     return Problem(file=file, line=line, object="", field=field, value=value, remedy=remedy)
 
 
-def read_files(paths: Sequence[str | Path]) -> Iterator[Text | Problem]:
-    """Return the texts of `paths` in order, each file once; `-` is standard input."""
+def read_files(paths: Sequence[str | Path], *, kustomize: bool = False) -> Iterator[Text | Problem]:
+    """Return the texts of `paths` in order, each file once; `-` is standard input.
+
+    With `kustomize`, a folder with a kustomization gives one text: what kustomize builds.
+    """
     seen: set[str] = set()
-    for path in paths:
-        named = os.fspath(path)
-        for found in _files(named) if os.path.isdir(named) else [named]:  # noqa: PTH112 - Path.is_dir raises
+    for named in dict.fromkeys(map(os.fspath, paths)):
+        if kustomize and (folder := kustomized_folder(named)):
+            yield _built(folder)
+            continue
+        in_folder = os.path.isdir(named)  # noqa: PTH112 - Path.is_dir raises
+        for found in _files(named) if in_folder else [named]:
             if isinstance(found, Problem):
                 yield found
             elif (identity := found if found == "-" else os.path.realpath(found)) not in seen:
                 seen.add(identity)
-                yield _read(found)
+                text = read_file(found)
+                yield attrs.evolve(text, in_folder=in_folder) if isinstance(text, Text) else text
+
+
+def _built(folder: Path) -> Text | Problem:
+    name = f"<kustomize {_name(str(folder))}>"
+    try:
+        return _decoded(name, build(folder, MAX_BYTES + 1))
+    except InvalidSpec as error:
+        return problem(name, 0, None, error.remedy)
+    except OSError as error:
+        return _unreadable(name, error)
 
 
 def _files(folder: str) -> Iterator[str | Problem]:
@@ -55,7 +80,7 @@ def _files(folder: str) -> Iterator[str | Problem]:
         for name in sorted(names):
             path = os.path.join(parent, name)  # noqa: PTH118 - a name that was given as `./x` stays so
             # Opening a named pipe blocks until another process writes to it.
-            if name.endswith(_ENDINGS) and name not in _NOT_MANIFESTS and not Path(path).is_fifo():
+            if (name.endswith(_ENDINGS) or name in KUSTOMIZATIONS) and not Path(path).is_fifo():
                 empty = False
                 yield path
     for error in errors:
@@ -66,7 +91,8 @@ def _files(folder: str) -> Iterator[str | Problem]:
         )
 
 
-def _read(path: str) -> Text | Problem:
+def read_file(path: str) -> Text | Problem:
+    """Return the text of one file; `-` is standard input."""
     name = "<stdin>" if path == "-" else _name(path)
     try:
         if path != "-":
@@ -78,16 +104,22 @@ def _read(path: str) -> Text | Problem:
             data = sys.stdin.buffer.read(MAX_BYTES + 1)
     except (OSError, ValueError) as error:
         return _unreadable(path, error)
-    if len(data) > MAX_BYTES:
-        return problem(name, 0, None, f"it holds more than {MAX_BYTES // 2**20} MiB; split it")
+    return _decoded(name, data)
+
+
+def _decoded(name: str, data: bytes) -> Text:
     # PowerShell writes UTF-16, with a byte order mark.
     encoding = "utf-16" if data.startswith((b"\xff\xfe", b"\xfe\xff")) else "utf-8"
-    try:
-        return Text(name, data.decode(encoding))
-    except UnicodeDecodeError as error:
-        line = data.count(b"\n", 0, error.start) + 1
-        wrong = data[error.start : error.end].hex(" ")
-        return problem(name, line, f"byte {wrong}", f"it is not {encoding} text; save it as UTF-8")
+    if len(data) > MAX_BYTES:
+        fault = problem(name, 0, None, f"it holds more than {MAX_BYTES // 2**20} MiB; split it")
+    else:
+        try:
+            return Text(name, data.decode(encoding))
+        except UnicodeDecodeError as error:
+            line = data.count(b"\n", 0, error.start) + 1
+            wrong = data[error.start : error.end].hex(" ")
+            fault = problem(name, line, f"byte {wrong}", f"it is not {encoding} text; save it as UTF-8")
+    return Text(name, data.decode("latin-1"), fault=fault)
 
 
 def _name(path: str) -> str:

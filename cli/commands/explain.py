@@ -6,12 +6,12 @@ from typing import TYPE_CHECKING
 
 import click
 
-from fivespot.cli.commands.simulate import verdict_text
 from fivespot.cli.fleets import load_fleet, require_sound
 from fivespot.cli.options.groups import group_options
 from fivespot.cli.options.instants import INSTANT, ZONE
 from fivespot.cli.options.objects import is_machine_kind
 from fivespot.cli.output import clock, columns, echo_json, instant_or_null, output_option, span
+from fivespot.cli.simulation.verdicts import verdict_text
 from fivespot.core.api.codec import encode
 from fivespot.core.api.scheduled_machine import Decider, Reclaim, ReclaimState, Shutdown
 from fivespot.core.decision.manual_reclaim import release_command

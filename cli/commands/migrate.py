@@ -2,7 +2,7 @@
 
 import click
 
-from fivespot.cli.fleets import paths_argument, require_sound
+from fivespot.cli.fleets import load_documents, paths_argument, require_sound
 from fivespot.cli.output import echo_yaml
 from fivespot.core.text import one_line
 
@@ -24,11 +24,10 @@ def command(paths: tuple[str, ...]) -> None:
 
     If a cluster would refuse one of the objects, the command prints the reasons on standard error, and no manifest.
     """
-    from fivespot.adapters.files import read_documents  # noqa: PLC0415 - not for --help
     from fivespot.core.fleet import Fleet  # noqa: PLC0415
     from fivespot.core.migration import migrate, without_credentials  # noqa: PLC0415
 
-    documents, problems = read_documents(paths)
+    documents, problems = load_documents(paths)
     migrated = list(migrate(documents))
     require_sound(Fleet.from_documents(migrated, problems), paths, "migrated")
     for number, document in enumerate(migrated):

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 import attrs
 import click
 
-from fivespot.cli.fleets import paths_argument, require_sound
+from fivespot.cli.fleets import load_documents, paths_argument, require_sound
 from fivespot.cli.options.groups import group_options
 from fivespot.cli.options.instants import INSTANT, SPAN
 
@@ -68,10 +68,9 @@ def command(
             raise
         message = f"the package {package} is missing; in the folder of 5-Spot's sources, run: pip install '.[sandbox]'"
         raise click.ClickException(message) from error
-    from fivespot.adapters.files.fleet import read_documents  # noqa: PLC0415 - likewise
     from fivespot.core.fleet import Fleet  # noqa: PLC0415
 
-    found, problems = read_documents(paths)
+    found, problems = load_documents(paths)
     # Applying a manifest does not set the status, so the machines begin without one.
     documents = [
         attrs.evolve(one, body={key: value for key, value in one.body.items() if key != "status"})

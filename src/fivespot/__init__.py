@@ -16,12 +16,13 @@ if TYPE_CHECKING:
 __all__ = ["load"]
 
 
-def load(paths: Sequence[str | Path] | str | Path) -> Fleet:
+def load(paths: Sequence[str | Path] | str | Path, *, kustomize: bool = False) -> Fleet:
     """Read a fleet from files, folders and `-` (standard input), as kubectl would read them.
 
-    What cannot be read, or would be refused by a cluster, is in `Fleet.problems`.
+    What cannot be read, or would be refused by a cluster, is in `Fleet.problems`. With `kustomize`, a folder with a
+    kustomization is built by the program kustomize or kubectl.
     """
     # Imported here, so that importing fivespot.core alone loads no YAML reader.
     from fivespot.adapters.files.fleet import load as load_files  # noqa: PLC0415
 
-    return load_files(paths)
+    return load_files(paths, kustomize=kustomize)

@@ -133,6 +133,7 @@ def test_files_without_permission_are_reported(tmp_path: Path) -> None:
 
 def test_file_beyond_the_limit_is_refused(tmp_path: Path) -> None:
     with (tmp_path / "huge.yaml").open("wb") as file:
+        file.write(machine("a").encode())
         file.truncate(MAX_BYTES + 1)
     assert "more than 64 MiB" in str(problem(tmp_path))
 
@@ -150,7 +151,7 @@ def test_process_substitution_is_read() -> None:
 def test_name_that_is_not_unicode_can_be_printed(tmp_path: Path) -> None:
     name = os.fsdecode(os.fsencode(tmp_path) + b"/\xff.yaml")
     try:
-        put(Path(name), "5")
+        put(Path(name), "ScheduledMachine")
     except OSError:
         pytest.skip("this file system takes no such names")
     assert problem(tmp_path).file.encode().endswith(b"/\\xff.yaml")

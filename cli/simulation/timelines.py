@@ -1,0 +1,119 @@
+"""Print a run: every change of each machine."""
+
+from datetime import datetime, timedelta
+from typing import TYPE_CHECKING
+
+import click
+
+from fivespot.cli.output import (
+    clock,
+    columns,
+    echo_json,
+    echo_yaml,
+    hours,
+    span,
+)
+from fivespot.core.decision.phase import Phase
+from fivespot.core.instant import format_instant
+from fivespot.core.simulation.run import MachineStory, ProviderStory, Run, as_json
+from fivespot.core.text import counted
+from fivespot.core.zones import zone
+
+if TYPE_CHECKING:
+    from fivespot.core.simulation.history import Change
+
+
+def print_run(run: Run, output: str, display_tz: str | None) -> None:
+    """Print a run as `table`, `json` or `yaml`."""
+    if output == "json":
+        echo_json(as_json(run))
+    elif output == "yaml":
+        echo_yaml(as_json(run))
+    else:
+        click.echo("\n".join(_run_as_lines(run, display_tz)))
+
+
+def _run_as_lines(run: Run, display_tz: str | None) -> list[str]:
+    zones = {(story.kind, story.namespace, story.name): story.timezone for story in run.providers}
+    lines: list[str] = []
+    for story in run.machines:
+        known = zones.get(story.provider) if story.provider else None
+        lines += _story_as_lines(story, run.end, known, display_tz)
+    if not run.machines:
+        for provider in run.providers:
+            lines += _answers_as_lines(provider, display_tz)
+    total = sum(story.hours_active for story in run.machines)
+    changes = sum(story.transitions for story in run.machines)
+    lines.append(
+        f"{counted(len(run.machines), 'machine')}, {counted(len(run.providers), 'provider')}, "
+        f"{format_instant(run.start)} to {format_instant(run.end)}: "
+        f"{hours(total)} up in total, {counted(changes, 'change')}"
+    )
+    return lines
+
+
+def _story_as_lines(
+    story: MachineStory, end: datetime, timezone: str | None, display_tz: str | None
+) -> list[str]:
+    named = f"{story.provider[0]}/{story.provider[2]}" if story.provider else "no provider"
+    where = f"({timezone})" if timezone is not None else "(not among the documents)"
+    local = zone(display_tz or timezone or "UTC")
+    ends = [*(change.at for change in story.changes[1:]), end]
+    rows = [
+        (
+            change.at,
+            change.after.value if change.after is not None else "gone",
+            span(until - change.at) + ("+" if until is end else ""),
+            _why(change, named),
+        )
+        for change, until in zip(story.changes, ends, strict=True)
+    ]
+    rows += [
+        (
+            notice.at,
+            "(notice)",
+            span(max(notice.leaves_at - notice.at, timedelta())),
+            "the Node takes no new pods",
+        )
+        for notice in story.notices
+    ]
+    rows.sort(key=lambda row: row[0])
+    table = [(format_instant(at), clock(at, local), *cells) for at, *cells in rows]
+    up = f"{hours(story.hours_active)} up, {counted(story.transitions, 'change')}"
+    return [
+        f"{story.namespace}/{story.name}  {named} {where}  {up}",
+        *columns([("UTC", f"LOCAL ({local.key})", "PHASE", "FOR", "WHY"), *table], indent="  "),
+        "",
+    ]
+
+
+def _why(change: "Change", provider: str) -> str:
+    """Return the cause of a change, without words that its line or heading has already."""
+    reason, _, sentence = change.cause.partition(": ")
+    text = sentence if reason.isalnum() and change.after is not Phase.ERROR else change.cause
+    if change.after is Phase.SHUTTING_DOWN:
+        text = text.removeprefix("leaving the cluster: ")
+    text = text.replace(provider, "its schedule")
+    return f"{text} [{change.verdict}]" if change.verdict.startswith("Unresolved") else text
+
+
+def _answers_as_lines(story: ProviderStory, display_tz: str | None) -> list[str]:
+    """Return the table of a provider's answers, for a fleet without machines."""
+    local = zone(display_tz or story.timezone)
+    rows = [
+        (
+            format_instant(interval.start),
+            clock(interval.start, local),
+            _SAYS[interval.active],
+            span(interval.end - interval.start),
+        )
+        for interval in story.intervals
+    ]
+    return [
+        f"{story.namespace}/{story.name}  {story.kind} ({story.timezone})",
+        *columns([("UTC", f"LOCAL ({local.key})", "ANSWER", "FOR"), *rows], indent="  "),
+        "",
+    ]
+
+
+_SAYS = {True: "Active", False: "Inactive", None: "Unresolved"}

@@ -1,0 +1,106 @@
+"""Print one instant: which machines are wanted, and what each provider answers."""
+
+from datetime import datetime
+from typing import Any
+
+import click
+
+from fivespot.cli.output import (
+    clock,
+    columns,
+    echo_json,
+    echo_yaml,
+    instant_or_null,
+)
+from fivespot.core.explanation import STORED, Answer, Explanation
+from fivespot.core.instant import format_instant
+from fivespot.core.zones import zone
+
+
+def print_verdicts(
+    machines: tuple[Explanation, ...], providers: tuple[Answer, ...], output: str, display_tz: str | None
+) -> None:
+    """Print the verdicts as `table`, `json` or `yaml`."""
+    if output != "table":
+        at = (machines or providers)[0].at
+        value = {
+            "at": format_instant(at),
+            "machines": [_machine_as_json(found) for found in machines],
+            "providers": [_provider_as_json(found) for found in providers],
+        }
+        echo_json(value) if output == "json" else echo_yaml(value)
+        return
+    lines: list[str] = []
+    if machines:
+        lines += [*columns([_MACHINES, *(_machine_row(found, display_tz) for found in machines)]), ""]
+    if providers:
+        lines += [*columns([_PROVIDERS, *(_provider_row(found, display_tz) for found in providers)]), ""]
+    click.echo("\n".join(lines[:-1]))
+
+
+_UNTIL = ("UNTIL (UTC)", "UNTIL (LOCAL)")
+_MACHINES = ("MACHINE", "WANTED", "DECIDED BY", "VERDICT", *_UNTIL, "WHY")
+_PROVIDERS = ("PROVIDER", "KIND", "MACHINES", "DECIDED BY", "VERDICT", *_UNTIL, "WHY")
+
+
+def _machine_row(found: Explanation, display_tz: str | None) -> tuple[str, ...]:
+    return (
+        found.machine,
+        "up" if found.target.up else "down",
+        found.target.decider.value,
+        verdict_text(found),
+        *_until(found.until, display_tz or found.timezone),
+        found.target.why,
+    )
+
+
+def _provider_row(found: Answer, display_tz: str | None) -> tuple[str, ...]:
+    how = "according to its status" if found.decided_by == STORED else found.why
+    return (
+        f"{found.namespace}/{found.name}",
+        found.kind,
+        str(found.machines),
+        found.decided_by,
+        verdict_text(found),
+        *_until(found.until, display_tz or found.timezone),
+        how if found.verdict.resolved else found.verdict.message,
+    )
+
+
+def _until(at: datetime | None, timezone: str) -> tuple[str, str]:
+    return (format_instant(at), clock(at, zone(timezone))) if at is not None else ("-", "-")
+
+
+def verdict_text(found: Explanation | Answer) -> str:
+    """Return the provider's answer in one word, with the reason if there is none."""
+    verdict = found.verdict
+    if verdict.active is None:
+        return f"Unresolved({verdict.reason})"
+    return "Active" if verdict.active else "Inactive"
+
+
+def _machine_as_json(found: Explanation) -> dict[str, Any]:
+    namespace, _, name = found.machine.partition("/")
+    return {
+        "namespace": namespace,
+        "name": name,
+        "up": found.target.up,
+        "decidedBy": found.target.decider.value,
+        "verdict": verdict_text(found),
+        "until": instant_or_null(found.until),
+        "why": found.target.why,
+    }
+
+
+def _provider_as_json(found: Answer) -> dict[str, Any]:
+    return {
+        "kind": found.kind,
+        "namespace": found.namespace,
+        "name": found.name,
+        "active": found.verdict.active,
+        "decidedBy": found.decided_by,
+        "verdict": verdict_text(found),
+        "since": instant_or_null(found.since),
+        "until": instant_or_null(found.until),
+        "machines": found.machines,
+    }
