@@ -3,9 +3,8 @@
 import json
 import re
 from collections.abc import Callable, Iterable, Sequence
-from datetime import datetime, timedelta
+from datetime import datetime, timedelta, tzinfo
 from typing import Any, Final, TypeVar
-from zoneinfo import ZoneInfo
 
 import click
 
@@ -72,7 +71,7 @@ def columns(rows: Iterable[Sequence[str]], *, indent: str = "") -> Iterable[str]
         yield f"{indent}{'  '.join([*cells, row[-1]])}".rstrip()
 
 
-def clock(at: datetime, zone: ZoneInfo) -> str:
+def clock(at: datetime, zone: tzinfo) -> str:
     """Format an instant in a zone's local time, with weekday and offset: `Mon 2026-03-02 09:00:00 +00:00`.
 
     If the local time is before year 1 or after year 9999, UTC is shown.

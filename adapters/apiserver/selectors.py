@@ -9,13 +9,10 @@ from typing import Any, TypeAlias
 from fivespot.adapters.apiserver.errors import NotUnderstood, Object, Refused, bad_request
 from fivespot.adapters.apiserver.events import core_event
 from fivespot.adapters.apiserver.kinds import CORE_EVENT, Kind
+from fivespot.core.errors import InvalidSpec
+from fivespot.core.labels import Requirement, parse_selector
 
 Selector: TypeAlias = Callable[[Object], bool]
-
-_KEY = r"[A-Za-z0-9](?:[A-Za-z0-9._/-]*[A-Za-z0-9])?"
-_SET = re.compile(rf"\s*({_KEY})\s+(in|notin)\s*\(([^()]*)\)\s*")
-_EQUAL = re.compile(rf"\s*({_KEY})\s*(==|=|!=)\s*([A-Za-z0-9._-]*)\s*")
-_THERE = re.compile(rf"\s*(!?)\s*({_KEY})\s*")
 
 
 def selector(kind: Kind, labels: str, fields: str) -> Selector:
@@ -46,34 +43,18 @@ def matches_label_selector(wanted: Mapping[str, Any] | None, item: Object) -> bo
 
 
 def _labels(text: str) -> list[Selector]:
-    found: list[Selector] = []
-    for part in _parts(text):
-        if match := _SET.fullmatch(part):
-            key, operator, values = match[1], match[2], [value.strip() for value in match[3].split(",")]
-        elif match := _EQUAL.fullmatch(part):
-            key, operator, values = match[1], "notin" if match[2] == "!=" else "in", [match[3]]
-        elif match := _THERE.fullmatch(part):
-            key, operator, values = match[2], "doesnotexist" if match[1] else "exists", []
-        else:
-            raise bad_request(f"unable to parse requirement: {part}")
-        found.append(
-            lambda item, key=key, operator=operator, values=values: _holds(  # type: ignore[misc]
-                _labels_of(item), key, operator, values
-            )
-        )
-    return found
+    try:
+        wanted = parse_selector(text) if text else []
+    except InvalidSpec as error:
+        raise bad_request(f"unable to parse requirement: {error.value}") from error
+    return [lambda item: all(one.holds(_labels_of(item)) for one in wanted)] if wanted else []
 
 
 def _holds(labels: Mapping[str, str], key: str, operator: str, values: list[str]) -> bool:
-    match operator:
-        case "in":
-            return key in labels and labels[key] in values
-        case "notin":
-            return labels.get(key) not in values
-        case "exists":
-            return key in labels
-        case "doesnotexist":
-            return key not in labels
+    if operator in ("in", "notin"):
+        return Requirement(key, values, operator == "notin").holds(labels)
+    if operator in ("exists", "doesnotexist"):
+        return Requirement(key, None, operator == "doesnotexist").holds(labels)
     raise NotUnderstood(f"the label operator {operator}")
 
 
@@ -110,8 +91,3 @@ def _field(item: Object, path: str) -> str:
 
 def _labels_of(item: Object) -> Mapping[str, str]:
     return item["metadata"].get("labels") or {}
-
-
-def _parts(text: str) -> list[str]:
-    # Do not split at the commas inside parentheses.
-    return [part for part in re.split(r",(?![^(]*\))", text) if text]

@@ -28,11 +28,13 @@ class ClusterAccess:
 
     Attributes:
         acting_as: a user to impersonate.
+        groups: the groups of that user.
     """
 
     kubeconfig: str | None = None
     context: str | None = None
     acting_as: str | None = None
+    groups: tuple[str, ...] = ()
 
     def check(self) -> None:
         """Check that there is a cluster to connect to. The kubeconfig is found as by kubectl.
@@ -50,7 +52,7 @@ class ClusterAccess:
 
         self.check()
         return await Gateway.connect(
-            kubeconfig=self.kubeconfig, context=self.context, acting_as=self.acting_as
+            kubeconfig=self.kubeconfig, context=self.context, acting_as=self.acting_as, groups=self.groups
         )
 
 
@@ -59,9 +61,14 @@ def cluster_options(command: F) -> F:
 
     @functools.wraps(command)
     def gathered(
-        *, kubeconfig: str | None, context: str | None, acting_as: str | None = None, **others: Any
+        *args: Any,
+        kubeconfig: str | None,
+        context: str | None,
+        acting_as: str | None = None,
+        as_group: tuple[str, ...] = (),
+        **others: Any,
     ) -> Any:
-        return command(cluster=ClusterAccess(kubeconfig, context, acting_as), **others)
+        return command(*args, cluster=ClusterAccess(kubeconfig, context, acting_as, as_group), **others)
 
     context = click.option(
         "--context",
@@ -81,13 +88,21 @@ def cluster_options(command: F) -> F:
     return kubeconfig(context(cast("F", gathered)))
 
 
-acting_as_option: Final = click.option(
-    "--as",
-    "acting_as",
-    metavar="USER",
-    help="Send all requests as this user. You need the permission to impersonate users.  [default: the user of the kubeconfig]",
-)
-"""For commands with `cluster_options` that can show what another account would see."""
+def acting_as_option(command: F) -> F:
+    """Add `--as` and `--as-group` to a command that has `cluster_options`."""
+    user = click.option(
+        "--as",
+        "acting_as",
+        metavar="USER",
+        help="Send all requests as this user. You need the permission to impersonate users.  [default: the user of the kubeconfig]",
+    )
+    groups = click.option(
+        "--as-group",
+        multiple=True,
+        metavar="GROUP",
+        help="A group of the user of --as. May be repeated.  [default: none]",
+    )
+    return user(groups(command))
 
 
 local_child_option: Final = click.option(

@@ -1,14 +1,23 @@
 """Click parameter types for instants and spans of time."""
 
 import re
-from datetime import datetime, timedelta
-from typing import Final
+from collections.abc import Callable
+from datetime import UTC, datetime, timedelta
+from typing import TYPE_CHECKING, Final, TypeVar
 
 import click
 
-from fivespot.core.errors import InvalidSpec
-from fivespot.core.instant import parse_instant
-from fivespot.core.zones import zone
+from fivespot.cli.output import clock
+from fivespot.core import typed_time
+from fivespot.core.errors import InvalidSpec, shown
+from fivespot.core.instant import format_instant, parse_instant
+from fivespot.core.typed_time import TypedTime
+from fivespot.core.zones import DEFAULT, zone
+
+if TYPE_CHECKING:
+    from fivespot.core.fleet import Fleet
+
+T = TypeVar("T")
 
 _UNITS: Final = {"s": 1, "m": 60, "h": 3600, "d": 86_400, "w": 604_800}
 _SPAN: Final = re.compile(r"\+?([0-9]{1,6})([smhdw])")
@@ -64,6 +73,60 @@ class When(click.ParamType[datetime | timedelta]):
             self.fail(f"{value!r}: {error}{nor}", param, ctx)
 
 
+class Typed(click.ParamType[T]):
+    """A value that a function of `core/typed_time.py` reads."""
+
+    def __init__(self, name: str, parse: Callable[[str], T]) -> None:
+        self.name, self._parse = name, parse
+
+    def convert(self, value: T | str, param: click.Parameter | None, ctx: click.Context | None) -> T:
+        """Read the value, or fail with a usage error."""
+        try:
+            return self._parse(value) if isinstance(value, str) else value
+        except InvalidSpec as error:
+            self.fail(f"{shown(value)}: {error.remedy}", param, ctx)
+
+
+def present() -> datetime:
+    """Return the present, in whole seconds."""
+    return datetime.now(UTC).replace(microsecond=0)
+
+
+def instant_of(
+    typed: TypedTime,
+    flag: str,
+    fleet: "Fleet",
+    *,
+    after: datetime | None = None,
+    display_tz: str | None = None,
+) -> datetime:
+    """Return the instant of a TIME option. If the text lacks the date or the zone, print the instant on standard error.
+
+    Args:
+        typed: the value of the option.
+        flag: its name.
+        fleet: its schedules have the zone of a time without one.
+        after: see `TypedTime.resolve`.
+        display_tz: counts if the schedules have no zone, or several.
+
+    Raises:
+        click.BadParameter: the time is ambiguous, or does not exist.
+    """
+    from fivespot.core.selection import zones_of  # noqa: PLC0415 - commands without a TIME do not need it
+
+    zones = zones_of(fleet) if typed.needs_zone else set()
+    if display_tz and len(zones) != 1:
+        zones = {display_tz}
+    try:
+        at = typed.resolve(present(), zones, after=after)
+    except InvalidSpec as error:
+        raise click.BadParameter(f"{typed.text!r}: {error.remedy}", param_hint=f"'{flag}'") from error
+    if typed.incomplete:
+        local = typed.zone or zone(min(zones, default=DEFAULT))
+        click.echo(f"{flag} {typed.text} is {format_instant(at)} ({clock(at, local)}, {local})", err=True)
+    return at
+
+
 class Zone(click.ParamType[str]):
     """An IANA zone of the pinned tzdata."""
 
@@ -79,6 +142,7 @@ class Zone(click.ParamType[str]):
 
 
 INSTANT: Final = When(instant=True, span=False)
-SPAN: Final = When(instant=False, span=True)
+TIME: Final = Typed("time", typed_time.parse_time)
+SPAN: Final = Typed("duration", typed_time.parse_span)
 INSTANT_OR_SPAN: Final = When(instant=True, span=True)
 ZONE: Final = Zone()

@@ -58,6 +58,23 @@ class MachineName(ObjectName):
         return super().convert(name, param, ctx)
 
 
+class Machine(ObjectName):
+    """`NAME` or `NAMESPACE/NAME`, each also after `sm/`. The value is without `sm/`."""
+
+    name = "machine"
+
+    def convert(self, value: object, param: click.Parameter | None, ctx: click.Context | None) -> str:
+        """Return the name, or fail with a usage error."""
+        *before, name = str(value).split("/")
+        if before and is_machine_kind(before[0]):
+            del before[0]
+        if len(before) > 1:
+            self.fail(f"{value!r}: write NAME, sm/NAME or NAMESPACE/NAME", param, ctx)
+        namespace = [NAMESPACE.convert(part, param, ctx) for part in before]
+        return "/".join([*namespace, super().convert(name, param, ctx)])
+
+
+MACHINE: Final = Machine("a machine", _LONGEST)
 MACHINE_NAME: Final = MachineName("a machine", _LONGEST)
 OBJECT: Final = ObjectName("an object", int(OBJECT_NAME.max_length or 0))
 NAMESPACE: Final = ObjectName("a namespace", _LONGEST, dots=False)

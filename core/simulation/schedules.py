@@ -16,6 +16,7 @@ from fivespot.core.api.providers import ProviderStatus
 from fivespot.core.api.scheduled_machine import ScheduleReference
 from fivespot.core.decision.knowledge import Absent, Known, Present
 from fivespot.core.decision.observation import ProviderView
+from fivespot.core.errors import InvalidSpec
 from fivespot.core.fleet import Provider
 from fivespot.core.provider.answer import Logic, Members
 from fivespot.core.provider.forecast import Forecast
@@ -23,6 +24,7 @@ from fivespot.core.provider.kinds import BY_KIND
 from fivespot.core.provider.publish import publish, stored_status
 from fivespot.core.provider.timed import Timed
 from fivespot.core.schedule import Schedule
+from fivespot.core.zones import names as zone_names
 
 ProviderKey = tuple[str, str, str]
 """Kind, namespace, name."""
@@ -145,7 +147,12 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
 
     def timezone(self, key: ProviderKey) -> str:
         """Return the time zone of a provider and its members; UTC if they have none, or several."""
-        zones, due, seen = set[str](), [key], set[ProviderKey]()
+        zones = self.timezones([key])
+        return zones.pop() if len(zones) == 1 else "UTC"
+
+    def timezones(self, keys: Iterable[ProviderKey]) -> set[str]:
+        """Return the known time zones of these providers and their members."""
+        zones, due, seen = set[str](), list(keys), set[ProviderKey]()
         while due:
             at = due.pop()
             schedule, status = self._answering[at].schedule, self._answering[at].view.status
@@ -154,8 +161,7 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
             )
             seen.add(at)
             due += [member for member in self._members_of(at) if member not in seen]
-        zones.discard("")
-        return zones.pop() if len(zones) == 1 else "UTC"
+        return zones & zone_names()
 
     def members_first(self) -> list[ProviderKey]:
         """Return every key after those of its members. The order within a reference cycle is arbitrary."""
@@ -190,7 +196,11 @@ def answering(provider: Provider) -> SimulatedProvider:
     generation = (body.get("metadata") or {}).get("generation") or 1
     known = status if isinstance(status, Mapping) else None
     kind = BY_KIND.get(provider.kind)
-    logic = kind.read(body.get("spec") or {}) if kind is not None else None
+    try:
+        logic = kind.read(body.get("spec") or {}) if kind is not None else None
+    except InvalidSpec:
+        # A cluster stores some invalid specs, such as an unknown time zone. The stored status says so.
+        logic = None
     if logic is not None and logic.query is not None:
         # A simulation sends no queries.
         logic = None

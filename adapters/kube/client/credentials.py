@@ -121,7 +121,13 @@ class Credentials:
     """
 
     def __init__(
-        self, api: Api, *, tls: ssl.SSLContext | bool, token: Token | None, acting_as: str | None
+        self,
+        api: Api,
+        *,
+        tls: ssl.SSLContext | bool,
+        token: Token | None,
+        acting_as: str | None,
+        groups: tuple[str, ...],
     ) -> None:
         context, _, user = _entries(api)
         self._api = api
@@ -131,7 +137,9 @@ class Credentials:
         self.tls = tls
         self.tls_server_name = api.auth.tls_server_name
         self.proxy = api.auth.proxy or _proxy_of_environment(self.server)
-        self.headers = _impersonation({"as": acting_as} if acting_as is not None else user)
+        self.headers = _impersonation(
+            {"as": acting_as, "as-groups": groups} if acting_as is not None else user
+        )
         self.token = token or self._token(user)
 
     @classmethod
@@ -142,6 +150,7 @@ class Credentials:
         *,
         context: str | None = None,
         acting_as: str | None = None,
+        groups: tuple[str, ...] = (),
         token: Token | None = None,
     ) -> Self:
         """Read a kubeconfig, the files that it names, and run its exec plugin. No request is sent.
@@ -151,6 +160,7 @@ class Credentials:
             shown: how messages name it.
             context: instead of the current one.
             acting_as: a user to impersonate.
+            groups: the groups of that user.
             token: instead of the kubeconfig's.
 
         Raises:
@@ -165,7 +175,7 @@ class Credentials:
                 tls: ssl.SSLContext | bool = await api.auth.ssl_context()  # type: ignore[no-untyped-call]
             finally:
                 _delete_written_files(api)
-            made = cls(api, tls=tls, token=token, acting_as=acting_as)
+            made = cls(api, tls=tls, token=token, acting_as=acting_as, groups=groups)
         except _LOADING as error:
             message = f"{shown} cannot be used: {error}; name another kubeconfig or context"
             raise NoCluster(message) from error

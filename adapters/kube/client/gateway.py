@@ -116,6 +116,7 @@ class Gateway(Operations):
         kubeconfig: str | Path | None = None,
         context: str | None = None,
         acting_as: str | None = None,
+        groups: tuple[str, ...] = (),
         in_flight: int = IN_FLIGHT,
         service_account: Path = SERVICE_ACCOUNT,
     ) -> Self:
@@ -135,11 +136,15 @@ class Gateway(Operations):
         async def connection() -> _Connection:
             if here is not None:
                 shown = "the pod's ServiceAccount"
-                loaded = await Credentials.load(here.kubeconfig, shown, acting_as=acting_as, token=token)
+                loaded = await Credentials.load(
+                    here.kubeconfig, shown, acting_as=acting_as, groups=groups, token=token
+                )
             else:
                 shown = str(kubeconfig or os.environ.get("KUBECONFIG") or "~/.kube/config")
                 path = None if kubeconfig is None else str(kubeconfig)
-                loaded = await Credentials.load(path, shown, context=context, acting_as=acting_as)
+                loaded = await Credentials.load(
+                    path, shown, context=context, acting_as=acting_as, groups=groups
+                )
             return _Connection(loaded)
 
         first = await connection()

@@ -1,0 +1,147 @@
+"""Reads machines and their providers from a cluster, with their statuses.
+
+The cluster has accepted these objects, so a machine or provider with an invalid spec is part of the fleet.
+"""
+
+import asyncio
+from collections.abc import Iterable, Iterator
+from typing import Final
+
+import attrs
+
+from fivespot.adapters.kube.client.errors import Forbidden, KindNotServed, NotFound
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import Object, Resource
+from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
+from fivespot.core.api.kinds import COMPOSITE, SCHEDULED_MACHINE, Kind, scheduled_machine
+from fivespot.core.decision.reading import read_machine
+from fivespot.core.errors import InvalidSpec
+from fivespot.core.fleet import Fleet, Machine, Problem, Provider, object_label
+from fivespot.core.names import PROVIDER_GROUP
+from fivespot.core.provider.kinds import BY_KIND
+from fivespot.core.selection import Selection, UnknownMachine, one_called
+from fivespot.core.simulation.schedules import answering
+
+
+def resource_of(kind: Kind) -> Resource:
+    """Return the resource of one of our kinds."""
+    return Resource(kind.group, kind.version, kind.plural, kind.name, namespaced=True)
+
+
+MACHINES: Final = resource_of(SCHEDULED_MACHINE)
+
+
+async def read_fleet(
+    gateway: Gateway, selection: Selection, allowed: AllowedGroups = DEFAULT_GROUPS
+) -> Fleet:
+    """Return the selected machines, and the providers of their namespaces. See `read_machines` and `with_providers`."""
+    fleet = await read_machines(gateway, selection, allowed)
+    named = {machine.view.metadata.namespace for machine in fleet.machines}
+    return await with_providers(
+        gateway, fleet, named if selection.names else [selection.scope(gateway.namespace)]
+    )
+
+
+async def read_machines(
+    gateway: Gateway, selection: Selection, allowed: AllowedGroups = DEFAULT_GROUPS
+) -> Fleet:
+    """Return the selected machines, without providers. `problems` has those whose metadata or status is unreadable.
+
+    Raises:
+        UnknownMachine: a named machine does not exist, or several namespaces have one of that name.
+        ApiError: a request failed.
+    """
+    keys = selection.full_names(gateway.namespace)
+    if keys and all("/" in key for key in keys):
+        fleet = _machines([await _get(gateway, key) for key in keys], allowed)
+        return Selection(selector=selection.selector).of(fleet)
+    listed = await gateway.list(MACHINES, selection.scope(gateway.namespace), selection.selector)
+    fleet = _machines(listed.each(), allowed)
+    named = {machine.key: machine for machine in (one_called(fleet, key) for key in keys)}
+    return Fleet(machines=tuple(named.values())) if keys else fleet
+
+
+async def with_providers(gateway: Gateway, fleet: Fleet, namespaces: Iterable[str | None]) -> Fleet:
+    """Add the providers in these namespaces (None: all): our kinds, and others that a machine or composite refers to.
+
+    `problems` gets an entry for each kind that is referred to, but that the user may not list.
+    """
+    providers: list[Provider] = []
+    problems = list(fleet.problems)
+    for namespace in namespaces:
+        listed = await _list_kinds(gateway, BY_KIND, namespace)
+        used = {key[0] for one in fleet.machines if (key := one.provider_key) and namespace in (None, key[1])}
+        used.update(_kinds_of_members(listed[COMPOSITE.name]))
+        listed |= await _list_kinds(gateway, sorted(used - set(listed)), namespace)
+        for kind, found in listed.items():
+            if not isinstance(found, Forbidden):
+                providers += found
+            elif kind in used:
+                problems.append(
+                    Problem(file="", line=0, object=kind, field="", value=None, remedy=str(found))
+                )
+    return attrs.evolve(fleet, providers=tuple(providers), problems=tuple(problems))
+
+
+def missing_machine(key: str) -> UnknownMachine:
+    """Return the error for a machine `NAMESPACE/NAME` that the cluster does not have."""
+    namespace, _, name = key.partition("/")
+    return UnknownMachine(f"sm/{name} does not exist in namespace {namespace}; give its namespace with -n")
+
+
+async def _get(gateway: Gateway, key: str) -> Object:
+    try:
+        return await gateway.get(MACHINES, *key.split("/"))
+    except NotFound as error:
+        if error.kind_not_served:
+            raise
+        raise missing_machine(key) from error
+
+
+def _machines(documents: Iterable[Object], allowed: AllowedGroups) -> Fleet:
+    machines, problems = [], []
+    for body in documents:
+        try:
+            machines.append(Machine(view=read_machine(body, kind=scheduled_machine(allowed))))
+        except InvalidSpec as error:
+            label = object_label(body)
+            problems.append(
+                Problem(
+                    file="", line=0, object=label, field=error.field, value=error.value, remedy=error.remedy
+                )
+            )
+    return Fleet(machines=tuple(machines), problems=tuple(problems))
+
+
+def _kinds_of_members(composites: list[Provider] | Forbidden) -> Iterator[str]:
+    if not isinstance(composites, Forbidden):
+        yield from (member.kind for composite in composites for member in answering(composite).references)
+
+
+async def _list_kinds(
+    gateway: Gateway, kinds: Iterable[str], namespace: str | None
+) -> dict[str, list[Provider] | Forbidden]:
+    async def of_kind(kind: str) -> tuple[str, list[Provider] | Forbidden]:
+        try:
+            ours = BY_KIND.get(kind)
+            resource = resource_of(ours.kind) if ours else await gateway.resolve(PROVIDER_GROUP, kind)
+            return kind, [
+                _provider(resource, body) for body in (await gateway.list(resource, namespace)).each()
+            ]
+        except (KindNotServed, NotFound):
+            return kind, []
+        except Forbidden as error:
+            return kind, error
+
+    return dict(await asyncio.gather(*map(of_kind, kinds)))
+
+
+def _provider(resource: Resource, body: Object) -> Provider:
+    meta = body["metadata"]
+    return Provider(
+        kind=resource.kind,
+        api_version=resource.api_version,
+        namespace=meta.get("namespace", ""),
+        name=meta["name"],
+        body=body,
+    )

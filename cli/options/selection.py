@@ -1,0 +1,82 @@
+"""The options that select machines: their names, `-n`, `-A` and `-l`."""
+
+import functools
+from collections.abc import Callable
+from typing import Any, TypeVar, cast
+
+import click
+
+from fivespot.cli.options.objects import MACHINE, NAMESPACE
+from fivespot.core.errors import InvalidSpec
+from fivespot.core.labels import parse_selector
+from fivespot.core.selection import Selection
+
+F = TypeVar("F", bound=Callable[..., Any])
+
+
+def machines_argument(command: F) -> F:
+    """Add the argument `[MACHINE]...` to a command that has `selection_options`."""
+    return click.argument("machines", nargs=-1, type=MACHINE, metavar="[MACHINE]...")(command)
+
+
+def selection_options(
+    default: str = "the namespace of the context", *, labels: bool = True
+) -> Callable[[F], F]:
+    """Add `-n`, `-A` and `-l` to a command. It gets them as `selection`, with the names in its parameter `machines`.
+
+    Args:
+        default: where the command looks without `-n` and `-A`; for the help.
+        labels: whether to add `-l`.
+    """
+
+    def decorate(command: F) -> F:
+        @functools.wraps(command)
+        def gathered(
+            *args: Any,
+            namespace: str | None,
+            all_namespaces: bool,
+            machines: tuple[str, ...] | str = (),
+            selector: str | None = None,
+            **others: Any,
+        ) -> Any:
+            names = (machines,) if isinstance(machines, str) else machines
+            selection = Selection(
+                names=names, namespace=namespace, all_namespaces=all_namespaces, selector=selector
+            )
+            _check(selection)
+            return command(*args, selection=selection, **others)
+
+        found = cast("F", gathered)
+        if labels:
+            found = click.option(
+                "--selector",
+                "-l",
+                metavar="LABELS",
+                help="Only the machines with these labels, such as floor=2,team!=rates.  [default: any labels]",
+            )(found)
+        found = click.option(
+            "--all-namespaces", "-A", is_flag=True, help="Look in all namespaces.  [default: see --namespace]"
+        )(found)
+        return click.option(
+            "--namespace",
+            "-n",
+            type=NAMESPACE,
+            metavar="NAME",
+            help=f"Namespace of the machines.  [default: {default}]",
+        )(found)
+
+    return decorate
+
+
+def _check(selection: Selection) -> None:
+    scope = selection.scope()
+    for key in selection.full_names():
+        if scope and not key.startswith(f"{scope}/"):
+            message = f"{key} is not in namespace {scope}; leave out -n"
+            raise click.UsageError(message)
+    try:
+        # An empty selector is refused, too: an unset variable of a script must not select all machines.
+        if selection.selector is not None:
+            parse_selector(selection.selector)
+    except InvalidSpec as error:
+        raise click.BadParameter(f"{error.value!r}: {error.remedy}", param_hint="'--selector'") from error

@@ -1,0 +1,49 @@
+"""Label selectors, as `kubectl -l` takes them: `floor=2,team!=rates,gpu,!spare,row in (a, b)`."""
+
+import re
+from collections.abc import Collection, Mapping
+from typing import Final
+
+import attrs
+
+from fivespot.core.errors import InvalidSpec
+
+_KEY: Final = r"[A-Za-z0-9](?:[A-Za-z0-9._/-]*[A-Za-z0-9])?"
+_SET: Final = re.compile(rf"({_KEY})\s+(in|notin)\s*\(([^()]*)\)")
+_EQUAL: Final = re.compile(rf"({_KEY})\s*(==|=|!=)\s*([A-Za-z0-9._-]*)")
+_THERE: Final = re.compile(rf"(!?)\s*({_KEY})")
+
+
+@attrs.frozen
+class Requirement:
+    """A label has one of the values, or any value if `values` is None. `negated` requires the opposite."""
+
+    key: str
+    values: Collection[str] | None
+    negated: bool
+
+    def holds(self, labels: Mapping[str, str]) -> bool:
+        """Return whether these labels meet the requirement."""
+        return (
+            self.key in labels and (self.values is None or labels[self.key] in self.values)
+        ) != self.negated
+
+
+def parse_selector(text: str) -> list[Requirement]:
+    """Return the requirements of a selector.
+
+    Raises:
+        InvalidSpec: a requirement is malformed, or the text is empty.
+    """
+    # Do not split at the commas inside parentheses.
+    return [_requirement(part.strip()) for part in re.split(r",(?![^(]*\))", text)]
+
+
+def _requirement(text: str) -> Requirement:
+    if match := _SET.fullmatch(text):
+        return Requirement(match[1], [value.strip() for value in match[3].split(",")], match[2] == "notin")
+    if match := _EQUAL.fullmatch(text):
+        return Requirement(match[1], [match[3]], match[2] == "!=")
+    if match := _THERE.fullmatch(text):
+        return Requirement(match[2], None, bool(match[1]))
+    raise InvalidSpec("", text, "write a label selector such as floor=2, team!=rates or 'row in (a,b)'")

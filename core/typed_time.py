@@ -1,0 +1,201 @@
+"""Times as people type them: `now`, `2026-03-02`, `2026-03-04T19:00+01:00`, `08:00`, `friday`, `1h30m`.
+
+`parse_time` checks the text alone. `TypedTime.resolve` finds the instant, when the time zone of the schedule is known.
+Errors are `InvalidSpec` with an empty field: the caller knows the flag.
+"""
+
+import re
+from collections.abc import Collection
+from datetime import UTC, date, datetime, time, timedelta, timezone, tzinfo
+from typing import Final
+
+import attrs
+
+from fivespot.core.errors import InvalidSpec
+from fivespot.core.instant import require_aware
+from fivespot.core.text import listed
+from fivespot.core.zones import DEFAULT, zone
+
+_WRITE_SPAN: Final = "write a duration in w, d, h, m and s, such as 90s, 1h30m or 7d"
+_WRITE_TIME: Final = "write a time such as now, 08:00, friday, 2026-03-02, 2026-03-04T19:00+01:00 or 1h30m"
+_UNITS: Final = {"w": 604_800, "d": 86_400, "h": 3600, "m": 60, "s": 1}
+# A capital M could mean months, so units are lower case.
+_SPAN: Final = re.compile(
+    r"\+?" + "".join(rf"(?:([0-9]{{1,6}}(?:\.[0-9]{{1,6}})?){unit} ?)?" for unit in _UNITS)
+)
+_NAMES: Final = ("monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday")
+_WEEKDAYS: Final = {form: number for number, name in enumerate(_NAMES) for form in (name, name[:3])}
+_NEAR_DAYS: Final = {"yesterday": -1, "today": 0, "tomorrow": 1}
+_TIME: Final = re.compile(
+    rf"""(?: (?P<word>{"|".join([*_WEEKDAYS, *_NEAR_DAYS])}) (?:,?[ ]|$) )?
+    (?: (?P<date>\d{{4}}-\d\d-\d\d) (?:T(?=\d)|[ ]|(?!\d)) )?
+    (?: (?P<hour>\d\d?) : (?P<minute>[0-5]\d) (?: : (?P<second>[0-5]\d|60) (?:\.(?P<fraction>\d{{1,9}}))? )? )?
+    [ ]? (?P<zone> Z | UTC | [+-](?:[01]\d|2[0-3])(?::?[0-5]\d)? | (?<=[ ])[a-z]+/[\w/+-]+ )?""",
+    re.ASCII | re.IGNORECASE | re.VERBOSE,
+)
+_DAY: Final = timedelta(days=1)
+
+
+@attrs.frozen(kw_only=True)
+class TypedTime:
+    """A time whose instant may depend on the present and on a time zone.
+
+    Attributes:
+        text: as typed.
+        span: the distance from the present. If it is set, the other fields are not.
+        day: a date, or the number of days after today. None for the next day that fits `weekday` and `clock`.
+        weekday: 0 is Monday.
+        clock: what the local clock shows, from 0 to 24 hours. None for the beginning of the day.
+        zone: the offset or zone in the text.
+    """
+
+    text: str
+    span: timedelta | None = None
+    day: date | int | None = None
+    weekday: int | None = None
+    clock: timedelta | None = None
+    zone: tzinfo | None = None
+
+    @property
+    def needs_zone(self) -> bool:
+        """Whether the instant depends on the time zone of a schedule."""
+        return self.span is None and self.zone is None
+
+    @property
+    def incomplete(self) -> bool:
+        """Whether `resolve` adds a date or a zone, so that the user should see the result."""
+        return self.span is None and (self.zone is None or not isinstance(self.day, date))
+
+    def resolve(
+        self, now: datetime, zones: Collection[str] = (), *, after: datetime | None = None
+    ) -> datetime:
+        """Return the instant in UTC.
+
+        Args:
+            now: the present, for `now`, `today`, `tomorrow` and `yesterday`.
+            zones: names of the schedules' time zones. Without any, UTC counts.
+            after: durations count from this instant, and `08:00` and `friday` are the first after it. By default `now`.
+
+        Raises:
+            InvalidSpec: the zones disagree, the clock skips or repeats this time, or it is outside the years 1 to 9999.
+        """
+        now = require_aware(now)
+        after = require_aware(after or now)
+        try:
+            if self.span is not None:
+                return now if self.text.lower() == "now" else after + self.span
+            places = [self.zone] if self.zone else [zone(name) for name in sorted(zones) or [DEFAULT]]
+            found = {self._in_zone(place, now, after) for place in places}
+        except OverflowError:
+            raise InvalidSpec("", self.text, "it is outside the years 1 to 9999") from None
+        if len(found) > 1:
+            remedy = (
+                f"it is ambiguous, because the schedules have several time zones ({listed(zones)}); "
+                f"add one, such as '{self.text} {min(zones)}'"
+            )
+            raise InvalidSpec("", self.text, remedy)
+        return found.pop()
+
+    def _in_zone(self, place: tzinfo, now: datetime, after: datetime) -> datetime:
+        if self.day is None:
+            day = after.astimezone(place).date()
+            while self.weekday not in (None, day.weekday()) or max(self._readings(day, place)) <= after:
+                day += _DAY
+        else:
+            day = self.day if isinstance(self.day, date) else now.astimezone(place).date() + self.day * _DAY
+        first, second = self._readings(day, place)
+        if first != second:
+            how = (
+                "is ambiguous: the clock shows it twice"
+                if first < second
+                else "does not exist: the clock skips it"
+            )
+            either = " or ".join(at.astimezone(place).isoformat() for at in sorted((first, second)))
+            raise InvalidSpec("", self.text, f"in {place}, this time {how}; write {either}")
+        return first
+
+    def _readings(self, day: date, place: tzinfo) -> tuple[datetime, datetime]:
+        """Return the instant by the offset before a change of the clock, and by the offset after it (PEP 495)."""
+        local = datetime.combine(day, time(), place) + (self.clock or timedelta())
+        # A day has one beginning, even if the clock changes at midnight.
+        return local.astimezone(UTC), local.replace(fold=int(self.clock is not None)).astimezone(UTC)
+
+
+def parse_span(text: str) -> timedelta:
+    """Return the duration that a text such as `1h30m` names. A day has 24 hours.
+
+    Raises:
+        InvalidSpec: it names none.
+    """
+    found = _span(text.strip())
+    if found is None:
+        raise InvalidSpec("", text, _WRITE_SPAN)
+    return found
+
+
+def _span(text: str) -> timedelta | None:
+    match = _SPAN.fullmatch("0s" if text == "0" else text)
+    if match is None or not any(match.groups()):
+        return None
+    parts = zip(match.groups("0"), _UNITS.values(), strict=True)
+    return timedelta(seconds=sum(float(count) * size for count, size in parts))
+
+
+def parse_time(text: str) -> TypedTime:
+    """Read `now`, a duration (`-2h` is in the past), or a day, a time of day or both, with an optional zone.
+
+    Raises:
+        InvalidSpec: the text is none of these, or its date or zone does not exist.
+    """
+    text = " ".join(text.split())
+    span = timedelta() if text.lower() == "now" else _span(text.removeprefix("-"))
+    if span is not None:
+        return TypedTime(text=text, span=-span if text.startswith("-") else span)
+    match = _TIME.fullmatch(text)
+    if match is None or not any(match.group("word", "date", "hour")):
+        raise InvalidSpec("", text, _WRITE_TIME)
+    word = (match["word"] or "").lower()
+    return TypedTime(
+        text=text,
+        day=_date(match, word) if match["date"] else _NEAR_DAYS.get(word),
+        weekday=_WEEKDAYS.get(word),
+        clock=_clock(match) if match["hour"] else None,
+        zone=_zone(match) if match["zone"] else None,
+    )
+
+
+def _date(match: re.Match[str], word: str) -> date:
+    try:
+        day = date.fromisoformat(match["date"])
+    except ValueError:
+        raise InvalidSpec("", match.string, "this date does not exist; write year-month-day") from None
+    if word and _WEEKDAYS.get(word) != day.weekday():
+        raise InvalidSpec("", match.string, f"{day} is a {_NAMES[day.weekday()].title()}; leave out {word!r}")
+    return day
+
+
+def _clock(match: re.Match[str]) -> timedelta:
+    clock = timedelta(
+        hours=int(match["hour"]),
+        minutes=int(match["minute"]),
+        seconds=int(match["second"] or 0),
+        microseconds=int((match["fraction"] or "").ljust(6, "0")[:6]),
+    )
+    if clock >= _DAY + timedelta(seconds=1):
+        raise InvalidSpec("", match.string, "write a time of day from 00:00 to 24:00")
+    return clock
+
+
+def _zone(match: re.Match[str]) -> tzinfo:
+    name = match["zone"]
+    if name[0] in "+-":
+        # `08:00-17:00` and `2026-03-02-08:00` look like offsets, but hardly mean one.
+        if not match["hour"] or (name[0] == "-" and not match["date"]):
+            raise InvalidSpec("", match.string, _WRITE_TIME)
+        digits = name[1:].replace(":", "")
+        offset = timedelta(hours=int(digits[:2]), minutes=int(digits[2:] or 0))
+        return timezone(-offset if name[0] == "-" else offset)
+    try:
+        return zone(name if "/" in name else DEFAULT)
+    except InvalidSpec as error:
+        raise InvalidSpec("", match.string, error.remedy) from None
