@@ -16,7 +16,14 @@ spec:
     metadata:
       labels:
         app: 5spot-controller
+        app.kubernetes.io/name: 5spot
+        app.kubernetes.io/component: controller
         app.kubernetes.io/part-of: 5spot
+      # As in finos/5-spot. The providers have none: its alert on sum(fivespot_is_leader) would miss a dead controller.
+      annotations:
+        prometheus.io/scrape: "true"
+        prometheus.io/port: "8080"
+        prometheus.io/path: /metrics
     spec:
       serviceAccountName: 5spot-controller
       # A Service named `metrics` would set METRICS_PORT.
@@ -112,3 +119,6 @@ spec:
   - name: metrics
     port: 8080
     targetPort: metrics
+  - name: health
+    port: 8081
+    targetPort: health

@@ -16,6 +16,8 @@ spec:
     metadata:
       labels:
         app: 5spot-provider
+        app.kubernetes.io/name: 5spot
+        app.kubernetes.io/component: provider
         app.kubernetes.io/part-of: 5spot
     spec:
       serviceAccountName: 5spot-provider
