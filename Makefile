@@ -11,7 +11,7 @@ LIVE_WORKERS ?= 4
 # The tests start hundreds of commands. Without stored byte code, each of them compiles the sources again.
 export PYTHONDONTWRITEBYTECODE :=
 
-.PHONY: demo test test-all test-oldest lint bench format generate install agent image clean
+.PHONY: demo test test-all test-oldest lint bench format generate install agent image tools clean
 .DELETE_ON_ERROR:
 
 demo: $(VENV)/.installed ## a day of the examples, on a cluster in this process; on a terminal, a live table
@@ -31,12 +31,21 @@ test-oldest: $(VENV)/.installed build/kubernetes-$(OLDEST)/.ready ## installatio
 	FIVESPOT_CONTROL_PLANE=build/kubernetes-$(OLDEST)/bin \
 	  $(PYTEST) -n 2 --dist loadgroup --timeout 1200 -m oldest tests/live
 
+# Installs conda packages in the folder of the target.
+define from-conda-forge
+@command -v micromamba >/dev/null || { echo "install micromamba: $(1) come from conda-forge" >&2; exit 1; }
+rm -rf $(@D)
+micromamba create --quiet --yes --prefix "$(abspath $(@D))" --override-channels --channel conda-forge $(1)
+@touch $@
+endef
+
 build/kubernetes-%/.ready:
-	@command -v micromamba >/dev/null || { echo "install micromamba: Kubernetes $* comes from conda-forge" >&2; exit 1; }
-	rm -rf $(@D)
-	micromamba create --quiet --yes --prefix "$(abspath $(@D))" --override-channels --channel conda-forge \
-	  kubernetes-server=$* kubernetes-client=$* etcd
-	@touch $@
+	$(call from-conda-forge,kubernetes-server=$* kubernetes-client=$* etcd)
+
+tools: build/tools/.ready ## helm, cosign, syft and actionlint, in build/tools/bin
+
+build/tools/.ready:
+	$(call from-conda-forge,kubernetes-helm=4.2 cosign=3.0.4 syft=1.44 actionlint=1.7)
 
 lint: $(VENV)/.installed ## formatting, lint, import contracts, strict types
 	$(BIN)/ruff format --check .

@@ -16,6 +16,7 @@ pytest_plugins = [
     "tests.support.nodeagent.pytest_plugin",
     "tests.support.prometheus.pytest_plugin",
     "tests.support.provider_crds",
+    "tests.support.shipped",
 ]
 
 pytest.register_assert_rewrite("tests.live.k0smotron.cases")
