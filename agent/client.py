@@ -1,6 +1,7 @@
 """Requests to the API server, over a connection that stays open."""
 
 import json
+import socket
 from collections.abc import Callable, Mapping
 from datetime import datetime
 from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
@@ -55,9 +56,7 @@ class ApiClient:
             ApiError: the request did not succeed.
             NoAccess: there are no credentials.
         """
-        if self._access is not None and self._access.outdated():
-            self.close()
-        access = self._access = self._access or self._find_access()
+        access = self._current_access()
         headers = {"Accept": "application/json", "User-Agent": FIELD_MANAGER}
         if access.token:
             headers["Authorization"] = f"Bearer {access.token}"
@@ -85,6 +84,12 @@ class ApiClient:
                 self.close()
         return result
 
+    def _current_access(self) -> Access:
+        if self._access is not None and self._access.outdated():
+            self.close()
+        self._access = self._access or self._find_access()
+        return self._access
+
     def close(self) -> None:
         """Close the connection, and forget the credentials."""
         if self._connection is not None:
@@ -96,14 +101,26 @@ class NodeClient(ApiClient):
     """Reads and annotates one Node (`core.ports.ReclaimRequester`).
 
     Args:
-        name: of the Node.
+        name: of the Node; None takes it from the credentials, so it may change with each join.
         access: reads the credentials.
     """
 
-    def __init__(self, name: str, access: Callable[[], Access]) -> None:
+    def __init__(self, name: str | None, access: Callable[[], Access]) -> None:
         super().__init__(access)
-        self.name = name
-        self._path = f"/api/v1/nodes/{quote(name, safe='')}"
+        self._given_name = name
+        self.name = name or _host_name()
+
+    def current_name(self) -> str:
+        """Update and return `name`: the given name, else the one in the kubelet's certificate, else the host name.
+
+        Raises:
+            NoAccess: there are no credentials.
+        """
+        self.name = self._given_name or self._current_access().node_name or _host_name()
+        return self.name
+
+    def _path(self) -> str:
+        return f"/api/v1/nodes/{quote(self.current_name(), safe='')}"
 
     def read(self) -> NodeState:
         """Return the Node as it is now.
@@ -112,7 +129,8 @@ class NodeClient(ApiClient):
             ApiError: the request did not succeed.
             NoAccess: there are no credentials.
         """
-        return self.request(ApiRequest("get", "nodes", name=self.name), self._path, _node)
+        path = self._path()
+        return self.request(ApiRequest("get", "nodes", name=self.name), path, _node)
 
     def request_reclaim(self, node: NodeState, reason: str, at: datetime) -> NodeState:
         """Write the request, and return the Node with it. Raise Conflict if the Node has changed."""
@@ -129,8 +147,13 @@ class NodeClient(ApiClient):
             ApiError: the request did not succeed.
             NoAccess: there are no credentials.
         """
-        path = f"{self._path}?fieldManager={FIELD_MANAGER}{'&dryRun=All' if dry_run else ''}"
+        path = f"{self._path()}?fieldManager={FIELD_MANAGER}{'&dryRun=All' if dry_run else ''}"
         return self.request(ApiRequest("patch", "nodes", name=self.name), path, _node, patch)
+
+
+def _host_name() -> str:
+    """Return the kubelet's default for the name of its Node."""
+    return socket.gethostname().strip().lower()
 
 
 def _node(response: HTTPResponse) -> NodeState:

@@ -1,7 +1,6 @@
 """The options that `run` and `check` share, and the objects that they configure."""
 
 import functools
-import socket
 from collections.abc import Callable
 from typing import Any
 
@@ -42,8 +41,8 @@ class Options:
 
     @property
     def node(self) -> str:
-        """The name of this host's Node. The kubelet's default is the host name in lower case."""
-        return self.node_name or socket.gethostname().strip().lower()
+        """The name of this host's Node."""
+        return self.client().current_name()
 
     def access(self) -> Access:
         """Read the credentials for the API server."""
@@ -51,7 +50,7 @@ class Options:
 
     def client(self) -> NodeClient:
         """Return a client for the Node of this host."""
-        return NodeClient(self.node, self.access)
+        return NodeClient(self.node_name, self.access)
 
     def host(self) -> HostIdentity | None:
         """Return the identity that the Node has to match; None if the check is off."""
@@ -95,7 +94,7 @@ _OPTIONS = (
         envvar="NODE_NAME",
         show_envvar=True,
         metavar="NAME",
-        help="Name of this host's Node.  [default: host name]",
+        help="Name of this host's Node.  [default: the name in the kubelet's certificate, else the host name]",
     ),
     click.option(
         "--skip-host-id-check",

@@ -1,12 +1,15 @@
 """Where the agent finds its credentials."""
 
 import json
+import socket
 from pathlib import Path
 from typing import Any
 
 import pytest
 
-from fivespot.agent.access import NoAccess, find_access
+from fivespot.agent.access import NoAccess, NotJoined, find_access
+from fivespot.agent.client import NodeClient
+from tests.support.certs import CertificateAuthority
 
 
 def kubeconfig(path: Path, server: str = "http://10.0.0.1", **user: Any) -> str:
@@ -30,6 +33,30 @@ def test_credentials_are_found_in_the_documented_order(
     assert find_access(None, [str(tmp_path / "k0s"), kubelet]).origin == kubelet
     with pytest.raises(NoAccess, match="name a kubeconfig with --kubeconfig"):
         find_access(None, [str(tmp_path / "k0s")])
+
+
+def test_kubeconfig_of_a_balancer_is_used_once_it_appears(tmp_path: Path) -> None:
+    places = [str(tmp_path / "balanced"), kubeconfig(tmp_path / "direct")]
+    access = find_access(None, places)
+    assert not access.outdated()
+    kubeconfig(tmp_path / "balanced")
+    assert (access.outdated(), find_access(None, places).origin) == (True, places[0])
+
+
+def test_node_name_follows_the_certificate_of_each_join(tmp_path: Path) -> None:
+    authority, path = CertificateAuthority(), tmp_path / "kubelet.conf"
+    client, named = (NodeClient(name, lambda: find_access(str(path))) for name in (None, "given"))
+    with pytest.raises(NotJoined):
+        client.current_name()
+    for user, name in (
+        ("system:node:desk-7", "desk-7"),
+        ("system:node:floor-3.desk-70", "floor-3.desk-70"),
+        ("admin", socket.gethostname().lower()),
+    ):
+        issued = authority.client(user, ["system:nodes"])
+        (tmp_path / user).write_bytes(issued.key + issued.certificate)
+        kubeconfig(path, **{"client-certificate": user})
+        assert (client.current_name(), named.current_name()) == (name, "given")
 
 
 def test_replaced_token_file_makes_the_access_outdated(tmp_path: Path) -> None:
