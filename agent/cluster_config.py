@@ -9,13 +9,15 @@ from random import Random
 from typing import Final, NoReturn
 from urllib.parse import quote
 
+import attrs
+
 from fivespot.adapters.kube.client.backoff import STREAM
 from fivespot.adapters.kube.client.errors import ApiError, ApiRequest
 from fivespot.agent.access import Access, NoAccess
 from fivespot.agent.client import ApiClient
 from fivespot.agent.status import Status
 from fivespot.core.agent.config import InvalidConfig, parse
-from fivespot.core.names import AGENT_CONFIG_KEY, AGENT_CONFIG_PREFIX, SYSTEM_NAMESPACE
+from fivespot.core.names import AGENT_CONFIG_KEY, AGENT_CONFIG_PREFIX, OWNER_FIRST_KEY, SYSTEM_NAMESPACE
 
 _WATCH: Final = 60
 """Seconds that a watch lasts."""
@@ -23,9 +25,32 @@ _PAUSE: Final = 1.0
 """Seconds between two readings, however fast the ConfigMap changes."""
 
 
-def configurations(
+@attrs.frozen
+class HostSetup:
+    """What the controller wants on a host: the text of `reclaim.toml`, and `spec.reclaim.ownerFirst`."""
+
+    text: bytes
+    owner_first: bool
+
+
+def configurations(access: Callable[[], Access], node: str, status: Status) -> Generator[bytes, None, None]:
+    """Yield the texts of `host_setups`, for an agent that installs nothing on its host."""
+    owner_first = False
+    with closing(host_setups(access, node, status)) as setups:
+        for setup in setups:
+            if setup.owner_first and not owner_first:
+                status.log(
+                    "warning",
+                    "spec.reclaim.ownerFirst has no effect: an agent in a pod cannot set the weights of its host; "
+                    "use deploy/node-agent",
+                )
+            owner_first = setup.owner_first
+            yield setup.text
+
+
+def host_setups(
     access: Callable[[], Access], node: str, status: Status
-) -> Generator[bytes, None, NoReturn]:
+) -> Generator[HostSetup, None, NoReturn]:
     """Yield the configuration for the agent of a Node after each change, and once a minute.
 
     Without a ConfigMap, and after a change that is not valid, it yields nothing: the previous configuration stays in force
@@ -35,11 +60,11 @@ def configurations(
     with closing(_ConfigMap(access, node)) as source:
         while True:
             try:
-                version, text = source.read()
-                problem = _problem(text)
+                version, setup = source.read()
+                problem = _problem(setup.text)
                 status.problem("ConfigMap", problem and f"{source.name}{problem}", level="warning")
-                if text is not None and not problem:
-                    yield text
+                if not problem:
+                    yield setup
                 source.wait_for_change(version)
                 failures = 0
                 time.sleep(_PAUSE)
@@ -49,8 +74,8 @@ def configurations(
                 time.sleep(STREAM.delay(failures, random))
 
 
-def _problem(text: bytes | None) -> str:
-    if text is None:
+def _problem(text: bytes) -> str:
+    if not text:
         return f" has no key {AGENT_CONFIG_KEY}, or does not exist; the controller writes it for machines with killIfCommands"
     try:
         parse(text)
@@ -69,7 +94,7 @@ class _ConfigMap(ApiClient):
         selector = quote(f"metadata.name={self._object[1]}")
         self._path = f"/api/v1/namespaces/{SYSTEM_NAMESPACE}/configmaps?fieldSelector={selector}"
 
-    def read(self) -> tuple[str, bytes | None]:
+    def read(self) -> tuple[str, HostSetup]:
         """Return the version of the list, and the configuration."""
         return self.request(ApiRequest("list", "configmaps", *self._object), self._path, _configuration)
 
@@ -79,7 +104,8 @@ class _ConfigMap(ApiClient):
         self.request(ApiRequest("watch", "configmaps", *self._object), path, HTTPResponse.readline)
 
 
-def _configuration(response: HTTPResponse) -> tuple[str, bytes | None]:
+def _configuration(response: HTTPResponse) -> tuple[str, HostSetup]:
     found = json.load(response)
-    texts = [(item.get("data") or {}).get(AGENT_CONFIG_KEY) for item in found["items"]]
-    return found["metadata"]["resourceVersion"], texts[0].encode() if texts and texts[0] else None
+    data = (found["items"] and found["items"][0].get("data")) or {}
+    setup = HostSetup(data.get(AGENT_CONFIG_KEY, "").encode(), data.get(OWNER_FIRST_KEY) == "true")
+    return found["metadata"]["resourceVersion"], setup

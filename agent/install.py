@@ -12,13 +12,13 @@ from typing import Final
 import click
 
 from fivespot.adapters.node import service
-from fivespot.adapters.node.files import read_file
 from fivespot.agent.access import KUBELET_KUBECONFIGS, find_access
-from fivespot.agent.cluster_config import configurations
+from fivespot.agent.cluster_config import host_setups
 from fivespot.agent.options import while_labelled
-from fivespot.agent.settings import parse_armed, read
+from fivespot.agent.settings import file_stamp, parse_armed, read
 from fivespot.agent.status import Status
 from fivespot.core.agent.config import DEFAULT_PATH, parse
+from fivespot.core.agent.units import agent_unit
 from fivespot.core.errors import FivespotError
 
 _ITSELF: Final = "/proc/self/exe"
@@ -46,19 +46,24 @@ _host_root = click.option(
 @click.option(
     "--kubeconfig",
     metavar="FILE",
-    help=f"Path of the kubelet's kubeconfig on the host.  [default: {' or '.join(KUBELET_KUBECONFIGS)}]",
+    help="Path of the kubelet's kubeconfig on the host.  [default: that of k0s, kubeadm, k3s or RKE2]",
 )
 @click.option(
     "--node-name",
     envvar="NODE_NAME",
     show_envvar=True,
     metavar="NAME",
-    help="Name of the host's Node.  [default: host name]",
+    help="Name of the host's Node.  [default: the name in the kubelet's certificate, else the host name]",
 )
 @click.option(
     "--from-cluster",
     is_flag=True,
     help="Read the configuration from the ConfigMap that the controller writes for this Node, and update the service after each change.",
+)
+@click.option(
+    "--owner-first",
+    is_flag=True,
+    help="Also install the service that gives the owner's processes precedence over pods.",
 )
 @while_labelled
 def install_command(
@@ -68,19 +73,26 @@ def install_command(
     node_name: str | None,
     *,
     from_cluster: bool,
+    owner_first: bool,
     while_labelled: bool,
 ) -> None:
     """Install this agent as a systemd service, and start it.
 
-    To update the service or to repair an interrupted installation, run the command again.
+    The host need not be in a cluster: the service waits for each join. To update or repair it, run the command again.
     """
     if not getattr(sys, "frozen", False):
         raise FivespotError(
             "only the single-file agent can be installed as a service; build it with `make agent`, and run its install command"
         )
+    if kubeconfig and not Path(kubeconfig).is_absolute():
+        raise click.UsageError(f"--kubeconfig is {kubeconfig}; write the whole path on the host, from /")
     if from_cluster:
         if not node_name:
             raise click.UsageError("--from-cluster needs --node-name or $NODE_NAME")
+        if owner_first:
+            raise click.UsageError(
+                "with --from-cluster, set spec.reclaim.ownerFirst instead of --owner-first"
+            )
         _manage(host_root, kubeconfig, node_name)
         return
     text = read(config)
@@ -88,21 +100,29 @@ def install_command(
     program = Path(_ITSELF).read_bytes()
     with _on_host(host_root):
         kubeconfigs = (kubeconfig,) if kubeconfig else KUBELET_KUBECONFIGS
-        found = next((path for path in kubeconfigs if Path(path).exists()), None)
-        if found is None:
-            raise FivespotError(
-                f"this host has no {' and no '.join(kubeconfigs)}; name the kubelet's kubeconfig with --kubeconfig"
-            )
-        service.install(
-            program, text, kubeconfig=found, node_name=node_name or "", while_labelled=while_labelled
+        found = next((path for path in kubeconfigs if Path(path).exists()), "")
+        missing = f"this host has no kubeconfig at {' or '.join(kubeconfigs)}"
+        if while_labelled and not found:
+            raise FivespotError(f"{missing}; name the kubelet's kubeconfig with --kubeconfig")
+        unit = agent_unit(
+            kubeconfig=kubeconfig or "",
+            node_name=node_name or "",
+            leaves_with=found if while_labelled else "",
         )
+        service.install(program, text, unit, owner_first=owner_first)
     click.echo(f"{service.UNIT_NAME} runs, and looks for what {service.CONFIG} names")
+    if owner_first:
+        click.echo(
+            f"{service.OWNER_FIRST_UNIT.name} runs, and gives the owner's processes precedence over pods"
+        )
+    if not found:
+        click.echo(f"the agent waits for the next join: {missing}")
 
 
 @click.command("uninstall")
 @_host_root
 def uninstall_command(host_root: str) -> None:
-    """Stop the agent's service on this host, and delete its files."""
+    """Stop the agent's services, restore the weights, and delete their files."""
     with _on_host(host_root):
         service.uninstall()
     click.echo(f"{service.UNIT_NAME} and its files are gone")
@@ -125,20 +145,32 @@ def _on_host(root: str) -> Iterator[None]:
 
 
 def _manage(host_root: str, kubeconfig: str | None, node_name: str) -> None:
-    """Keep the service as the cluster configures it. It never returns.
+    """Keep the service as the cluster configures it, and repair it once a minute. It never returns.
 
     The service removes itself when the Node loses its label, because this pod may have ended by then.
     """
     status = Status(as_json=not sys.stderr.isatty())
     install = ["install", "--config", _STDIN, "--node-name", node_name, "--while-labelled"]
     install += ["--kubeconfig", kubeconfig] if kubeconfig else []
-    config, installed = Path(host_root, service.CONFIG.relative_to("/")), False
-    for text in configurations(functools.partial(find_access, None), node_name, status):
-        wanted = text if parse(text).armed else None
-        # Always install once at the start: this pod may have a new version of the agent.
-        if not installed or read_file(config) != wanted:
-            _call_itself(install if wanted else ["uninstall"], host_root, text)
-            installed = True
+    # Always install once at the start: this pod may have a new version of the agent.
+    installed, stamps = None, None
+    for setup in host_setups(functools.partial(find_access, None), node_name, status):
+        armed = parse(setup.text).armed
+        if setup == installed:
+            if not armed or (
+                stamps == _stamps(host_root) and service.is_running(host_root, owner_first=setup.owner_first)
+            ):
+                continue
+            status.log(
+                "warning", "a service of the agent was stopped, changed or removed; installing it again"
+            )
+        options = ["--owner-first"] if setup.owner_first else []
+        _call_itself([*install, *options] if armed else ["uninstall"], host_root, setup.text)
+        installed, stamps = setup, _stamps(host_root)
+
+
+def _stamps(host_root: str) -> list[object]:
+    return [file_stamp(Path(host_root, path.relative_to("/"))) for path in service.FILES]
 
 
 def _call_itself(arguments: list[str], host_root: str, text: bytes = b"") -> None:

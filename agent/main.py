@@ -6,7 +6,7 @@ import sys
 import click
 
 from fivespot._version import VERSION
-from fivespot.agent import check, install, match, run
+from fivespot.agent import check, install, match, owner_first, run
 from fivespot.core.errors import FivespotError
 
 
@@ -21,6 +21,7 @@ cli.add_command(check.command)
 cli.add_command(match.command)
 cli.add_command(install.install_command)
 cli.add_command(install.uninstall_command)
+cli.add_command(owner_first.command)
 
 
 def main() -> None:

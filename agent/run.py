@@ -13,12 +13,12 @@ from typing import Final
 import click
 
 from fivespot.adapters.node.files import read_file, replace_file
-from fivespot.adapters.node.service import REMOVED
 from fivespot.agent.cluster_config import configurations
 from fivespot.agent.options import Options, shared_options, while_labelled
 from fivespot.agent.reporter import Reporter
 from fivespot.agent.status import Status
 from fivespot.agent.watcher import Watcher
+from fivespot.core.agent.units import REMOVED
 
 _FIRST_LOOK: Final = 1.0
 """Seconds to wait for the API server's first answer before the running programs are matched."""

@@ -29,6 +29,8 @@ AGENT_LABEL: Final = f"{MACHINE_GROUP}/reclaim-agent"
 AGENT_LABEL_VALUE: Final = "enabled"
 AGENT_CONFIG_PREFIX: Final = "reclaim-agent-"
 """The name of the agent's ConfigMap is this prefix and the name of the Node."""
+OWNER_FIRST_KEY: Final = "ownerFirst"
+"""In the agent's ConfigMap, and not in `reclaim.toml`: older agents refuse a file with an unknown key."""
 AGENT_CONFIG_KEY: Final = "reclaim.toml"
 
 # On the Node of a machine with `spec.notice`

@@ -162,6 +162,7 @@ class WriteAgentConfig:
     node: str
     node_uid: str
     text: str
+    owner_first: bool = False
 
 
 @attrs.frozen(kw_only=True)

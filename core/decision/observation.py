@@ -238,6 +238,8 @@ class AgentConfigView:
     uid: str
     node_uid: str = ""
     text: str = ""
+    owner_first: bool | None = None
+    """None if the observer does not read this key. Then it is not compared."""
 
 
 AGENT_STEP: Final = "set up the node agent"

@@ -181,7 +181,10 @@ class FakeCluster:
                 self.node = attrs.evolve(self.node, labels=_merged(self.node.labels, {AGENT_LABEL: value}))
             case act.WriteAgentConfig():
                 self.agent_config = AgentConfigView(
-                    uid=action.node_uid, node_uid=action.node_uid, text=action.text
+                    uid=action.node_uid,
+                    node_uid=action.node_uid,
+                    text=action.text,
+                    owner_first=action.owner_first,
                 )
             case act.DeleteAgentConfig():
                 self.agent_config = None

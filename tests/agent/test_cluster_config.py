@@ -2,11 +2,13 @@
 
 import asyncio
 import functools
+import io
 from contextlib import closing
 from pathlib import Path
 
 from fivespot.agent.access import find_access
 from fivespot.agent.cluster_config import configurations
+from fivespot.agent.status import Status
 from fivespot.core.names import SYSTEM_NAMESPACE
 from tests.agent.nodes import Scene, run
 from tests.support.controlplane.waiting import wait_until
@@ -16,11 +18,18 @@ NAME = "reclaim-agent-desk-7"
 
 def test_valid_configuration_is_used_and_others_are_reported(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
+        log = io.StringIO()
+        scene.status = Status(as_json=False, stream=log)
+
         def write(text: str) -> None:
             store = scene.api.world.store
             found = store.get("configmaps", (SYSTEM_NAMESPACE, NAME))
             assert found is not None
-            store.put("configmaps", (SYSTEM_NAMESPACE, NAME), {**found, "data": {"reclaim.toml": text}})
+            store.put(
+                "configmaps",
+                (SYSTEM_NAMESPACE, NAME),
+                {**found, "data": {"reclaim.toml": text, "ownerFirst": "true"}},
+            )
 
         async def reported(text: str) -> None:
             await asyncio.to_thread(
@@ -40,5 +49,6 @@ def test_valid_configuration_is_used_and_others_are_reported(tmp_path: Path) -> 
             await reported("the previous configuration stays in force")
             write('match_commands = ["steam"]')
             assert await second == b'match_commands = ["steam"]'
+        assert log.getvalue().count("warning spec.reclaim.ownerFirst has no effect") == 1
 
     run(story, tmp_path)

@@ -23,6 +23,7 @@ from fivespot.core.names import (
     MIRROR_POD,
     NODE_CLUSTER_NAMESPACE,
     NODE_MACHINE,
+    OWNER_FIRST_KEY,
     RECLAIM_REASON,
     RECLAIM_REQUESTED,
     RECLAIM_REQUESTED_AT,
@@ -89,6 +90,7 @@ def read_agent_config(document: Mapping[str, Any]) -> AgentConfigView:
         uid=metadata.uid,
         node_uid=next((owner.uid for owner in metadata.owners if owner.kind == "Node"), ""),
         text=text_of(part(document, "data"), AGENT_CONFIG_KEY),
+        owner_first=text_of(part(document, "data"), OWNER_FIRST_KEY) == "true",
     )
 
 

@@ -28,8 +28,13 @@ def set_up_agent(context: ReconcileContext, node: NodeView) -> tuple[Action, ...
     config = value_of(found)
     if spec.kill_if_commands:
         text = _configuration(spec.kill_if_commands)
-        if config is None or config.text != text or config.node_uid != node.uid:
-            return (WriteAgentConfig(node=node.name, node_uid=node.uid, text=text),)
+        first = bool(spec.reclaim and spec.reclaim.owner_first)
+        if (
+            config is None
+            or (config.text, config.node_uid) != (text, node.uid)
+            or config.owner_first not in {None, first}
+        ):
+            return (WriteAgentConfig(node=node.name, node_uid=node.uid, text=text, owner_first=first),)
     elif config is not None:
         return (DeleteAgentConfig(node=node.name, uid=config.uid),)
     wanted = bool(spec.kill_if_commands)

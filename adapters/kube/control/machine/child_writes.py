@@ -33,6 +33,7 @@ from fivespot.core.names import (
     CORDONED_BY,
     FIELD_MANAGER,
     LEAVES_AT,
+    OWNER_FIRST_KEY,
     RECLAIM_REQUESTED,
     RECLAIM_REQUESTED_AT,
     SYSTEM_NAMESPACE,
@@ -106,7 +107,10 @@ class ChildWrites:
                 "labels": {AGENT_LABEL: AGENT_LABEL_VALUE},
                 "ownerReferences": [owner],
             },
-            "data": {AGENT_CONFIG_KEY: action.text},
+            "data": {
+                AGENT_CONFIG_KEY: action.text,
+                OWNER_FIRST_KEY: "true" if action.owner_first else "false",
+            },
         }
         try:
             written = await self.client.create(

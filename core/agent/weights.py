@@ -1,0 +1,107 @@
+"""The weights of control groups that give the owner's processes precedence over pods (ADR/0047).
+
+A weight counts only among siblings. On a scale where the host's services have 100, the pods get 1 and the owner 1000.
+"""
+
+import enum
+from collections.abc import Mapping
+from typing import Final, NamedTuple
+
+import attrs
+
+
+class Party(enum.StrEnum):
+    """Whose processes a control group has."""
+
+    PODS = "pods"
+    OWNER = "owner"
+
+
+PODS_GROUPS: Final = ("kubepods", "kubepods.slice")
+"""The top group of the pods, with the kubelet's drivers cgroupfs and systemd."""
+OWNER_GROUP: Final = "user.slice"
+
+CPU_FILES: Final = ("cpu.weight", "cpu.shares")
+"""Of cgroup v2 and v1."""
+IDLE: Final = "cpu.idle"
+PROPERTIES: Final = ("CPUWeight", "IOWeight")
+"""Of a slice. systemd writes the slice's files again from these, at each reload and each update by the kubelet."""
+
+WANTED: Final[Mapping[Party, Mapping[str, int]]] = {
+    # The values for cgroup v1 are those that systemd computes from the properties. Others would be overwritten.
+    Party.PODS: {
+        "CPUWeight": 1,
+        "IOWeight": 1,
+        "cpu.weight": 1,
+        "cpu.shares": 10,
+        "io.weight": 1,
+        "io.bfq.weight": 1,
+        "blkio.weight": 10,
+        "blkio.bfq.weight": 1,
+    },
+    # Not the highest weight: kubelet and containerd keep a tenth of a busy host, to stop the pods.
+    Party.OWNER: {"CPUWeight": 1000, "cpu.weight": 1000, "cpu.shares": 10240},
+}
+
+
+class Setting(NamedTuple):
+    """One file of a control group, or one property of its slice."""
+
+    party: Party
+    group: str
+    name: str
+
+
+Values = Mapping[Setting, int | None]
+"""None is a property that is not set."""
+
+
+@attrs.frozen
+class Changes:
+    """The values to write, and the values to restore later."""
+
+    writes: Values
+    originals: Values
+
+
+def changes(found: Values, originals: Values, parties: frozenset[Party]) -> Changes:
+    """Return the changes that set the weights of `parties`, and restore those of the others.
+
+    If another program has changed a weight, its value is the one to restore. A weight that favours the owner more stays.
+    """
+    writes: dict[Setting, int | None] = {}
+    kept: dict[Setting, int | None] = {}
+    for setting, value in found.items():
+        wanted = WANTED[setting.party].get(setting.name)
+        if wanted is None or _is_idle(setting, found):
+            continue
+        if value == wanted and setting in originals:
+            (kept if setting.party in parties else writes)[setting] = originals[setting]
+        elif setting.party in parties and not _favours_owner(setting, value):
+            writes[setting], kept[setting] = wanted, value
+    return Changes(writes, kept)
+
+
+def pods_yield(found: Values) -> bool:
+    """Whether there is a group of pods, and each one has a low weight for processor time."""
+    weights = [setting for setting in found if setting.party is Party.PODS and setting.name in CPU_FILES]
+    return bool(weights) and all(
+        _is_idle(each, found) or _favours_owner(each, found[each]) for each in weights
+    )
+
+
+def parse_weight(text: str) -> int | None:
+    """Return the number in a file or a property: `100`, or `default 100` above lines for single disks."""
+    first = text.partition("\n")[0].removeprefix("default ")
+    # For a property that is not set, systemctl prints `[not set]`; old versions print the highest number of 64 bits.
+    return int(first) if first.isdecimal() and int(first) != 2**64 - 1 else None
+
+
+def _favours_owner(setting: Setting, value: int | None) -> bool:
+    wanted = WANTED[setting.party][setting.name]
+    return value is not None and (value <= wanted if setting.party is Party.PODS else value >= wanted)
+
+
+def _is_idle(setting: Setting, found: Values) -> bool:
+    """Whether this is the processor weight of a group with cpu.idle=1. The kernel refuses to change it."""
+    return setting.name in {*CPU_FILES, "CPUWeight"} and found.get(setting._replace(name=IDLE)) == 1
