@@ -1,10 +1,7 @@
-"""Refuses iCalendar data that the packages would silently misread or leave out. The error names the event.
-
-Most checks skip an event that does not recur and is wholly outside the days of interest.
-"""
+"""Refuses iCalendar data that the packages would silently misread or leave out. The error names the event."""
 
 from collections.abc import Iterator, Sequence
-from datetime import UTC, date, datetime, time, timedelta
+from datetime import UTC, date, datetime, timedelta
 from typing import Any, Final
 
 from fivespot.core import zones
@@ -15,18 +12,12 @@ _ONCE: Final = ("DTSTART", "DTEND", "DURATION", "RECURRENCE-ID")
 _TIMES: Final = (*_WITH_ZONES, "DURATION", "RRULE")
 _MEANING: Final = (*_TIMES, "STATUS", "SUMMARY")
 """If one of these differs, two events are different. The time of the export, or a reminder, does not count."""
-_DATE: Final = "a date"
 _EARLIEST: Final = 1000
 _LONGEST: Final = timedelta(days=365_000)
 
 
-def refuse_guesses(calendars: Sequence[Any], begin: date, end: date) -> None:
+def refuse_guesses(calendars: Sequence[Any]) -> None:
     """Check the calendars of one file, as icalendar has parsed them.
-
-    Args:
-        calendars: the VCALENDARs.
-        begin: the first day of interest.
-        end: the day after the last.
 
     Raises:
         ValueError: something is unreadable or ambiguous, so that its meaning would be a guess.
@@ -38,11 +29,16 @@ def refuse_guesses(calendars: Sequence[Any], begin: date, end: date) -> None:
             raise ValueError(message)
         seen: dict[tuple[str, str, int], Any] = {}
         for event in calendar.walk("VEVENT"):
-            shown = one_line(str(event.get("SUMMARY") or event.get("UID") or "an event without a name"))
-            problem = next(_problems(event, seen, begin, end), None)
+            problem = next(_problems(event, seen), None)
             if problem is not None:
-                message = f"{shown}: {problem}"
+                message = f"{name_of(event)}: {problem}"
                 raise ValueError(message)
+
+
+def name_of(part: Any) -> str:
+    """Return the name of an event, or of a part of a time zone, for a message."""
+    unnamed = "an event without a name" if part.name == "VEVENT" else "a VTIMEZONE"
+    return one_line(str(part.get("SUMMARY") or part.get("UID") or unnamed), 200)
 
 
 def periods(calendar: Any) -> Iterator[timedelta]:
@@ -57,16 +53,20 @@ def periods(calendar: Any) -> Iterator[timedelta]:
 
 def _refuse_two_zones(calendars: Sequence[Any]) -> None:
     """Refuse different time zones with one name, such as `Customized Time Zone`. Merged files may have them."""
+    events = (event for calendar in calendars for event in calendar.walk("VEVENT"))
+    used = {
+        line.params.get("TZID") for event in events for name in _WITH_ZONES for line in lines_of(event, name)
+    }
     described: dict[str, bytes] = {}
     for calendar in calendars:
         for zone in calendar.walk("VTIMEZONE"):
             name, text = str(zone.get("TZID")), zone.to_ical()
-            if described.setdefault(name, text) != text:
+            if name in used and described.setdefault(name, text) != text:
                 message = f"two different time zones have the name {name!r}; split the calendars into separate files"
                 raise ValueError(message)
 
 
-def _problems(event: Any, seen: dict[tuple[str, str, int], Any], begin: date, end: date) -> Iterator[str]:
+def _problems(event: Any, seen: dict[tuple[str, str, int], Any]) -> Iterator[str]:
     if "DTSTART" not in event:
         yield "it has no DTSTART"
         return
@@ -75,8 +75,6 @@ def _problems(event: Any, seen: dict[tuple[str, str, int], Any], begin: date, en
     if broken or several:
         yield from (*broken, *several)
         return
-    if not _matters(event, begin, end):
-        return
     if "EXRULE" in event:
         # RFC 5545 has removed EXRULE, so the packages ignore it.
         yield "EXRULE is not supported; export the excluded days as EXDATE"
@@ -84,40 +82,14 @@ def _problems(event: Any, seen: dict[tuple[str, str, int], Any], begin: date, en
         for zone, at, _ in _times(event, name):
             if zone and isinstance(at, datetime) and at.tzinfo is None:
                 yield f"{name} is in the time zone {zone!r}, which is not known; export it with its VTIMEZONE, or in UTC"
-    yield from _rules(event)
+    if any("FREQ" not in rule for rule in lines_of(event, "RRULE")):
+        yield "its RRULE cannot be read: it has no FREQ"
     yield from _length(event)
     if "UID" in event:
         key = (str(event["UID"]), _instant(event.get("RECURRENCE-ID")), int(event.get("SEQUENCE", 0)))
         before = seen.setdefault(key, event)
         if any(before.get(name) != event.get(name) for name in _MEANING):
             yield f"two different events have the UID {key[0]}, and only one would count"
-
-
-def _matters(event: Any, begin: date, end: date) -> bool:
-    """Return whether an event may touch the days of interest. A series always may, and so may a change to one."""
-    if any(name in event for name in ("RRULE", "RDATE", "RECURRENCE-ID", "DURATION")):
-        return True
-    days = [_day(event[name].dt) for name in ("DTSTART", "DTEND") if name in event]
-    return min(days) < end and max(days) >= begin
-
-
-def _rules(event: Any) -> Iterator[str]:
-    # RFC 5545, section 3.3.10: UNTIL is a date or a time as DTSTART is, and in UTC if DTSTART has a time zone.
-    wanted = _kind(event["DTSTART"].dt)
-    for rule in _lines(event, "RRULE"):
-        if "FREQ" not in rule:
-            yield "its RRULE cannot be read: it has no FREQ"
-        for until in rule.get("UNTIL", []):
-            if wanted == _DATE and isinstance(until, datetime) and until.time() == time():
-                continue  # some programs have no other way to write a date
-            if _kind(until) != wanted:
-                yield f"its series ends with UNTIL {until}, which must be {wanted}, like its DTSTART"
-
-
-def _kind(at: date) -> str:
-    if not isinstance(at, datetime):
-        return _DATE
-    return "a time without a zone" if at.tzinfo is None else "a time in UTC"
 
 
 def _length(event: Any) -> Iterator[str]:
@@ -153,13 +125,13 @@ def _length(event: Any) -> Iterator[str]:
 
 def _times(event: Any, name: str) -> Iterator[tuple[str | None, date, date | timedelta | None]]:
     """Return the dates and times of a property: the time zone in its line, the start, and a period's end or length."""
-    for line in _lines(event, name):
+    for line in lines_of(event, name):
         for each in getattr(line, "dts", [line]):
             start, end = each.dt if isinstance(each.dt, tuple) else (each.dt, None)
             yield line.params.get("TZID"), start, end
 
 
-def _lines(event: Any, name: str) -> list[Any]:
+def lines_of(event: Any, name: str) -> list[Any]:
     """Return the values of a property, which may occur more than once."""
     found = event.get(name, [])
     return found if isinstance(found, list) else [found]
@@ -169,7 +141,3 @@ def _instant(found: Any) -> str:
     """Return an instant as text, which is the same for all time zones."""
     at = found.dt if found is not None else ""
     return str(at.astimezone(UTC) if isinstance(at, datetime) and at.tzinfo is not None else at)
-
-
-def _day(at: date) -> date:
-    return at.date() if isinstance(at, datetime) else at

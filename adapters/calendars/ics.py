@@ -1,10 +1,9 @@
 """Events from iCalendar files (RFC 5545). The packages of the extra `5spot[ical]` expand the recurrences."""
 
 import hashlib
-import re
 import warnings
 from collections.abc import Iterable
-from datetime import UTC, date, datetime, timedelta
+from datetime import date, datetime, time, timedelta
 from importlib.metadata import version
 from pathlib import Path
 from typing import Any, Final
@@ -13,13 +12,15 @@ from zoneinfo import ZoneInfo
 import attrs
 
 from fivespot.adapters.calendars.guesses import periods, refuse_guesses
+from fivespot.adapters.calendars.ics_lines import prepared
+from fivespot.adapters.calendars.limits import MAX_BYTES, refuse_too_many
+from fivespot.adapters.calendars.mixed_types import unify_types
+from fivespot.core.calendar.dialects import instant_meant, whole_minutes
 from fivespot.core.calendar.events import CalendarEvent
 from fivespot.core.calendar.intervals import span
 from fivespot.core.errors import FivespotError, InvalidSpec
 from fivespot.core.text import one_line
 
-_FOLD: Final = re.compile(rb"\r?\n[ \t]")
-"""A break inside a long line (RFC 5545, section 3.1). It may split a character, so remove it before decoding."""
 _PACKAGES: Final = ("icalendar", "recurring-ical-events")
 _DAY: Final = timedelta(days=1)
 
@@ -67,14 +68,21 @@ def event_file(path: Path, zone: ZoneInfo, first: date, last: date) -> EventFile
     # One day more on either side, for zones that are a day apart, and another for what is counted from there.
     begin, end = first - 2 * _DAY, last + 3 * _DAY
     try:
-        body = path.read_bytes()
+        with path.open("rb") as file:
+            body = file.read(MAX_BYTES + 1)
+        if len(body) > MAX_BYTES:
+            raise ValueError(f"it holds more than {MAX_BYTES // 2**20} MiB; export fewer years")  # noqa: TRY301
         # This also removes the time zones that an earlier file has defined.
         icalendar.use_zoneinfo()  # type: ignore[no-untyped-call]
         with warnings.catch_warnings():
             # The packages warn about a vendor's name for a time zone, although they understand it.
             warnings.simplefilter("ignore")
-            calendars = icalendar.Calendar.from_ical(_FOLD.sub(b"", body), multiple=True)
-        refuse_guesses(calendars, begin, end)
+            calendars = icalendar.Calendar.from_ical(prepared(body, begin, end).encode(), multiple=True)
+        refuse_too_many(calendars, ("STANDARD", "DAYLIGHT"), begin, end)
+        refuse_guesses(calendars)
+        for calendar in calendars:
+            unify_types(calendar, zone)
+        refuse_too_many(calendars, ("VEVENT",), begin, end)
         # The packages search by the length of the event, but an occurrence may have its own, longer one.
         longest = max((period for calendar in calendars for period in periods(calendar)), default=_DAY)
         found = sorted(
@@ -111,7 +119,7 @@ def _names(events: Iterable[CalendarEvent]) -> tuple[str, ...]:
 def _event(occurrence: Any, zone: ZoneInfo) -> CalendarEvent:
     start, end = occurrence.start, occurrence.end
     if isinstance(start, datetime):
-        start, end = ((at if at.tzinfo else at.replace(tzinfo=zone)).astimezone(UTC) for at in (start, end))
+        start, end = whole_minutes(instant_meant(start, zone, time()), instant_meant(end, zone, time()), zone)
     else:
         # Some programs write the same date for the start and the end of one day.
         start, end = span(start, max(start, end - _DAY), zone)

@@ -401,23 +401,6 @@ GUESSES = {
     ),
     "two starts": ("DTSTART:20260401T110000Z\nDTSTART:20260402T110000Z\n", "more than one DTSTART"),
     "a series by no rule": ("DTSTART:20260401T110000Z\nRRULE:garbage\n", "has no FREQ"),
-    "a series with an empty rule": ("DTSTART:20260401T110000Z\nRRULE:\n", "has no FREQ"),
-    "a series of times that ends with a day": (
-        "DTSTART;TZID=Europe/Berlin:20260401T100000\nRRULE:FREQ=DAILY;UNTIL=20260403\n",
-        "UNTIL 2026-04-03, which must be a time in UTC",
-    ),
-    "a series in a zone that ends by no zone's clock": (
-        "DTSTART;TZID=America/New_York:20260401T220000\nRRULE:FREQ=DAILY;UNTIL=20260403T220000\n",
-        "which must be a time in UTC",
-    ),
-    "a series without a zone that ends in UTC": (
-        "DTSTART:20260401T220000\nRRULE:FREQ=DAILY;UNTIL=20260403T220000Z\n",
-        "which must be a time without a zone",
-    ),
-    "a series of days that ends in the middle of one": (
-        "DTSTART;VALUE=DATE:20260401\nRRULE:FREQ=DAILY;UNTIL=20260403T220000Z\n",
-        "which must be a date",
-    ),
     "a version without a number, and the first": (
         (
             "UID:1\nDTSTART:20260401T100000Z\nEND:VEVENT\n"

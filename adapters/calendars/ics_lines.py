@@ -1,0 +1,134 @@
+"""Prepare the text of an iCalendar file for the parser: decode it, tidy its lines, and drop the events of other years."""
+
+import re
+from datetime import date
+from math import inf
+from typing import Final
+
+from fivespot.core.encodings import office_encoding, office_text
+
+_FOLD: Final = re.compile(rb"(?:\r*\n|\r)[ \t]")
+"""A break inside a long line (RFC 5545, section 3.1). It may split a character, so remove it before decoding."""
+_LINE: Final = re.compile(r'([A-Za-z-]++)((?:"[^"]*+"|[^":])*+):(.*)')
+_ZONE_OR_TYPE: Final = re.compile(r';(?:TZID|VALUE)=(?:"[^"]*"|[^;]*)', re.IGNORECASE)
+_DATES: Final = re.compile(r"[0-9]{8}Z?(,[0-9]{8}Z?)*")
+_DAY: Final = re.compile(r"([0-9]{4})([0-9]{2})([0-9]{2})")
+_LENGTH: Final = re.compile(r"(?<![0-9])([0-9]{1,20})([WDHMS])")
+_UNIT_DAYS: Final = {"W": 7, "D": 1, "H": 1 / 24, "M": 1 / 1440, "S": 1 / 86_400}
+_LONGEST_GAP_DAYS: Final = {"DAILY": 7, "WEEKLY": 7, "MONTHLY": 37, "YEARLY": 372}
+_TIMES: Final = ("DTSTART", "DTEND", "RECURRENCE-ID", "EXDATE", "RDATE")
+_MAX_DEPTH: Final = 10
+
+
+def prepared(body: bytes, begin: date, end: date) -> str:
+    """Return the text of a file without the events that cannot touch the days from `begin` to before `end`.
+
+    Raises:
+        ValueError: the file is cut off, or its components do not nest.
+    """
+    if office_encoding(body[:2]).startswith("utf-16"):
+        body = office_text(body).encode()
+    text = office_text(_FOLD.sub(b"", body))
+    lines = [tidy for line in re.split("[\r\n]+", text) if (tidy := _tidy(line))]
+    events = [(place, _values(lines[place])) for place in _events(lines)]
+    # A version outside these days may replace one inside them, so the versions of an occurrence stay together.
+    wanted = {_identity(place, found) for place, found in events if _may_touch(found, begin, end)}
+    moved = {found.get("UID") for _, found in events if "RANGE" in found}
+    for place, found in events:
+        if _identity(place, found) not in wanted and found.get("UID") not in moved:
+            lines[place] = [""] * (place.stop - place.start)
+    return "".join(f"{line}\r\n" for line in lines if line)
+
+
+def _tidy(line: str) -> str:
+    """Return a line in the form of RFC 5545; nothing for a line that says nothing."""
+    line = line.strip("\ufeff\x1a\0 \t")
+    if (match := _LINE.match(line)) is None:
+        return line
+    name, parameters, value = match[1].upper(), match[2], match[3]
+    if name in ("BEGIN", "END"):
+        value = value.upper()
+    elif name in (*_TIMES, "RRULE", "EXRULE"):
+        value = "".join(value.upper().split()).strip(";,")
+        if not value:
+            return ""
+        if _DATES.fullmatch(value):
+            # With a zone, the parser would make an instant of a day.
+            parameters, value = f"{_ZONE_OR_TYPE.sub('', parameters)};VALUE=DATE", value.replace("Z", "")
+    return f"{name}{parameters}:{value}"
+
+
+def _events(lines: list[str]) -> list[slice]:
+    """Return the lines of each VEVENT."""
+    opened: list[tuple[str, int]] = []
+    found = []
+    for number, line in enumerate(lines):
+        name, _, component = line.partition(":")
+        if name == "BEGIN":
+            if opened and (component == "VCALENDAR" or len(opened) == _MAX_DEPTH):
+                break
+            opened.append((component, number))
+        elif name == "END" and opened:
+            if opened[-1][0] != component:
+                break
+            _, start = opened.pop()
+            if component == "VEVENT":
+                found.append(slice(start, number + 1))
+    if opened:
+        raise ValueError(f"it is truncated: END:{opened[-1][0][:40]} is missing; export or download it again")
+    return found
+
+
+def _values(lines: list[str]) -> dict[str, str]:
+    """Return the values of an event's own properties. Those of a repeated property are joined by blanks."""
+    found: dict[str, list[str]] = {}
+    depth = 0
+    for match in filter(None, map(_LINE.match, lines)):
+        depth += (match[1] == "BEGIN") - (match[1] == "END")
+        if depth == 1:
+            found.setdefault(match[1], []).append(match[3])
+            if "THISANDFUTURE" in match[2].upper():
+                found["RANGE"] = []
+    return {name: " ".join(values) for name, values in found.items()}
+
+
+def _identity(place: slice, event: dict[str, str]) -> tuple[object, str]:
+    return event.get("UID", place.start), event.get("RECURRENCE-ID", "")
+
+
+def _may_touch(event: dict[str, str], begin: date, end: date) -> bool:
+    """Return False if the dates in an event's text prove that it is outside these days, even if it is invalid."""
+    own = _days(f"{event.get('DTSTART')} {event.get('DTEND')}")
+    if not own:
+        return True
+    named = own + _days(f"{event.get('RDATE')} {event.get('RECURRENCE-ID')}")
+    lengths = _LENGTH.findall(f"{event.get('DURATION')} {event.get('RDATE')}")
+    lasts = sum(int(count) * _UNIT_DAYS[unit] for count, unit in lengths)
+    starts = [*named[len(own) :], *(_last_start(rule, min(own)) for rule in event.get("RRULE", "").split())]
+    last = max([min(own), *starts]) + max(own) - min(own) + lasts
+    return min(named) < end.toordinal() and last >= begin.toordinal()
+
+
+def _last_start(rule: str, first: int) -> float:
+    """Return a day after which a rule starts no occurrence."""
+    parts = dict(part.partition("=")[::2] for part in rule.split(";"))
+    if until := _days(parts.get("UNTIL", "")):
+        return until[0]
+    count, interval = parts.get("COUNT", ""), parts.get("INTERVAL", "1")
+    frequency = parts.get("FREQ", "")
+    # Other filters, or a day that not every month has, make gaps of many years possible.
+    sparse = parts.keys() - {"FREQ", "COUNT", "INTERVAL", "WKST", "BYDAY"} or (
+        frequency in ("MONTHLY", "YEARLY")
+        and ("5" in parts.get("BYDAY", "") or date.fromordinal(first).day > 28)  # noqa: PLR2004
+    )
+    if sparse or not re.fullmatch("[0-9]{1,9} [0-9]{1,9}", f"{count} {interval}"):
+        return inf
+    return first + int(count) * int(interval) * _LONGEST_GAP_DAYS.get(frequency, 7)
+
+
+def _days(text: str) -> list[int]:
+    """Return the ordinals of the dates in a text. A date that does not exist counts as one nearby."""
+    return [
+        date(max(int(year), 1), min(max(int(month), 1), 12), 1).toordinal() + min(max(int(day), 1), 31) - 1
+        for year, month, day in _DAY.findall(text)
+    ]

@@ -1,0 +1,73 @@
+"""How much an iCalendar file may hold. The packages would expand a rule without an end of time or memory."""
+
+from collections.abc import Iterator, Sequence
+from datetime import date, datetime, time
+from itertools import islice, takewhile
+from typing import Any, Final
+
+from fivespot.adapters.calendars.guesses import lines_of, name_of
+
+MAX_BYTES: Final = 32 * 2**20
+MAX_OCCURRENCES: Final = 50_000
+"""Of all series in the asked years. An occurrence counts once for each of its days."""
+MAX_SINCE_START: Final = 200_000
+"""Of all series from their starts, where the packages begin to count."""
+
+_CYCLE_YEARS: Final = 400
+"""After these years, dates fall on the same weekdays again."""
+_PROBE_YEAR: Final = 9950
+_WITHIN_A_DAY: Final = {"SECONDLY", "MINUTELY", "HOURLY"}
+_RARE_DAYS: Final = {"BYMONTHDAY", "BYYEARDAY", "BYWEEKNO", "BYSETPOS", "BYEASTER"}
+
+
+def refuse_too_many(calendars: Sequence[Any], components: Sequence[str], begin: date, end: date) -> None:
+    """Count the occurrences of these components before `end`: events, or the clock changes of zones.
+
+    Raises:
+        ValueError: a rule exceeds a limit, or names no day.
+    """
+    since_start = asked = 0
+    for part in (part for calendar in calendars for name in components for part in calendar.walk(name)):
+        for rule in lines_of(part, "RRULE"):
+            named = f"{name_of(part)}: RRULE {rule.to_ical().decode()[:100]}"
+            days = max(1, min(part.duration, end - begin).days) if part.name == "VEVENT" else 1
+            try:
+                for start in _starts(rule, _naive(part["DTSTART"].dt), _naive(end)):
+                    since_start += 1
+                    asked += days * (start.date() >= begin)
+                    _check(asked, since_start)
+            except ValueError as error:
+                raise ValueError(f"{named}: {error}") from error
+
+
+def _check(asked: int, since_start: int) -> None:
+    if asked > MAX_OCCURRENCES:
+        message = f"with it, the file has more than {MAX_OCCURRENCES:,} occurrences; remove the event, or ask for fewer years"
+        raise ValueError(message)
+    if since_start > MAX_SINCE_START:
+        message = f"with it, the series have more than {MAX_SINCE_START:,} occurrences since their starts; remove the event, or start it later"
+        raise ValueError(message)
+
+
+def _starts(rule: Any, first: datetime, end: datetime) -> Iterator[datetime]:
+    """Return the starts of a rule before `end`. Zones are ignored, so the count is approximate."""
+    from dateutil.rrule import rrulestr  # type: ignore[import-untyped]  # noqa: PLC0415 - of an extra
+
+    if rule.get("INTERVAL", [1])[0] < 1:
+        raise ValueError("write an INTERVAL of at least 1")
+    frequency, filters = rule["FREQ"][0], {name for name in rule if name.startswith("BY")}
+    if frequency in _WITHIN_A_DAY and filters & (filters if frequency == "SECONDLY" else _RARE_DAYS):
+        raise ValueError(f"{', '.join(sorted(filters))} is not supported with it; use FREQ=DAILY with BYHOUR")
+    endless = ";".join(p for p in rule.to_ical().decode().split(";") if not p.startswith(("UNTIL", "COUNT")))
+    # dateutil searches until the year 9999 for a day such as 30 February. So try the rule shortly before that year.
+    late = first.replace(year=_PROBE_YEAR - (_PROBE_YEAR - first.year) % _CYCLE_YEARS)
+    if next(iter(rrulestr(endless, dtstart=late)), None) is None:
+        raise ValueError("it names no day that exists; correct it, or remove the event")
+    last = min([end, *map(_naive, rule.get("UNTIL", []))])
+    count = rule.get("COUNT", [-1])[0]
+    starts = takewhile(lambda start: start <= last, rrulestr(endless, dtstart=first))
+    return islice(starts, min(count, MAX_SINCE_START + 1) if count >= 0 else None)
+
+
+def _naive(at: date) -> datetime:
+    return at.replace(tzinfo=None) if isinstance(at, datetime) else datetime.combine(at, time())

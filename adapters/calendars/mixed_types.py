@@ -1,0 +1,55 @@
+"""Give all values of a parsed event the type of its start, by the rules of `core/calendar/dialects.py`."""
+
+from datetime import UTC, date, datetime, time, tzinfo
+from typing import Any
+
+from fivespot.adapters.calendars.guesses import lines_of
+from fivespot.core import zones
+from fivespot.core.calendar.dialects import day_meant, instant_meant
+
+
+def unify_types(calendar: Any, zone: tzinfo) -> None:
+    """Change the events of a calendar in place. Times without a zone get the file's zone, or else `zone`."""
+    own = zones.zone(str(calendar["X-WR-TIMEZONE"])) if "X-WR-TIMEZONE" in calendar else None
+    events = calendar.walk("VEVENT")
+    for event in events:
+        _unify_edges(event, own or zone)
+    series = {event.get("UID"): event["DTSTART"].dt for event in events if "RECURRENCE-ID" not in event}
+    for event in events:
+        start = event["DTSTART"].dt
+        if "RECURRENCE-ID" in event:
+            start = series.get(event.get("UID"), start)
+        if own and isinstance(start, datetime) and start.tzname() == "UTC":
+            start = start.astimezone(own)
+        _unify_series(event, start, own or zone)
+
+
+def _unify_edges(event: Any, home: tzinfo) -> None:
+    edges = [event[name] for name in ("DTSTART", "DTEND") if name in event]
+    # Exchange writes an all-day event from midnight to midnight of its author.
+    all_day = str(event.get("X-MICROSOFT-CDO-ALLDAYEVENT")).upper() == "TRUE"
+    for edge in edges:
+        if all_day and not (isinstance(edges[-1].dt, datetime) and edges[-1].dt.minute % 15):
+            edge.dt = day_meant(edge.dt, home)
+        elif isinstance(edge.dt, datetime):
+            edge.dt = instant_meant(edge.dt, home, time())
+
+
+def _unify_series(event: Any, start: date, home: tzinfo) -> None:
+    def like_start(at: date, clock: time | None = None) -> date:
+        if isinstance(start, datetime):
+            return instant_meant(at, start.tzinfo or home, clock or start.time())
+        return day_meant(at, home)
+
+    for name in ("EXDATE", "RDATE", "RECURRENCE-ID"):
+        for line in lines_of(event, name):
+            for value in getattr(line, "dts", [line]):
+                # A date in EXDATE excludes every occurrence of that day, as it is.
+                if isinstance(value.dt, datetime if name == "EXDATE" else date):
+                    value.dt = like_start(value.dt)
+    for rule in lines_of(event, "RRULE"):
+        for until in rule.pop("UNTIL", []):
+            # Programs write the year 9999 for "no end", and no zone can shift its last day.
+            if until.year < date.max.year:
+                last = like_start(until, time(23, 59, 59))
+                rule["UNTIL"] = [last.astimezone(UTC) if isinstance(last, datetime) else last]

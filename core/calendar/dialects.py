@@ -1,0 +1,42 @@
+"""What calendar programs mean when they mix dates and times, against RFC 5545."""
+
+from datetime import UTC, date, datetime, time, timedelta, tzinfo
+from typing import Final
+
+_MINUTE: Final = timedelta(minutes=1)
+_LAST_MINUTE: Final = time(23, 59)
+_DATE_LINE: Final = (time(10), time(12))
+"""These times of UTC are midnight both east and west of the date line."""
+
+
+def day_meant(at: date, home: tzinfo) -> date:
+    """Return the day of an all-day series that an UNTIL, an EXDATE or a RECURRENCE-ID names.
+
+    Exchange writes the day's first instant in UTC, and Google its last second. The author's zone may be another than `home`,
+    so the nearest midnight counts.
+    """
+    if not isinstance(at, datetime):
+        return at
+    if at.tzname() != "UTC":
+        return at.date()
+    ends_day = at.minute % 15 == 14  # noqa: PLR2004 - zones differ by quarters of an hour
+    midnight = at.replace(second=0) + _MINUTE * ends_day
+    if _DATE_LINE[0] <= midnight.time() <= _DATE_LINE[1]:
+        return at.astimezone(home).date()
+    return (midnight + timedelta(hours=12, days=-ends_day)).date()
+
+
+def instant_meant(at: date, zone: tzinfo, clock: time) -> datetime:
+    """Return the instant that a value of a series with times names. It takes the zone and the time of day that it lacks."""
+    if not isinstance(at, datetime):
+        return datetime.combine(at, clock, zone)
+    return at if at.tzinfo else at.replace(tzinfo=zone)
+
+
+def whole_minutes(start: datetime, end: datetime, home: tzinfo) -> tuple[datetime, datetime]:
+    """Return the whole minutes that an event touches, in UTC. An end at 23:59, in its own zone or at `home`, is midnight."""
+    until_midnight = _LAST_MINUTE in (end.time(), end.astimezone(home).time())
+    start, end = start.astimezone(UTC), end.astimezone(UTC)
+    if start >= end:
+        return start, end
+    return start.replace(second=0), end.replace(second=0) + _MINUTE * bool(end.second or until_midnight)
