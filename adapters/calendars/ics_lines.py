@@ -49,7 +49,7 @@ def _tidy(line: str) -> str:
     if name in ("BEGIN", "END"):
         value = value.upper()
     elif name in (*_TIMES, "RRULE", "EXRULE"):
-        value = "".join(value.upper().split()).strip(";,")
+        value = "".join(value.split()).strip(";,")
         if not value:
             return ""
         if _DATES.fullmatch(value):

@@ -1,40 +1,31 @@
 """`5spot calendar`: print an exchange's or a file's calendar as a manifest, and compare a manifest with its source."""
 
 import re
-from datetime import date
+from datetime import date, timedelta
 from pathlib import Path
 from typing import Any, Final
 
 import click
 from click.core import ParameterSource
 
-from fivespot.adapters.calendars.exchanges import ExchangeCalendar, exchange_calendar
-from fivespot.adapters.calendars.ics import EventFile, event_file
-from fivespot.cli.fleets import load_fleet, require_sound
-from fivespot.cli.options.instants import ZONE
+from fivespot.adapters.calendars.exchanges import ExchangeCalendar
+from fivespot.adapters.calendars.ics import EventFile
+from fivespot.cli.calendars.check import (
+    compare_manifest,
+)
+from fivespot.cli.calendars.sources import DURING, FIRST_YEAR, LAST_YEAR, Days, read_events, read_sessions
+from fivespot.cli.options.instants import SPAN, ZONE
 from fivespot.cli.options.objects import NAMESPACE, OBJECT
-from fivespot.cli.output import echo_yaml
-from fivespot.core.api.kinds import CAPITAL_MARKETS, SCHEDULE_KINDS, TIME_BASED, Kind
+from fivespot.cli.output import echo_yaml, span
+from fivespot.core.api.kinds import CAPITAL_MARKETS, TIME_BASED, Kind
 from fivespot.core.calendar.events import EventCalendar, spec_of_events
-from fivespot.core.calendar.intervals import differences
+from fivespot.core.calendar.margins import Margins
 from fivespot.core.calendar.sessions import SessionCalendar, spec_of_sessions
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.fleet import Provider
-from fivespot.core.names import CALENDAR, CALENDAR_DAYS, CALENDAR_DURING, CALENDAR_SOURCE
-from fivespot.core.schedule import compile_schedule
+from fivespot.core.names import CALENDAR, CALENDAR_DAYS, CALENDAR_DURING, CALENDAR_MARGINS, CALENDAR_SOURCE
 from fivespot.core.text import counted, one_line
-from fivespot.core.zones import zone
 
-_DURING: Final = ("closed", "open")
-"""What a schedule is while an event lasts."""
-_FIRST_YEAR: Final = 1970
-_LAST_YEAR: Final = 2199
 _YEARS: Final = re.compile(r"([0-9]{4})(?:-([0-9]{4}))?")
-_SHOWN: Final = 20
-"""Differences that are printed of one schedule."""
-
-Days = tuple[date, date]
-"""The first and the last day, both included."""
 
 
 def _years(_ctx: click.Context, _param: click.Parameter, value: str | None) -> Days | None:
@@ -47,9 +38,9 @@ def _years(_ctx: click.Context, _param: click.Parameter, value: str | None) -> D
     first, last = int(match[1]), int(match[2] or match[1])
     if last < first:
         raise click.BadParameter(f"{value!r} ends before it begins; write the earlier year first")
-    if not _FIRST_YEAR <= first <= last <= _LAST_YEAR:
+    if not FIRST_YEAR <= first <= last <= LAST_YEAR:
         raise click.BadParameter(
-            f"{value!r} is out of range; write years between {_FIRST_YEAR} and {_LAST_YEAR}"
+            f"{value!r} is out of range; write years between {FIRST_YEAR} and {LAST_YEAR}"
         )
     return date(first, 1, 1), date(last, 12, 31)
 
@@ -66,7 +57,7 @@ def _years(_ctx: click.Context, _param: click.Parameter, value: str | None) -> D
     "--name",
     type=OBJECT,
     metavar="NAME",
-    help="Name of the object.  [default: the exchange's name in lower case; none with --ics]",
+    help="Name of the object.  [default: the exchange's name in lower case, such as xlon or xlon-closed; none with --ics]",
 )
 @click.option(
     "--namespace",
@@ -83,10 +74,16 @@ def _years(_ctx: click.Context, _param: click.Parameter, value: str | None) -> D
 )
 @click.option(
     "--during",
-    type=click.Choice(_DURING),
-    default=_DURING[0],
-    show_default=True,
-    help="With --ics: whether the schedule is open or closed during the events.",
+    type=click.Choice(DURING),
+    help="With EXCHANGE: lend while the exchange is open, or closed. With --ics: whether the schedule is open or closed during the events.  [default: open; closed with --ics]",
+)
+@click.option(
+    "--before",
+    type=SPAN,
+    help="Let each session or event begin this much earlier, such as 90m.  [default: 0m]",
+)
+@click.option(
+    "--after", type=SPAN, help="Let each session or event end this much later, such as 2h.  [default: 0m]"
 )
 @click.option(
     "--timezone",
@@ -109,23 +106,21 @@ def command(
     name: str | None,
     namespace: str | None,
     ics: Path | None,
-    during: str,
+    during: str | None,
+    before: timedelta | None,
+    after: timedelta | None,
     timezone: str,
     check: str | None,
 ) -> None:
     """Print an exchange's calendar as a CapitalMarketsSchedule, ready for review and Git.
 
-    EXCHANGE is a name in the exchange_calendars package, such as XNYS, XLON or CMES. To install this package, run
-    `pip install '.[exchanges]'` in the folder of 5-Spot's sources. The schedule contains windows, holidays and short days, and names its source and version.
-    It opens and closes exactly when the exchange does. If a schedule cannot express the calendar, the command fails.
+    EXCHANGE is a name such as XNYS, XLON or CMES. The schedule opens and closes exactly when the exchange does. With
+    `--during closed --before 90m --after 2h`, it lends from 2 hours after each close until 90 minutes before the next open.
 
-    With --ics, the command prints the events of an iCalendar file, such as a change freeze or a lab's bookings. It expands
-    recurring events. The output is a list of `overrides`: add it to the spec of your own schedule. A window belongs to the day on
-    which it begins. So if an event closes a day, it also closes the whole night that begins on that day, such as 22:00 to 06:00. To
-    install the packages for --ics, run `pip install '.[ical]'` there.
+    With --ics, the command prints the events of an iCalendar file as `overrides` for a schedule of your own. With --name, too, it
+    prints a complete TimeBasedSpotSchedule.
 
-    With --ics and --name, the command prints a complete TimeBasedSpotSchedule. It contains only the events, and is exact to the
-    minute. Combine it with other schedules in a CompositeSpotSchedule.
+    Exchanges need `pip install '.[exchanges]'`, and files `pip install '.[ical]'`, in the folder of 5-Spot's sources.
 
     With --check, the command compares each schedule in MANIFEST that was made from an exchange with the present calendar of that
     exchange. With --check and --ics, it compares each schedule that was made from a file of that name.
@@ -133,11 +128,15 @@ def command(
     Exit status: 0 if the command succeeds and finds no difference, else 1.
     """
     given = {name for name in ctx.params if ctx.get_parameter_source(name) is not ParameterSource.DEFAULT}
+    try:
+        margins = Margins(before or timedelta(), after or timedelta())
+    except InvalidSpec as error:
+        raise click.BadParameter(error.remedy, param_hint=f"'--{error.field}'") from error
     if check is not None:
         if given - {"check", "ics"}:
             message = "--check reads the source from the manifest; remove all other arguments except --ics"
             raise click.UsageError(message)
-        _compare_manifest(check, ics)
+        compare_manifest(check, ics)
     elif ics is not None:
         if exchange:
             raise click.UsageError("--ics and EXCHANGE exclude each other; remove one of them")
@@ -145,33 +144,50 @@ def command(
             raise click.UsageError("with --ics, --namespace needs --name; add --name, or remove --namespace")
         if years is None:
             raise click.UsageError("--years is missing: 5spot calendar --ics FILE --years 2026")
-        _print_events(ics, years, name, namespace, timezone=timezone, during=during)
+        _print_events(
+            ics, years, name, namespace, timezone=timezone, during=during or "closed", margins=margins
+        )
     else:
-        if given & {"during", "timezone"}:
-            raise click.UsageError("--during and --timezone need --ics; add --ics, or remove them")
+        if "timezone" in given:
+            raise click.UsageError("--timezone needs --ics, because an exchange has its own; remove it")
         if exchange is None or years is None:
             missing = "EXCHANGE" if exchange is None else "--years"
             raise click.UsageError(f"{missing} is missing: 5spot calendar XNYS --years 2026-2027")
-        _print_exchange(exchange_calendar(exchange, *years), name, namespace)
+        _print_exchange(exchange, years, name, namespace, during=during or "open", margins=margins)
 
 
-def _print_exchange(found: ExchangeCalendar, name: str | None, namespace: str | None) -> None:
-    calendar = found.calendar
+def _print_exchange(
+    exchange: str, years: Days, name: str | None, namespace: str | None, *, during: str, margins: Margins
+) -> None:
+    found, calendar = read_sessions(exchange, years, during, margins)
     spec = spec_of_sessions(calendar)
-    sessions = sum(calendar.first <= day <= calendar.last for day in calendar.sessions)
+    sessions = sum(calendar.first <= day <= calendar.last for day in found.calendar.sessions)
     click.echo(
         f"# {found.name}, {calendar.first} to {calendar.last}: {counted(sessions, 'session')}, by {found.source}.\n"
         "# After the last day the week goes on without holidays: renew it before, and look at what changed."
     )
-    name = name or re.sub("[^a-z0-9]+", "-", found.name.lower()).strip("-")
-    _print_schedule(CAPITAL_MARKETS, name, namespace, _made_from(found, calendar), spec)
+    usual_name = re.sub("[^a-z0-9]+", "-", found.name.lower()).strip("-")
+    annotations = _made_from(found, calendar, margins)
+    if during == "closed":
+        click.echo(
+            f"# It is active from {span(margins.after)} after each close until {span(margins.before)} before the next open."
+        )
+        usual_name, annotations[CALENDAR_DURING] = f"{usual_name}-closed", during
+    _print_schedule(CAPITAL_MARKETS, name or usual_name, namespace, annotations, spec)
 
 
 def _print_events(
-    path: Path, years: Days, name: str | None, namespace: str | None, *, timezone: str, during: str
+    path: Path,
+    years: Days,
+    name: str | None,
+    namespace: str | None,
+    *,
+    timezone: str,
+    during: str,
+    margins: Margins,
 ) -> None:
     """Print a schedule, or without a name only its overrides."""
-    found, calendar = _events(path, timezone, years, during)
+    found, calendar = read_events(path, timezone, years, during, margins)
     if not found.events:
         raise click.ClickException(
             f"{path} has no event between {calendar.first} and {calendar.last}; check --years"
@@ -191,25 +207,19 @@ def _print_events(
     otherwise = "closed" if calendar.active else "open"
     click.echo(f"# After the last day it is {otherwise} for good: renew it before, and look at what changed.")
     _print_schedule(
-        TIME_BASED, name, namespace, {**_made_from(found, calendar), CALENDAR_DURING: during}, spec
+        TIME_BASED, name, namespace, {**_made_from(found, calendar, margins), CALENDAR_DURING: during}, spec
     )
 
 
-def _events(path: Path, timezone: str, days: Days, during: str) -> tuple[EventFile, EventCalendar]:
-    where, (first, last) = zone(timezone), days
-    found = event_file(path, where, first, last)
-    active = during == _DURING[1]
-    return found, EventCalendar(events=found.events, zone=where, first=first, last=last, active=active)
-
-
 def _made_from(
-    found: ExchangeCalendar | EventFile, calendar: SessionCalendar | EventCalendar
+    found: ExchangeCalendar | EventFile, calendar: SessionCalendar | EventCalendar, margins: Margins
 ) -> dict[str, str]:
     """Return the annotations that `--check` reads."""
     return {
         CALENDAR: found.name,
         CALENDAR_SOURCE: found.source,
         CALENDAR_DAYS: f"{calendar.first}/{calendar.last}",
+        **({CALENDAR_MARGINS: str(margins)} if margins else {}),
     }
 
 
@@ -219,92 +229,3 @@ def _print_schedule(
     place = {"namespace": namespace} if namespace is not None else {}
     metadata = {"name": name, **place, "annotations": annotations}
     echo_yaml({"apiVersion": kind.api_version, "kind": kind.name, "metadata": metadata, "spec": spec})
-
-
-def _compare_manifest(path: str, ics: Path | None) -> None:
-    """Compare the schedules of a manifest with their sources: those of the file `ics`, or without it those of exchanges.
-
-    Raises:
-        click.exceptions.Exit: a schedule differs. The status is 1.
-        click.ClickException: there is no schedule to compare.
-    """
-    fleet = load_fleet([path])
-    require_sound(fleet, [path], "compared")
-    made = [
-        provider
-        for provider in fleet.providers
-        if provider.kind in SCHEDULE_KINDS and CALENDAR in _annotations(provider)
-    ]
-    if not made:
-        message = f"no schedule in {path} has the annotation {CALENDAR}; --check needs schedules that this command printed"
-        raise click.ClickException(message)
-    file = ics.name if ics is not None else None
-    chosen = [provider for provider in made if _file(provider) == file]
-    others = ", ".join(
-        sorted({_annotations(provider)[CALENDAR] for provider in made if _file(provider) != file})
-    )
-    if not chosen and ics is None:
-        raise click.UsageError(f"the schedules in {path} were made from {others}; name that file with --ics")
-    if not chosen:
-        raise click.ClickException(
-            f"no schedule in {path} was made from {file}; they were made from {others}"
-        )
-    if others:
-        remedy = "name that file with --ics" if ics is None else "compare them in a separate run"
-        click.echo(f"Not compared: schedules that were made from {others}; {remedy}.", err=True)
-    if any([_differs(provider, ics) for provider in chosen]):  # noqa: C419 - print all of them
-        raise click.exceptions.Exit(1)
-
-
-def _annotations(provider: Provider) -> dict[str, str]:
-    found: dict[str, str] = (provider.body.get("metadata") or {}).get("annotations") or {}
-    return found
-
-
-def _file(provider: Provider) -> str | None:
-    """Return the name of the iCalendar file that a schedule was made from; None for one of an exchange."""
-    annotations = _annotations(provider)
-    return annotations[CALENDAR] if CALENDAR_DURING in annotations else None
-
-
-def _differs(provider: Provider, ics: Path | None) -> bool:
-    """Compare one schedule with its source, print the result, and return whether they differ."""
-    spec, annotations = provider.body["spec"], _annotations(provider)
-    days = _days(provider, annotations.get(CALENDAR_DAYS, ""))
-    calendar: SessionCalendar | EventCalendar
-    if ics is None:
-        exchange = exchange_calendar(annotations[CALENDAR], *days)
-        source, calendar = f"{exchange.name} by {exchange.source}", exchange.calendar
-    else:
-        during = annotations[CALENDAR_DURING]
-        if during not in _DURING:
-            raise InvalidSpec(_field(provider, CALENDAR_DURING), during, f"write one of {', '.join(_DURING)}")
-        file, calendar = _events(ics, compile_schedule(provider.kind, spec).timezone, days, during)
-        source = f"{file.name} ({file.source})"
-    found = differences(provider.kind, spec, calendar.open(), calendar.known())
-    if not found:
-        click.echo(f"{provider.label}: as {source}, {days[0]} to {days[1]}")
-        return False
-    click.echo(f"{provider.label}: {counted(len(found), 'difference')} to {source}:")
-    for difference in found[:_SHOWN]:
-        click.echo(f"  {difference}, and should not be")
-    if len(found) > _SHOWN:
-        click.echo(f"  and {len(found) - _SHOWN} more")
-    return True
-
-
-def _days(provider: Provider, text: str) -> Days:
-    """Read the days that a schedule was made for."""
-    first, _, last = text.partition("/")
-    try:
-        days = date.fromisoformat(first), date.fromisoformat(last)
-        if days[0] <= days[1] and days[0].year >= _FIRST_YEAR and days[1].year <= _LAST_YEAR:
-            return days
-    except ValueError:
-        pass
-    remedy = f"write the first and the last day, such as 2026-01-01/2027-12-31, between {_FIRST_YEAR} and {_LAST_YEAR}"
-    raise InvalidSpec(_field(provider, CALENDAR_DAYS), text, remedy)
-
-
-def _field(provider: Provider, annotation: str) -> str:
-    return f"{provider.label}: metadata.annotations[{annotation}]"

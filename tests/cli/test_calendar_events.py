@@ -195,8 +195,8 @@ def test_file_without_events_in_the_years_is_an_error(freeze: Path) -> None:
         ),
         (("XNYS", "--years", "2026", "-n", "Floor_2"), "'Floor_2' is not a valid name of a namespace"),
         (("--check", "FILE", "--during", "open"), "remove all other arguments except --ics"),
-        (("XNYS", "--years", "2026", "--during", "open"), "need --ics"),
-        (("XNYS", "--years", "2026", "--timezone", "UTC"), "need --ics"),
+        (("XNYS", "--years", "2026", "--before", "25h"), "at most 24h"),
+        (("XNYS", "--years", "2026", "--timezone", "UTC"), "needs --ics"),
     ],
 )
 def test_invalid_arguments_are_refused(freeze: Path, arguments: tuple[str, ...], words: str) -> None:
