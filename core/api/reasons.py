@@ -8,6 +8,7 @@ from typing import Final
 
 # Types of conditions
 READY: Final = "Ready"
+AS_WANTED: Final = "AsWanted"
 SCHEDULED: Final = "Scheduled"
 SPOT_SCHEDULE_RESOLVED: Final = "SpotScheduleResolved"
 MACHINE_READY: Final = "MachineReady"
@@ -25,6 +26,7 @@ RETURNED_ON_TIME: Final = "ReturnedOnTime"
 
 CONDITION_TYPES: Final[Mapping[str, str]] = {
     READY: "whether the machine is Active with a Ready Node; if not, the reason says why",
+    AS_WANTED: "True if the machine is in or out as wanted, Unknown on the way there, False during a fault",
     SCHEDULED: "whether the machine should exist now, and who decides it",
     SPOT_SCHEDULE_RESOLVED: "whether the provider's answer can be read",
     MACHINE_READY: "how far the CAPI Machine and its Node are",

@@ -18,6 +18,7 @@ from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import CHILD_OUT_OF_REACH, Absent, Present, Unknown
 from fivespot.core.decision.plan import ConditionState, Plan
 from fivespot.core.decision.spec_check import spec_condition
+from fivespot.core.decision.status.health import health_condition
 from fivespot.core.decision.status.host_reset import reset_condition
 from fivespot.core.decision.status.progress import progress_condition
 from fivespot.core.decision.up.node_agent import agent_condition
@@ -36,7 +37,13 @@ NewCondition: TypeAlias = tuple[str, str, str, str]
 
 
 def conditions_of(
-    context: ReconcileContext, plan: Plan, *, ready: bool, message: str, late: ConditionState | None
+    context: ReconcileContext,
+    plan: Plan,
+    *,
+    phase: str | None,
+    ready: bool,
+    message: str,
+    late: ConditionState | None,
 ) -> tuple[tuple[Condition, ...], tuple[Event, ...]]:
     """Return the new conditions and their Events. Conditions that others set stay, if there is room."""
     stored = context.status.conditions
@@ -84,6 +91,7 @@ def conditions_of(
         news = found.pop(reasons.AGENT_PROJECTED, None) is not None or news
     for name in (*_outdated(context, plan, ignored), *[name for name in warning if warning[name] is None]):
         news = found.pop(name, None) is not None or news
+    news = _set_health(context, phase, found) or news
     if not news:
         return stored, ()
     # The server refuses a status with too many conditions, and without a stored status no removal begins.
@@ -91,6 +99,19 @@ def conditions_of(
     for name in others[: max(0, len(found) - MOST_CONDITIONS)]:
         del found[name]
     return tuple(found.values()), (*_condition_events(context, ignored), *_warnings(stored, warning))
+
+
+def _set_health(context: ReconcileContext, phase: str | None, found: dict[str, Condition]) -> bool:
+    """Bring AsWanted in `found` up to date with the other conditions. Return whether it has changed."""
+    state, before = health_condition(phase, found), found.get(reasons.AS_WANTED)
+    if (
+        before is not None
+        and (before.status, before.reason, before.message) == state
+        and before.observed_generation == context.machine.metadata.generation
+    ):
+        return False
+    found[reasons.AS_WANTED] = _condition(context, before, (reasons.AS_WANTED, *state))
+    return True
 
 
 def _warnings(stored: Sequence[Condition], states: Mapping[str, ConditionState | None]) -> Iterator[Event]:

@@ -76,7 +76,7 @@ def report(context: ReconcileContext, plan: Plan) -> Report:
         message = f"{missed[2]}; {message}"
     due_back = return_of(context)
     conditions, told = conditions_of(
-        context, plan, ready=ready, message=message or "", late=due_back.condition
+        context, plan, phase=phase, ready=ready, message=message or "", late=due_back.condition
     )
     created = capi.metadata.created_at if capi is not None else None
     last_join, failed_joins = _join_history(context, created, ready=ready)

@@ -367,7 +367,7 @@ def test_finished_removal_clears_the_status(spec: dict[str, Any], phase: str) ->
     assert (status.machine_ref, status.bootstrap_ref, status.infrastructure_ref) == (None, None, None)
     assert (status.node_ref, status.provider_id, status.applied_node_taints) == (None, None, ())
     assert {entry.type for entry in status.conditions} == {
-        "Ready", "Scheduled", "SpotScheduleResolved", "MachineReady", "ReferencesValid",
+        "Ready", "Scheduled", "SpotScheduleResolved", "MachineReady", "ReferencesValid", "AsWanted",
     }  # fmt: skip
 
 
