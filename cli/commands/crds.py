@@ -1,5 +1,6 @@
 """`5spot crds`: the CustomResourceDefinitions that the models make."""
 
+import json
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -8,6 +9,7 @@ import yaml
 
 from fivespot.cli.files import write
 from fivespot.cli.options.groups import group_options
+from fivespot.core.api.json_schema import json_schema
 from fivespot.core.api.kinds import Kind, crd, kinds
 
 if TYPE_CHECKING:
@@ -19,21 +21,39 @@ HEADER = "# Made from the models by `5spot crds`; change them (core/api/) and ru
 @click.command("crds")
 @click.option(
     "--output",
+    "-o",
+    type=click.Path(),
+    metavar="yaml|json|DIR",
+    help="Print in this format, or write one YAML file for each kind into this folder.  [default: yaml]",
+)
+@click.option(
+    "--schemas",
     type=click.Path(file_okay=False, path_type=Path),
     metavar="DIR",
-    help="Write one file for each kind into this folder.",
+    help="Write a JSON Schema of each kind into this folder, for editors. Without --output, print nothing.  [default: none]",
 )
 @group_options
-def command(output: Path | None, allowed: "AllowedGroups") -> None:
-    """Print the CustomResourceDefinitions of 5-Spot, as YAML.
+def command(output: str | None, schemas: Path | None, allowed: "AllowedGroups") -> None:
+    """Print the CustomResourceDefinitions of 5-Spot.
 
-    Without --output, the command prints them as one stream, for `kubectl apply --server-side -f -`.
+    Without options, the command prints them as one YAML stream, for `kubectl apply --server-side -f -`.
     """
-    if output is None:
-        click.echo("---\n".join(text_of(kind) for kind in kinds(allowed)), nl=False)
-        return
-    for kind in kinds(allowed):
-        write(output / file_name(kind), text_of(kind))
+    every = kinds(allowed)
+    if schemas is not None:
+        for kind in every:
+            write(
+                schemas / f"{kind.name.lower()}_{kind.version}.json",
+                json.dumps(json_schema(kind), indent=2) + "\n",
+            )
+    if output == "json":
+        click.echo(
+            json.dumps({"apiVersion": "v1", "kind": "List", "items": [crd(kind) for kind in every]}, indent=2)
+        )
+    elif output == "yaml" or (output is None and schemas is None):
+        click.echo("---\n".join(text_of(kind) for kind in every), nl=False)
+    elif output is not None:
+        for kind in every:
+            write(Path(output) / file_name(kind), text_of(kind))
 
 
 def file_name(kind: Kind) -> str:

@@ -1,0 +1,40 @@
+"""The JSON Schema of a kind, with which editors complete and check manifests. It lacks the rules in CEL."""
+
+from collections.abc import Mapping
+from typing import Any
+
+from fivespot.core.api.kinds import Kind
+from fivespot.core.api.openapi import openapi
+from fivespot.core.api.schema import Schema, Type
+
+
+def json_schema(kind: Kind) -> dict[str, Any]:
+    """Return the schema in draft 7. It refuses unknown fields, as kubectl does."""
+    body = _strict(kind.schema, openapi(kind.schema))
+    return {
+        "$schema": "http://json-schema.org/draft-07/schema#",
+        "title": kind.name,
+        **body,
+        "properties": {
+            "apiVersion": {"type": "string", "enum": [kind.api_version]},
+            "kind": {"type": "string", "enum": [kind.name]},
+            "metadata": {"type": "object"},
+            **body["properties"],
+        },
+        "required": ["apiVersion", "kind", "metadata", *body.get("required", ())],
+    }
+
+
+def _strict(schema: Schema, of_crd: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the CRD's schema without the extensions of Kubernetes, and without the fields that it lists only to refuse them."""
+    found = {key: value for key, value in of_crd.items() if not key.startswith("x-kubernetes-")}
+    if schema.type is Type.OBJECT:
+        listed = found["properties"]
+        found["properties"] = {
+            name: _strict(child, listed[name]) for name, child in schema.properties.items()
+        }
+        found["additionalProperties"] = False
+    elif schema.item is not None:
+        key = "items" if schema.type is Type.ARRAY else "additionalProperties"
+        found[key] = _strict(schema.item, found[key])
+    return found
