@@ -55,7 +55,13 @@ async def serving(
         code, text = answer(await ready(), verbose="verbose" in request.query)
         return web.Response(status=code, text=text)
 
-    health: dict[str, Handler] = {"/healthz": healthz, "/readyz": readyz}
+    # The manual of finos/5-spot has probes without the z.
+    health: dict[str, Handler] = {
+        "/healthz": healthz,
+        "/health": healthz,
+        "/readyz": readyz,
+        "/ready": readyz,
+    }
     async with AsyncExitStack() as stack:
         if metrics_port is not None and metrics_port == health_port != 0:
             port = await _listen(stack, address, metrics_port, {"/metrics": metrics, **health})

@@ -1,6 +1,7 @@
 """`5spot controller`: the machine controller."""
 
 import logging
+import os
 from collections.abc import Callable
 from datetime import timedelta
 from typing import TYPE_CHECKING, Any, TypeVar
@@ -47,7 +48,7 @@ def command() -> None:
 @click.option(
     "--force-finalizer-on-timeout",
     is_flag=True,
-    envvar="FIVESPOT_FORCE_FINALIZER_ON_TIMEOUT",
+    envvar=["FIVESPOT_FORCE_FINALIZER_ON_TIMEOUT", "FORCE_FINALIZER_ON_TIMEOUT"],
     show_envvar=True,
     help="Remove the finalizer of a deleted ScheduledMachine 10 minutes after the deadline of its removal, even if objects "
     "of its host remain.  [default: no]",
@@ -128,6 +129,11 @@ def run(
     from fivespot.core.doctor.checks import Level, kind_missing  # noqa: PLC0415
 
     async def drive(running: Process) -> None:
+        if version := os.environ.get("CAPI_MACHINE_API_VERSION"):
+            _LOG.warning(
+                "CAPI_MACHINE_API_VERSION=%s is ignored: the controller asks the API server; unset it",
+                version,
+            )
         kind = await examine_kind(running.gateway, scheduled_machine(allowed), needed=True)
         # Without the CRD, the controller ends with a message of its own.
         if kind.level is not Level.OK and kind != kind_missing(scheduled_machine(allowed), needed=True):

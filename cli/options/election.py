@@ -48,14 +48,14 @@ def election_options(default_name: str) -> Callable[[F], F]:
         default_name: the default that the help shows for the name of the Lease.
     """
 
-    def seconds(flag: str, default: float, text: str) -> Callable[[F], F]:
+    def seconds(flag: str, default: float, of_finos: str, text: str) -> Callable[[F], F]:
         return click.option(
             f"--{flag}",
             type=float,
             metavar="SECONDS",
             default=default,
             show_default=True,
-            envvar=f"FIVESPOT_{flag.upper().replace('-', '_')}",
+            envvar=[f"FIVESPOT_{flag.upper().replace('-', '_')}", of_finos],
             show_envvar=True,
             help=text,
         )
@@ -80,10 +80,21 @@ def election_options(default_name: str) -> Callable[[F], F]:
         seconds(
             "lease-duration",
             15,
+            "LEASE_DURATION_SECONDS",
             "A standby takes over if the leader has not renewed the Lease for this time.",
         ),
-        seconds("renew-deadline", 10, "The leader stops if it cannot renew the Lease for this time."),
-        seconds("retry-period", 2, "Time between two attempts to renew or acquire the Lease."),
+        seconds(
+            "renew-deadline",
+            10,
+            "LEASE_RENEW_DEADLINE_SECONDS",
+            "The leader stops if it cannot renew the Lease for this time.",
+        ),
+        seconds(
+            "retry-period",
+            2,
+            "LEASE_RETRY_PERIOD_SECONDS",
+            "Time between two attempts to renew or acquire the Lease.",
+        ),
     )
 
     def decorate(command: F) -> F:

@@ -2,11 +2,12 @@
 
 import functools
 import os
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 import attrs
 import click
+from click.core import ParameterSource
 
 from fivespot.cli.options.cluster import ClusterAccess, cluster_options
 
@@ -15,6 +16,14 @@ if TYPE_CHECKING:
 
 F = TypeVar("F", bound=Callable[..., Any])
 _METRICS_PORT, _HEALTH_PORT = 8080, 8081
+_RUST_LEVELS = {
+    "trace": "debug",
+    "debug": "debug",
+    "info": "info",
+    "warn": "warning",
+    "error": "error",
+    "off": "error",
+}
 
 
 @attrs.frozen(kw_only=True)
@@ -57,6 +66,7 @@ def process_options(command: F) -> F:
             show_default=True,
             envvar="FIVESPOT_LOG_LEVEL",
             show_envvar=True,
+            callback=_or_rust_variable("RUST_LOG", _RUST_LEVELS),
             help="Lowest level of the messages to log on standard error.",
         ),
         click.option(
@@ -66,6 +76,7 @@ def process_options(command: F) -> F:
             show_default=True,
             envvar="FIVESPOT_LOG_FORMAT",
             show_envvar=True,
+            callback=_or_rust_variable("RUST_LOG_FORMAT", {"json": "json", "text": "text"}),
             help="Format of the log; auto is text on a terminal, else JSON.",
         ),
         port("--metrics-port", _METRICS_PORT, "METRICS_PORT", "/metrics"),
@@ -90,6 +101,24 @@ def process_options(command: F) -> F:
     for option in reversed(options):
         found = option(found)
     return cluster_options(cast("F", found))
+
+
+def _or_rust_variable(
+    variable: str, values: Mapping[str, str]
+) -> Callable[[click.Context, click.Parameter, str], str]:
+    """Return a callback that replaces an option's default by a variable of finos/5-spot, such as `info,kube=warn`.
+
+    Unknown values are no error, because the variable may be meant for another program.
+    """
+
+    def choose(context: click.Context, option: click.Parameter, given: str) -> str:
+        if context.get_parameter_source(option.name or "") is not ParameterSource.DEFAULT:
+            return given
+        entries = (entry.strip().rpartition("=") for entry in os.environ.get(variable, "").lower().split(","))
+        by_module = {module: values[value] for module, _, value in entries if value in values}
+        return by_module.get("five_spot") or by_module.get("", given)
+
+    return choose
 
 
 def _port(given: int | None, in_a_pod: int) -> int | None:
