@@ -228,6 +228,8 @@ class Metrics:
             self._drains.labels(tally.drain).inc()
         if tally.reclaim:
             self._reclaims.labels(namespace, name).inc()
+            # A counter that begins at 1 has no rate.
+            self._rapid.labels(namespace, name)
         if tally.rapid_reclaim:
             self._rapid.labels(namespace, name).inc()
         if tally.cleanup_timed_out:

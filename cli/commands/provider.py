@@ -121,6 +121,6 @@ def run(
             )
             all_of_them = len(chosen) == len(PROVIDER_KINDS)
             lease = _LEASE if all_of_them else "-".join([_LEASE, *(of.name for of in chosen)])
-            await lead(running, controllers, election=election, default_name=lease)
+            await lead(running, controllers, election=election, default_name=lease, component="provider")
 
     serve(drive, process)

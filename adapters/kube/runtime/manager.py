@@ -96,6 +96,7 @@ async def lead(
     election: Election,
     default_name: str,
     patience: float = FINISH_SECONDS,
+    component: str = "controller",
 ) -> None:
     """Run controllers while this process leads, or at once if there is no election, until `process.stop` is set.
 
@@ -109,7 +110,7 @@ async def lead(
     """
     who = identity()
     elector = _elector(process, election, default_name, who) if election.enabled else None
-    _describe(process.metrics, who, elector)
+    _describe(process.metrics, who, component, elector)
     process.controllers += controllers
     won, elected = _election_steps(process, election, default_name, elector)
     work = asyncio.ensure_future(_run_all(controllers, won))
@@ -136,15 +137,23 @@ async def lead(
             await elector.release()
 
 
-def _describe(metrics: Metrics, who: str, elector: Elector | None) -> None:
+def _describe(metrics: Metrics, who: str, component: str, elector: Elector | None) -> None:
     """Add the metrics that every controller process has: version, tzdata and leadership."""
 
-    def leads() -> list[Sample]:
-        return [Sample((), elector is None or elector.leads())]
+    def leads(*labels: str) -> list[Sample]:
+        return [Sample(labels, elector is None or elector.leads())]
 
     metrics.info("controller", "This process.", {"version": VERSION, "instance_id": who})
     metrics.info("tzdata", "The time zone data in use.", {"version": tzdata_version()})
-    metrics.watch_state(State("is_leader", "1 if this process leads.", (), leads))
+    metrics.watch_state(
+        State("is_leader", "1 if this process leads.", (), leads),
+        State(
+            "component_leader",
+            "1 if this process leads its component.",
+            ("component",),
+            lambda: leads(component),
+        ),
+    )
 
 
 def _elector(process: Process, election: Election, default_name: str, who: str) -> Elector:

@@ -24,6 +24,7 @@ from fivespot.adapters.kube.control.streams import (
     machines_stream,
 )
 from fivespot.adapters.kube.runtime.controller import RESYNC, Progress, Result, WorkerLoop
+from fivespot.adapters.telemetry.fleet import FleetGauges
 from fivespot.adapters.telemetry.health import Check
 from fivespot.adapters.telemetry.metrics import ERROR, OK, OUTDATED, Metrics, Sample, State
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
@@ -113,7 +114,9 @@ class MachineController:
             allow_local_child=allow_local_child,
         )
         self._watches, self._children = self._triggers.watches, self._triggers.children
+        self._gauges = FleetGauges(self._views.values())
         self._metrics.watch_state(
+            *self._gauges.states(),
             State("machines_by_phase", "Number of machines, by phase.", ("phase",), self._by_phase),
             State("machines_active", "Number of machines that are ready.", (), self._active),
             State(
@@ -148,6 +151,7 @@ class MachineController:
         self._watches.want("controller", [self._machines])
         try:
             await won()
+            self._gauges.leading = True
             self._watches.forget_deletions()
             # Now leader: requeue all cached machines, at a lower priority than machines that change now.
             for key in self._views:
