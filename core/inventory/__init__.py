@@ -1,0 +1,1 @@
+"""From a spreadsheet of hosts to the manifests of a fleet."""
