@@ -38,7 +38,7 @@ def echo_yaml(value: Any) -> None:
     """Print a value as YAML that kubectl reads as the same value."""
     import yaml  # noqa: PLC0415 - only where YAML is asked for
 
-    from fivespot.adapters.files.yaml import Loader  # noqa: PLC0415
+    from fivespot.adapters.files.scalars import Loader  # noqa: PLC0415
 
     class Dumper(yaml.SafeDumper):
         """Quotes times and dates, because some YAML readers take `09:30` and `2026-12-25` for other types than text."""

@@ -1,47 +1,47 @@
 """YAML and JSON as kubectl reads them: the values of a text, and the lines of their fields.
 
-PyYAML and `json` parse; this module decides what plain words mean. ADR/0027 lists the differences from kubectl.
+PyYAML and `json` parse; `scalars.py` decides what plain words mean. ADR/0027 lists the differences from kubectl.
 """
 
-import gc
 import json
-import math
 import re
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
-from functools import lru_cache, reduce
-from typing import Any, ClassVar, Final
+from contextlib import suppress
+from functools import reduce
+from itertools import chain, pairwise
+from typing import Any, Final
 
 import attrs
 import yaml
-from yaml.nodes import MappingNode, Node, ScalarNode, SequenceNode
+from yaml.events import (
+    AliasEvent,
+    MappingEndEvent,
+    MappingStartEvent,
+    ScalarEvent,
+    SequenceEndEvent,
+    StreamEndEvent,
+)
 
+from fivespot.adapters.files.lines import Layout, row_of
+from fivespot.adapters.files.scalars import MERGE, Loader, read_float, scalar
 from fivespot.core.api.schema import json_path
 from fivespot.core.errors import InvalidSpec
 
 MAX_DEPTH: Final = 200
 """Levels of nesting. Kubernetes objects stay below 50, and code that uses the values may recurse."""
-MAX_REPEATED: Final = 100_000
-"""How many entries aliases may add to a document."""
+MAX_REPEATED: Final = 500_000
+"""Values that aliases may add to a file. kubectl allows about 400,000 in a document."""
+MAX_REPEATED_TEXT: Final = 16_000_000
+"""Characters that aliases may add to a file."""
 
-_TAG: Final = "tag:yaml.org,2002:"
-_WORDS: Final = {
-    **dict.fromkeys(("y", "Y", "yes", "Yes", "YES", "true", "True", "TRUE", "on", "On", "ON"), True),
-    **dict.fromkeys(("n", "N", "no", "No", "NO", "false", "False", "FALSE", "off", "Off", "OFF"), False),
-    **dict.fromkeys(("", "~", "null", "Null", "NULL"), None),
-}
-# At most 64 bits. kubectl reads longer hexadecimal numbers as text and longer decimal ones as floats.
-_INTEGER: Final = "[-+]?(0[xX][0-9a-fA-F_]{1,16}|0[bB][01_]{1,64}|0[oO]?[0-7_]{1,21}|0|[1-9][0-9_]{0,18})"
-# `.inf` and `.nan` count as floats in order to be refused: JSON has neither.
-_FLOAT: Final = (
-    r"[-+]?(\.[0-9]+|[0-9][0-9_]*(\.[0-9_]*)?)([eE][-+]?[0-9]+)?|[-+]?\.(inf|Inf|INF)|\.(nan|NaN|NAN)"
-)
+_TOO_DEEP: Final = f"nest at most {MAX_DEPTH} levels"
+_JSON: Final = re.compile(r"\s*\{")
 # What YAML forbids, byte order marks inside the text, and line ends that editors do not count.
 _INVISIBLE: Final = re.compile(
     "[^\t\n -~\xa0-\u2027\u202a-\ud7ff\ue000-\ufefe\uff00-\ufffd\U00010000-\U0010ffff]"
 )
-_BETWEEN_DOCUMENTS: Final = re.compile(r"^(?=---)|(?<=\}\n)(?=\{\s*\")", re.MULTILINE)
-"""Before a line `---`, and between JSON texts that follow one another, as several `kubectl get -o json` print them."""
+_BETWEEN_DOCUMENTS: Final = re.compile(r"\n(?:(?=---)|(?<=\}\n)(?=\{\s*\"))")
+"""Ends before a line `---`, and between JSON texts that follow one another, as several `kubectl get -o json` print them."""
 
 
 class Unreadable(InvalidSpec):
@@ -56,72 +56,84 @@ class Unreadable(InvalidSpec):
         self.line = line
 
 
-@contextmanager
-def _without_garbage_collection() -> Iterator[None]:
-    """Pause the collector: it would search millions of nodes, all in use, and take longer than PyYAML."""
-    enabled = gc.isenabled()
-    gc.disable()
-    try:
-        yield
-    finally:
-        if enabled:
-            gc.enable()
-
-
-@attrs.frozen
+@attrs.define
 class Source:
-    """The text of one document. Lines of fields are looked up in it when a message needs them.
+    """Where the fields of one document are.
 
     Attributes:
-        text: the document.
         line: the line of the file on which it begins, from 1.
+        layout: the lines of its fields.
+        json_text: `json` reports no lines, so PyYAML reads this text when a message needs one.
     """
 
-    text: str
     line: int
+    layout: Layout = ()
+    json_text: str = ""
 
     def line_of(self, field: str) -> int:
         """Return the line of a field such as `spec.windows[0].start`, or of its nearest parent in the text."""
-        try:
-            node = _nodes_again(self)
-        except Unreadable:  # JSON that is not YAML, for example with escaped surrogate pairs
-            return self.line
-        return self.line + (_row(node, field) if node is not None else 0)
+        if text := self.json_text:
+            self.json_text = ""
+            with suppress(Unreadable):  # JSON that is not YAML, for example with escaped surrogate pairs
+                _, found = _Document(text, self.line, _File()).read()
+                self.line, self.layout = found.line, found.layout
+        return self.line + row_of(self.layout, field)
+
+
+@attrs.define
+class _File:
+    """What the documents of one file share: the limits of their aliases, and equal layouts."""
+
+    values_left: int = MAX_REPEATED
+    text_left: int = MAX_REPEATED_TEXT
+    layouts: dict[Layout, Layout] = attrs.field(factory=dict)
+
+    @property
+    def too_large(self) -> bool:
+        return self.values_left < 0 or self.text_left < 0
 
 
 def read_text(text: str) -> Iterator[tuple[Any, Source] | Unreadable]:
     """Return the value of each document in `text`, or why it is refused. Empty documents are left out."""
     # kubectl adds the last line end, too, which then belongs to a block scalar that ends there.
     text = text.removeprefix("\ufeff").replace("\r\n", "\n") + ("" if text.endswith("\n") else "\n")
-    line = 1
-    for document in _BETWEEN_DOCUMENTS.split(text):
-        source = Source(document, line)
+    line, file = 1, _File()
+    cuts = (found.end() for found in _BETWEEN_DOCUMENTS.finditer(text))
+    for start, end in pairwise(chain([0], cuts, [len(text)])):
         try:
-            if (value := _read(source)) is not None:
+            value, source = _read(text[start:end], line, file)
+            if value is not None:
                 yield value, source
         except Unreadable as refused:
             yield refused
-        line += document.count("\n")
+            if file.too_large:
+                return
+        line += text.count("\n", start, end)
 
 
-@_without_garbage_collection()
-def _read(source: Source) -> Any:
-    """Return the value of one document; None for an empty one."""
-    if source.text.lstrip().startswith("{"):
+def _read(text: str, line: int, file: _File) -> tuple[Any, Source]:
+    """Return the value of one document, None for an empty one, and its lines."""
+    if _JSON.match(text):
         # PyYAML reads JSON, too: it knows the line of what `json` refuses.
         with suppress(ValueError, RecursionError):
-            return _read_json(source.text)
-    node = _nodes(source)
-    return _Values(source).value(node) if node is not None else None
+            return _read_json(text), Source(line, json_text=text)
+    return _Document(text, line, file).read()
 
 
 def _read_json(text: str) -> Any:
     """Return the value of a JSON text.
 
     Raises:
-        ValueError: the text is not JSON, has a key twice, or has half of a surrogate pair.
+        ValueError: the text is not JSON, has a key twice, nests too deep, or has half of a surrogate pair.
     """
-    value = json.loads(text, object_pairs_hook=_object, parse_float=_float, parse_constant=int)
+    value = json.loads(text, object_pairs_hook=_object, parse_float=read_float, parse_constant=int)
+    level = [value]
+    for _ in range(MAX_DEPTH):
+        below = chain.from_iterable(it.values() if isinstance(it, dict) else it for it in level)
+        if not (level := [it for it in below if isinstance(it, (dict, list))]):
+            break
+    else:
+        raise ValueError(_TOO_DEEP)
     if re.search(r"\\u[dD]", text):
         json.dumps(value, ensure_ascii=False).encode()
     return value
@@ -135,81 +147,7 @@ def _object(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
     return found
 
 
-def _float(text: str) -> int | float | str:
-    """Return the number as the API server gets it: `1.0` as 1. What 64 bits do not hold stays text."""
-    number = float(text.replace("_", ""))
-    if not math.isfinite(number):
-        return text
-    return int(number) if number.is_integer() and abs(number) < 2**63 else number
-
-
-_SCALARS: Final[dict[str, Callable[[str], Any]]] = {
-    f"{_TAG}bool": _WORDS.__getitem__,
-    f"{_TAG}null": _WORDS.__getitem__,
-    f"{_TAG}int": lambda text: int(re.sub("^([-+]?)0(?=[0-7])", r"\g<1>0o", text.replace("_", "")), 0),
-    f"{_TAG}float": _float,
-}
-"""How scalars with these tags become values. All others are text."""
-
-
-class Loader(yaml.CSafeLoader if yaml.__with_libyaml__ else yaml.SafeLoader):  # type: ignore[misc]
-    """PyYAML's parser with the words of kubectl: PyYAML reads `9:30` as 570, and `y` as text."""
-
-    yaml_implicit_resolvers: ClassVar[dict[str, Any]] = {}
-
-
-for _name, _pattern, _first in (
-    ("bool", "|".join(_WORDS), ["", *"~yYnNtTfFoO"]),
-    ("int", _INTEGER, "-+0123456789"),
-    ("float", _FLOAT, "-+.0123456789"),
-    ("merge", "<<", "<"),
-):
-    Loader.add_implicit_resolver(f"{_TAG}{_name}", re.compile(rf"(?:{_pattern})\Z"), list(_first))
-
-
-def _nodes(source: Source) -> Node | None:
-    """Return PyYAML's nodes of a document; None for an empty one."""
-    if found := _INVISIBLE.search(source.text):
-        line = source.line + source.text.count("\n", 0, found.start())
-        remedy = "remove this invisible character, or write its escape in double quotes"
-        raise Unreadable(line, "", found[0], remedy)
-    try:
-        return Loader(source.text).get_single_node()  # type: ignore[no-any-return]
-    except yaml.MarkedYAMLError as error:
-        raise _not_yaml(error, source) from error
-    except RecursionError as error:
-        raise Unreadable(source.line, "", "...", f"nest at most {MAX_DEPTH} levels") from error
-
-
-@lru_cache(maxsize=1)  # The objects of a `List` have one text.
-@_without_garbage_collection()
-def _nodes_again(source: Source) -> Node | None:
-    return _nodes(source)
-
-
-def _row(node: Node, field: str) -> int:
-    """Return the line of a field below `node`, from 0; that of its nearest parent if the field is not there."""
-    row = node.start_mark.line
-    while field:
-        # A key with dots or slashes is written `annotations["a.example.com/b"]`.
-        field = re.sub(r'^\["(.*?)"\]', r"\1", field)
-        index = re.match(r"\[(\d+)\]", field)
-        if isinstance(node, SequenceNode) and index:
-            position = int(index[1])
-            found = [(index[0], item, item) for item in node.value[position : position + 1]]
-        elif isinstance(node, MappingNode):
-            found = [(key.value, key, value) for key, value in node.value]
-            found = [it for it in found if f"{field}.".startswith((f"{it[0]}.", f"{it[0]}["))]
-        else:
-            found = []
-        if not found:
-            break
-        name, at, node = max(found, key=lambda it: len(it[0]))  # Keys may contain dots.
-        row, field = at.start_mark.line, field[len(name) :].removeprefix(".")
-    return int(row)
-
-
-def _not_yaml(error: yaml.MarkedYAMLError, source: Source) -> Unreadable:
+def _not_yaml(error: yaml.MarkedYAMLError, text: str, line: int) -> Unreadable:
     """Return PyYAML's error with the line where the author has to look, and what to do there."""
     context, problem = error.context or "", error.problem or ""
     opened = error.context_mark.line if error.context_mark is not None else 0
@@ -218,7 +156,7 @@ def _not_yaml(error: yaml.MarkedYAMLError, source: Source) -> Unreadable:
     if unclosed_quote or "simple key" in context:
         at = opened
     # A missing bracket is noticed at the end of the text, behind empty lines.
-    before = "\n".join(source.text.split("\n")[: at + 1]).rstrip()
+    before = "\n".join(text.split("\n", at + 1)[: at + 1]).rstrip()
     row, written = before.count("\n"), before.rpartition("\n")[2].strip(" ")
     if "{{" in written:
         remedy = "this is a template; render it first, for example with helm template"
@@ -227,84 +165,145 @@ def _not_yaml(error: yaml.MarkedYAMLError, source: Source) -> Unreadable:
     elif unclosed_quote:
         remedy = "close the quote that opens here"
     elif "nesting depth" in problem:
-        remedy = f"nest at most {MAX_DEPTH} levels"
+        remedy = _TOO_DEEP
     elif "flow node" in context:
         remedy = "add the missing value, and close the bracket"
     elif "flow" in context:
-        remedy = f"close the bracket of line {source.line + opened}, or add the missing comma or colon"
+        remedy = f"close the bracket of line {line + opened}, or add the missing comma or colon"
     elif "document start" in problem:
         remedy = "write --- on a line between two documents, and no directives (%)"
     else:
         fault = f"{context} {problem}".strip()
         remedy = f"this is not YAML: {fault}; check the indentation, or quote the text"
-    return Unreadable(source.line + row, "", written, remedy)
+    return Unreadable(line + row, "", written, remedy)
 
 
-class _Values:
-    """Makes the values of one document from its nodes."""
+class _Document:
+    """Makes the value of one document from PyYAML's events. Its nodes would take 50 times the size of the text."""
 
-    def __init__(self, source: Source) -> None:
-        self._source = source
+    def __init__(self, text: str, line: int, file: _File) -> None:
+        if found := _INVISIBLE.search(text):
+            remedy = "remove this invisible character, or write its escape in double quotes"
+            raise Unreadable(line + text.count("\n", 0, found.start()), "", found[0], remedy)
+        self._text, self._line, self._file = text, line, file
+        self._next: Callable[[], Any] = Loader(text).get_event
         self._path: list[str | int] = []
-        # Without aliases, a document has fewer entries than characters.
-        self._entries_left = len(source.text) + MAX_REPEATED
+        self._anchors: dict[str, Any] = {}
+        """The value of each anchor, or its first event while the value is being read."""
 
-    def value(self, node: Node) -> Any:
-        if isinstance(node, ScalarNode):
-            return self._scalar(node)
-        self._entries_left -= len(node.value)
-        if self._entries_left < 0:
-            raise self._refused(node, "...", "aliases make the document too large; write out what is meant")
-        if len(self._path) == MAX_DEPTH:
-            self._path.clear()  # It would fill the screen.
-            raise self._refused(node, "...", f"nest at most {MAX_DEPTH} levels; no value contains itself")
-        if isinstance(node, MappingNode):
-            return self._mapping(node)
-        return [self._below(index, item) for index, item in enumerate(node.value)]
-
-    def _below(self, name: str | int, node: Node) -> Any:
-        self._path.append(name)
-        value = self.value(node)
-        self._path.pop()
-        return value
-
-    def _scalar(self, node: ScalarNode) -> Any:
-        read = _SCALARS.get(node.tag)
+    def read(self) -> tuple[Any, Source]:
         try:
-            return read(node.value) if read is not None else node.value
-        except (ValueError, KeyError) as error:
-            kind = node.tag.removeprefix(_TAG)
-            raise self._refused(
-                node, node.value, f"this is not a valid {kind}; quote it if it is text"
-            ) from error
+            self._next()  # the start of the stream
+            if isinstance(self._next(), StreamEndEvent):
+                return None, Source(self._line)
+            first = self._next()
+            value, layout = self._value(first, first.start_mark.line)
+            self._next()  # the end of the document
+            if not isinstance(last := self._next(), StreamEndEvent):
+                raise self._malformed(last, "found a document start")
+        except yaml.MarkedYAMLError as error:
+            raise _not_yaml(error, self._text, self._line) from error
+        return value, Source(self._line + first.start_mark.line, layout)
 
-    def _mapping(self, node: MappingNode) -> dict[str, Any]:
+    def _value(self, event: Any, row: int) -> tuple[Any, Layout]:
+        """Return the value that begins with an event, and its layout relative to `row`."""
+        kind, anchor = event.__class__, event.anchor
+        if kind is AliasEvent:
+            if anchor not in self._anchors:
+                raise self._malformed(event, "found undefined alias")
+            return self._copy(self._anchors[anchor], len(self._path), event), ()
+        if anchor is not None and self._anchors.setdefault(anchor, event) is not event:
+            raise self._malformed(event, "found duplicate anchor")
+        layout: Layout = ()
+        if kind is ScalarEvent:
+            try:
+                value = scalar(event.value, event.tag, event.implicit[0])
+            except ValueError as error:
+                raise self._refused(event, event.value, str(error)) from error
+            if value is MERGE:
+                value = event.value
+        elif len(self._path) >= MAX_DEPTH:
+            raise self._too_deep(event)
+        else:
+            value, layout = self._mapping(row) if kind is MappingStartEvent else self._list(row)
+            layout = self._file.layouts.setdefault(layout, layout)
+        if anchor is not None:
+            self._anchors[anchor] = value
+        return value, layout
+
+    def _list(self, top: int) -> tuple[list[Any], Layout]:
+        found: list[Any] = []
+        layout = []
+        while (event := self._next()).__class__ is not SequenceEndEvent:
+            self._path.append(len(found))
+            value, inner = self._value(event, row := event.start_mark.line)
+            layout.append((self._path.pop(), row - top, inner))
+            found.append(value)
+        return found, tuple(layout)
+
+    def _mapping(self, top: int) -> tuple[dict[str, Any], Layout]:
         found: dict[str, Any] = {}
-        lines: dict[str, int] = {}
-        for key_node, value_node in node.value:
-            if key_node.tag == f"{_TAG}merge":
-                merged = self._below("<<", value_node)
-                for source in reversed(merged) if isinstance(merged, list) else [merged]:
-                    if not isinstance(source, dict):
-                        raise self._refused(value_node, source, "<< merges a mapping or a list of mappings")
-                    found |= source
-                continue
-            key = self._key(key_node)
-            if key in lines:
-                self._path.append(key)
-                remedy = f"the same key is on line {lines[key]} already; keep one of the two"
-                raise self._refused(key_node, key_node.value, remedy)
-            lines[key] = self._source.line + key_node.start_mark.line
-            found[key] = self._below(key, value_node)
-        return found
+        layout: dict[str, tuple[str, int, Layout]] = {}
+        while (event := self._next()).__class__ is not MappingEndEvent:
+            row = event.start_mark.line
+            key = self._key(event)
+            self._path.append(key)
+            if key in layout:
+                remedy = f"the same key is on line {self._line + top + layout[key][1]} already; keep one of the two"
+                raise self._refused(event, getattr(event, "value", key), remedy)
+            value, inner = self._value(self._next(), row)
+            self._path.pop()
+            if (
+                key == "<<"
+                and event.__class__ is ScalarEvent
+                and scalar(key, event.tag, event.implicit[0]) is MERGE
+            ):
+                for merged in reversed(value) if isinstance(value, list) else [value]:
+                    if not isinstance(merged, dict):
+                        raise self._refused(event, merged, "<< merges a mapping or a list of mappings")
+                    found |= merged
+            else:
+                found[key], layout[key] = value, (key, row - top, inner)
+        return found, tuple(layout.values())
 
-    def _key(self, node: Node) -> str:
-        key = self._scalar(node) if isinstance(node, ScalarNode) else None
-        if key is None:
-            problem = "found a key that is not text"
-            raise _not_yaml(yaml.MarkedYAMLError(problem=problem, problem_mark=node.start_mark), self._source)
-        return key if isinstance(key, str) else json.dumps(key)
+    def _key(self, event: Any) -> str:
+        key = self._value(event, 0)[0] if event.__class__ in (ScalarEvent, AliasEvent) else None
+        if isinstance(key, str):
+            return key
+        if not isinstance(key, int | float):
+            raise self._malformed(event, "found a key that is not text")
+        return json.dumps(key)
 
-    def _refused(self, node: Node, value: Any, remedy: str) -> Unreadable:
-        line = self._source.line + node.start_mark.line
-        return Unreadable(line, reduce(json_path, self._path, ""), value, remedy)
+    def _copy(self, value: Any, depth: int, alias: AliasEvent) -> Any:
+        """Return the value of an alias, and count it against the limits."""
+        self._file.values_left -= 1
+        if isinstance(value, (str, dict)):
+            self._file.text_left -= len(value) if isinstance(value, str) else sum(map(len, value))
+        if self._file.too_large:
+            limit = f"{MAX_REPEATED:,} values and {MAX_REPEATED_TEXT:,} characters"
+            raise self._refused(
+                alias, f"*{alias.anchor}", f"aliases may add {limit} to a file; use fewer, or split the file"
+            )
+        if isinstance(value, yaml.Event):
+            raise self._too_deep(value)
+        if not isinstance(value, (dict, list)):
+            return value
+        if depth >= MAX_DEPTH:
+            raise self._too_deep(alias)
+        if isinstance(value, list):
+            return [self._copy(item, depth + 1, alias) for item in value]
+        return {key: self._copy(item, depth + 1, alias) for key, item in value.items()}
+
+    def _too_deep(self, event: Any) -> Unreadable:
+        self._path.clear()  # It would fill the screen.
+        return self._refused(event, "...", f"{_TOO_DEEP}; no value contains itself")
+
+    def _malformed(self, event: Any, problem: str) -> Unreadable:
+        return _not_yaml(
+            yaml.MarkedYAMLError(problem=problem, problem_mark=event.start_mark), self._text, self._line
+        )
+
+    def _refused(self, event: Any, value: Any, remedy: str) -> Unreadable:
+        return Unreadable(
+            self._line + event.start_mark.line, reduce(json_path, self._path, ""), value, remedy
+        )
