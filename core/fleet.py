@@ -237,7 +237,9 @@ class _Reader:
             placed = {**body, "metadata": {**meta, "namespace": namespace}}
             known = scheduled_machine(self.allowed)
             try:
-                self.machines.append(Machine(view=read_machine(placed, kind=known), origin=origin))
+                self.machines.append(
+                    Machine(view=read_machine(placed, kind=known, admitted=True), origin=origin)
+                )
             except InvalidSpec as error:
                 self._refuse(body, origin, [error])
             return

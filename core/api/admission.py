@@ -6,6 +6,7 @@ applying a manifest does not set it. It reads no file and asks no cluster.
 """
 
 import difflib
+import functools
 from collections.abc import Mapping, Sequence
 from typing import Any, Final
 
@@ -61,6 +62,7 @@ def _kind(document: Mapping[str, Any], known: Sequence[Kind]) -> Kind | InvalidS
     return kind
 
 
+@functools.cache
 def _whole(kind: Kind) -> Schema:
     """Return the schema of a manifest of this kind: with `metadata`, and with any `status`."""
     properties = {

@@ -24,7 +24,9 @@ def _pruned(schema: Schema, value: Any, *, unknown: bool) -> Any:
     if schema.type is Type.OBJECT and isinstance(value, Mapping):
         known = schema.properties
         return {
-            name: _pruned(known[name], item, unknown=unknown) if name in known else item
+            name: _pruned(known[name], item, unknown=unknown)
+            if name in known and not isinstance(item, str)
+            else item
             for name, item in value.items()
             if item is not None and (unknown or name in known)
         }

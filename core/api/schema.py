@@ -127,7 +127,7 @@ class Type(enum.Enum):
     BOOLEAN = "boolean"
 
 
-@attrs.frozen(kw_only=True)
+@attrs.frozen(kw_only=True, eq=False)  # hashed by identity, for the cache of the validator
 class Schema:
     """One node of the schema tree. The keys of `properties` are the JSON names, in the model's order."""
 

@@ -7,7 +7,7 @@ checks.
 import difflib
 import functools
 import re
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any
 
 from fivespot.core.api.openapi import forbidden_rule
@@ -15,57 +15,72 @@ from fivespot.core.api.schema import Bounds, Rule, Schema, Type, json_path
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.instant import parse_instant
 
+_Check = Callable[[Any, str], Sequence[InvalidSpec]]
+"""Returns the problems of a value at a path."""
 _INT64 = 2**63
 _FORMATS: Mapping[str, Callable[[str], object]] = {"date-time": parse_instant}
 
 
 def problems_of(schema: Schema, value: Any, path: str = "") -> tuple[InvalidSpec, ...]:
     """Return everything in `value` that the schema refuses, in document order; empty if it is accepted."""
-    return tuple(_check(schema, value, path))
+    return tuple(_checker(schema)(value, path))
 
 
-def _check(schema: Schema, value: Any, path: str) -> Iterator[InvalidSpec]:
-    problem = _TYPE_CHECKS[schema.type](value)
-    if problem:
-        yield InvalidSpec(path, value, problem)
-        return
-    # Do not check the entries of a list that is too long: report one problem, not a hundred thousand.
-    found = [*_bounds(schema.bounds, value, path)]
-    found = found or [*_repeated(schema.bounds, value, path), *_below(schema, value, path)]
-    yield from found
-    if not found:
+@functools.lru_cache(maxsize=256)
+def _checker(schema: Schema) -> _Check:
+    """Return the function that checks a value of this schema. It has only the steps that the schema needs."""
+    bounds, wrong_type, below = schema.bounds, _TYPE_CHECKS[schema.type], _below(schema)
+    limits = list(_limits(schema))
+    rules = [rule for rule in (*bounds.rules, *map(forbidden_rule, bounds.forbidden)) if not rule.transition]
+
+    def check(value: Any, path: str) -> Sequence[InvalidSpec]:
+        if problem := wrong_type(value):
+            return [InvalidSpec(path, value, problem)]
+        # Do not check the entries of a list that is too long: report one problem, not a hundred thousand.
+        for holds, remedy in limits:
+            if not holds(value):
+                return [InvalidSpec(path, value, bounds.remedy or remedy)]
+        if below is not None and (found := below(value, path)):
+            return found
         # Rules may rely on types and bounds, as in CEL, so they are checked last.
-        yield from _rules(schema.bounds, value, path)
+        return [_refused_by(rule, value, path) for rule in rules if not rule.holds(value)] if rules else ()
+
+    return check
 
 
-def _below(schema: Schema, value: Any, path: str) -> Iterator[InvalidSpec]:
+def _below(schema: Schema) -> _Check | None:
+    """Return the check of the fields or entries of a value; None if the schema describes none."""
     if schema.type is Type.OBJECT:
-        yield from _properties(schema, value, path)
-    elif schema.type is Type.MAP and schema.item is not None:
-        for key, item in value.items():
-            if item is not None:
-                yield from _check(schema.item, item, json_path(path, key))
-    elif schema.type is Type.ARRAY and schema.item is not None:
-        for index, item in enumerate(value):
-            yield from _check(schema.item, item, json_path(path, index))
+        children = {name: _checker(child) for name, child in schema.properties.items()}
+        return functools.partial(_properties, schema, children)
+    return functools.partial(_entries, schema, _checker(schema.item)) if schema.item is not None else None
 
 
-def _properties(schema: Schema, value: Mapping[str, Any], path: str) -> Iterator[InvalidSpec]:
+def _entries(schema: Schema, check: _Check, value: Any, path: str) -> list[InvalidSpec]:
+    found, is_list = list(_repeated(schema.bounds, value, path)), isinstance(value, list)
+    for key, item in enumerate(value) if is_list else value.items():
+        if is_list or item is not None:
+            found += check(item, json_path(path, key))
+    return found
+
+
+def _properties(
+    schema: Schema, children: Mapping[str, _Check], value: Mapping[str, Any], path: str
+) -> list[InvalidSpec]:
+    found = []
     for name in schema.required:
         # The server fills in defaults before it checks for missing fields.
         if value.get(name) is None and schema.properties[name].default is None:
             text = schema.properties[name].description.partition(". ")[0]
-            yield InvalidSpec(
-                json_path(path, name),
-                None,
-                f"this field is missing: {text[:1].lower()}{text[1:].rstrip('.')}",
-            )
+            remedy = f"this field is missing: {text[:1].lower()}{text[1:].rstrip('.')}"
+            found.append(InvalidSpec(json_path(path, name), None, remedy))
     for name, item in value.items():
-        child = schema.properties.get(name)
-        if child is None and name not in schema.bounds.forbidden:
-            yield InvalidSpec(json_path(path, name), item, _unknown(name, schema))
-        elif child is not None and item is not None:
-            yield from _check(child, item, json_path(path, name))
+        check = children.get(name)
+        if check is None and name not in schema.bounds.forbidden:
+            found.append(InvalidSpec(json_path(path, name), item, _unknown(name, schema)))
+        elif check is not None and item is not None:
+            found += check(item, json_path(path, name))
+    return found
 
 
 def _unknown(name: str, schema: Schema) -> str:
@@ -74,12 +89,6 @@ def _unknown(name: str, schema: Schema) -> str:
     near = difflib.get_close_matches(name, schema.properties, n=1)
     guess = f"did you mean `{near[0]}`?" if near else f"known here: {', '.join(schema.properties)}"
     return f"unknown field; {guess}"
-
-
-def _rules(bounds: Bounds, value: Any, path: str) -> Iterator[InvalidSpec]:
-    for rule in (*bounds.rules, *(forbidden_rule(name) for name in bounds.forbidden)):
-        if not rule.transition and not rule.holds(value):
-            yield _refused_by(rule, value, path)
 
 
 def _refused_by(rule: Rule, value: Any, path: str) -> InvalidSpec:
@@ -91,19 +100,6 @@ def _at(value: Any, field: str) -> Any:
     for step in field.split(".") if field else ():
         value = value.get(step) if isinstance(value, Mapping) else None
     return value
-
-
-@functools.lru_cache(maxsize=256)
-def _compiled(pattern: str) -> re.Pattern[str]:
-    # Python's `$` also matches before a final newline, RE2's does not.
-    return re.compile(re.sub(r"\$$", r"\\Z", pattern))
-
-
-def _bounds(bounds: Bounds, value: Any, path: str) -> Iterator[InvalidSpec]:
-    for holds, remedy in _BOUND_CHECKS:
-        if not holds(bounds, value):
-            yield InvalidSpec(path, value, bounds.remedy or remedy(bounds))
-            return
 
 
 def _repeated(bounds: Bounds, value: Any, path: str) -> Iterator[InvalidSpec]:
@@ -118,61 +114,47 @@ def _repeated(bounds: Bounds, value: Any, path: str) -> Iterator[InvalidSpec]:
         seen.add(key)
 
 
-def _is_format(bounds: Bounds, value: Any) -> bool:
-    if bounds.format is None:
-        return True
+def _is_format(name: str, value: Any) -> bool:
     try:
-        _FORMATS[bounds.format](value)
+        _FORMATS[name](value)
     except ValueError:
         return False
     return True
 
 
-def _size_within(low: str, high: str) -> Callable[[Bounds, Any], bool]:
-    def holds(bounds: Bounds, value: Any) -> bool:
-        least, most = getattr(bounds, low), getattr(bounds, high)
-        return (least is None or len(value) >= least) and (most is None or len(value) <= most)
-
-    return holds
-
-
-_BOUND_CHECKS: tuple[tuple[Callable[[Bounds, Any], bool], Callable[[Bounds], str]], ...] = (
-    (
-        lambda b, v: not b.enum or v in b.enum,
-        lambda b: f"write one of {', '.join(b.enum)}",
-    ),
-    (
-        lambda b, v: not isinstance(v, str) or _size_within("min_length", "max_length")(b, v),
-        lambda b: f"write {b.min_length or 0} to {b.max_length} characters",
-    ),
-    (
-        lambda b, v: not isinstance(v, list) or _size_within("min_items", "max_items")(b, v),
-        lambda b: f"write {b.min_items or 0} to {b.max_items} entries",
-    ),
-    (
-        lambda b, v: not isinstance(v, Mapping) or b.max_properties is None or len(v) <= b.max_properties,
-        lambda b: f"write at most {b.max_properties} keys",
-    ),
-    (
-        lambda b, v: (b.minimum is None or v >= b.minimum) and (b.maximum is None or v <= b.maximum),
-        lambda b: f"write a whole number from {b.minimum} to {b.maximum}",
-    ),
-    (
-        lambda b, v: b.pattern is None or _compiled(b.pattern).search(v) is not None,
-        lambda b: f"it must match {b.pattern}",
-    ),
-    (
-        _is_format,
-        lambda b: f"write a {b.format}",
-    ),
-)
+def _limits(schema: Schema) -> Iterator[tuple[Callable[[Any], object], str]]:
+    """Yield a test and its remedy for each bound of the schema."""
+    bounds = schema.bounds
+    if bounds.enum:
+        yield bounds.enum.__contains__, f"write one of {', '.join(bounds.enum)}"
+    least, most, remedy = {
+        Type.STRING: (bounds.min_length or 0, bounds.max_length, "write {0} to {1} characters"),
+        Type.ARRAY: (bounds.min_items or 0, bounds.max_items, "write {0} to {1} entries"),
+    }.get(schema.type, (0, bounds.max_properties, "write at most {1} keys"))
+    if least or most is not None:
+        yield (
+            lambda value: least <= len(value) and (most is None or len(value) <= most),
+            remedy.format(least, most),
+        )
+    low, high = bounds.minimum, bounds.maximum
+    if low is not None or high is not None:
+        yield (
+            lambda value: (low is None or value >= low) and (high is None or value <= high),
+            f"write a whole number from {low} to {high}",
+        )
+    if bounds.pattern is not None:
+        # Python's `$` also matches before a final newline, RE2's does not.
+        yield re.compile(re.sub(r"\$$", r"\\Z", bounds.pattern)).search, f"it must match {bounds.pattern}"
+    if bounds.format is not None:
+        yield functools.partial(_is_format, bounds.format), f"write a {bounds.format}"
 
 
 def _mapping_type(value: Any) -> str | None:
-    if not isinstance(value, Mapping):
+    if not isinstance(value, (dict, Mapping)):  # dict first: the abstract class is slow
         return "write a mapping (key: value)"
-    if any(not isinstance(key, str) for key in value):
-        return "every key must be a string: quote it"
+    for key in value:
+        if not isinstance(key, str):
+            return "every key must be a string: quote it"
     return None
 
 

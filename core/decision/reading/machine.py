@@ -38,13 +38,18 @@ _DEFAULTS = Intent()
 
 
 def read_machine(
-    document: Mapping[str, Any], before: MachineView | None = None, kind: Kind = SCHEDULED_MACHINE
+    document: Mapping[str, Any],
+    before: MachineView | None = None,
+    kind: Kind = SCHEDULED_MACHINE,
+    *,
+    admitted: bool = False,
 ) -> MachineView:
     """Read a ScheduledMachine.
 
     If the spec is invalid, `spec` is None, `problems` says why, and `intent` has the fields that a removal needs.
 
     `before` is the previous view; its spec is used again if the generation is the same. `kind` defines which API groups may be embedded.
+    `admitted` says that the caller has validated the spec.
 
     Raises:
         InvalidSpec: the metadata or `status.reclaim` is invalid; such an object is left alone.
@@ -55,7 +60,7 @@ def read_machine(
     if before is not None and _identity(before.metadata) == _identity(metadata) and metadata.generation:
         return attrs.evolve(before, metadata=metadata, status=status)
     raw = document.get("spec")
-    problems = problems_of(kind.schema.properties["spec"], raw, "spec")
+    problems = () if admitted else problems_of(kind.schema.properties["spec"], raw, "spec")
     spec = None
     if not problems:
         spec = decode(raw, ScheduledMachineSpec)
