@@ -43,7 +43,7 @@ def command(options: Options) -> None:
 
 def _configuration(options: Options) -> Iterator[str]:
     config = load_armed(options.config)
-    yield f"{options.config} looks for {', '.join((*config.match_commands, *config.match_argv_substrings))}"
+    yield f"{options.config} looks for {', '.join(config.looks_for)}"
 
 
 def _usable_config(options: Options) -> AgentConfig:

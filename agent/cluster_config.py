@@ -17,6 +17,7 @@ from fivespot.agent.access import Access, NoAccess
 from fivespot.agent.client import ApiClient
 from fivespot.agent.status import Status
 from fivespot.core.agent.config import InvalidConfig, parse
+from fivespot.core.agent.config_map import text_in
 from fivespot.core.names import AGENT_CONFIG_KEY, AGENT_CONFIG_PREFIX, OWNER_FIRST_KEY, SYSTEM_NAMESPACE
 
 _WATCH: Final = 60
@@ -107,5 +108,5 @@ class _ConfigMap(ApiClient):
 def _configuration(response: HTTPResponse) -> tuple[str, HostSetup]:
     found = json.load(response)
     data = (found["items"] and found["items"][0].get("data")) or {}
-    setup = HostSetup(data.get(AGENT_CONFIG_KEY, "").encode(), data.get(OWNER_FIRST_KEY) == "true")
+    setup = HostSetup((text_in(data) or "").encode(), data.get(OWNER_FIRST_KEY) == "true")
     return found["metadata"]["resourceVersion"], setup

@@ -127,6 +127,7 @@ def _examine(
         facts = procfs.read(pid)
         if facts is None:
             return None
+        facts = procfs.with_links(facts, matcher)
         examined = facts, matcher.match(facts, itself)
         if not isinstance(examined[1], Undecided):
             break
@@ -169,7 +170,7 @@ def _notes(config: str, settings: AgentConfig, found: Survey) -> Iterator[str]:
         f"{_count(near, 'near miss', 'near misses')}."
     )
     if not settings.armed:
-        yield f"Nothing can fire: match_commands and match_argv_substrings in {config} are empty."
+        yield f"Nothing can fire: {config} names no program to look for."
     if found.unreadable:
         yield (
             f"The executable of {_count(found.unreadable, 'process', 'processes')} may not be read; "

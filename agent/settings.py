@@ -63,9 +63,7 @@ def parse_armed(data: bytes, path: str) -> AgentConfig:
     """
     config = _parse(data, path)
     if not config.armed:
-        raise NothingToMatch(
-            f"{path}: match_commands and match_argv_substrings are empty, so nothing can match; add a pattern"
-        )
+        raise NothingToMatch(f"{path}: it names no program to look for, so nothing can match; add a pattern")
     return config
 
 

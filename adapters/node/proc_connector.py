@@ -126,7 +126,8 @@ class ProcConnector:
     def _expect_own_event(self, own_pid: int) -> None:
         """Check that events have the same pids as proc: this process sets its own name again, which causes an event."""
         comm = Path("/proc/self/comm")
-        comm.write_bytes(comm.read_bytes())
+        # The kernel adds a line feed when the file is read, but does not remove one when it is written.
+        comm.write_bytes(comm.read_bytes().removesuffix(b"\n"))
         if not self._await(lambda event: isinstance(event, Renamed) and event.pid == own_pid):
             raise DetectorUnavailable(
                 "the kernel's events have other pids than the proc file system that the agent reads; "

@@ -12,8 +12,17 @@ from collections.abc import Iterator
 
 import attrs
 
+from fivespot.adapters.node.links import real_path
 from fivespot.core.agent.match import NOBODY, Answer, Hit, Matcher, Undecided
-from fivespot.core.agent.process import Itself, ProcessFacts, exclusive_cgroup, exclusive_exe
+from fivespot.core.agent.process import (
+    Itself,
+    ProcessFacts,
+    exclusive_cgroup,
+    exclusive_exe,
+    has_v1_hierarchy,
+    is_pod_cgroup,
+)
+from fivespot.core.agent.programs import undeleted
 
 MAX_CMDLINE = 256 * 1024
 """The most bytes read of a command line. One argument, such as a class path, has at most 128 KiB (MAX_ARG_STRLEN)."""
@@ -23,6 +32,7 @@ _STAT_BYTES = 4096
 _MAX_GENERATIONS = 64
 """The most ancestors that are read. While processes change their parents, the ancestors may seem to be a loop."""
 
+_PF_EXITING = 0x00000004
 _PF_KTHREAD = 0x00200000
 # Positions after `pid (comm)` in /proc/PID/stat.
 _STATE, _PPID, _FLAGS, _STARTED = 0, 1, 6, 19
@@ -38,6 +48,7 @@ class _Stat:
     ppid: int
     is_kernel_thread: bool
     started: int
+    exiting: bool
 
 
 class Procfs:
@@ -84,6 +95,7 @@ class Procfs:
             facts = _names(pid, folder) if folder is not None else None
             if facts is None or folder is None:
                 return None
+            facts = self.with_links(facts, matcher)
             answer = matcher.match(facts, itself, announced=announced)
             if not isinstance(answer, Undecided):
                 return facts, answer
@@ -92,6 +104,16 @@ class Procfs:
             if isinstance(answer, Hit) and _exe(folder) not in {None, facts.exe}:
                 return facts, Undecided()
             return facts, answer
+
+    def with_links(self, facts: ProcessFacts, matcher: Matcher) -> ProcessFacts:
+        """Return the facts with the paths in patterns that lead to the executable, as /usr/bin/java leads to a JDK."""
+        paths = matcher.possible_links(facts)
+        if not paths:
+            return facts
+        # In a pod, / belongs to the image. Without the right to read the root folder of process 1, this is no pod.
+        host = os.fsencode(f"{self.root}/1/root")
+        root, exe = host if os.access(host, os.X_OK) else b"", undeleted(facts.exe or b"")
+        return attrs.evolve(facts, links=tuple(path for path in paths if real_path(path, root) == exe))
 
     def hidden_problem(self) -> str:
         """Return why the processes of other users are hidden; empty if they are not. Process 1 always exists."""
@@ -129,7 +151,16 @@ class Procfs:
 
     def _complete(self, facts: ProcessFacts, folder: int, *, with_lineage: bool = True) -> ProcessFacts:
         lineage = self._lineage(facts.ppid) if with_lineage else None
-        return attrs.evolve(facts, cgroup=_cgroup(folder), lineage=lineage)
+        cpuset, cgroup = _content("cpuset", folder, _CHUNK), _cgroup(folder)
+        # The exit may have begun since the first reading.
+        stat = _parsed(_content("stat", folder, _STAT_BYTES) or b"")
+        exiting = stat is None or stat.exiting
+        if exiting and cgroup and has_v1_hierarchy(cgroup):
+            # cgroup v1 shows an exiting process in `/`. The file `cpuset` still names its pod, and so does a parent.
+            others = (cpuset, self._file(f"{facts.ppid}/cgroup"))
+            cgroup = next((text for text in others if text and is_pod_cgroup(text)), cgroup)
+        # If the arguments were read, the process ran then. It must count although it ends now.
+        return attrs.evolve(facts, cgroup=cgroup, lineage=lineage, exiting=exiting and not facts.argv)
 
     def _lineage(self, parent: int) -> tuple[int, ...]:
         found: list[int] = []
@@ -182,6 +213,7 @@ def _names(pid: int, folder: int) -> ProcessFacts | None:
         is_kernel_thread=stat.is_kernel_thread,
         started=stat.started,
         lineage=None,
+        exiting=stat.exiting,
     )
 
 
@@ -198,6 +230,7 @@ def _parsed(text: bytes) -> _Stat | None:
             ppid=int(rest[_PPID]),
             is_kernel_thread=bool(int(rest[_FLAGS]) & _PF_KTHREAD),
             started=int(rest[_STARTED]),
+            exiting=bool(int(rest[_FLAGS]) & _PF_EXITING),
         )
     except ValueError:
         return None

@@ -1,23 +1,14 @@
-"""Convert `spec.killIfCommands` to the two pattern lists of `reclaim.toml`, and write the text of that file.
-
-A plain word names a program, and is not searched in arguments. Otherwise `java` would also match `grep java`.
-"""
+"""Convert `spec.killIfCommands` to the pattern lists of `reclaim.toml`, and write the text of that file."""
 
 import enum
-import re
 from collections.abc import Iterable, Iterator, Sequence
 from datetime import timedelta
-from typing import Final
 
 import attrs
 
-from fivespot.core.agent.config import MIN_ARGV_BYTES, AgentConfig, fault
+from fivespot.core.agent.config import AgentConfig
+from fivespot.core.agent.patterns import ARGV_PREFIX, Pattern, read_entry, why_no_name
 from fivespot.core.agent.toml_lines import quoted
-
-ARGV_PREFIX: Final = "argv:"
-"""An entry with this prefix is searched in every argument, whatever it looks like."""
-
-_BLANK = re.compile(r"\s")
 
 
 class Destination(enum.Enum):
@@ -25,6 +16,8 @@ class Destination(enum.Enum):
 
     COMMAND = "match_commands"
     ARGUMENT = "match_argv_substrings"
+    PROGRAM = "programs"
+    """Only for entries that need this key, since agents of 3cd6df6 refuse it."""
     NOWHERE = ""
     """The API accepts the entry, but it cannot be a pattern. `reason` says why."""
 
@@ -57,6 +50,7 @@ def config_from(found: Sequence[Origin], base: AgentConfig | None = None) -> Age
         base or AgentConfig(),
         match_commands=_patterns(found, Destination.COMMAND),
         match_argv_substrings=_patterns(found, Destination.ARGUMENT),
+        programs=tuple(map(read_entry, _patterns(found, Destination.PROGRAM))),
     )
 
 
@@ -74,6 +68,8 @@ def render(config: AgentConfig, found: Sequence[Origin] = ()) -> str:
     ]
     out += _list(Destination.COMMAND, config.match_commands, found)
     out += _list(Destination.ARGUMENT, config.match_argv_substrings, found)
+    if config.programs:
+        out += _list(Destination.PROGRAM, [pattern.entry for pattern in config.programs], found)
     out.append(f"poll_interval_ms = {config.poll_interval // timedelta(milliseconds=1)}")
     out.append(f"scope = {quoted(config.scope.value)}")
     out.append(f"ignore_case = {'true' if config.ignore_case else 'false'}")
@@ -81,36 +77,27 @@ def render(config: AgentConfig, found: Sequence[Origin] = ()) -> str:
 
 
 def _origin(entry: str) -> Origin:
-    word = entry.strip()
-    explicit = word.startswith(ARGV_PREFIX)
-    pattern = word.removeprefix(ARGV_PREFIX).strip()
-    destination, reason = _destination(pattern, explicit=explicit)
-    at_least = MIN_ARGV_BYTES if destination is Destination.ARGUMENT else 1
-    try:
-        pattern.encode()
-    except UnicodeEncodeError:
-        remedy = "it is no Unicode text; remove it"
+    pattern = read_entry(entry)
+    if pattern.fault:
+        reason = f"cannot be looked for: {pattern.fault}"
+        return Origin(entry=entry, destination=Destination.NOWHERE, pattern=pattern.text, reason=reason)
+    if pattern.qualifiers:
+        destination, text = Destination.PROGRAM, pattern.entry
     else:
-        remedy = fault(pattern, at_least=at_least)
-    if remedy:
-        destination, reason = Destination.NOWHERE, f"cannot be looked for: {remedy}"
-    return Origin(entry=entry, destination=destination, pattern=pattern, reason=reason)
+        destination = Destination.ARGUMENT if pattern.in_command_line else Destination.COMMAND
+        text = pattern.text
+    return Origin(entry=entry, destination=destination, pattern=text, reason=_meaning(pattern))
 
 
-def _destination(pattern: str, *, explicit: bool) -> tuple[Destination, str]:
-    if explicit:
-        why = f"is written {ARGV_PREFIX}"
-    elif "/" in pattern:
-        why = "contains a slash"
-    elif _BLANK.search(pattern):
-        why = "contains a blank"
-    elif "=" in pattern:
-        why = "contains ="
-    elif pattern.startswith("-"):
-        why = "begins with a dash"
+def _meaning(pattern: Pattern) -> str:
+    if pattern.in_command_line:
+        why = why_no_name(pattern.text) or f"is written {ARGV_PREFIX}"
+        meaning = f"{why}: looked for in the command line{', as whole arguments' if pattern.exact else ''}"
     else:
-        return Destination.COMMAND, "matches programs of this name"
-    return Destination.ARGUMENT, f"{why}: looked for in every argument"
+        meaning = f"matches programs of {'exactly ' if pattern.exact else ''}this name"
+    if pattern.ignore_case:
+        meaning += ", in upper or lower case"
+    return f"{meaning}; such programs never count" if pattern.exception else meaning
 
 
 def _patterns(found: Sequence[Origin], destination: Destination) -> tuple[str, ...]:

@@ -3,21 +3,19 @@
 import enum
 import re
 import tomllib
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from datetime import timedelta
 from typing import Any, Final
 
 import attrs
 
+from fivespot.core.agent.patterns import Pattern, read_entry
 from fivespot.core.agent.toml_lines import Place, lines
 from fivespot.core.errors import InvalidSpec
 
 DEFAULT_PATH: Final = "/etc/5spot/reclaim.toml"
 
 MAX_PATTERNS: Final = 100
-MAX_PATTERN_BYTES: Final = 256
-MIN_ARGV_BYTES: Final = 3
-"""A shorter substring is found in nearly every command line."""
 MAX_BYTES: Final = 2**20
 """A larger file is refused; 100 patterns of 256 bytes are a fortieth of that."""
 MAX_INTERVAL: Final = timedelta(hours=1)
@@ -61,22 +59,44 @@ class AgentConfig:
 
     Attributes:
         match_commands: names of programs; each is compared with everything that names the program of a process.
-        match_argv_substrings: texts to search in each single argument.
+        match_argv_substrings: texts to search in the command line.
+        programs: patterns of any form, as in `spec.killIfCommands`.
         poll_interval: how often /proc is read if the kernel does not report new programs.
         scope: which processes count.
-        ignore_case: whether `Java` and `java` are the same (ASCII letters only).
+        ignore_case: whether `Java` and `java` are the same, for all patterns.
     """
 
     match_commands: tuple[str, ...] = ()
     match_argv_substrings: tuple[str, ...] = ()
+    programs: tuple[Pattern, ...] = ()
     poll_interval: timedelta = timedelta(milliseconds=250)
     scope: Scope = Scope.HOST
     ignore_case: bool = False
 
     @property
+    def patterns(self) -> tuple[Pattern, ...]:
+        """The patterns of all three lists, with `ignore_case` applied."""
+        found = (
+            *map(Pattern, self.match_commands),
+            *(Pattern(text, in_command_line=True) for text in self.match_argv_substrings),
+            *self.programs,
+        )
+        return tuple(attrs.evolve(it, ignore_case=True) for it in found) if self.ignore_case else found
+
+    @property
+    def looks_for(self) -> tuple[str, ...]:
+        """The texts of the patterns that request the machine back."""
+        return tuple(dict.fromkeys(it.text for it in self.patterns if not it.exception))
+
+    @property
+    def exceptions(self) -> tuple[str, ...]:
+        """The texts of the exceptions."""
+        return tuple(dict.fromkeys(it.text for it in self.programs if it.exception))
+
+    @property
     def armed(self) -> bool:
-        """Whether there is any pattern."""
-        return bool(self.match_commands or self.match_argv_substrings)
+        """Whether there is any pattern that requests the machine back."""
+        return bool(self.looks_for)
 
 
 def parse(data: bytes) -> AgentConfig:
@@ -88,12 +108,12 @@ def parse(data: bytes) -> AgentConfig:
     text = _text(data)
     file = _File(_document(text), lines(text))
     file.refuse_unknown_keys()
-    commands = file.patterns("match_commands", at_least=1)
-    substrings = file.patterns("match_argv_substrings", at_least=MIN_ARGV_BYTES)
-    file.refuse_too_many(commands, substrings)
+    file.refuse_too_many()
+    commands, substrings, programs = map(file.patterns, _LISTS)
     return AgentConfig(
-        match_commands=tuple(dict.fromkeys(commands)),
-        match_argv_substrings=tuple(dict.fromkeys(substrings)),
+        match_commands=tuple(it.text for it in commands if not it.qualifiers),
+        match_argv_substrings=tuple(it.text for it in substrings),
+        programs=(*(it for it in commands if it.qualifiers and it not in programs), *programs),
         poll_interval=file.interval("poll_interval_ms"),
         scope=file.scope("scope"),
         ignore_case=file.flag("ignore_case"),
@@ -140,27 +160,22 @@ class _File:
             if key not in _KEYS:
                 raise self.refused(key, value, f"there is no such key; there are {', '.join(_KEYS)}")
 
-    def patterns(self, key: str, *, at_least: int) -> tuple[str, ...]:
+    def patterns(self, key: str) -> tuple[Pattern, ...]:
         found = self.document.get(key, [])
         if not isinstance(found, list):
             raise self.refused(key, found, 'write a list of strings, such as ["java"]')
-        for index, pattern in enumerate(found):
-            remedy = (
-                fault(pattern, at_least=at_least) if isinstance(pattern, str) else "write a string in quotes"
-            )
-            if remedy:
-                raise self.refused(key, pattern, remedy, entry=index)
-        return tuple(found)
+        for index, entry in enumerate(found):
+            if remedy := _LISTS[key](entry).fault if isinstance(entry, str) else "write a string in quotes":
+                raise self.refused(key, entry, remedy, entry=index)
+        return tuple(dict.fromkeys(map(_LISTS[key], found)))
 
-    def refuse_too_many(self, commands: tuple[str, ...], substrings: tuple[str, ...]) -> None:
-        if len(commands) + len(substrings) <= MAX_PATTERNS:
-            return
-        beyond = MAX_PATTERNS - len(commands)
-        key, entry = ("match_argv_substrings", beyond) if beyond >= 0 else ("match_commands", MAX_PATTERNS)
-        count = len(commands) + len(substrings)
-        raise self.refused(
-            key, f"{count} patterns", f"write at most {MAX_PATTERNS} in both lists", entry=entry
-        )
+    def refuse_too_many(self) -> None:
+        lists = [key for key in _LISTS if isinstance(self.document.get(key), list)]
+        entries = [(key, index) for key in lists for index in range(len(self.document[key]))]
+        if len(entries) > MAX_PATTERNS:
+            key, entry = entries[MAX_PATTERNS]
+            remedy = f"write at most {MAX_PATTERNS} in all lists together"
+            raise self.refused(key, f"{len(entries)} patterns", remedy, entry=entry)
 
     def interval(self, key: str) -> timedelta:
         found = self.document.get(key)
@@ -183,18 +198,15 @@ class _File:
         return found
 
 
-_KEYS = ("match_commands", "match_argv_substrings", "poll_interval_ms", "scope", "ignore_case")
+def _command(text: str) -> Pattern:
+    """Read an entry of `match_commands`. A prefix counts there, too: as a name, `exact:code` would never match."""
+    pattern = read_entry(text)
+    return pattern if pattern.qualifiers else Pattern(text)
 
 
-def fault(pattern: str, *, at_least: int) -> str:
-    """Return the remedy for an invalid pattern; empty if the pattern is valid."""
-    size = len(pattern.encode("utf-8", "surrogatepass"))
-    if not pattern.strip():
-        return "a blank pattern would match everything or nothing; remove it"
-    if "\0" in pattern:
-        return "no name and no argument holds a NUL; remove it"
-    if size > MAX_PATTERN_BYTES:
-        return f"it has {size} bytes; write at most {MAX_PATTERN_BYTES}"
-    if size < at_least:
-        return f"it has {size} bytes and is found in nearly every command line; write at least {at_least}"
-    return ""
+_LISTS: Final[Mapping[str, Callable[[str], Pattern]]] = {
+    "match_commands": _command,
+    "match_argv_substrings": lambda text: Pattern(text, in_command_line=True),
+    "programs": read_entry,
+}
+_KEYS = (*_LISTS, "poll_interval_ms", "scope", "ignore_case")

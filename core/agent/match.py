@@ -2,16 +2,18 @@
 
 A command pattern is compared with everything that *names the program*: the executable, `comm`, and the operand of an
 interpreter. It is not searched in other arguments: `grep java` and `vim java.txt` are not java. An argv pattern is
-searched in each argument, but not for programs whose arguments are about other programs.
+searched in the command line, but not in arguments that are about other programs.
 """
 
 import enum
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 
 import attrs
 
+from fivespot.core.agent.command_line import WORD_BYTE, TextSearch, command_line
 from fivespot.core.agent.config import AgentConfig, Scope
+from fivespot.core.agent.patterns import Pattern
 from fivespot.core.agent.process import Exclusion, Itself, ProcessFacts, excluded_by_nature, is_agent
 from fivespot.core.agent.programs import (
     INTERPRETERS,
@@ -23,14 +25,13 @@ from fivespot.core.agent.programs import (
     started,
     undeleted,
 )
+from fivespot.core.text import one_line
 
 COMM_BYTES = 15
 """Bytes of a program's name that the kernel keeps (TASK_COMM_LEN, without the NUL)."""
 
 _MAX_NESTING = 4
 """Interpreters that start each other, such as `env sh`. Real command lines have fewer, and the loop must end."""
-_WORD_BYTE = rb"0-9A-Za-z\x80-\xff"
-"""The bytes of a word. Letters beyond ASCII are several bytes, all above 127."""
 
 
 class Field(enum.StrEnum):
@@ -46,10 +47,14 @@ class Field(enum.StrEnum):
 
 @attrs.frozen
 class Hit:
-    """The process matches `pattern`, as the configuration writes it, in `field`."""
+    """The process matches `pattern`, which has no prefixes, in `field`.
+
+    `executable` is its path, or its name if the path is unknown. It is printable, and has no arguments.
+    """
 
     pattern: str
     field: Field
+    executable: str = attrs.field(default="", eq=False)
 
 
 @attrs.frozen
@@ -81,17 +86,23 @@ class Matcher:
 
     def __init__(self, config: AgentConfig) -> None:
         self.config = config
-        self._fold = bytes.lower if config.ignore_case else bytes
-        commands = {self._fold(pattern.encode()): pattern for pattern in reversed(config.match_commands)}
-        self._commands = dict(reversed(commands.items()))
-        self._longer = [pattern for pattern in self._commands if len(pattern) > COMM_BYTES]
-        # Do not search runtimes in folder names: /usr/lib/jvm/java-17/bin/javac is not java.
-        runtimes = [pattern for pattern in self._commands if interpreter(pattern) in INTERPRETERS]
-        self._in_names = _words(runtimes)
-        self._in_paths = _words([pattern for pattern in self._commands if pattern not in runtimes])
-        self._substrings = [
-            (self._fold(pattern.encode()), pattern) for pattern in config.match_argv_substrings
-        ]
+        self._wanted = _groups([pattern for pattern in config.patterns if not pattern.exception])
+        self._exceptions = _groups([pattern for pattern in config.patterns if pattern.exception])
+        self._paths: dict[bytes, list[bytes]] = {}
+        for pattern in config.patterns:
+            if pattern.text.startswith("/"):
+                path = pattern.text.encode().partition(b" ")[0]
+                self._paths.setdefault(basename(path), []).append(path)
+
+    def possible_links(self, facts: ProcessFacts) -> list[bytes]:
+        """Return the paths in patterns that belong in `facts.links` if they lead to the executable.
+
+        They have the name by which the process was started. `/usr/bin/vi` may be a link to busybox, which is also `ls`.
+        """
+        if not self._paths or facts.exe is None:
+            return []
+        names = {facts.comm, *map(basename, facts.argv[:1])}
+        return [path for name in names for path in self._paths.get(name, ())]
 
     def match(self, facts: ProcessFacts, itself: Itself = NOBODY, *, announced: bool = False) -> Answer:
         """Return whether a process matches.
@@ -108,7 +119,7 @@ class Matcher:
         if excluded is not None:
             return Miss(excluded)
         in_exec = facts.in_exec and not announced
-        hit = self._hit(facts, comm_is_old=in_exec)
+        hit = _first_hit(self._wanted, facts, comm_is_old=in_exec)
         if hit is None:
             return UNDECIDED if in_exec else MISS
         if facts.cgroup is None or (facts.lineage is None and itself.needs_lineage):
@@ -117,16 +128,48 @@ class Matcher:
             return Miss(Exclusion.AGENT)
         if self.config.scope is Scope.HOST and facts.in_pod:
             return Miss(Exclusion.POD)
-        return hit
+        if self._exceptions and in_exec:
+            return UNDECIDED  # an exception may be in the arguments
+        if _first_hit(self._exceptions, facts, comm_is_old=False):
+            return Miss(Exclusion.EXCEPTION)
+        executable = undeleted(facts.exe or facts.comm).decode(errors="backslashreplace")
+        return attrs.evolve(hit, executable=one_line(executable))
 
-    def _hit(self, facts: ProcessFacts, *, comm_is_old: bool) -> Hit | None:
+    def words_in(self, arguments: Sequence[bytes]) -> Iterator[str]:
+        """Return the command patterns that occur in arguments as whole words. That alone is not a hit."""
+        return (word for argument in arguments for group in self._wanted for word in group.words_in(argument))
+
+
+class _Group:
+    """The patterns that are compared in the same way."""
+
+    def __init__(self, patterns: Sequence[Pattern], *, exact: bool, ignore_case: bool) -> None:
+        self._exact = exact
+        self._fold: Callable[[bytes], bytes] = _lower if ignore_case else bytes
+        self._commands: dict[bytes, str] = {}
+        self._texts: dict[str, TextSearch] = {}
+        for pattern in patterns:
+            folded = self._fold(pattern.text.encode())
+            if pattern.in_command_line:
+                self._texts[pattern.text] = TextSearch(folded, exact=exact)
+            else:
+                self._commands.setdefault(folded, pattern.text)
+        self._longer = [name for name in self._commands if len(name) > COMM_BYTES]
+        # Do not search runtimes in folder names: /usr/lib/jvm/java-17/bin/javac is not java.
+        runtimes = [name for name in self._commands if interpreter(name) in INTERPRETERS]
+        self._in_names = _words(runtimes)
+        self._in_paths = _words([name for name in self._commands if name not in runtimes])
+
+    def hit(self, facts: ProcessFacts, *, comm_is_old: bool) -> Hit | None:
         exe, operands = names_of(facts)
         if self._commands:
             comm = b"" if comm_is_old else self._fold(facts.comm)
-            hit = self._by_name(facts, comm, exe, operands) or self._by_word(exe, operands)
+            hit = self._by_name(facts, comm, exe, operands)
+            if hit is None and not self._exact:
+                hit = self._by_word(exe, operands)
             if hit is not None:
                 return hit
-        return self._by_argument(facts, exe) if self._substrings else None
+        return self._by_argument(facts, exe) if self._texts else None
 
     def _by_name(self, facts: ProcessFacts, comm: bytes, exe: bytes, operands: Sequence[bytes]) -> Hit | None:
         executable = self._fold(basename(exe))
@@ -156,28 +199,43 @@ class Matcher:
         return None
 
     def _by_argument(self, facts: ProcessFacts, exe: bytes) -> Hit | None:
-        if mentions_only(facts, exe):
-            return None
-        for argument in facts.argv:
-            folded = self._fold(argument)
-            for substring, pattern in self._substrings:
-                if substring in folded:
-                    return Hit(pattern, Field.ARGV)
-        return None
+        paths = (exe, *facts.links)
+        line = command_line(facts.argv, paths, self._fold, mentions_only=mentions_only(facts, exe))
+        return next(
+            (Hit(text, Field.ARGV) for text, search in self._texts.items() if search.finds(line)), None
+        )
 
-    def words_in(self, arguments: Sequence[bytes]) -> Iterator[str]:
-        """Return the command patterns that occur in arguments as whole words. That alone is not a hit."""
-        for argument in arguments:
-            for words in (self._in_paths, self._in_names):
-                for found in words.finditer(self._fold(argument)) if words else ():
-                    yield self._commands[found.group()]
+    def words_in(self, argument: bytes) -> Iterator[str]:
+        for words in (self._in_paths, self._in_names):
+            for found in words.finditer(self._fold(argument)) if words else ():
+                yield self._commands[found.group()]
+
+
+def _groups(patterns: Sequence[Pattern]) -> list[_Group]:
+    alike: dict[tuple[bool, bool], list[Pattern]] = {}
+    for pattern in patterns:
+        alike.setdefault((pattern.exact, pattern.ignore_case), []).append(pattern)
+    return [_Group(found, exact=exact, ignore_case=folds) for (exact, folds), found in alike.items()]
+
+
+def _first_hit(groups: Sequence[_Group], facts: ProcessFacts, *, comm_is_old: bool) -> Hit | None:
+    for group in groups:
+        if hit := group.hit(facts, comm_is_old=comm_is_old):
+            return hit
+    return None
+
+
+def _lower(text: bytes) -> bytes:
+    if text.isascii():
+        return text.lower()
+    return text.decode(errors="surrogateescape").casefold().encode(errors="surrogateescape")
 
 
 def _words(patterns: Sequence[bytes]) -> re.Pattern[bytes] | None:
     if not patterns:
         return None
     either = b"|".join(re.escape(pattern) for pattern in patterns)
-    return re.compile(rb"(?<![" + _WORD_BYTE + rb"])(?:" + either + rb")(?![" + _WORD_BYTE + rb"])")
+    return re.compile(rb"(?<![" + WORD_BYTE + rb"])(?:" + either + rb")(?![" + WORD_BYTE + rb"])")
 
 
 def names_of(facts: ProcessFacts) -> tuple[bytes, list[bytes]]:

@@ -21,6 +21,10 @@ class Nearness(enum.StrEnum):
     """It starts the program, or mentions it in shell code. The program itself matches when it runs."""
     POD = "inside a pod"
     """It would match, but processes of pods do not count."""
+    EXCEPTION = "exception"
+    """It would match, but an `except:` entry matches it, too."""
+    INEXACT = "not exact"
+    """It would match without `exact:`."""
 
 
 @attrs.frozen
@@ -37,11 +41,14 @@ class NearMisses:
     def __init__(self, config: AgentConfig) -> None:
         self._strict = Matcher(config)
         self._folded = Matcher(attrs.evolve(config, ignore_case=True))
-        self._everywhere = Matcher(attrs.evolve(config, scope=Scope.ALL))
+        wanted = tuple(pattern for pattern in config.programs if not pattern.exception)
+        self._everywhere = Matcher(attrs.evolve(config, scope=Scope.ALL, programs=wanted))
+        inexact = tuple(attrs.evolve(pattern, exact=False) for pattern in wanted)
+        self._inexact = Matcher(attrs.evolve(config, programs=inexact))
         self._longer = [
-            (pattern.encode()[:COMM_BYTES], pattern)
-            for pattern in config.match_commands
-            if len(pattern.encode()) > COMM_BYTES
+            (pattern.text.encode()[:COMM_BYTES], pattern.text)
+            for pattern in config.patterns
+            if not (pattern.in_command_line or pattern.exception) and len(pattern.text.encode()) > COMM_BYTES
         ]
 
     def of(self, facts: ProcessFacts, itself: Itself = NOBODY) -> NearMiss | None:
@@ -49,10 +56,13 @@ class NearMisses:
         answer = self._strict.match(facts, itself)
         if answer == Miss(Exclusion.POD):
             return self._hit_of(self._everywhere, facts, itself, Nearness.POD)
+        if answer == Miss(Exclusion.EXCEPTION):
+            return self._hit_of(self._everywhere, facts, itself, Nearness.EXCEPTION)
         if answer != MISS or is_agent(facts, itself):
             return None
         return (
             self._hit_of(self._folded, facts, itself, Nearness.CASE)
+            or self._hit_of(self._inexact, facts, itself, Nearness.INEXACT)
             or self._truncated(facts)
             or self._wrapper(facts)
         )

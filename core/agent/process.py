@@ -7,7 +7,7 @@ import attrs
 
 from fivespot.core.agent.programs import INTERPRETERS, basename, interpreter
 
-UNIT = b"5spot-agent.service"
+UNIT = b"5spot-reclaim-agent.service"
 """The systemd unit that the agent runs as on a host."""
 
 _POD = re.compile(
@@ -34,6 +34,8 @@ class ProcessFacts:
         started: its start in clock ticks since the boot. Together with the pid it identifies the process, since pids
             are reused.
         lineage: the pids of its parent, grandparent and so on; None if they were not read.
+        links: the paths in patterns that are symbolic links to its executable.
+        exiting: whether it has begun to end. It then loses its executable and its arguments.
     """
 
     pid: int
@@ -46,11 +48,13 @@ class ProcessFacts:
     is_kernel_thread: bool = False
     started: int = 0
     lineage: tuple[int, ...] | None = ()
+    links: tuple[bytes, ...] = ()
+    exiting: bool = False
 
     @property
     def is_dead(self) -> bool:
-        """Whether it has ended. A zombie still waits for its parent to collect it."""
-        return self.state in _DEAD
+        """Whether it has ended, or is ending. A zombie still waits for its parent to collect it."""
+        return self.exiting or self.state in _DEAD
 
     @property
     def in_exec(self) -> bool:
@@ -72,6 +76,11 @@ def is_pod_cgroup(text: bytes) -> bool:
     return b"pod" in text and any(
         _POD.fullmatch(component) for line in text.split(b"\n") for component in line.split(b"/")[1:]
     )
+
+
+def has_v1_hierarchy(text: bytes) -> bool:
+    """Whether the text of /proc/PID/cgroup has lines of cgroup v1. For an exiting process, they show `/`."""
+    return any(not line.startswith(b"0::") for line in text.splitlines())
 
 
 @attrs.frozen(kw_only=True)
@@ -122,6 +131,7 @@ class Exclusion(enum.StrEnum):
     STARTING_CONTAINER = "container being started"
     AGENT = "the agent itself"
     POD = "inside a pod"
+    EXCEPTION = "exception"
 
 
 def excluded_by_nature(facts: ProcessFacts, *, announced: bool) -> Exclusion | None:

@@ -237,6 +237,11 @@ def only_mentions(name: bytes, comm: bytes) -> bool:
     return any(known in _MENTIONING for known in (name, stem, name.rstrip(_VERSION), comm))
 
 
+def is_runtime(name: bytes) -> bool:
+    """Whether a program runs containers, or is a part of Kubernetes."""
+    return name in _RUNTIMES
+
+
 def launches(name: bytes) -> bool:
     """Whether a program starts the one that its arguments name: sudo, timeout and their like."""
     return name in _LAUNCHERS

@@ -122,7 +122,7 @@ def test_match_reports_a_configuration_without_patterns(tmp_path: Path) -> None:
     file = config(tmp_path)
     done = agent("match", "--config", file)
     assert done.returncode == 0
-    assert f"Nothing can fire: match_commands and match_argv_substrings in {file} are empty." in done.stdout
+    assert f"Nothing can fire: {file} names no program to look for." in done.stdout
 
 
 @pytest.mark.parametrize(

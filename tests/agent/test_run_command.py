@@ -66,7 +66,7 @@ def test_configuration_without_a_pattern_is_refused(tmp_path: Path) -> None:
     done = command("run", "--dry-run", "--config", config)
     assert (done.returncode, done.stderr) == (
         1,
-        f"Error: {config}: match_commands and match_argv_substrings are empty, so nothing can match; add a pattern\n",
+        f"Error: {config}: it names no program to look for, so nothing can match; add a pattern\n",
     )
 
 

@@ -3,6 +3,7 @@
 from collections.abc import Mapping
 from typing import Any
 
+from fivespot.core.agent.config_map import text_in
 from fivespot.core.api.codec import decode_metadata
 from fivespot.core.api.common import NO_TEXTS
 from fivespot.core.decision.observation import (
@@ -13,7 +14,6 @@ from fivespot.core.decision.observation import (
 )
 from fivespot.core.decision.reading.fields import condition_status, entries, part, text_of
 from fivespot.core.names import (
-    AGENT_CONFIG_KEY,
     AGENT_LABEL,
     APPLIED_TAINTS,
     CORDONED_BY,
@@ -89,7 +89,7 @@ def read_agent_config(document: Mapping[str, Any]) -> AgentConfigView:
     return AgentConfigView(
         uid=metadata.uid,
         node_uid=next((owner.uid for owner in metadata.owners if owner.kind == "Node"), ""),
-        text=text_of(part(document, "data"), AGENT_CONFIG_KEY),
+        text=text_in(part(document, "data")),
         owner_first=text_of(part(document, "data"), OWNER_FIRST_KEY) == "true",
     )
 

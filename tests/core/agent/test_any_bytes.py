@@ -5,9 +5,10 @@ import tomllib
 from hypothesis import given
 from hypothesis import strategies as st
 
-from fivespot.core.agent.config import MAX_PATTERN_BYTES, AgentConfig, InvalidConfig, Scope, parse
+from fivespot.core.agent.config import AgentConfig, InvalidConfig, Scope, parse
 from fivespot.core.agent.match import MISS, Field, Hit, Matcher, Miss, Undecided
 from fivespot.core.agent.near import NearMisses
+from fivespot.core.agent.patterns import MAX_PATTERN_BYTES
 from fivespot.core.agent.process import ProcessFacts, is_pod_cgroup
 from fivespot.core.agent.programs import INTERPRETERS, interpreter
 from tests.core.agent.corpus import facts

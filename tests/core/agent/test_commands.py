@@ -22,7 +22,7 @@ from fivespot.core.agent.config import AgentConfig, Scope, parse
             "matches programs of this name",
         ),
         ("x", Destination.COMMAND, "x", "matches programs of this name"),
-        ("/opt/idea", Destination.ARGUMENT, "/opt/idea", "contains a slash: looked for in every argument"),
+        ("/opt/idea", Destination.ARGUMENT, "/opt/idea", "contains a slash: looked for in the command line"),
         ("jupyter lab", Destination.ARGUMENT, "jupyter lab", "contains a blank"),
         ("profile=work", Destination.ARGUMENT, "profile=work", "contains ="),
         ("--blender", Destination.ARGUMENT, "--blender", "begins with a dash"),
@@ -54,9 +54,9 @@ def test_configuration_file_explains_each_entry() -> None:
         '    "java",  # "java" matches programs of this name; " java" matches programs of this name\n'
         "]\n"
         "match_argv_substrings = [\n"
-        '    "java",  # "argv:java" is written argv:: looked for in every argument\n'
-        '    "--profile=work",  # "--profile=work" contains =: looked for in every argument\n'
-        '    "a\\"\\u000A# b",  # "a\\"\\u000A# b" contains a blank: looked for in every argument\n'
+        '    "java",  # "argv:java" is written argv:: looked for in the command line\n'
+        '    "--profile=work",  # "--profile=work" contains =: looked for in the command line\n'
+        '    "a\\"\\u000A# b",  # "a\\"\\u000A# b" contains a blank: looked for in the command line\n'
         "]\n"
         "poll_interval_ms = 250\n"
         'scope = "host"\n'

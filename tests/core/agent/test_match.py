@@ -86,8 +86,8 @@ def test_argv_pattern_matches_inside_an_argument() -> None:
     assert answer(process, argv=("blender",)) == Hit("blender", Field.ARGV)
 
 
-def test_argv_pattern_never_spans_two_arguments() -> None:
-    assert answer(facts("run", "/opt/run", ["run", "--scene", "blender"]), argv=("scene blender",)) == MISS
+def test_argv_pattern_spans_arguments_only_at_a_blank() -> None:
+    assert answer(facts("run", "/opt/run", ["run", "--scene", "blender"]), argv=("scene blender",)) != MISS
     assert answer(facts("run", "/opt/run", ["run", "ble", "nder"]), argv=("blender",)) == MISS
 
 

@@ -2,6 +2,7 @@
 
 import pytest
 
+from fivespot.adapters.node.service import UNIT_NAME
 from fivespot.core.agent.process import exclusive_cgroup, exclusive_exe
 from tests.core.agent.corpus import SESSION, SYSTEMD_POD
 
@@ -9,7 +10,7 @@ from tests.core.agent.corpus import SESSION, SYSTEMD_POD
 @pytest.mark.parametrize(
     ("own", "first", "alone"),
     [
-        (b"0::/system.slice/5spot-agent.service\n", b"0::/init.scope\n", True),
+        (f"0::/system.slice/{UNIT_NAME}\n".encode(), b"0::/init.scope\n", True),
         (SYSTEMD_POD, b"0::/init.scope\n", True),
         (b"0::/\n", b"0::/../../../../init.scope\n", True),
         (b"0::/\n", b"0::/\n", False),

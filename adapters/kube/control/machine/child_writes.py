@@ -18,13 +18,13 @@ from fivespot.adapters.kube.control.machine.children import Child
 from fivespot.adapters.kube.control.streams import AGENT_CONFIGS
 from fivespot.adapters.kube.runtime.deletion import await_deleted
 from fivespot.adapters.telemetry.metrics import BLOCKED, EVICTED, FAILED, Metrics
+from fivespot.core.agent.config_map import FULL_KEY, data_for
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.observation import BlockedEviction, FoundTaint
 from fivespot.core.decision.outcome import Outcome
 from fivespot.core.decision.taints import taints_annotation
 from fivespot.core.names import (
-    AGENT_CONFIG_KEY,
     AGENT_CONFIG_PREFIX,
     AGENT_FIELD_MANAGER,
     AGENT_LABEL,
@@ -101,14 +101,14 @@ class ChildWrites:
     async def _write_agent_config(self, action: act.WriteAgentConfig) -> None:
         name = f"{AGENT_CONFIG_PREFIX}{action.node}"
         owner = {"apiVersion": "v1", "kind": "Node", "name": action.node, "uid": action.node_uid}
-        body = {
+        body: dict[str, Object] = {
             "metadata": {
                 "name": name,
                 "labels": {AGENT_LABEL: AGENT_LABEL_VALUE},
                 "ownerReferences": [owner],
             },
             "data": {
-                AGENT_CONFIG_KEY: action.text,
+                **data_for(action.text),
                 OWNER_FIRST_KEY: "true" if action.owner_first else "false",
             },
         }
@@ -117,6 +117,7 @@ class ChildWrites:
                 CONFIG_MAPS, SYSTEM_NAMESPACE, body, field_manager=AGENT_FIELD_MANAGER
             )
         except AlreadyExists:
+            body["data"].setdefault(FULL_KEY, None)
             written = await self.client.merge_patch(
                 CONFIG_MAPS, SYSTEM_NAMESPACE, name, body, field_manager=AGENT_FIELD_MANAGER
             )

@@ -1,0 +1,28 @@
+"""Follows symbolic links below another root folder."""
+
+import os
+from typing import Final
+
+_MAX_LINKS: Final = 40
+"""The kernel has the same limit. See path_resolution(7)."""
+
+
+def real_path(path: bytes, root: bytes) -> bytes | None:
+    """Return an absolute path without links, as a process with this root folder sees it; None for a loop of links.
+
+    `os.path.realpath` would follow an absolute link out of `root`.
+    """
+    found, remaining, links = b"", path.split(b"/"), 0
+    while remaining and links <= _MAX_LINKS:
+        name = remaining.pop(0)
+        if name == b"..":
+            found = found.rpartition(b"/")[0]
+        elif name not in (b"", b"."):
+            try:
+                target = os.readlink(root + found + b"/" + name)  # noqa: PTH115 - bytes
+            except OSError:  # it is no link
+                found += b"/" + name
+            else:
+                found = b"" if target.startswith(b"/") else found
+                remaining, links = target.split(b"/") + remaining, links + 1
+    return None if remaining else found

@@ -1,0 +1,94 @@
+"""Read one entry of `spec.killIfCommands`, or of `programs` in `reclaim.toml`: its prefixes and its text.
+
+A plain word names a program, and is not searched in arguments. Otherwise `java` would also match `grep java`.
+"""
+
+import re
+from typing import Final
+
+import attrs
+
+MAX_PATTERN_BYTES: Final = 256
+MIN_ARGV_BYTES: Final = 3
+"""A shorter substring is found in nearly every command line."""
+
+EXCEPT: Final = "except:"
+EXACT: Final = "exact:"
+NOCASE: Final = "nocase:"
+ARGV_PREFIX: Final = "argv:"
+"""The last prefix of an entry. All that follows is text to search in the command line, whatever it looks like."""
+
+_QUALIFIERS: Final = re.compile(rf"(?:(?:{EXCEPT}|{EXACT}|{NOCASE})\s*)*")
+_BLANK: Final = re.compile(r"\s")
+
+
+@attrs.frozen
+class Pattern:
+    """A text, and how the agent compares it with a process.
+
+    Attributes:
+        text: without prefixes.
+        in_command_line: whether it is searched in the command line; otherwise it is the name of a program.
+        exact: whether only whole names and whole arguments count.
+        ignore_case: whether `Java` and `java` are the same.
+        exception: whether a process that it matches never counts.
+    """
+
+    text: str
+    in_command_line: bool = False
+    exact: bool = False
+    ignore_case: bool = False
+    exception: bool = False
+
+    @property
+    def qualifiers(self) -> str:
+        """Its prefixes, without `argv:`."""
+        return EXCEPT * self.exception + EXACT * self.exact + NOCASE * self.ignore_case
+
+    @property
+    def entry(self) -> str:
+        """The shortest entry that means this pattern."""
+        short = f"{self.qualifiers}{self.text}"
+        return short if read_entry(short) == self else f"{self.qualifiers}{ARGV_PREFIX}{self.text}"
+
+    @property
+    def fault(self) -> str:
+        """The remedy if the pattern is invalid; empty if it is valid."""
+        try:
+            size = len(self.text.encode())
+        except UnicodeEncodeError:
+            return "it is no Unicode text; remove it"
+        if not self.text.strip():
+            return "a blank pattern would match everything or nothing; remove it"
+        if "\0" in self.text:
+            return "no name and no argument holds a NUL; remove it"
+        if size > MAX_PATTERN_BYTES:
+            return f"it has {size} bytes; write at most {MAX_PATTERN_BYTES}"
+        if self.in_command_line and size < MIN_ARGV_BYTES:
+            return f"it has {size} bytes and is found in nearly every command line; write at least {MIN_ARGV_BYTES}"
+        return ""
+
+
+def read_entry(entry: str) -> Pattern:
+    """Return the pattern of an entry, which may have a `fault`. Blanks around the entry and after a prefix are ignored."""
+    rest = _QUALIFIERS.sub("", entry.strip(), count=1)
+    qualifiers = entry.strip().removesuffix(rest)
+    text = rest.removeprefix(ARGV_PREFIX).strip()
+    return Pattern(
+        text,
+        in_command_line=rest.startswith(ARGV_PREFIX) or bool(why_no_name(text)),
+        exact=EXACT in qualifiers,
+        ignore_case=NOCASE in qualifiers,
+        exception=EXCEPT in qualifiers,
+    )
+
+
+def why_no_name(text: str) -> str:
+    """Return why a text does not count as the name of a program, such as `contains a slash`; empty if it does."""
+    if "/" in text:
+        return "contains a slash"
+    if _BLANK.search(text):
+        return "contains a blank"
+    if "=" in text:
+        return "contains ="
+    return "begins with a dash" if text.startswith("-") else ""
