@@ -6,6 +6,7 @@ import sys
 import click
 
 from fivespot._version import VERSION
+from fivespot.adapters.streams import escaped_streams
 from fivespot.agent import check, install, match, owner_first, run
 from fivespot.core.errors import FivespotError
 
@@ -24,6 +25,7 @@ cli.add_command(install.uninstall_command)
 cli.add_command(owner_first.command)
 
 
+@escaped_streams()
 def main() -> None:
     """Entry point: 0 done, 1 failed with one message, 2 usage."""
     try:

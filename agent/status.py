@@ -11,6 +11,7 @@ from fivespot._version import VERSION
 from fivespot.adapters.telemetry.health import Check, answer
 from fivespot.core.errors import FivespotError
 from fivespot.core.instant import format_instant
+from fivespot.core.text import escape_controls
 
 
 class Status:
@@ -38,7 +39,7 @@ class Status:
             line = json.dumps({"timestamp": time, "level": level, "message": message, **fields}, default=str)
         else:
             line = " ".join([time, level, message, *(f"{name}={value}" for name, value in fields.items())])
-        self._stream.write(f"{line}\n")
+        self._stream.write(f"{escape_controls(line)}\n")
         self._stream.flush()
 
     def problem(self, part: str, problem: str, *, level: str = "error") -> None:

@@ -13,8 +13,8 @@ from typing import TYPE_CHECKING
 
 import click
 
+from fivespot.adapters.streams import unescaped
 from fivespot.cli.options.process import ProcessOptions
-from fivespot.cli.terminal import unescaped
 from fivespot.core.errors import FivespotError
 
 if TYPE_CHECKING:

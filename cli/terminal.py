@@ -6,7 +6,8 @@ import threading
 from collections.abc import Callable, Iterable, Iterator
 from typing import TYPE_CHECKING, Any, Final, TextIO
 
-from fivespot.core.text import escape_controls, without_controls
+from fivespot.adapters.streams import escaped_streams, unescaped
+from fivespot.core.text import without_controls
 
 if TYPE_CHECKING:
     from rich.console import Console
@@ -16,46 +17,14 @@ _spinners: Final[list[Callable[[], None]]] = []
 """The function that stops the present spinner, if there is one."""
 
 
-class _Escaping:
-    """A stream that writes control characters as visible text."""
-
-    # With another value, click would write to the buffer below this stream.
-    encoding = "utf-8"
-
-    def __init__(self, stream: TextIO) -> None:
-        self.stream = stream
-
-    def write(self, text: str) -> int:
-        shown = escape_controls(text)
-        if _spinners and shown and self.stream.isatty():
-            _stop_spinner()
-        self.stream.write(shown)
-        return len(text)
-
-    def writelines(self, lines: Iterable[str]) -> None:
-        for line in lines:
-            self.write(line)
-
-    def __getattr__(self, name: str) -> Any:
-        return getattr(self.stream, name)
-
-
-@contextlib.contextmanager
-def escaped_output() -> Iterator[None]:
+def escaped_output() -> contextlib.AbstractContextManager[None]:
     """Escape the control characters in standard output and standard error during the block."""
-    before = sys.stdout, sys.stderr
-    # A stream is None if the shell has closed it.
-    sys.stdout, sys.stderr = (stream and _Escaping(stream) for stream in before)
-    try:
-        yield
-    finally:
-        sys.stdout, sys.stderr = before
+    return escaped_streams(before_write=_clear_terminal)
 
 
-def unescaped(stream: Any) -> TextIO:
-    """Return the stream below `escaped_output`, for a writer that adds colours and cleans its own text."""
-    below: TextIO = stream.stream if isinstance(stream, _Escaping) else stream
-    return below
+def _clear_terminal(stream: TextIO) -> None:
+    if _spinners and stream.isatty():
+        _stop_spinner()
 
 
 def console(*, stderr: bool = False, **options: Any) -> "Console":

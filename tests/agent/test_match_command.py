@@ -176,3 +176,14 @@ def test_agent_needs_no_library_with_compiled_code() -> None:
     )
     done = subprocess.run([sys.executable, "-c", program_text], capture_output=True, text=True, check=True)
     assert done.stdout == "set()\n"
+
+
+def test_escape_codes_do_not_reach_the_terminal(tmp_path: Path) -> None:
+    name = f"{unique()}\x1b]0;x\x07"
+    file = config(tmp_path, name)
+    with running([program(tmp_path, name), "60"]):
+        logged = agent("run", "--once", "--dry-run", "--poll", "--log-format", "text", "--config", file)
+    file.write_text(f"{json.dumps(name)} = 1")
+    for printed in (logged.stderr, agent("match", "--config", file).stderr):
+        assert r"\u001b]0;x\u0007" in printed
+        assert "\x1b" not in printed

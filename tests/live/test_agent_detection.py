@@ -231,3 +231,29 @@ def test_only_the_owners_programs_match(tmp_path: Path) -> None:
     finally:
         group.rmdir()
     assert found == {f"{names[kind]} runs" for kind in hits}
+
+
+@pytest.mark.skipif(not Path("/sys/fs/cgroup/cpuset").exists(), reason="this machine has no cgroup v1")
+def test_short_programs_of_a_pod_never_match(tmp_path: Path) -> None:
+    """Their parent is outside the pod, like that of a probe. They are zombies until the end."""
+    name, last = unique(), unique()
+    path, group = program(tmp_path, name), Path(f"/sys/fs/cgroup/cpuset/pod{uuid4()}")
+    with ExitStack() as stack:
+        group.mkdir()
+        stack.callback(group.rmdir)
+        for file in ("cpuset.cpus", "cpuset.mems"):
+            (group / file).write_text((group.parent / file).read_text())
+        watching = stack.enter_context(agent(config(tmp_path, name, last)))
+        watching.expect("detector netlink")
+        enter_pod = f'echo $$ >{group}/cgroup.procs && exec "$0" 0'
+        for _ in range(200):
+            process = stack.enter_context(subprocess.Popen(["sh", "-c", enter_pod, path]))
+            os.waitid(os.P_PID, process.pid, os.WEXITED | os.WNOWAIT)
+        stack.enter_context(running([program(tmp_path, last), "600"]))
+        assert reported(watching, last) == []
+
+
+def test_agent_keeps_its_name(tmp_path: Path) -> None:
+    with agent(config(tmp_path, unique())) as watching:
+        watching.expect("detector netlink")
+        assert Path(f"/proc/{watching.process.pid}/comm").read_text() == "5spot-agent\n"

@@ -85,12 +85,14 @@ def fake_process(
     cgroup: bytes | None = b"0::/\n",
     ppid: int = 1,
     state: bytes = b"S",
+    exiting: bool = False,
 ) -> None:
     """Write the files of one process, as the kernel does."""
     folder = root / str(pid)
     folder.mkdir(parents=True)
+    flags = b"4194308" if exiting else b"4194304"
     numbers = [b"0"] * 48
-    numbers[0], numbers[1], numbers[6], numbers[19] = state, b"%d" % ppid, b"4194304", b"%d" % (pid * 10)
+    numbers[0], numbers[1], numbers[6], numbers[19] = state, b"%d" % ppid, flags, b"%d" % (pid * 10)
     (folder / "stat").write_bytes(b"%d (%s) %s\n" % (pid, comm, b" ".join(numbers)))
     (folder / "cmdline").write_bytes(b"".join(argument + b"\0" for argument in argv))
     if cgroup is not None:

@@ -17,7 +17,7 @@ from fivespot.core.agent.config import AgentConfig
 from fivespot.core.agent.match import MISS, NOBODY, UNDECIDED, Answer, Field, Hit, Matcher, Miss
 from fivespot.core.agent.process import Exclusion
 from tests.adapters.node.started import fake_process, program, running, script, settled, unique
-from tests.core.agent.corpus import SYSTEMD_POD
+from tests.core.agent.corpus import CGROUPFS_POD, POD_UID, SYSTEMD_POD
 
 PROC = Procfs()
 JAVA = shutil.which("java")
@@ -68,6 +68,20 @@ def test_name_longer_than_15_bytes_matches_by_the_executable(tmp_path: Path) -> 
     name = f"{unique()}-and-more-than-fifteen"
     with running([program(tmp_path, name), "60"]) as pid:
         assert settled(PROC, pid, looking_for(name)) == Hit(name, Field.EXE)
+
+
+def test_path_of_a_link_matches_a_start_by_name(tmp_path: Path) -> None:
+    name = unique()
+    (tmp_path / "bin").mkdir()
+    (tmp_path / "alternative").symlink_to(os.fsdecode(program(tmp_path, "version-17")))
+    (tmp_path / "bin" / name).symlink_to("../alternative")
+    (tmp_path / "bin" / "applet").symlink_to("../alternative")
+    (tmp_path / name).symlink_to(name)
+    paths = {f"bin/{name}": True, f"bin/{name} 60": True, "bin/applet": False, name: False}
+    with running([name, "60"], env={"PATH": str(tmp_path / "bin")}) as pid:
+        for path, matches in paths.items():
+            matcher = Matcher(AgentConfig(match_argv_substrings=(f"{tmp_path}/{path}",)))
+            assert isinstance(settled(PROC, pid, matcher), Hit) is matches, path
 
 
 def test_script_matches_by_its_name(tmp_path: Path) -> None:
@@ -247,6 +261,26 @@ def test_another_proc_root_is_read(tmp_path: Path) -> None:
     assert settled(there, 5, looking_for("java")) == Hit("java", Field.EXE)
     assert settled(there, 7, looking_for("java")) == Miss(Exclusion.POD)
     assert [facts.lineage for facts in there.read_all()] == [(1,), (5, 1)]
+
+
+def test_links_are_followed_on_the_host(tmp_path: Path) -> None:
+    fake_process(tmp_path, 5, comm=b"java", argv=[b"java"], exe="/jdk/java")
+    (tmp_path / "1/root/usr/bin").mkdir(parents=True)
+    (tmp_path / "1/root/usr/bin/java").symlink_to("/alternative")
+    (tmp_path / "1/root/alternative").symlink_to("/jdk/java")
+    matcher = Matcher(AgentConfig(match_argv_substrings=("/usr/bin/java",)))
+    assert settled(Procfs(str(tmp_path)), 5, matcher) == Hit("/usr/bin/java", Field.ARGV)
+
+
+def test_exiting_process_on_cgroup_v1_keeps_its_pod(tmp_path: Path) -> None:
+    fake_process(tmp_path, 4, comm=b"sh", cgroup=CGROUPFS_POD)
+    for pid, parent in ((5, 4), (6, 1), (7, 1)):
+        fake_process(tmp_path, pid, comm=b"java", cgroup=b"8:pids:/\n0::/\n", ppid=parent, exiting=True)
+    (tmp_path / "6/cpuset").write_text(f"/kubepods/pod{POD_UID}/x\n")
+    there, java = Procfs(str(tmp_path)), looking_for("java")
+    found = [settled(there, pid, java, announced=True) for pid in (5, 6, 7)]
+    assert found == [Miss(Exclusion.POD), Miss(Exclusion.POD), Hit("java", Field.COMM)]
+    assert settled(there, 7, java) == Miss(Exclusion.DEAD)
 
 
 def test_process_without_cgroups_is_no_pod(tmp_path: Path) -> None:

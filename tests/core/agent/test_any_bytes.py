@@ -2,9 +2,10 @@
 
 import tomllib
 
-from hypothesis import given
+from hypothesis import given, seed
 from hypothesis import strategies as st
 
+from fivespot.core.agent.commands import render
 from fivespot.core.agent.config import AgentConfig, InvalidConfig, Scope, parse
 from fivespot.core.agent.match import MISS, Field, Hit, Matcher, Miss, Undecided
 from fivespot.core.agent.near import NearMisses
@@ -91,6 +92,7 @@ KEYS = st.sampled_from(
     [
         "match_commands",
         "match_argv_substrings",
+        "programs",
         "poll_interval_ms",
         "scope",
         "ignore_case",
@@ -112,6 +114,8 @@ VALUES = st.recursive(
             "'''\n'''",
             "1979-05-27",
             "inf",
+            '"except: exact:argv:a/b"',
+            '"nocase:"',
             '""',
             '"\\u0000"',
         ]
@@ -128,6 +132,16 @@ TOML = st.lists(
 
 
 FILES = TOML.map("\n".join).map(str.encode)
+VALID = (
+    b'match_commands = ["java"] # a\nprograms = ["exact:/a/b", "except:argv:x y"]\npoll_interval_ms = 25\n'
+)
+DAMAGED = st.builds(
+    lambda file, at, lost, noise: file[:at] + noise + file[at + lost :],
+    st.just(VALID) | FILES,
+    st.integers(0, len(VALID)),
+    st.integers(0, 4),
+    st.binary(max_size=3) | st.text(max_size=3).map(str.encode),
+)
 
 
 def refusal_of(data: bytes) -> InvalidConfig | None:
@@ -136,17 +150,24 @@ def refusal_of(data: bytes) -> InvalidConfig | None:
     except InvalidConfig as refused:
         return refused
     assert all(len(each.encode()) <= MAX_PATTERN_BYTES for each in found.match_commands)
+    assert parse(render(found).encode()) == found
+    Matcher(found).match(facts("java", "/usr/bin/java", "java -jar a.jar"))
     return None
 
 
+@seed(1)
 @given(
-    st.binary(max_size=200) | st.text(max_size=200).map(lambda text: text.encode("utf-8", "replace")) | FILES
+    DAMAGED
+    | st.binary(max_size=200)
+    | st.text(max_size=200).map(lambda text: text.encode("utf-8", "replace"))
+    | FILES
 )
 def test_any_file_is_read_or_refused_with_a_remedy(data: bytes) -> None:
     refused = refusal_of(data)
     assert refused is None or (refused.remedy and 0 <= refused.line <= data.count(b"\n") + 1 and str(refused))
 
 
+@seed(1)
 @given(FILES)
 def test_refusal_of_valid_toml_names_the_line_of_its_key(data: bytes) -> None:
     try:

@@ -2,7 +2,7 @@
 
 import struct
 
-from hypothesis import given
+from hypothesis import given, seed
 from hypothesis import strategies as st
 
 from fivespot.adapters.node import pyroute2_connector
@@ -41,9 +41,15 @@ def test_answer_has_its_number_and_errno() -> None:
     assert decode(message(0, struct.pack("=I", 1), number=8)) == Ack(8, 1)
 
 
-@given(st.binary(max_size=80))
-def test_any_bytes_are_decoded_without_an_error(data: bytes) -> None:
-    decode(data)
+FRAMES = st.builds(message, st.sampled_from([0, EXEC, COMM, EXIT]) | NUMBERS, st.binary(max_size=40), NUMBERS)
+
+
+@seed(1)
+@given(FRAMES | st.binary(max_size=100), st.integers(0, 100), st.integers(0, 100), st.binary(max_size=4))
+def test_damaged_frame_is_an_event_or_nothing(frame: bytes, length: int, at: int, noise: bytes) -> None:
+    data = (frame[:at] + noise + frame[at + len(noise) :])[: 100 - length]
+    for decoder in (decode, pyroute2_connector.decode):
+        assert isinstance(decoder(data), Ack | Exec | Renamed | None)
 
 
 def test_subscription_has_the_form_that_pyroute2_sends() -> None:

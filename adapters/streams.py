@@ -1,0 +1,51 @@
+"""Standard output and standard error of both commands: a terminal shows control characters instead of obeying them."""
+
+import contextlib
+import sys
+from collections.abc import Callable, Iterable, Iterator
+from typing import Any, TextIO
+
+from fivespot.core.text import escape_controls
+
+
+class _Escaping:
+    """A stream that writes control characters as visible text."""
+
+    # With another value, click would write to the buffer below this stream.
+    encoding = "utf-8"
+
+    def __init__(self, stream: TextIO, before_write: Callable[[TextIO], None]) -> None:
+        self._before_write = before_write
+        self.stream = stream
+
+    def write(self, text: str) -> int:
+        shown = escape_controls(text)
+        if shown:
+            self._before_write(self.stream)
+        self.stream.write(shown)
+        return len(text)
+
+    def writelines(self, lines: Iterable[str]) -> None:
+        for line in lines:
+            self.write(line)
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self.stream, name)
+
+
+@contextlib.contextmanager
+def escaped_streams(before_write: Callable[[TextIO], None] = lambda _: None) -> Iterator[None]:
+    """Escape the control characters in standard output and standard error during the block."""
+    before = sys.stdout, sys.stderr
+    # A stream is None if the shell has closed it.
+    sys.stdout, sys.stderr = (stream and _Escaping(stream, before_write) for stream in before)
+    try:
+        yield
+    finally:
+        sys.stdout, sys.stderr = before
+
+
+def unescaped(stream: Any) -> TextIO:
+    """Return the stream below `escaped_streams`, for a writer that adds colours and cleans its own text."""
+    below: TextIO = stream.stream if isinstance(stream, _Escaping) else stream
+    return below
