@@ -36,9 +36,13 @@ def open_pyroute2(own_pid: int) -> ProcConnector:
 def decode(message: bytes) -> Event | None:
     """Return the event in a datagram, as `proc_events.decode` does."""
     try:
-        (found,) = _MARSHAL.parse(message)
-    except UnicodeDecodeError:  # a thread has taken a name that is not UTF-8
+        return _event(message)
+    except Exception:  # noqa: BLE001 - pyroute2 raises many types, for a short message or a name that is not UTF-8
         return None
+
+
+def _event(message: bytes) -> Event | None:
+    (found,) = _MARSHAL.parse(message)
     if found["what"] == PROC_EVENT_EXEC:
         return Exec(found["process_tgid"])
     if found["what"] == PROC_EVENT_COMM:

@@ -13,7 +13,7 @@ from fivespot.adapters.kube.client.errors import (
     Throttled,
 )
 from fivespot.adapters.kube.client.operations import Operations
-from fivespot.adapters.kube.client.resources import CONFIG_MAPS, NODES, PODS
+from fivespot.adapters.kube.client.resources import CONFIG_MAPS, NODES, PODS, Object
 from fivespot.adapters.kube.control.machine.children import Child
 from fivespot.adapters.kube.control.streams import AGENT_CONFIGS
 from fivespot.adapters.kube.runtime.deletion import await_deleted
