@@ -8,7 +8,7 @@ import click
 
 from fivespot._version import VERSION
 from fivespot.cli.lazy import Lazy, LazyGroup
-from fivespot.cli.terminal import escaped_output
+from fivespot.cli.terminal import drop_output, escaped_output
 
 _NAME = "5spot"
 _COMPLETION = "_5SPOT_COMPLETE"
@@ -19,6 +19,8 @@ COMMANDS = {
     "init": Lazy("fivespot.cli.commands.init:command", "Print manifests for a spreadsheet of hosts."),
     "simulate": Lazy("fivespot.cli.commands.simulate:command", "Simulate machines and schedules."),
     "explain": Lazy("fivespot.cli.commands.explain:command", "Explain why a machine is up or down."),
+    "status": Lazy("fivespot.cli.commands.status:command", "Show the fleet, and what needs attention."),
+    "diff": Lazy("fivespot.cli.commands.diff:command", "Show what a change would do to the fleet."),
     "lint": Lazy("fivespot.cli.commands.lint:command", "Find what a cluster would refuse."),
     "migrate": Lazy("fivespot.cli.commands.migrate:command", "Convert manifests of finos/5-spot v1alpha1."),
     "calendar": Lazy("fivespot.cli.commands.calendar:command", "Print an exchange's calendar as a schedule."),
@@ -95,9 +97,9 @@ def run(arguments: list[str]) -> int:
         return _INTERRUPTED
     except BrokenPipeError:
         # The reader has closed the pipe, as `head` does.
-        _drop_output()
+        drop_output()
     except OSError as error:
-        _drop_output()
+        drop_output()
         return _failed(error.strerror or str(error))
     except Exception as error:
         if not _is_ours(error):
@@ -109,11 +111,6 @@ def run(arguments: list[str]) -> int:
 def _failed(message: str) -> int:
     click.echo(f"Error: {message}", err=True)
     return 1
-
-
-def _drop_output() -> None:
-    """Redirect standard output to /dev/null, so that Python's flush at exit does not fail again."""
-    os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
 
 
 def _is_ours(error: Exception) -> bool:

@@ -17,15 +17,15 @@ _CLOCK_OR_DATE: Final = re.compile("[0-9]+[:-][0-9:/-]+")
 _UNITS: Final = (("d", 86_400), ("h", 3600), ("m", 60), ("s", 1))
 
 
-def output_option(*formats: str) -> Callable[[F], F]:
-    """Return the option `--output`. The first format is the default."""
+def output_option(*formats: str, default_help: str | None = None) -> Callable[[F], F]:
+    """Return the option `--output`. The first format is the default; `default_help` describes an exception."""
     return click.option(
         "--output",
         "-o",
         type=click.Choice(formats),
         default=formats[0],
-        show_default=True,
-        help="Output format.",
+        show_default=not default_help,
+        help="Output format." + (f"  [default: {default_help}]" if default_help else ""),
     )
 
 

@@ -1,6 +1,7 @@
 """The way to the terminal: text from users and clusters stays text, and long work shows progress."""
 
 import contextlib
+import os
 import sys
 import threading
 from collections.abc import Callable, Iterable, Iterator
@@ -27,6 +28,11 @@ def _clear_terminal(stream: TextIO) -> None:
         _stop_spinner()
 
 
+def drop_output() -> None:
+    """Redirect standard output to /dev/null, so that Python's flush at exit does not fail again."""
+    os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
+
+
 def console(*, stderr: bool = False, **options: Any) -> "Console":
     """Return a Console of rich that reads no markup, and drops control characters from text."""
     from rich.console import Console  # noqa: PLC0415 - most commands do not need rich
@@ -37,6 +43,10 @@ def console(*, stderr: bool = False, **options: Any) -> "Console":
             for part in super().render(renderable, options):
                 # rich has counted them as zero cells, so a visible form would break its columns.
                 yield part if part.control else Segment(without_controls(part.text), part.style)
+
+        def on_broken_pipe(self) -> None:
+            # rich would exit with status 1.
+            raise BrokenPipeError
 
     options.setdefault("file", unescaped(sys.stderr if stderr else sys.stdout))
     return Cleaning(markup=False, emoji=False, highlight=False, **options)

@@ -192,13 +192,13 @@ def explain(fleet: Fleet, machine: str, at: datetime, *, stored: bool = False) -
     return _explained(fleet, (found,), require_aware(at), stored=stored)[0]
 
 
-def verdicts(fleet: Fleet, at: datetime) -> tuple[Explanation, ...]:
-    """Explain every machine of a fleet at one instant, by namespace and name: a dry run.
+def verdicts(fleet: Fleet, at: datetime, *, stored: bool = False) -> tuple[Explanation, ...]:
+    """Explain every machine of a fleet at one instant, by namespace and name: a dry run. For `stored`, see `explain`.
 
     Raises:
         TypeError: `at` is naive.
     """
-    return _explained(fleet, fleet.machines, require_aware(at), stored=False)
+    return _explained(fleet, fleet.machines, require_aware(at), stored=stored)
 
 
 def answers(fleet: Fleet, at: datetime) -> tuple[Answer, ...]:

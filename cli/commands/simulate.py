@@ -1,5 +1,6 @@
 """`5spot simulate`: what would happen to these machines between two instants."""
 
+import sys
 from datetime import UTC, datetime, timedelta
 from typing import TYPE_CHECKING
 
@@ -15,6 +16,7 @@ from fivespot.cli.output import (
 )
 from fivespot.cli.simulation.timelines import print_run
 from fivespot.cli.simulation.verdicts import print_verdicts
+from fivespot.cli.views.pictures import PICTURES, print_picture
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.explanation import answers, verdicts
 from fivespot.core.instant import format_instant
@@ -54,7 +56,7 @@ _OF_A_RUN = {
     "[default: simulate from --from to --to]",
 )
 @click.option("--display-tz", type=ZONE, help="Time zone of the local times.  [default: each provider's]")
-@output_option("table", "json", "yaml")
+@output_option("table", *PICTURES, "json", "yaml", default_help="calendar on a terminal, else table")
 @click.option(
     "--only",
     multiple=True,
@@ -118,10 +120,19 @@ def command(
         print_verdicts(verdicts(fleet, at), answers(fleet, at), output, display_tz)
         return
     delays = Delays(provision=provision_delay, join=join_delay, remove=remove_delay)
-    print_run(simulate(fleet, start=begin, end=until, delays=delays), output, display_tz)
+    run = simulate(fleet, start=begin, end=until, delays=delays)
+    if ctx.get_parameter_source("output") is ParameterSource.DEFAULT and sys.stdout and sys.stdout.isatty():
+        output = "calendar"
+    if output in PICTURES:
+        print_picture(fleet, run, output, display_tz)
+    else:
+        print_run(run, output, display_tz)
 
 
 def _refuse_beside_at(ctx: click.Context, at: datetime | None) -> None:
+    if at is not None and ctx.params["output"] in PICTURES:
+        message = f"-o {ctx.params['output']} and --at exclude each other; use --from"
+        raise click.UsageError(message)
     for name, option in _OF_A_RUN.items():
         if at is not None and ctx.get_parameter_source(name) is not ParameterSource.DEFAULT:
             message = f"{option} and --at exclude each other; remove one of them"

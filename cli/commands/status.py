@@ -1,0 +1,98 @@
+"""`5spot status`: the fleet of a cluster at a glance."""
+
+import asyncio
+import time
+from collections.abc import Awaitable, Callable
+from typing import Final
+
+import click
+
+from fivespot.adapters.kube.client.fleet import read_fleet
+from fivespot.cli.options.cluster import ClusterAccess, acting_as_option, cluster_options
+from fivespot.cli.options.groups import group_options
+from fivespot.cli.options.instants import ZONE, present
+from fivespot.cli.options.selection import machines_argument, selection_options
+from fivespot.cli.output import output_option
+from fivespot.cli.terminal import progress
+from fivespot.cli.views.status_screen import StatusScreen
+from fivespot.core.api.allowed import AllowedGroups
+from fivespot.core.errors import FivespotError
+from fivespot.core.selection import Selection
+from fivespot.core.text import listed
+from fivespot.core.views.overview import Overview, of_cluster
+
+_REFRESH_SECONDS: Final = 2.0
+_REST: Final = 5
+"""--watch waits at least this many times as long as a refresh took, so that a large fleet does not load the server."""
+
+
+@click.command("status")
+@machines_argument
+@selection_options()
+@click.option(
+    "--watch", "-w", is_flag=True, help="Refresh every few seconds, until Ctrl-C.  [default: print once]"
+)
+@click.option("--display-tz", type=ZONE, help="Time zone of the times.  [default: that of most machines]")
+@output_option("text", "json", "html")
+@cluster_options
+@acting_as_option
+@group_options
+def command(
+    selection: Selection,
+    watch: bool,
+    display_tz: str | None,
+    output: str,
+    cluster: ClusterAccess,
+    allowed: AllowedGroups,
+) -> None:
+    """Show the fleet of a cluster: totals, what needs attention and its remedy, and the next changes.
+
+    -o html prints a page with the present and the next seven days: `5spot status -A -o html > week.html`.
+
+    The command only reads. Its exit status is 0 even if something needs attention; `5spot doctor` checks more, and fails then.
+    """
+    if watch and output == "html":
+        message = "--watch and -o html exclude each other; remove one of them"
+        raise click.UsageError(message)
+
+    async def run() -> None:
+        async with await cluster.connect() as gateway:
+
+            async def read() -> Overview:
+                return of_cluster(await read_fleet(gateway, selection, allowed), present())
+
+            with progress("reading the cluster"):
+                first = await read()
+            screen = StatusScreen(output, display_tz, _scope(selection, gateway.namespace))
+            if watch:
+                with screen.refreshing():
+                    screen.show(first)
+                    del first
+                    await _refresh(read, screen)
+            else:
+                screen.show(first)
+                if not first.fleet.machines and not selection.all_namespaces:
+                    click.echo("To look in all namespaces, add -A.", err=True)
+
+    asyncio.run(run())
+
+
+def _scope(selection: Selection, default: str) -> str:
+    """Return where the machines are from: `namespace floor-2 with team=rates`."""
+    found = {key.rpartition("/")[0] for key in selection.full_names(default)} or {
+        selection.scope(default) or ""
+    }
+    where = "all namespaces" if "" in found else f"namespace{'s' * (len(found) > 1)} {listed(found)}"
+    return f"{where} with {selection.selector}" if selection.selector else where
+
+
+async def _refresh(read: Callable[[], Awaitable[Overview]], screen: StatusScreen) -> None:
+    took = 0.0
+    while True:
+        await asyncio.sleep(max(_REFRESH_SECONDS, _REST * took))
+        begun = time.monotonic()
+        try:
+            screen.show(await read())
+            took = time.monotonic() - begun
+        except FivespotError as error:
+            screen.show_failure(str(error))

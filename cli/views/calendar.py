@@ -1,0 +1,62 @@
+"""`simulate -o calendar`: the days of each group of machines."""
+
+from datetime import timedelta
+from itertools import groupby
+from typing import Final
+
+from rich.text import Text
+
+from fivespot.cli.output import span
+from fivespot.cli.terminal import console
+from fivespot.cli.views.symbols import SYMBOLS, legend
+from fivespot.cli.views.words import amount, day_name, moment, name_ranges
+from fivespot.core.simulation.run import Run
+from fivespot.core.text import counted
+from fivespot.core.views.half_hours import Cell, Row, rows
+from fivespot.core.views.timelines import Timeline, machine_hours, main_zone, timelines
+
+_RULER: Final = " " * 12 + "".join(f"{hour:02}    " for hour in range(0, 24, 3)) + "    lent"
+
+
+def print_calendar(run: Run, display_tz: str | None) -> None:
+    """Print each group in the zone of its schedule, or in `display_tz`; then the legend and the total."""
+    out, groups, used = console(), timelines(run), set[Cell]()
+    for group in groups:
+        timezone = display_tz or group.timezone
+        days = list(rows(group, run.start, run.end, timezone))
+        used.update(*(day.cells for day in days))
+        lines = [_heading(group, timezone), Text(_RULER, "dim"), *map(_line, days), Text()]
+        out.print(Text("\n").join(lines), soft_wrap=True)
+    out.print(
+        legend(((cell, cell.value) for cell in SYMBOLS if cell is not None and cell in used), out.width)
+    )
+    timezone = display_tz or main_zone(groups)
+    out.print(
+        f"{counted(len(run.machines), 'machine')}, {amount(machine_hours(groups))} machine-hours lent",
+        style="bold",
+    )
+    out.print(
+        f"{moment(run.start, timezone, year=True)} to {moment(run.end, timezone, year=True)} ({timezone})"
+    )
+    out.print("A cell is half an hour. For exact times and causes, add -o table.", style="dim")
+
+
+def _heading(group: Timeline, timezone: str) -> Text:
+    machines = (
+        f"{counted(len(group.names), 'machine')}: {name_ranges(group.names)}" if group.names else "no machine"
+    )
+    each = " each" if len(group.names) > 1 else ""
+    return Text.assemble(
+        (group.schedule, "bold"), f" ({timezone})\n{machines}, lent {amount(group.hours)} h{each}"
+    )
+
+
+def _line(row: Row) -> Text:
+    line = Text(f"{day_name(row.day.date)}  ")
+    for cell, alike in groupby(row.cells):
+        symbol, style = SYMBOLS[cell]
+        line.append(symbol * len(list(alike)), style)
+    line.append(f"{amount(row.hours):>6} h")
+    if change := row.day.clock_change:
+        line.append(f" clock {'+' if change > timedelta() else '-'}{span(abs(change))}", "yellow")
+    return line

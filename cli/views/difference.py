@@ -1,0 +1,164 @@
+"""`5spot diff` as text, as markdown for a pull request, and as JSON."""
+
+import re
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from typing import Any, Final
+
+from rich.text import Text
+
+from fivespot.cli.output import columns
+from fivespot.cli.views.words import amount, day_name, moment, name_ranges
+from fivespot.core.instant import format_instant
+from fivespot.core.text import counted, one_line
+from fivespot.core.views.difference import ChangedDay, Difference
+from fivespot.core.views.spans import Span
+from fivespot.core.zones import zone
+
+_HEADINGS: Final = ("Day", "Machines", "Gained", "Lost", "When")
+_FEW: Final = 2
+"""The reasons of a direction, and the times of a day, on a terminal."""
+_MANY: Final = 10
+"""The same in markdown. A comment on GitHub has at most 65,536 characters."""
+
+
+def as_text(found: Difference) -> Iterator[Text]:
+    """Yield the lines. Their number depends on the days, not on the machines."""
+    for verb, machines, style in (("leave", found.leaving, "red"), ("join", found.joining, "green")):
+        if machines:
+            yield Text(f"{counted(len(machines), 'machine')} would {verb} right now:", f"bold {style}")
+            yield from (Text(f"  {names}: {why}") for names, why in _by_reason(machines, _FEW))
+    if not found.leaving and not found.joining:
+        yield Text("No machine would leave or join right now.", "bold")
+    yield Text()
+    yield Text(_range(found))
+    yield Text(_hours(found), "bold")
+    if found.days:
+        heading, *lines = columns(
+            [[*map(str.upper, _HEADINGS)], *(_row(day, _FEW) for day in found.days)], indent="  "
+        )
+        yield Text(heading, "dim")
+        for line in map(Text, lines):
+            line.highlight_regex(r" \+\S+", "green")
+            line.highlight_regex(r" -\S+", "red")
+            yield line
+    yield from map(Text, _objects(found, _FEW, str))
+
+
+def as_markdown(found: Difference) -> Iterator[str]:
+    """Yield the lines. Users' text is in code spans, where it is neither markup nor a mention."""
+    for verb, machines in (("leave", found.leaving), ("join", found.joining)):
+        if machines:
+            yield f"### {counted(len(machines), 'machine')} would {verb} right now"
+            yield from (f"- {_code(names)}: {_code(why)}" for names, why in _by_reason(machines, _MANY))
+    if not found.leaving and not found.joining:
+        yield "### No machine would leave or join right now"
+    yield from ("", f"**{_hours(found)}**, {_range(found)}")
+    if found.days:
+        yield ""
+        for cells in (
+            _HEADINGS,
+            ("---", "--:", "--:", "--:", "---"),
+            *(_row(day, _MANY) for day in found.days),
+        ):
+            yield f"| {' | '.join(cells)} |"
+    if objects := [f"- {line}" for line in _objects(found, _MANY, _code)]:
+        yield from ("", *objects)
+
+
+def as_json(found: Difference) -> dict[str, Any]:
+    """Return everything, with the names of all machines."""
+    return {
+        "from": format_instant(found.start),
+        "to": format_instant(found.end),
+        "timezone": found.timezone,
+        "differs": found.differs,
+        "leaveNow": [{"machine": key, "why": why} for key, why in found.leaving.items()],
+        "joinNow": [{"machine": key, "why": why} for key, why in found.joining.items()],
+        "hoursBefore": round(found.hours_before, 4),
+        "hoursAfter": round(found.hours_after, 4),
+        **_gain_as_json(found),
+        "days": [
+            {"date": each.day.date.isoformat(), "machines": each.machines, **_gain_as_json(each)}
+            for each in found.days
+        ],
+        "groups": [
+            {
+                "machines": each.machines,
+                "gained": _spans_as_json(each.gained),
+                "lost": _spans_as_json(each.lost),
+            }
+            for each in found.shifts
+        ],
+        "added": found.added,
+        "removed": found.removed,
+        "edited": found.edited,
+        "unanswered": found.unanswered,
+    }
+
+
+def _gain_as_json(found: Difference | ChangedDay) -> dict[str, float]:
+    return {"hoursGained": round(found.hours_gained, 4), "hoursLost": round(found.hours_lost, 4)}
+
+
+def _spans_as_json(spans: Sequence[Span]) -> list[dict[str, str]]:
+    return [{"from": format_instant(start), "to": format_instant(end)} for start, end in spans]
+
+
+def _by_reason(machines: Mapping[str, str], limit: int) -> Iterator[tuple[str, str]]:
+    """Yield at most `limit` lists of names, each with its reason."""
+    groups: dict[str, list[str]] = {}
+    for key, why in machines.items():
+        groups.setdefault(why, []).append(key)
+    found = sorted(groups.items(), key=lambda group: -len(group[1]))
+    if len(found) > limit:
+        others = [key for _, keys in found[limit - 1 :] for key in keys]
+        found[limit - 1 :] = [("other reasons; see -o json", others)]
+    for why, keys in found:
+        yield name_ranges(keys, 3 * limit), one_line(why, 200)
+
+
+def _range(found: Difference) -> str:
+    start, end = (moment(at, found.timezone, year=True) for at in (found.start, found.end))
+    return f"{start} to {end} ({found.timezone})"
+
+
+def _hours(found: Difference) -> str:
+    if not found.days:
+        return f"Machine-hours: {amount(found.hours_after)}, and no day changes"
+    return (
+        f"Machine-hours: {amount(found.hours_gained)} gained, {amount(found.hours_lost)} lost "
+        f"({amount(found.hours_before)} before, {amount(found.hours_after)} after)"
+    )
+
+
+def _row(changed: ChangedDay, limit: int) -> tuple[str, ...]:
+    day, local = changed.day, zone(changed.day.timezone)
+    spans = sorted([*((span, "+") for span in changed.gained), *((span, "-") for span in changed.lost)])
+    times = [
+        f"{sign}{start.astimezone(local):%H:%M}..{'24:00' if end == day.end else format(end.astimezone(local), '%H:%M')}"
+        for (start, end), sign in spans[:limit]
+    ]
+    return (
+        day_name(day.date),
+        str(changed.machines),
+        f"+{amount(changed.hours_gained)}" if changed.gained else "0",
+        f"-{amount(changed.hours_lost)}" if changed.lost else "0",
+        " ".join(times) + (f" and {len(spans) - limit} more" if len(spans) > limit else ""),
+    )
+
+
+def _objects(found: Difference, limit: int, quoted: Callable[[str], str]) -> Iterator[str]:
+    for title, names in (
+        ("Added", found.added),
+        ("Removed", found.removed),
+        ("Edited", found.edited),
+        ("Schedules without an answer, whose machines stay as they are", found.unanswered),
+    ):
+        if names:
+            yield f"{title}: {quoted(one_line(name_ranges(names, limit)))}"
+
+
+def _code(text: str) -> str:
+    """Return one line as a code span. Its fence is longer than any run of backticks in the text."""
+    fence = "`" + max(re.findall("`+", text), key=len, default="")
+    return f"{fence} {text} {fence}" if "`" in text else f"`{text}`"

@@ -1,0 +1,90 @@
+"""`-o html`: one file with the timeline of a fleet. It loads nothing, and runs only its own script."""
+
+import base64
+import hashlib
+from collections.abc import Iterator
+from datetime import datetime, timedelta
+from importlib.resources import files
+
+import click
+import jinja2
+
+from fivespot.cli.views.page_data import NAMES_OF_STYLES, UNANSWERED, PageData, style_of
+from fivespot.cli.views.words import moment
+from fivespot.core.text import counted, one_line
+from fivespot.core.views.activity import Activity
+from fivespot.core.views.overview import Overview
+from fivespot.core.views.timelines import machine_hours, main_zone
+
+
+def print_page(overview: Overview, display_tz: str | None, scope: str = "") -> None:
+    """Print the page. Its zone is that of most machines, or `display_tz`. `scope` says which part of a cluster it shows."""
+    timezone = display_tz or main_zone(overview.groups)
+    data, capacity = PageData(overview, timezone), overview.capacity()
+    peak_at, peak = max(capacity, key=lambda step: step[1])
+    start, end = (moment(at, timezone, year=True) for at in (overview.start, overview.end))
+    page = _template().render(
+        style=_file("page.css"),
+        script=_file("page.js"),
+        title="Fleet status and forecast" if overview.live else "Fleet simulation",
+        range=f"{start} to {end}",
+        source=f"Made {start} ({timezone}) from {scope}"
+        if overview.live
+        else f"Simulated from manifests. Times are in {timezone}.",
+        start=start,
+        timezone=timezone,
+        totals=_totals(overview, timezone, peak_at, peak),
+        attention=overview.attention,
+        legend=_legend(overview),
+        peak=peak,
+        capacity=f"M{data.seconds(overview.start)} 0"
+        + "".join(f"H{data.seconds(at)}V{-count}" for at, count in capacity),
+        data=data.as_json(),
+    )
+    click.echo(page)
+
+
+def _totals(
+    overview: Overview, timezone: str, peak_at: datetime, peak: int
+) -> Iterator[tuple[str, str, str]]:
+    """Yield the name, the figure and the remark of each total."""
+    machines, hours = len(overview.fleet.machines), machine_hours(overview.groups)
+    possible = machines * ((overview.end - overview.start) / timedelta(hours=1))
+    yield "Machine-hours to be lent", f"{hours:,.0f}", f"{hours / (possible or 1):.0%} of the fleet's time"
+    yield (
+        "Machines",
+        f"{machines:,}",
+        f"on {counted(len({group.provider for group in overview.groups}), 'schedule')}",
+    )
+    others = (
+        f"{count:,} {each.value}"
+        for each in Activity
+        if (count := overview.totals.get(each)) and each is not Activity.LENT
+    )
+    lent = overview.totals.get(Activity.LENT, 0)
+    yield f"Lent on {moment(overview.start, timezone)}", f"{lent:,}", ", ".join(others) or "all machines"
+    yield "Most lent at once", f"{peak:,}", f"first on {moment(peak_at, timezone)}" if peak else ""
+
+
+def _legend(overview: Overview) -> list[tuple[str, str]]:
+    activities = {period.activity for group in overview.groups for period in group.periods}
+    used = {*map(style_of, activities), *(UNANSWERED for group in overview.groups if group.unanswered)}
+    return [(style, name) for style, name in NAMES_OF_STYLES.items() if style in used]
+
+
+def _template() -> jinja2.Template:
+    environment = jinja2.Environment(
+        autoescape=True, undefined=jinja2.StrictUndefined, trim_blocks=True, lstrip_blocks=True
+    )
+    environment.filters.update(csp_hash=_csp_hash, one_line=one_line)
+    environment.policies["json.dumps_kwargs"] = {"separators": (",", ":")}
+    return environment.from_string(_file("page.html"))
+
+
+def _file(name: str) -> str:
+    return (files("fivespot.cli.views") / "templates" / name).read_text(encoding="utf-8")
+
+
+def _csp_hash(text: str) -> str:
+    """Return the source by which a Content-Security-Policy allows exactly this inline script or style."""
+    return f"sha256-{base64.b64encode(hashlib.sha256(text.encode()).digest()).decode()}"

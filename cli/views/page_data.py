@@ -1,0 +1,117 @@
+"""The data that templates/page.js draws. It has names, times and messages, and no spec."""
+
+from collections.abc import Hashable, Iterator
+from datetime import datetime, timedelta
+from typing import Any, Final
+
+from fivespot.cli.views.words import amount, name_ranges
+from fivespot.core.explanation import Explanation
+from fivespot.core.text import one_line
+from fivespot.core.views.activity import Activity, activity_of
+from fivespot.core.views.days import local_days
+from fivespot.core.views.overview import Overview
+from fivespot.core.views.timelines import Period, Timeline
+from fivespot.core.zones import zone
+
+
+def style_of(activity: Activity) -> str:
+    """Return the class in page.css."""
+    return activity.name.lower()
+
+
+UNANSWERED: Final = "unanswered"
+NAMES_OF_STYLES: Final = {style_of(each): each.value for each in Activity} | {
+    UNANSWERED: "schedule has no answer"
+}
+_TICKS: Final = 8
+"""The labels of the axis that fit on a phone."""
+_LONGEST_TEXT: Final = 400
+
+
+class PageData:
+    """Encodes an overview. A value that many groups have is stored once in `shared`, and they refer to it by index."""
+
+    def __init__(self, overview: Overview, timezone: str) -> None:
+        self._overview = overview
+        self._days = local_days(overview.start, overview.end, timezone)
+        self._shared: dict[Hashable, int] = {}
+
+    def seconds(self, at: datetime) -> int:
+        """Return the seconds from the left end of the axis, which is a local midnight."""
+        return round((at - self._days[0].start).total_seconds())
+
+    def as_json(self) -> dict[str, Any]:
+        """Return everything that the script reads."""
+        overview, explanations = self._overview, self._overview.explanations()
+        groups = [
+            self._group(group) | self._explanation(group, explanations.get(group))
+            for group in overview.groups
+        ]
+        return {
+            "origin": round(self._days[0].start.timestamp()),
+            "length": self.seconds(self._days[-1].end),
+            "start": self.seconds(overview.start),
+            "end": self.seconds(overview.end),
+            "ticks": list(self._ticks()),
+            "offsets": list(self._offsets()),
+            "activities": NAMES_OF_STYLES,
+            "groups": groups,
+            "shared": list(self._shared),
+        }
+
+    def _share(self, value: Hashable) -> int:
+        return self._shared.setdefault(value, len(self._shared))
+
+    def _group(self, group: Timeline) -> dict[str, Any]:
+        causes = {period.cause for period in group.periods}
+        indexes = {cause: self._share(one_line(cause, _LONGEST_TEXT)) for cause in sorted(causes)}
+        return {
+            "title": name_ranges(group.names, 2) or group.schedule,
+            "namespace": group.namespace,
+            "names": group.names,
+            "schedule": group.schedule,
+            "hours": amount(group.hours),
+            "periods": [self._period(period, indexes[period.cause]) for period in group.periods],
+            "unanswered": [(self.seconds(start), self.seconds(end)) for start, end in group.unanswered],
+        }
+
+    def _period(self, period: Period, cause: int) -> int:
+        length = self.seconds(period.end) - self.seconds(period.start)
+        return self._share((length, style_of(period.activity), cause))
+
+    def _explanation(self, group: Timeline, found: Explanation | None) -> dict[str, Any]:
+        if found is None:
+            return {"why": "No machine follows this schedule.", "steps": []}
+        lines = [
+            f"{group.names[0]} should be {'in' if found.target.up else 'out of'} the cluster: {found.target.why}"
+        ]
+        status, live = found.stored, self._overview.live
+        if live and status.phase:
+            lines.append(f"The cluster reports {status.phase}: {found.waiting}")
+        steps = (
+            (step.decider.value, one_line(step.text, _LONGEST_TEXT), step.decider is found.target.decider)
+            for step in found.steps
+        )
+        return {
+            "why": "\n".join(one_line(line, _LONGEST_TEXT) for line in lines),
+            "steps": [self._share(step) for step in steps],
+            "present": style_of(activity_of(status.phase, status.decided_by)) if live else None,
+        }
+
+    def _ticks(self) -> Iterator[tuple[int, int, str, str]]:
+        """Yield the start, the end and the two labels of each column. In a long run, a column has several days."""
+        size = -(-len(self._days) // _TICKS)
+        for index in range(0, len(self._days), size):
+            days = self._days[index : index + size]
+            first = days[0].date
+            labels = (f"{first:%a}", f"{first:%d %b}") if size == 1 else ("from", f"{first:%d %b}")
+            yield self.seconds(days[0].start), self.seconds(days[-1].end), *labels
+
+    def _offsets(self) -> Iterator[tuple[int, float]]:
+        """Yield the zone's offset from UTC in seconds: at the left end, and from each clock change on."""
+        last = None
+        for day in self._days:
+            for at in day.local_steps() if day.clock_change else [day.start.astimezone(zone(day.timezone))]:
+                if (offset := at.utcoffset() or timedelta()) != last:
+                    yield self.seconds(at), offset.total_seconds()
+                    last = offset

@@ -1,0 +1,22 @@
+"""The formats of `simulate` that are pictures."""
+
+from typing import Final
+
+from fivespot.core.fleet import Fleet
+from fivespot.core.simulation.run import Run
+
+PICTURES: Final = ("calendar", "html")
+
+
+def print_picture(fleet: Fleet, run: Run, output: str, display_tz: str | None) -> None:
+    """Print a run in one of PICTURES."""
+    # ruff: noqa: PLC0415 - the other formats need neither rich nor jinja2
+    if output == "calendar":
+        from fivespot.cli.views.calendar import print_calendar
+
+        print_calendar(run, display_tz)
+    else:
+        from fivespot.cli.views.page import print_page
+        from fivespot.core.views.overview import of_run
+
+        print_page(of_run(fleet, run), display_tz)

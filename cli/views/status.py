@@ -1,0 +1,103 @@
+"""`5spot status` as text and as JSON."""
+
+import math
+import textwrap
+from collections.abc import Iterator, Sequence
+from datetime import timedelta
+from itertools import islice
+from typing import Any, Final
+
+from rich.text import Text
+
+from fivespot.cli.output import columns, span
+from fivespot.cli.views.symbols import legend
+from fivespot.cli.views.words import amount, moment, name_ranges
+from fivespot.core.doctor.checks import Finding, Level
+from fivespot.core.instant import format_instant
+from fivespot.core.text import counted, one_line
+from fivespot.core.views.activity import Activity
+from fivespot.core.views.overview import FORECAST, Overview
+from fivespot.core.views.timelines import machine_hours, main_zone
+
+_CHANGES: Final = 5
+_INDENT: Final = " " * 8
+_LEVELS: Final = {Level.FAILED: ("FAIL", "bold red"), Level.WARNING: ("warn", "yellow")}
+_MINUTE: Final = timedelta(minutes=1)
+
+
+def as_text(overview: Overview, display_tz: str | None, scope: str, width: int) -> Iterator[Text]:
+    """Yield the lines: the totals, what needs attention, and the next changes. All times are in one zone."""
+    timezone = display_tz or main_zone(overview.groups)
+    machines = counted(len(overview.fleet.machines), "machine")
+    yield Text.assemble(
+        (f"{machines} in {scope}", "bold"), f", {moment(overview.start, timezone)} ({timezone})"
+    )
+    if overview.fleet.machines:
+        totals = (
+            (each, f"{count} {each.value}") for each in Activity if (count := overview.totals.get(each))
+        )
+        yield legend(totals, width)
+        yield Text(
+            f"{amount(machine_hours(overview.groups))} machine-hours to be lent in the next {FORECAST.days} days"
+        )
+    if overview.fleet.machines or overview.attention:
+        yield Text()
+        yield from _attention(overview.attention, width)
+        yield Text()
+        yield from _next_changes(overview, timezone)
+
+
+def _attention(findings: Sequence[Finding], width: int) -> Iterator[Text]:
+    yield Text("Needs attention", "bold") if findings else Text("Nothing needs attention.", "green")
+    for finding in findings:
+        message = one_line(f"{finding.subject}: {finding.message}")
+        lines = textwrap.wrap(
+            message, max(width - len(_INDENT), 1), break_long_words=False, break_on_hyphens=False
+        )
+        yield Text.assemble("  ", _LEVELS[finding.level], "  ", f"\n{_INDENT}".join(lines))
+        # The remedy stays on one line, so that its command can be copied.
+        yield Text(f"{_INDENT}fix: {one_line(finding.fix)}", "cyan")
+
+
+def _next_changes(overview: Overview, timezone: str) -> Iterator[Text]:
+    rows = [
+        (
+            moment(change.at, timezone),
+            f"in {span(math.ceil((change.at - overview.start) / _MINUTE) * _MINUTE)}",
+            counted(len(change.machines), *(("joins", "join") if change.joins else ("leaves", "leave"))),
+            name_ranges(change.machines, 1),
+        )
+        for change in islice(overview.next_changes(), _CHANGES)
+    ]
+    yield (
+        Text("Next changes", "bold")
+        if rows
+        else Text(f"No change is foreseen in the next {FORECAST.days} days.")
+    )
+    yield from map(Text, columns(rows, indent="  "))
+
+
+def as_json(overview: Overview) -> dict[str, Any]:
+    """Return the same facts for scripts, with the names of all machines of a change."""
+    return {
+        "at": format_instant(overview.start),
+        "machines": len(overview.fleet.machines),
+        "totals": {_camel_case(each.value): overview.totals.get(each, 0) for each in Activity},
+        "hoursForecast": round(machine_hours(overview.groups), 4),
+        "attention": [
+            {"level": each.level.value, "subject": each.subject, "message": each.message, "fix": each.fix}
+            for each in overview.attention
+        ],
+        "nextChanges": [
+            {
+                "at": format_instant(each.at),
+                "change": "join" if each.joins else "leave",
+                "machines": each.machines,
+            }
+            for each in islice(overview.next_changes(), _CHANGES)
+        ],
+    }
+
+
+def _camel_case(words: str) -> str:
+    return words[0] + words.title().replace(" ", "")[1:]

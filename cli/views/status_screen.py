@@ -1,0 +1,61 @@
+"""Where `5spot status` prints. With --watch, a terminal is drawn again, and a pipe gets each status that has changed."""
+
+import contextlib
+from collections.abc import Iterator
+
+import click
+from rich.live import Live
+from rich.text import Text
+
+from fivespot.cli.output import echo_json
+from fivespot.cli.terminal import console
+from fivespot.cli.views.page import print_page
+from fivespot.cli.views.status import as_json, as_text
+from fivespot.core.text import one_line
+from fivespot.core.views.overview import Overview
+
+
+class StatusScreen:
+    """Prints overviews in one format. `scope` says which part of the cluster they show."""
+
+    def __init__(self, output: str, display_tz: str | None, scope: str) -> None:
+        self._output, self._display_tz, self._scope = output, display_tz, scope
+        self._console = console()
+        self._live: Live | None = None
+        self._text = Text()
+        self._printed: object = None
+
+    @contextlib.contextmanager
+    def refreshing(self) -> Iterator[None]:
+        """During the block, each text replaces the one before, if the terminal can do that."""
+        if self._output == "text" and self._console.is_interactive:
+            self._live = Live(
+                console=self._console, auto_refresh=False, redirect_stdout=False, redirect_stderr=False
+            )
+        with self._live or contextlib.nullcontext():
+            yield
+
+    def show(self, overview: Overview) -> None:
+        """Print an overview, unless only its time differs from the last one in a pipe."""
+        self._text = Text("\n").join(as_text(overview, self._display_tz, self._scope, self._console.width))
+        facts = (overview.totals, overview.attention, next(overview.next_changes(), None))
+        if self._live is not None:
+            self._live.update(self._text, refresh=True)
+        elif facts == self._printed:
+            return
+        elif self._output == "html":
+            print_page(overview, self._display_tz, self._scope)
+        elif self._output == "json":
+            echo_json(as_json(overview))
+        else:
+            self._console.print(Text("\n" if self._printed else "") + self._text, soft_wrap=True)
+        self._printed = facts
+
+    def show_failure(self, error: str) -> None:
+        """Say that the last overview is out of date, and why."""
+        message = f"This status is out of date; retrying: {one_line(error)}"
+        if self._live is not None:
+            self._live.update(Text.assemble((message, "bold red"), "\n", self._text), refresh=True)
+        elif message != self._printed:
+            click.echo(message, err=True)
+        self._printed = message

@@ -1,0 +1,37 @@
+"""The symbol and the colour of each activity on a terminal. The symbols are enough without the colours."""
+
+from collections.abc import Iterable, Mapping
+from typing import Final
+
+from rich.text import Text
+
+from fivespot.core.views.activity import Activity
+from fivespot.core.views.half_hours import Cell, Mark
+
+SYMBOLS: Final[Mapping[Cell, tuple[str, str]]] = {
+    Activity.LENT: ("▇", "green"),
+    Mark.PARTLY_LENT: ("▃", "green"),
+    Activity.JOINING: ("+", "cyan"),
+    Activity.LEAVING: ("-", "cyan"),
+    Activity.NOT_LENT: ("·", "dim"),
+    Activity.RECLAIMED: ("R", "yellow"),
+    Activity.DISABLED: ("d", "dim"),
+    Activity.KILLED: ("K", "magenta"),
+    Activity.ERROR: ("!", "bold red"),
+    Activity.UNKNOWN: ("_", "dim"),
+    Mark.HELD_IN: ("▒", "yellow"),
+    Mark.HELD_OUT: ("?", "yellow"),
+    None: (" ", ""),
+}
+
+
+def legend(entries: Iterable[tuple[Cell, str]], width: int) -> Text:
+    """Return symbols with their texts. A line ends only between two entries."""
+    lines: list[Text] = []
+    for cell, text in entries:
+        entry = Text.assemble(SYMBOLS[cell], f" {text}")
+        if lines and len(longer := Text.assemble(lines[-1], "   ", entry)) <= width:
+            lines[-1] = longer
+        else:
+            lines.append(entry)
+    return Text("\n").join(lines)

@@ -1,0 +1,49 @@
+"""Dates, hours and lists of machines, as all views write them."""
+
+from collections.abc import Collection
+from datetime import date, datetime
+from typing import Final
+
+from fivespot.core.zones import zone
+
+_SHORTEST_RANGE: Final = 3
+
+
+def day_name(day: date) -> str:
+    """Return `Mon 02 Mar`."""
+    return f"{day:%a %d %b}"
+
+
+def moment(at: datetime, timezone: str, *, year: bool = False) -> str:
+    """Return the local time: `Mon 02 Mar 18:30`, or `Mon 02 Mar 2026 18:30`."""
+    local = at.astimezone(zone(timezone))
+    return f"{day_name(local)}{f' {local.year}' if year else ''} {local:%H:%M}"
+
+
+def amount(hours: float) -> str:
+    """Return `6,480.0`. A few minutes get two decimals, so that they do not look like nothing."""
+    return f"{hours:,.{2 if hours and not round(hours, 1) else 1}f}"
+
+
+def name_ranges(names: Collection[str], limit: int = 3) -> str:
+    """Return at most `limit` names or ranges of names without a gap: `desk-01..06, desk-08, lab-1..3 and 9 more`."""
+    runs: list[tuple[str, list[str]]] = []
+    for stem, digits in sorted(map(_split, names), key=lambda each: (each[0], len(each[1]), each[1])):
+        last = runs[-1][1][-1] if runs and runs[-1][0] == stem else ""
+        if last and digits == str(int(last) + 1).zfill(len(last)):
+            runs[-1][1].append(digits)
+        else:
+            runs.append((stem, [digits]))
+    parts: list[tuple[str, int]] = []
+    for stem, numbers in runs:
+        if len(numbers) >= _SHORTEST_RANGE:
+            parts.append((f"{stem}{numbers[0]}..{numbers[-1]}", len(numbers)))
+        else:
+            parts += [(stem + digits, 1) for digits in numbers]
+    more = sum(count for _, count in parts[limit:])
+    return ", ".join(text for text, _ in parts[:limit]) + (f" and {more:,} more" if more else "")
+
+
+def _split(name: str) -> tuple[str, str]:
+    stem = name.rstrip("0123456789")
+    return stem, name[len(stem) :]

@@ -1,0 +1,118 @@
+"""The fleet after `kubectl apply`, without a request to a server.
+
+A stored object keeps its status, and the fields that neither this manifest nor the last applied one sets. So a kill
+switch, an override or a reclaim outlasts the change, as it does in a cluster.
+"""
+
+import json
+from collections.abc import Iterable, Mapping
+from typing import Any, Final
+
+import attrs
+
+from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
+from fivespot.core.api.codec import decode, encode
+from fivespot.core.api.kinds import kind_of
+from fivespot.core.errors import InvalidSpec
+from fivespot.core.fleet import Document, Fleet, Machine, Provider, object_label
+from fivespot.core.names import LAST_APPLIED, MACHINE_KIND
+
+_SWITCHES: Final = ("enabled", "killSwitch")
+
+
+def in_namespace(document: Document, namespace: str) -> Document:
+    """Return the document with this namespace, unless it has one."""
+    meta = document.body.get("metadata")
+    if not isinstance(meta, Mapping) or meta.get("namespace"):
+        return document
+    return attrs.evolve(document, body={**document.body, "metadata": {**meta, "namespace": namespace}})
+
+
+def applied(
+    documents: Iterable[Document], old: Fleet, *, prune: bool, allowed: AllowedGroups = DEFAULT_GROUPS
+) -> Fleet:
+    """Return the fleet after the documents are applied. Each must have a namespace.
+
+    Objects of `old` without a uid are only manifests, and are replaced. `prune` removes the objects without a document.
+    """
+    machines = {_label(each): each for each in old.machines if each.view.metadata.uid}
+    providers = {each.label: each for each in old.providers if each.body["metadata"].get("uid")}
+
+    def merged(document: Document) -> Document:
+        label = object_label(document.body)
+        if label in machines:
+            return _merged_with(document, _manifest(machines[label]))
+        return _merged_with(document, providers[label].body) if label in providers else document
+
+    new = Fleet.from_documents(map(merged, documents), allowed=allowed)
+    kept = Fleet() if prune else old
+    all_machines = (*kept.machines, *(_machine(each, machines.get(_label(each))) for each in new.machines))
+    all_providers = (*kept.providers, *(_provider(each, providers.get(each.label)) for each in new.providers))
+    return attrs.evolve(
+        new,
+        machines=tuple({each.key: each for each in all_machines}.values()),
+        providers=tuple({each.key: each for each in all_providers}.values()),
+    )
+
+
+def provider_spec(provider: Provider) -> object:
+    """Return the spec with its defaults, so that a manifest equals the object that a server has made of it."""
+    kind, spec = kind_of(provider.api_version, provider.kind), provider.body.get("spec") or {}
+    try:
+        return decode(spec, kind.model) if kind is not None else spec
+    except InvalidSpec:
+        return spec
+
+
+def _label(machine: Machine) -> str:
+    return f"{MACHINE_KIND} {machine.key}"
+
+
+def _manifest(machine: Machine) -> Mapping[str, Any]:
+    view = machine.view
+    switches = dict(zip(_SWITCHES, (view.intent.enabled, view.intent.kill_switch), strict=True))
+    return {
+        "metadata": {"labels": dict(view.metadata.labels), "annotations": dict(view.metadata.annotations)},
+        "spec": encode(view.spec) if view.spec is not None else switches,
+    }
+
+
+def _merged_with(document: Document, stored: Mapping[str, Any]) -> Document:
+    try:
+        last = json.loads(stored["metadata"]["annotations"][LAST_APPLIED])
+    except (KeyError, TypeError, ValueError, RecursionError):
+        # Server-side apply, Flux and Helm write no such annotation. Assume that people set only the switches by hand.
+        spec = stored.get("spec")
+        fields = spec.items() if isinstance(spec, Mapping) else ()
+        last = {"spec": {key: value for key, value in fields if key not in _SWITCHES}}
+    # kubectl always sends annotations, because it adds one. So it never removes them as a whole.
+    meta = document.body["metadata"]
+    body = {**document.body, "metadata": {**meta, "annotations": meta.get("annotations") or {}}}
+    return attrs.evolve(document, body=_three_way(stored, last, body))
+
+
+def _three_way(stored: Any, last: Any, new: Any) -> Any:
+    """Return `new`, with the stored fields that `last` has not set. Lists are replaced, as for every custom resource."""
+    if not isinstance(stored, Mapping) or not isinstance(new, Mapping):
+        return new
+    last = last if isinstance(last, Mapping) else {}
+    kept = {key: value for key, value in stored.items() if key not in last and key not in new}
+    return kept | {key: _three_way(stored.get(key), last.get(key), value) for key, value in new.items()}
+
+
+def _machine(new: Machine, stored: Machine | None) -> Machine:
+    if stored is None:
+        return new
+    meta = attrs.evolve(
+        stored.view.metadata, labels=new.view.metadata.labels, annotations=new.view.metadata.annotations
+    )
+    return attrs.evolve(new, view=attrs.evolve(new.view, metadata=meta, status=stored.view.status))
+
+
+def _provider(new: Provider, stored: Provider | None) -> Provider:
+    if stored is None:
+        return new
+    if provider_spec(new) == provider_spec(stored):
+        return stored
+    meta = {**new.body["metadata"], "generation": (stored.body["metadata"].get("generation") or 1) + 1}
+    return attrs.evolve(new, body={**new.body, "metadata": meta, "status": stored.body.get("status")})
