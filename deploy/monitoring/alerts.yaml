@@ -60,11 +60,11 @@ spec:
     - alert: FiveSpotReclaimSlow
       expr: |
         sum(increase(fivespot_reclaim_latency_seconds_count[15m]))
-          - sum(increase(fivespot_reclaim_latency_seconds_bucket{le="30.0"}[15m])) > 0.5
+          - sum(increase(fivespot_reclaim_latency_seconds_bucket{le="10.0"}[15m])) > 0.5
       labels:
         severity: warning
       annotations:
-        summary: "A reclaim in the last 15 minutes took more than 30 seconds."
+        summary: "A reclaim in the last 15 minutes took more than 10 seconds."
         runbook: docs/runbook.md#fivespotreclaimslow
     - alert: FiveSpotDrainBlocked
       expr: max by (namespace) (fivespot_machines_drain_blocked) > 0

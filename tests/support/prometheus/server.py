@@ -5,7 +5,9 @@ from __future__ import annotations
 import json
 import signal
 import ssl
+from collections.abc import Sequence
 from pathlib import Path
+from typing import Any
 from urllib.error import URLError
 from urllib.parse import quote
 from urllib.request import HTTPSHandler, ProxyHandler, build_opener
@@ -21,14 +23,14 @@ _QUESTIONS = 'prometheus_http_requests_total{code="200",handler="/api/v1/query"}
 
 
 class PrometheusServer(StoppedAtTheEnd):
-    """A Prometheus server, and the desk that it scrapes.
+    """A Prometheus server, and the desk that it scrapes beside its other `jobs`.
 
     Attributes:
         desk: the scraped target.
         url: the server's base URL.
     """
 
-    def __init__(self, program: Path, credential: Credential, ca: bytes) -> None:
+    def __init__(self, program: Path, credential: Credential, ca: bytes, jobs: Sequence[object] = ()) -> None:
         self._program = program
         trusted = ssl.create_default_context(cadata=ca.decode())
         self._http = build_opener(ProxyHandler({}), HTTPSHandler(context=trusted))
@@ -39,7 +41,9 @@ class PrometheusServer(StoppedAtTheEnd):
         self._folder = self._processes.folder
         target = {"job_name": "desk", "static_configs": [{"targets": [self.desk.address]}]}
         # Prometheus reads YAML, and JSON is valid YAML.
-        self._write("prometheus.yml", {"global": {"scrape_interval": "1s"}, "scrape_configs": [target]})
+        self._write(
+            "prometheus.yml", {"global": {"scrape_interval": "1s"}, "scrape_configs": [target, *jobs]}
+        )
         self._write("web.yml", {"tls_server_config": {"cert_file": "tls.crt", "key_file": "tls.key"}})
         (self._folder / "tls.crt").write_bytes(credential.certificate)
         (self._folder / "tls.key").write_bytes(credential.key)
@@ -68,8 +72,12 @@ class PrometheusServer(StoppedAtTheEnd):
 
     def value(self, query: str) -> str | None:
         """Return the current value of a query, or None if the result is empty."""
-        result = json.loads(self._get(f"/api/v1/query?query={quote(query)}"))["data"]["result"]
+        result = self.samples(query)
         return result[0]["value"][1] if result else None
+
+    def samples(self, query: str, at: float | None = None) -> list[dict[str, Any]]:
+        """Return the result of a query, now or at a Unix time."""
+        return json.loads(self._get(f"/api/v1/query?query={quote(query)}&time={at or ''}"))["data"]["result"]
 
     def questions(self) -> int:
         """Return the number of successful queries by the server's own metric. It includes the queries of `value`."""

@@ -1,0 +1,73 @@
+"""The alerts and the machine-hours, on made-up series in promtool. tests/live/test_monitoring.py has real series."""
+
+import re
+import shutil
+import subprocess
+from pathlib import Path
+
+import pytest
+import yaml
+
+from tests.cli.running import ROOT
+from tests.support.gobuild.programs import skip_or_fail
+from tests.support.prometheus.shipped import ALERTS, FOLDER, RULE_FILE, panel_queries
+
+CASES = Path(__file__).with_name("alert_cases.yaml").read_text()
+
+
+def _promtool(folder: Path, cases: str) -> None:
+    program = shutil.which("promtool") or skip_or_fail(
+        "no promtool: install the distribution's package prometheus"
+    )
+    (folder / "rules.yaml").write_text(RULE_FILE)
+    (folder / "cases.yaml").write_text(cases)
+    done = subprocess.run(
+        [program, "test", "rules", "cases.yaml"], cwd=folder, capture_output=True, text=True, check=False
+    )
+    assert done.returncode == 0, done.stdout + done.stderr
+
+
+def test_each_alert_fires_and_keeps_quiet(tmp_path: Path) -> None:
+    assert set(re.findall(r"alertname: (\w+)", CASES)) == ALERTS.keys()
+    _promtool(tmp_path, CASES)
+
+
+def test_each_alert_is_in_the_runbook() -> None:
+    assert re.findall(r"^## (FiveSpot\w+)", (ROOT / "docs" / "runbook.md").read_text(), re.MULTILINE) == list(
+        ALERTS
+    )
+
+
+def test_manual_has_the_query_of_the_dashboard() -> None:
+    query = panel_queries("7d")["Machine-hours lent"].replace('{namespace=~".+"}', "")
+    assert query in (ROOT / "docs" / "monitoring.md").read_text()
+
+
+def test_machine_hours_survive_changes_of_leader(tmp_path: Path) -> None:
+    """Each namespace lends 3 machines for 2 hours."""
+    leaders = {
+        "steady": ["0x9 3x119 0x9"],
+        "overlap": ["0x9 3x59", "_x68 3x61 0x9"],
+        "outage": ["0x9 3x29 stale", "_x90 3x39 0x9"],
+        "replaced-near-the-end": ["0x9 3x117 stale", "_x129 3 0x9"],
+    }
+    series = [
+        {"series": f'fivespot_machines_lent{{namespace="{name}", pod="{pod}"}}', "values": values}
+        for name, pods in leaders.items()
+        for pod, values in enumerate(pods)
+    ]
+    hours = [{"labels": f'{{namespace="{name}"}}', "value": 6} for name in leaders]
+    question = {"expr": panel_queries("4h")["Machine-hours lent"], "eval_time": "4h", "exp_samples": hours}
+    test = {"interval": "1m", "input_series": series, "promql_expr_test": [question]}
+    _promtool(tmp_path, yaml.safe_dump({"tests": [test]}))
+
+
+@pytest.mark.parametrize("file", ["servicemonitor.yaml", "servicemonitor-finos.yaml"])
+def test_monitors_select_our_services(file: str) -> None:
+    monitors = yaml.safe_load_all((FOLDER / file).read_text())
+    for monitor, folder in zip(monitors, ("controller", "providers"), strict=True):
+        objects = yaml.safe_load_all((ROOT / "deploy" / folder / "deployment.yaml").read_text())
+        (service,) = (found for found in objects if found["kind"] == "Service")
+        assert monitor["metadata"]["namespace"] == service["metadata"]["namespace"]
+        assert monitor["spec"]["selector"]["matchLabels"].items() <= service["metadata"]["labels"].items()
+        assert monitor["spec"]["endpoints"][0]["port"] in [port["name"] for port in service["spec"]["ports"]]
