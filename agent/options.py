@@ -98,11 +98,15 @@ _OPTIONS = (
     ),
     click.option(
         "--skip-host-id-check",
+        envvar="SKIP_HOST_ID_CHECK",
+        show_envvar=True,
         is_flag=True,
         help="Do not compare the Node's machineID, systemUUID and bootID with the host's.",
     ),
     click.option(
         "--detector",
+        envvar="RECLAIM_DETECTOR",
+        show_envvar=True,
         type=click.Choice([choice.value for choice in Choice]),
         default=Choice.AUTO.value,
         show_default=True,
@@ -111,6 +115,8 @@ _OPTIONS = (
     click.option("--poll", is_flag=True, help="The same as --detector poll."),
     click.option(
         "--proc-root",
+        envvar="RECLAIM_PROC_ROOT",
+        show_envvar=True,
         type=click.Path(exists=True, file_okay=False),
         default="/proc",
         show_default=True,

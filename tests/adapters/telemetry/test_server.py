@@ -39,7 +39,8 @@ def test_each_port_serves_its_paths() -> None:
             found = await asked(metrics, "/metrics")
             assert found.headers["Content-Type"].startswith("text/plain; version=")
             assert "fivespot_queue_depth" in found.text
-            assert (await asked(health, "/healthz")).text == "ok"
+            for path in ("/healthz", "/health", "/readyz", "/ready"):
+                assert (await asked(health, path)).text == "ok"
             assert (await asked(health, "/metrics")).status_code == 404
             assert (await asked(metrics, "/healthz")).status_code == 404
 
