@@ -25,7 +25,8 @@ KIND_NAME: Final = Bounds(
     pattern="^[A-Z][A-Za-z0-9]{0,62}$",
     min_length=1,
     max_length=63,
-    remedy="write the kind in PascalCase, such as TimeBasedSpotSchedule",
+    states="PascalCase",
+    remedy="write the kind in PascalCase, as `kubectl api-resources` shows it",
 )
 QUALIFIED_KEY: Final = Bounds(
     pattern=f"^({_SUBDOMAIN}/)?{_LABEL_NAME}$",
@@ -49,6 +50,7 @@ def is_qualified_key(key: str) -> bool:
 QUALIFIED_KEYS: Final = Rule(
     cel=f"self.all(key, key.indexOf('/') <= {_PREFIX_LENGTH} && key.matches('{QUALIFIED_KEY.pattern}'))",
     holds=lambda value: all(is_qualified_key(key) for key in value),
+    states="keys are qualified names",
     remedy=f"every key must be a qualified name: {QUALIFIED_KEY.remedy}",
 )
 KEY_PREFIX_LENGTH: Final = Rule(

@@ -30,6 +30,7 @@ _ANNOTATIONS: Final = Bounds(
             cel="",
             # The server accepts upper case in the prefixes of annotations, but not in those of labels.
             holds=lambda value: all(is_qualified_key(key.lower()) for key in value),
+            states="keys are qualified names",
             remedy=f"every key must be a qualified name: {QUALIFIED_KEY.remedy}",
         ),
         Rule(cel="", holds=_small, remedy="keys and values together may have 256 KiB"),

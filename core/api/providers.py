@@ -26,6 +26,7 @@ class Then(Enum):
     Rule(
         cel="has(self.until) == has(self.then)",
         holds=lambda value: (value.get("until") is None) == (value.get("then") is None),
+        states="set if and only if `until` is",
         remedy="write `until` and `then` together: what should hold after that instant?",
         field="then",
     ),

@@ -5,11 +5,10 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
 from fivespot.core import names
-from fivespot.core.api import duration, reasons
+from fivespot.core.api import duration, reasons, reserved
 from fivespot.core.api.kinds import KINDS, SCHEDULED_MACHINE, Kind
-from fivespot.core.api.openapi import forbidden_rule
 from fivespot.core.api.providers import ProviderStatus
-from fivespot.core.api.schema import Schema, Type, schema_of, walk
+from fivespot.core.api.schema import Bounds, Rule, Schema, Type, schema_of, walk
 
 _Row = Sequence[str]
 
@@ -29,7 +28,7 @@ subresource. 5-Spot reads only these fields:
 | `status.active` | required | boolean: whether machines that refer to this provider should be in their cluster now |
 | `status.conditions[type=Ready].status` | recommended | if it exists and is not `True`, `active` is ignored |
 | `status.observedGeneration` | recommended | if it is lower than `metadata.generation`, `active` is stale and is ignored |
-| `status.lastTransitionTime`, `status.nextTransitionTime` | recommended | shown to people; a host that is still lent 5 minutes after the announced end is reported |
+| `status.lastTransitionTime`, `status.nextTransitionTime` | recommended | an announced change never makes a provider [unsteady](providers.md#a-provider-that-changes-its-answer-too-often); a host that is still lent 5 minutes after the announced end is reported |
 
 While a machine's provider has no valid answer, the last valid answer counts. The providers of 5-Spot publish:
 """
@@ -77,6 +76,12 @@ _NAMES: Final[Sequence[tuple[str, str]]] = (
     ),
 )
 
+_RESERVED: Final = (
+    ("Refused in labels and annotations", reserved.IN_METADATA),
+    ("Allowed there nevertheless", reserved.FOR_USERS),
+    ("Refused in taints", reserved.IN_TAINTS),
+)
+
 
 def api_reference() -> str:
     """Return the whole page."""
@@ -86,6 +91,8 @@ def api_reference() -> str:
     parts.append(_CONTRACT.rstrip())
     parts.append(_fields("status", schema_of(ProviderStatus), with_rules=False))
     parts.append(_table(("reason of `Ready`", "meaning"), _code(reasons.PROVIDER_REASONS.items())))
+    parts.append("## Reserved keys")
+    parts.extend(f"{title}: {', '.join(f'`{key}`' for key in keys)}." for title, keys in _RESERVED)
     parts.append("## Names")
     parts.append(_table(("name", "what it is"), _code(_NAMES)))
     parts.append("## Conditions of a ScheduledMachine")
@@ -116,7 +123,7 @@ def _kind(kind: Kind) -> str:
     schema = kind.schema
     parts = [f"## {kind.name}", schema.description]
     parts.append(f"`kubectl get {kind.short}` shows {', '.join(column.name for column in kind.columns)}.")
-    name_rules = [rule.remedy for rule in schema.bounds.rules if rule.field == "metadata.name"]
+    name_rules = [_stated(rule) for rule in schema.bounds.rules if rule.field == "metadata.name"]
     if name_rules:
         parts.append(f"The name of the object: {'; '.join(name_rules)}.")
     parts.append(_fields("spec", schema.properties["spec"], with_rules=True, above=schema))
@@ -130,10 +137,10 @@ def _kind(kind: Kind) -> str:
 
 def _fields(root: str, schema: Schema, *, with_rules: bool, above: Schema | None = None) -> str:
     """Return the table of all fields below `root`. `above` may have further rules about them."""
-    outer = {
-        rule.field: rule.remedy.removeprefix(f"{rule.field}: ")
-        for rule in (above.bounds.rules if above else ())
-    }
+    outer = [(rule.field, rule) for rule in (above.bounds.rules if above else ())]
+    outer += [
+        (f"{path}.{rule.field}", rule) for path, node in walk(schema, root) for rule in node.bounds.rules
+    ]
     required = set(_required(root, schema))
     rows = []
     for path, node in walk(schema, root):
@@ -141,7 +148,9 @@ def _fields(root: str, schema: Schema, *, with_rules: bool, above: Schema | None
             continue
         if path.endswith("[]") and node.type in {Type.STRING, Type.INTEGER, Type.BOOLEAN}:
             continue  # the row of its list has its rules
-        rule = "; ".join(dict.fromkeys([*_rules(node), *([outer[path]] if path in outer else [])]))
+        rule = "; ".join(
+            dict.fromkeys([*_rules(node), *(_stated(rule) for field, rule in outer if field == path)])
+        )
         default = "*required*" if path in required else _default(node)
         row = (f"`{path}`", _type(node), default, rule, _line(node.description))
         rows.append(row if with_rules else (row[0], row[1], row[4]))
@@ -157,27 +166,35 @@ def _required(path: str, schema: Schema) -> Iterator[str]:
         yield from (f"{below}.{name}" for name in node.required if node.properties[name].default is None)
 
 
+def _stated(rule: Rule | Bounds) -> str:
+    return rule.states or rule.remedy.removeprefix("write ")
+
+
 def _rules(node: Schema) -> list[str]:
     bounds = node.bounds
-    found = [_words(node)] if not bounds.remedy else [bounds.remedy]
-    if node.item is not None and node.item.type is not Type.OBJECT:
-        found.extend(f"each: {rule}" for rule in _rules(node.item))
-    found.extend(
-        rule.remedy for rule in bounds.rules if not rule.transition and not rule.field.startswith("metadata")
-    )
-    found.extend(forbidden_rule(name).remedy for name in bounds.forbidden)
+    found = [_stated(bounds) if bounds.pattern else _words(node)]
+    found += [_stated(rule) for rule in bounds.rules if not rule.field]
+    if _type(node) in ("duration", "instant"):
+        found = [text for text in found if text != found[0]]  # the introduction has their grammar
+    found += [f"no `{name}`" for name in bounds.forbidden]
+    if node.item is not None and node.item.type is not Type.OBJECT and (each := _rules(node.item)):
+        found.append(f"each value: {', '.join(each)}")
     return [text for text in dict.fromkeys(found) if text]
 
 
 def _words(node: Schema) -> str:
-    """Describe bounds that have no remedy."""
+    """Describe bounds that have no pattern."""
     bounds = node.bounds
     if bounds.enum:
         return f"one of {', '.join(f'`{value}`' for value in bounds.enum)}"
+    if bounds.maximum is not None:
+        return f"{bounds.minimum} to {bounds.maximum}"
     if bounds.max_length is not None:
         return f"{bounds.min_length or 0} to {bounds.max_length} characters"
     if bounds.max_items is not None:
-        return f"{bounds.min_items or 0} to {bounds.max_items} entries"
+        return (
+            "one entry" if bounds.max_items == 1 else f"{bounds.min_items or 0} to {bounds.max_items} entries"
+        )
     if bounds.max_properties is not None:
         return f"at most {bounds.max_properties} keys"
     return ""

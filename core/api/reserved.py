@@ -17,7 +17,7 @@ _EVERYWHERE: Final = (
     "node-role.kubernetes.io/control-plane",
     "node-role.kubernetes.io/master",
 )
-_IN_METADATA: Final = (
+IN_METADATA: Final = (
     *_EVERYWHERE,
     "k8s.io/*",
     # These pause a Machine, or make it part of a control plane or of another Cluster.
@@ -28,14 +28,14 @@ _IN_METADATA: Final = (
     f"*.internal.{CAPI_GROUP}/*",
     f"clusterctl.{CAPI_GROUP}/delete-for-move",
 )
-_FOR_USERS: Final = (
+FOR_USERS: Final = (
     # The examples of finos/5-spot have this annotation.
     f"{MACHINE_GROUP}/scheduled-by",
     "kubernetes.io/description",
     f"{CAPI_GROUP}/watch-filter",
     SKIP_REMEDIATION,
 )
-_IN_TAINTS: Final = (
+IN_TAINTS: Final = (
     *_EVERYWHERE,
     # Other controllers remove these taints, and ours would add them again without end.
     "node.kubernetes.io/*",
@@ -50,18 +50,20 @@ def _any_of(keys: Iterable[str]) -> re.Pattern[str]:
     return re.compile(f"^({'|'.join(keys).replace('.', '[.]').replace('*', '.*')})$")
 
 
-_METADATA_KEY: Final = _any_of(_IN_METADATA)
-_TAINT_KEY: Final = _any_of(_IN_TAINTS)
+_METADATA_KEY: Final = _any_of(IN_METADATA)
+_TAINT_KEY: Final = _any_of(IN_TAINTS)
 
 NO_RESERVED_KEYS: Final = Rule(
-    cel=f"self.all(key, key in {list(_FOR_USERS)} || !key.matches('{_METADATA_KEY.pattern}'))",
-    holds=lambda keys: all(key in _FOR_USERS or not _METADATA_KEY.match(key) for key in keys),
-    remedy=f"use no reserved key: {', '.join(_IN_METADATA)} (allowed: {', '.join(_FOR_USERS)})",
+    cel=f"self.all(key, key in {list(FOR_USERS)} || !key.matches('{_METADATA_KEY.pattern}'))",
+    holds=lambda keys: all(key in FOR_USERS or not _METADATA_KEY.match(key) for key in keys),
+    states="no [reserved key](#reserved-keys)",
+    remedy=f"use no reserved key: {', '.join(IN_METADATA)} (allowed: {', '.join(FOR_USERS)})",
 )
 """For labels and annotations."""
 NOT_RESERVED_TAINT: Final = Rule(
     cel=f"!self.matches('{_TAINT_KEY.pattern}')",
     holds=lambda key: not _TAINT_KEY.match(key),
-    remedy=f"use no reserved key: {', '.join(_IN_TAINTS)}",
+    states="no [reserved key](#reserved-keys)",
+    remedy=f"use no reserved key: {', '.join(IN_TAINTS)}",
 )
 """For the key of a taint."""

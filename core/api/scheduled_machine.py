@@ -75,6 +75,7 @@ class ScheduleReference:
         bounds=Bounds(
             pattern=f"^{PROVIDER_GROUP.replace('.', '[.]')}/v[0-9][a-z0-9]{{0,62}}$",
             max_length=253,
+            states="group and version",
             remedy=f"only providers of the group {PROVIDER_GROUP} are trusted; write {PROVIDER_GROUP}/v1alpha1",
             rules=(
                 Rule(
@@ -158,6 +159,7 @@ class SecretKeyReference:
     Rule(
         cel="false",
         holds=lambda _: False,
+        states="not supported ([migrating.md](migrating.md))",
         remedy="5-Spot does not deliver this file; remove `kata`, and write /etc/k0s/containerd.d/kata.toml with `files` in "
         "bootstrapSpec.spec of kind K0sWorkerConfig",
     )
@@ -187,6 +189,7 @@ class Rejoin(Enum):
     Rule(
         cel="!(has(self.rejoin) && has(self.rejoinAfter))",
         holds=lambda value: value.get("rejoin") is None or value.get("rejoinAfter") is None,
+        states="not together with `rejoinAfter`",
         remedy="rejoin and rejoinAfter exclude each other; remove one of them",
         field="rejoin",
     )
@@ -197,7 +200,7 @@ class ReclaimPolicy:
 
     rejoin_after: Duration | None = prop(
         "How long a reclaimed machine stays out of its cluster. Each repeated reclaim doubles this time, up to 24h. "
-        "Without this field and `rejoin`, only `5spot reclaim release` lets the machine join again.",
+        "Without this field and `rejoin`, it stays out until a user releases it.",
         default=None,
     )
     rejoin: Rejoin | None = prop(
@@ -241,6 +244,7 @@ def _unchanged_while_machine(field: str, defaults: Mapping[str, Any] | None = No
         ),
         remedy=f"spec.{field}: {_IMMUTABLE}",
         field=f"spec.{field}",
+        states="cannot change while a Machine exists",
         transition=True,
     )
 
@@ -257,6 +261,7 @@ def _needs_commands(field: str) -> Rule:
             "(has(self.killIfCommands) && size(self.killIfCommands) > 0)"
         ),
         holds=lambda spec: not (spec.get("reclaim") or {}).get(field) or bool(spec.get("killIfCommands")),
+        states="needs `killIfCommands`",
         remedy=f"{field} needs the node agent; list the owner's programs in spec.killIfCommands, or remove {field}",
         field=f"reclaim.{field}",
     )
@@ -598,6 +603,7 @@ class ScheduledMachineStatus:
     Rule(
         cel="size(self.metadata.name) <= 63",
         holds=lambda value: len((value.get("metadata") or {}).get("name") or "") <= 63,  # noqa: PLR2004 - a label value
+        states="at most 63 characters, because it becomes a label value",
         remedy="choose a name of at most 63 characters: it becomes a label value",
         field="metadata.name",
     ),

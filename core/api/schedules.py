@@ -71,6 +71,7 @@ _DATES: Final = Bounds(
         Rule(
             cel="size(self) < 21 || self.substring(0, 10) <= self.substring(11)",
             holds=lambda value: len(value) < _RANGE_LENGTH or value[:10] <= value[11:],
+            states="the earlier date first",
             remedy="the range runs backwards: write the earlier date first",
         ),
     ),

@@ -41,6 +41,7 @@ class Rule:
         cel: the rule as CEL over `self` (and `oldSelf`), evaluated by the API server.
         holds: the same rule over the decoded JSON value (and the old value, for a transition rule).
         remedy: what to do if the value breaks the rule; also the server's message.
+        states: the rule for the API reference, if it is not the remedy without "write".
         field: path below the value that the message should name, empty for the value itself.
         transition: whether the rule compares with the stored object. Files are not checked against such rules.
     """
@@ -48,6 +49,7 @@ class Rule:
     cel: str
     holds: Callable[..., bool]
     remedy: str
+    states: str = ""
     field: str = ""
     transition: bool = False
 
@@ -56,11 +58,12 @@ class Rule:
 class Bounds:
     """The limits of a value beyond its type. Patterns are anchored, and mean the same in RE2 and in Python.
 
-    `removed` has the fields of earlier versions, each with its remedy. They are not part of the CRD.
+    `removed` has the fields of earlier versions, each with its remedy. They are not part of the CRD. `states` is as in `Rule`.
     """
 
     pattern: str | None = None
     remedy: str = ""
+    states: str = ""
     format: str | None = None
     min_length: int | None = None
     max_length: int | None = None

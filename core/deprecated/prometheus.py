@@ -34,6 +34,7 @@ class DeprecatedServerFields:
         bounds=Bounds(
             pattern=r"^https?://[^/?#@\x00-\x20]+(/[^?#\x00-\x20]*)?$",
             max_length=2048,
+            states="an http or https URL without credentials",
             remedy="leave it out, or write the base URL of Prometheus, http or https, without credentials",
         ),
     )

@@ -1,4 +1,4 @@
-"""The examples and the manifests in the docs pass strict validation against the real CRDs of k0smotron."""
+"""The examples, the output of `init` and the manifests in the docs pass strict validation against the real CRDs of k0smotron."""
 
 import re
 from collections.abc import Iterator
@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 import yaml
 
-from tests.cli.running import EXAMPLES, ROOT, manifests, run, written
+from tests.cli.running import EXAMPLES, ROOT, manifests, process, run, written
 from tests.support import provider_crds
 from tests.support.controlplane.pytest_plugin import StartControlPlane
 
@@ -21,7 +21,15 @@ def on_page(name: str) -> list[dict[str, Any]]:
 def of_k0smotron() -> Iterator[dict[str, Any]]:
     """Return all objects of k0smotron's kinds, also those that machines embed."""
     examples = [found for path in EXAMPLES.glob("*.yaml") for found in yaml.safe_load_all(path.read_text())]
-    for document in (*examples, *on_page("quickstart.md"), *on_page("k0smotron.md")):
+    sheet = "name,address,ssh_user\na,10.0.0.1\nb,b.example.com,ops\n"
+    examples += yaml.safe_load_all(process("init", "-", "--cluster", "night", stdin=sheet).out)
+    assert examples[-1]["metadata"]["name"] == "b"
+    for document in (
+        *examples,
+        *on_page("quickstart.md"),
+        *on_page("k0smotron.md"),
+        *on_page("schedules.md"),
+    ):
         spec = document.get("spec", document)
         for part in (document, spec.get("bootstrapSpec", {}), spec.get("infrastructureSpec", {})):
             if ".cluster.x-k8s.io/" in part.get("apiVersion", ""):

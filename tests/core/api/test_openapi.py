@@ -120,10 +120,10 @@ def test_every_field_is_in_the_reference(kind: Kind) -> None:
 
 def test_reference_has_default_and_rule_of_a_field() -> None:
     page = api_reference()
-    assert "| `spec.priority` | integer | `50` | write a whole number from 0 to 255 |" in page
+    assert "| `spec.priority` | integer | `50` | 0 to 255 |" in page
     assert "| `spec.clusterName` | string | *required* |" in page
     assert "| `spec.gracefulShutdownTimeout` | duration | `5m` |" in page
-    assert "this field cannot change while one does" in page
+    assert "cannot change while a Machine exists" in page
     assert f"`{names.RECLAIM_REQUESTED}`" in page
 
 
@@ -133,3 +133,8 @@ def test_every_row_of_the_reference_has_all_cells() -> None:
         cells = len(re.findall(r"(?<!\\)\|", line)) if line.startswith("|") else 0
         assert not width or not cells or cells == width, line
         width = cells
+
+
+def test_reference_states_rules_and_gives_no_orders() -> None:
+    rules = [cells[3] for line in api_reference().splitlines() if len(cells := line.split(" | ")) == 5]
+    assert not [rule for rule in rules if re.search(r"\b(write|remove|leave|delete)\b", rule)], "set `states`"

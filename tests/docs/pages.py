@@ -1,0 +1,26 @@
+"""The pages of the manual, and their blocks."""
+
+import re
+
+from tests.cli.running import ROOT
+
+PAGES = sorted(
+    [*ROOT.glob("*.md"), *ROOT.glob("docs/*.md"), *ROOT.glob("ADR/*.md"), *ROOT.glob("deploy/*/*.md")]
+)
+_BLOCK = re.compile(r"^( *)```(\w*)\n(.*?)^ *```$", re.MULTILINE | re.DOTALL)
+
+
+def blocks(text, language):
+    return [
+        re.sub(f"(?m)^{indent}", "", body) for indent, name, body in _BLOCK.findall(text) if name == language
+    ]
+
+
+def prose(text):
+    return _BLOCK.sub("", text)
+
+
+def commands(text):
+    """Return what a reader types in the console blocks."""
+    lines = (line for block in blocks(text, "console") for line in block.replace("\\\n", "").splitlines())
+    return [line[2:] for line in lines if line.startswith("$ ")]

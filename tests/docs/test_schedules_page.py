@@ -1,0 +1,31 @@
+"""Each fleet of docs/schedules.md does what the table below it says."""
+
+import re
+from datetime import UTC, datetime, timedelta
+
+import pytest
+import yaml
+
+from fivespot.core import Fleet, lint, simulate
+from fivespot.core.zones import zone
+from tests.cli.running import ROOT
+from tests.docs.pages import blocks
+
+SECTIONS = [
+    text for text in (ROOT / "docs" / "schedules.md").read_text().split("\n## ") if blocks(text, "yaml")
+]
+
+
+@pytest.mark.parametrize("section", SECTIONS, ids=lambda text: text.partition("\n")[0])
+def test_fleet_is_lent_as_the_page_says(section):
+    (text,) = blocks(section, "yaml")
+    fleet = Fleet.from_documents(yaml.safe_load_all(text))
+    assert [
+        str(one) for one in lint(fleet, at=datetime(2027, 1, 1, tzinfo=UTC)) if one.level.value != "note"
+    ] == []
+    rows = re.findall(r"^\| (2\S+) \| (yes|no) \|", section, re.MULTILINE)
+    assert rows or "query:" in text
+    for local, lent in rows:
+        at = datetime.fromisoformat(local).replace(tzinfo=zone(re.search(r"timezone: (\S+)", text)[1]))
+        (story,) = simulate(fleet, start=at - timedelta(hours=6), end=at).machines
+        assert story.intervals[-1].phase.value == {"yes": "Active", "no": "Inactive"}[lent], local
