@@ -1,5 +1,6 @@
 """The output formats of commands: aligned columns, JSON, YAML, instants and spans. The same input gives the same bytes."""
 
+import functools
 import json
 import re
 from collections.abc import Callable, Iterable, Sequence
@@ -36,11 +37,21 @@ def echo_json(value: Any) -> None:
 
 def echo_yaml(value: Any) -> None:
     """Print a value as YAML that kubectl reads as the same value."""
+    click.echo(yaml_text(value), nl=False)
+
+
+def yaml_text(value: Any, *, bulk: bool = False) -> str:
+    """Return the text that `echo_yaml` prints. With `bulk`, use libyaml: it is faster, but escapes more characters."""
+    return _yaml_writer(bulk=bulk)(value)
+
+
+@functools.cache
+def _yaml_writer(*, bulk: bool) -> Callable[[Any], str]:
     import yaml  # noqa: PLC0415 - only where YAML is asked for
 
     from fivespot.adapters.files.scalars import Loader  # noqa: PLC0415
 
-    class Dumper(yaml.SafeDumper):
+    class Dumper(yaml.CSafeDumper if bulk and yaml.__with_libyaml__ else yaml.SafeDumper):  # type: ignore[misc]
         """Quotes times and dates, because some YAML readers take `09:30` and `2026-12-25` for other types than text."""
 
     # PyYAML quotes only what itself does not read as text. kubectl reads `12e4` and `y` as a number and a boolean.
@@ -53,7 +64,7 @@ def echo_yaml(value: Any) -> None:
         return dumper.represent_scalar("tag:yaml.org,2002:str", value, style=style)
 
     Dumper.add_representer(str, text)
-    click.echo(yaml.dump(value, Dumper=Dumper, sort_keys=False, allow_unicode=True, width=120), nl=False)
+    return lambda value: yaml.dump(value, Dumper=Dumper, sort_keys=False, allow_unicode=True, width=120)
 
 
 def instant_or_null(at: datetime | None) -> str | None:

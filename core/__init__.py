@@ -32,6 +32,7 @@ if TYPE_CHECKING:
         Run,
         simulate,
     )
+    from fivespot.core.simulation.script.events import ScriptEvent
 
 __all__ = [
     "Absent",
@@ -62,6 +63,7 @@ __all__ = [
     "ProviderStory",
     "Run",
     "Schedule",
+    "ScriptEvent",
     "Step",
     "Target",
     "Unknown",
@@ -93,6 +95,7 @@ _HOMES = {
     "simulation.delays": ("Delays",),
     "simulation.run": ("AnswerInterval", "MachineStory", "PhaseInterval", "ProviderStory", "Run", "simulate"),
     "simulation.history": ("Change",),
+    "simulation.script.events": ("ScriptEvent",),
 }
 _HOME = {name: f"{__name__}.{home}" for home, names in _HOMES.items() for name in names}
 

@@ -34,6 +34,7 @@ from fivespot.adapters.apiserver.requests import RequestInfo
 from fivespot.adapters.apiserver.strategic import strategically_merged
 from fivespot.adapters.apiserver.tables import table, wants_table
 from fivespot.adapters.apiserver.world import Target, World, shown
+from fivespot.core.api.merge_patch import merged
 
 _JSON_PATCH = "application/json-patch+json"
 _MERGE_PATCH = "application/merge-patch+json"
@@ -179,7 +180,7 @@ def _patch(target: Target, content: Content) -> Callable[[Object], Object]:
     _known(target, content, patch)
     if strategic:
         return lambda item: strategically_merged(item, patch, target.kind.merging)
-    return lambda item: patches.merged(item, patch)
+    return lambda item: merged(item, patch)
 
 
 def _known(target: Target, content: Content, body: Object) -> Object:

@@ -1,4 +1,4 @@
-"""JSON merge patch (RFC 7386) and JSON patch (RFC 6902). Both return a new document and change no argument."""
+"""JSON patch (RFC 6902). It returns a new document, and changes no argument."""
 
 from __future__ import annotations
 
@@ -7,19 +7,6 @@ from copy import deepcopy
 from typing import Any
 
 from fivespot.adapters.apiserver.errors import bad_request, unprocessable
-
-
-def merged(document: Any, patch: Any) -> Any:
-    """Apply a merge patch: null removes a key, mappings are merged, other values replace the old ones."""
-    if not isinstance(patch, Mapping):
-        return patch
-    target = dict(document) if isinstance(document, Mapping) else {}
-    for key, value in patch.items():
-        if value is None:
-            target.pop(key, None)
-        else:
-            target[key] = merged(target.get(key), value)
-    return target
 
 
 def operated(document: Any, operations: Any) -> Any:

@@ -1,21 +1,23 @@
 """Print a run: every change of each machine."""
 
+from collections.abc import Callable, Iterator
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING
 
+import attrs
 import click
 
 from fivespot.cli.output import (
     clock,
     columns,
-    echo_json,
-    echo_yaml,
     hours,
     span,
 )
+from fivespot.cli.simulation.streaming import echo_with_machines, entry_text
 from fivespot.core.decision.phase import Phase
 from fivespot.core.instant import format_instant
-from fivespot.core.simulation.run import MachineStory, ProviderStory, Run, as_json
+from fivespot.core.simulation.as_json import as_json, story_as_json
+from fivespot.core.simulation.run import MachineStory, ProviderStory, Run
 from fivespot.core.text import counted
 from fivespot.core.zones import zone
 
@@ -25,20 +27,47 @@ if TYPE_CHECKING:
 
 def print_run(run: Run, output: str, display_tz: str | None) -> None:
     """Print a run as `table`, `json` or `yaml`."""
-    if output == "json":
-        echo_json(as_json(run))
-    elif output == "yaml":
-        echo_yaml(as_json(run))
-    else:
-        click.echo("\n".join(_run_as_lines(run, display_tz)))
-
-
-def _run_as_lines(run: Run, display_tz: str | None) -> list[str]:
+    if output != "table":
+        frame = as_json(attrs.evolve(run, machines=()))
+        entries = _texts(run, lambda story: entry_text(story_as_json(story), output))
+        echo_with_machines(frame, entries, output)
+        return
     zones = {(story.kind, story.namespace, story.name): story.timezone for story in run.providers}
-    lines: list[str] = []
-    for story in run.machines:
+
+    def table(story: MachineStory) -> str:
         known = zones.get(story.provider) if story.provider else None
-        lines += _story_as_lines(story, run.end, known, display_tz)
+        return "\n".join(_story_as_lines(story, run.end, known, display_tz))
+
+    for text in _texts(run, table):
+        click.echo(text)
+    click.echo("\n".join(_summary(run, display_tz)))
+
+
+def print_script(run: Run, display_tz: str | None) -> None:
+    """Print on standard error when each event of the script happened, or why it had no effect."""
+    for event in run.script:
+        text = f"{clock(event.at, zone(display_tz or event.timezone))}  {event}"
+        click.echo(
+            f"warning: {text} has no effect: {event.ignored}" if event.ignored else f"script:  {text}",
+            err=True,
+        )
+
+
+def _texts(run: Run, render: Callable[[MachineStory], str]) -> Iterator[str]:
+    """Yield the text of each machine. Render it once for each group, and put in the names."""
+    last = {id(group[-1]) for group in run.groups}
+    texts: dict[str, str] = {}
+    for story in run.machines:
+        shared = story.representative
+        if shared.name not in texts:
+            texts[shared.name] = render(shared)
+        text = texts.pop(shared.name) if id(story) in last else texts[shared.name]
+        # The placeholder is not printable, so YAML has it in quotes, and names such as `007` and `no` stay text.
+        yield text.replace(shared.name, story.name)
+
+
+def _summary(run: Run, display_tz: str | None) -> list[str]:
+    lines: list[str] = []
     if not run.machines:
         for provider in run.providers:
             lines += _answers_as_lines(provider, display_tz)

@@ -8,10 +8,9 @@ import click
 from fivespot.cli.output import (
     clock,
     columns,
-    echo_json,
-    echo_yaml,
     instant_or_null,
 )
+from fivespot.cli.simulation.streaming import echo_with_machines, entry_text
 from fivespot.core.explanation import STORED, Answer, Explanation
 from fivespot.core.instant import format_instant
 from fivespot.core.zones import zone
@@ -25,10 +24,10 @@ def print_verdicts(
         at = (machines or providers)[0].at
         value = {
             "at": format_instant(at),
-            "machines": [_machine_as_json(found) for found in machines],
+            "machines": [],
             "providers": [_provider_as_json(found) for found in providers],
         }
-        echo_json(value) if output == "json" else echo_yaml(value)
+        echo_with_machines(value, (entry_text(_machine_as_json(found), output) for found in machines), output)
         return
     lines: list[str] = []
     if machines:

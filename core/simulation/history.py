@@ -77,6 +77,8 @@ class History:
     begun: datetime
     turn: Turn
     notices: list[GivenNotice] = attrs.field(factory=list, kw_only=True)
+    totals: dict[datetime, tuple[float, int]] = attrs.field(factory=dict, kw_only=True, eq=False)
+    """Active hours and transitions until an end, computed once for all machines with this history."""
     _steps: list[Step] = attrs.field(factory=list)
     _repeats: _Habit | None = None
     _episodes: list[tuple[datetime, Episode]] = attrs.field(factory=list)

@@ -1,21 +1,26 @@
 """Simulate a fleet, and return its changes, timelines and hours."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from datetime import UTC, datetime, timedelta
-from typing import Any
+from typing import Final
 
 import attrs
 
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
-from fivespot.core.errors import InvalidSpec, plain
-from fivespot.core.fleet import Fleet, Problem
+from fivespot.core.errors import InvalidSpec
+from fivespot.core.fleet import Fleet, Machine, Problem
 from fivespot.core.instant import format_instant, require_aware
 from fivespot.core.simulation.delays import Delays
 from fivespot.core.simulation.grouping import MachineGroup, group_machines
 from fivespot.core.simulation.history import Change, GivenNotice, History
+from fivespot.core.simulation.script.events import ScriptEvent, Verb
+from fivespot.core.simulation.script.reading import read_script
+from fivespot.core.simulation.unknown_answers import unknown_answers
 from fivespot.core.simulation.world import World
 
+MAX_LENGTH: Final = timedelta(days=3660)
+"""Of a simulation: ten years."""
 _HOUR = timedelta(hours=1)
 
 
@@ -85,13 +90,25 @@ class MachineStory:
     @property
     def hours_active(self) -> float:
         """Hours in phase Active."""
-        spans = (i.end - i.start for i in self.intervals if i.phase is Phase.ACTIVE)
-        return sum(spans, timedelta()) / _HOUR
+        return self._totals()[0]
 
     @property
     def transitions(self) -> int:
         """The number of phase changes, without the phase at the start."""
-        return max(0, len(self.changes) - 1)
+        return self._totals()[1]
+
+    @property
+    def representative(self) -> "MachineStory":
+        """The story of all machines with this history. If there are several, its name is a placeholder for theirs."""
+        return attrs.evolve(self, name=self._group.representative.view.metadata.name) if self._group else self
+
+    def _totals(self) -> tuple[float, int]:
+        own = self._changes is not None or self._intervals is not None
+        known = {} if own or self._history is None else self._history.totals
+        if self.end not in known:
+            spans = (i.end - i.start for i in self.intervals if i.phase is Phase.ACTIVE)
+            known[self.end] = sum(spans, timedelta()) / _HOUR, max(0, len(self.changes) - 1)
+        return known[self.end]
 
 
 @attrs.frozen(kw_only=True)
@@ -107,13 +124,28 @@ class ProviderStory:
 
 @attrs.frozen(kw_only=True)
 class Run:
-    """The outcome of a simulation over the half-open range from `start` to `end`."""
+    """The outcome of a simulation over the half-open range from `start` to `end`.
+
+    Attributes:
+        warnings: a sentence for each provider that is missing, or whose answer cannot be computed.
+        script: the events of the script, in order of time.
+    """
 
     start: datetime
     end: datetime
     machines: tuple[MachineStory, ...]
     providers: tuple[ProviderStory, ...]
     problems: tuple[Problem, ...] = ()
+    warnings: tuple[str, ...] = ()
+    script: tuple[ScriptEvent, ...] = ()
+
+    @property
+    def groups(self) -> tuple[tuple[MachineStory, ...], ...]:
+        """The machines, grouped by the history that they share."""
+        found: dict[tuple[str, str], list[MachineStory]] = {}
+        for story in self.machines:
+            found.setdefault((story.namespace, story.representative.name), []).append(story)
+        return tuple(map(tuple, found.values()))
 
     @property
     def changes(self) -> tuple[Change, ...]:
@@ -153,22 +185,39 @@ def simulate(
         end: aware instant, where it ends, not included.
         policy: the operator's bounds.
         delays: how long hosts take to start and stop.
-        script: reserved; it must be empty.
+        script: events such as `{"at": "tuesday 22:00", "reclaim": "desk-7"}`; see docs/simulating.md.
         pace: deprecated name of `delays`.
 
     Raises:
         TypeError: a naive datetime.
-        InvalidSpec: `end` is not after `start`, or `script` is not empty.
+        InvalidSpec: `end` is not after `start` or more than ten years after it, or `script` is refused.
     """
     start, end = require_aware(start), require_aware(end)
     if end <= start:
         raise InvalidSpec("end", format_instant(end), f"it must be after the start, {format_instant(start)}")
-    if script:
-        raise InvalidSpec("script", script, "this version runs no scripts; leave it empty")
-    groups = group_machines(fleet.machines)
+    if end - start > MAX_LENGTH:
+        raise InvalidSpec("end", format_instant(end), f"simulate at most {MAX_LENGTH.days} days (ten years)")
+    events = read_script(script or (), fleet, start)
+    alone = {event.machine for event in events if event.machine}
+    groups = group_machines(fleet.machines, alone)
     lived = attrs.evolve(fleet, machines=tuple(group.representative for group in groups))
     world = World.of(lived, start, policy=policy, delays=delays or pace)
-    world.run(end)
+    world.run(end, events)
+    late = [
+        attrs.evolve(it, ignored="the simulation ends before it")
+        for it in events
+        if it.at >= end and it.verb is not Verb.READABLE
+    ]
+    # An edit may refer to another provider.
+    edited = Fleet(
+        machines=tuple(
+            Machine(view=world.places[it.key].fake.machine) if it.key in alone else it
+            for it in fleet.machines
+        ),
+        providers=tuple(it.provider for it in world.providers.values()),
+    )
+    answered = {it.target for it in world.played if it.verb is Verb.ANSWER}
+    warnings = unknown_answers(fleet, answered) + (unknown_answers(edited, answered) if events else ())
     stories = [
         MachineStory(
             namespace=member.view.metadata.namespace,
@@ -196,6 +245,8 @@ def simulate(
             for (kind, namespace, name), answering in sorted(world.providers.items(), key=_place)
         ),
         problems=fleet.problems,
+        warnings=tuple(dict.fromkeys(warnings)),
+        script=(*world.played, *late),
     )
 
 
@@ -223,63 +274,3 @@ def _answers(flips: Sequence[tuple[datetime, bool | None]], end: datetime) -> tu
         for (at, active), until in zip(flips, ends, strict=False)
         if until > at
     )
-
-
-def _notices_as_json(story: MachineStory) -> dict[str, Any]:
-    found = [{"at": format_instant(it.at), "leavesAt": format_instant(it.leaves_at)} for it in story.notices]
-    return {"notices": found} if found else {}
-
-
-def as_json(run: Run) -> Mapping[str, Any]:
-    """Return the run as the JSON value that `5spot simulate --output json` prints; docs/simulate.schema.json describes it."""
-    return {
-        "from": format_instant(run.start),
-        "to": format_instant(run.end),
-        "machines": [
-            {
-                "namespace": story.namespace,
-                "name": story.name,
-                "intervals": [
-                    {
-                        "from": format_instant(interval.start),
-                        "to": format_instant(interval.end),
-                        "phase": interval.phase.value,
-                        "cause": interval.cause,
-                        "verdict": interval.verdict,
-                    }
-                    for interval in story.intervals
-                ],
-                "hoursActive": round(story.hours_active, 4),
-                "transitions": story.transitions,
-                **_notices_as_json(story),
-            }
-            for story in run.machines
-        ],
-        "providers": [
-            {
-                "kind": story.kind,
-                "namespace": story.namespace,
-                "name": story.name,
-                "intervals": [
-                    {
-                        "from": format_instant(interval.start),
-                        "to": format_instant(interval.end),
-                        "active": interval.active,
-                    }
-                    for interval in story.intervals
-                ],
-            }
-            for story in run.providers
-        ],
-        "problems": [
-            {
-                "file": problem.file,
-                "line": problem.line,
-                "object": problem.object,
-                "field": problem.field,
-                "value": plain(problem.value),
-                "remedy": problem.remedy,
-            }
-            for problem in run.problems
-        ],
-    }

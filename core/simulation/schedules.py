@@ -14,7 +14,7 @@ from fivespot.core.api import reasons
 from fivespot.core.api.codec import encode
 from fivespot.core.api.providers import ProviderStatus
 from fivespot.core.api.scheduled_machine import ScheduleReference
-from fivespot.core.decision.knowledge import Absent, Known, Present
+from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown
 from fivespot.core.decision.observation import ProviderView
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.fleet import Provider
@@ -38,6 +38,8 @@ class SimulatedProvider:
         logic: of its spec; None for a kind whose answer only its own controller can compute.
         wake_at: when to compute the answer again, None for never.
         flips: every instant at which `active` changed, with the new value; None while it is unknown.
+        outages: the outages of a script that last now. During one, the provider cannot be read.
+        disturbed: a script has changed the provider since its last update.
     """
 
     provider: Provider
@@ -46,7 +48,18 @@ class SimulatedProvider:
     generation: int = 1
     wake_at: datetime | None = None
     flips: list[tuple[datetime, bool | None]] = attrs.field(factory=list)
+    outages: int = 0
+    disturbed: bool = False
     _view: ProviderView | None = None
+
+    @property
+    def seen(self) -> Known[ProviderView]:
+        """The result of reading the provider now."""
+        return (
+            Unknown(reasons.PROVIDER_UNREADABLE, "an outage in the script")
+            if self.outages
+            else Present(self.view)
+        )
 
     @property
     def view(self) -> ProviderView:
@@ -67,18 +80,25 @@ class SimulatedProvider:
 
     def advance(self, now: datetime, members: Members) -> bool:
         """Publish the answer for `now`. Return whether the published status changed."""
+        disturbed, self.disturbed = self.disturbed, False
         if self.logic is None:
             self._note(now, _active(self.view.status))
-            return False
+            return disturbed
         made = publish(self.logic, members, self.generation, self.status, now)
         self.wake_at = made.wake_at
-        if made.status == self.status:
+        if made.status == self.status and not disturbed:
             return False
         self.status, self._view = made.status, None
         self._note(now, made.answer)
         return True
 
+    def set_answer(self, now: datetime, *, active: bool | None) -> None:
+        """Publish the answer of a provider without logic."""
+        since = self.status.last_transition_time if self.status.active is active else now
+        self.status, self._view = ProviderStatus(active=active, last_transition_time=since), None
+
     def _note(self, now: datetime, active: bool | None) -> None:  # noqa: FBT001 - a value, not a flag
+        active = None if self.outages else active
         if not self.flips or self.flips[-1][1] is not active:
             self.flips.append((now, active))
 
@@ -88,6 +108,10 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
 
     def __init__(self, providers: Iterable[Provider]) -> None:
         self._answering = {provider.key: answering(provider) for provider in providers}
+        self.link()
+
+    def link(self) -> None:
+        """Find the members of the composites. Call it again after a change of a provider's logic."""
         self._members = {namespace: self._in_namespace(namespace) for _, namespace, _ in self._answering}
         self._users: dict[ProviderKey, list[ProviderKey]] = {}
         for key in self._answering:
@@ -137,11 +161,11 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
         def seen(reference: ScheduleReference) -> Known[ProviderView]:
             found = find(reference)
             missing = Absent(live=True, why=reasons.PROVIDER_NOT_FOUND)
-            return Present(found.view) if found is not None else missing
+            return found.seen if found is not None else missing
 
         def logic(reference: ScheduleReference) -> Logic | None:
             found = find(reference)
-            return found.logic if found is not None else None
+            return found.logic if found is not None and not found.outages else None
 
         return Members(seen, logic)
 

@@ -6,7 +6,8 @@ phases change only as `may_follow` permits.
 """
 
 import heapq
-from collections.abc import Iterable
+from collections import Counter
+from collections.abc import Iterable, Sequence
 from datetime import UTC, datetime, timedelta
 from typing import Any, Final
 
@@ -15,18 +16,20 @@ import attrs
 from fivespot.core.api import reasons
 from fivespot.core.decision.actions import Create, Decision, Delete, Role
 from fivespot.core.decision.decide import decide
-from fivespot.core.decision.knowledge import Absent, Known, Present
+from fivespot.core.decision.knowledge import Absent, Known
 from fivespot.core.decision.observation import ProviderView
 from fivespot.core.decision.phase import Phase, may_follow
 from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
-from fivespot.core.errors import FivespotError
-from fivespot.core.fleet import Fleet
+from fivespot.core.errors import FivespotError, InvalidSpec
+from fivespot.core.fleet import Fleet, Machine
 from fivespot.core.instant import later
 from fivespot.core.names import LEAVES_AT, OVERRIDE
 from fivespot.core.simulation.delays import Delays
 from fivespot.core.simulation.fake_cluster import FakeCluster, cluster_from_status
 from fivespot.core.simulation.history import GivenNotice, History
 from fivespot.core.simulation.schedules import ProviderKey, Providers
+from fivespot.core.simulation.script.effects import change_machine, change_provider
+from fivespot.core.simulation.script.events import ScriptEvent, Verb
 
 _AT_ONCE: Final = Delays(provision=timedelta(), join=timedelta(), remove=timedelta())
 _PASSES: Final = 64
@@ -54,7 +57,7 @@ class _Place:
 
 @attrs.define(kw_only=True)
 class World:
-    """A fleet in virtual time. Only `run` advances `now`."""
+    """A fleet in virtual time. Only `run` advances `now`. `played` has the events of the script so far."""
 
     now: datetime
     policy: Policy
@@ -64,6 +67,9 @@ class World:
     references: dict[ProviderKey, list[str]]
     _queue: list[tuple[datetime, int, str, Any, str]] = attrs.field(factory=list)
     _count: int = 0
+    played: list[ScriptEvent] = attrs.field(factory=list)
+    _boundaries: dict[ProviderKey, datetime] = attrs.field(factory=dict)
+    _unplayed: Counter[str | ProviderKey] = attrs.field(factory=Counter)
 
     @classmethod
     def of(
@@ -98,14 +104,21 @@ class World:
             references=references,
         )
 
-    def run(self, end: datetime) -> None:
-        """Simulate from `now` up to, but without, `end`."""
+    def run(self, end: datetime, script: Sequence[ScriptEvent] = ()) -> None:
+        """Simulate from `now` up to, but without, `end`. Raise InvalidSpec if a cluster would refuse an edit."""
+        for event in script:
+            if event.verb is Verb.ANSWER and event.at == self.now:
+                # As for a schedule, the answer at the start has been the same for long.
+                change_provider(self.providers[event.target], event)
+        self._unplayed.update(event.machine or event.target for event in script)
         for key in self.providers.members_first():
             self._advance_provider(key)
         for place in self.places.values():
             self._note_start(place)
         self._begin_up()
         self._settle(self.places)
+        for event in script:
+            self._at(event.at, "script", event)
         while self._queue and self._queue[0][0] < end:
             self._step()
         self.now = end
@@ -137,7 +150,7 @@ class World:
         """Return what the provider of a machine publishes now."""
         key = self.places[place_key].provider
         found = self.providers.get(key) if key is not None else None
-        return Present(found.view) if found is not None else Absent(live=True)
+        return found.seen if found is not None else Absent(live=True)
 
     def _step(self) -> None:
         """Run all events of the next instant, then reconcile the machines that they affect."""
@@ -151,6 +164,11 @@ class World:
     def _happen(self, what: str, key: Any, uid: str) -> Iterable[str]:
         if what == "boundary":
             return self._advance_provider(key)
+        if what == "script":
+            try:
+                return self._play(key)
+            except InvalidSpec as error:
+                raise error.below(f"script[{key.index}]") from error
         place = self.places[key]
         if what == "wake":
             if place.wake != self.now:
@@ -167,10 +185,31 @@ class World:
             place.fake.remove(uid)
         return (key,)
 
+    def _play(self, event: ScriptEvent) -> Iterable[str]:
+        """Apply an event of the script. Return the machines that it affects."""
+        if event.machine is None:
+            change_provider(self.providers[event.target], event)
+            if event.verb is Verb.EDIT:
+                self.providers.link()
+            touched, ignored = self._advance_provider(event.target), ""
+        else:
+            place = self.places[event.machine]
+            touched, ignored = [place.key], change_machine(place.fake, event)
+            provider = Machine(view=place.fake.machine).provider_key
+            if provider is not None and provider != place.provider:
+                if place.provider is not None:
+                    self.references[place.provider].remove(place.key)
+                self.references.setdefault(provider, []).append(place.key)
+                place.provider = provider
+        self._unplayed[event.machine or event.target] -= 1
+        self.played.append(attrs.evolve(event, ignored=ignored))
+        return touched
+
     def _advance_provider(self, key: ProviderKey) -> Iterable[str]:
         changed = self.providers.advance(key, self.now)
         wake_at = self.providers[key].wake_at
-        if wake_at is not None:
+        if wake_at is not None and wake_at != self._boundaries.get(key):
+            self._boundaries[key] = wake_at
             self._at(wake_at, "boundary", key)
         return [
             machine
@@ -186,11 +225,12 @@ class World:
         settled = not (place.under_way or OVERRIDE in machine.metadata.annotations or machine.status.reclaim)
         # A notice is timed from the end of a window, and the windows differ in length.
         noticed = machine.spec is not None and machine.spec.notice is not None
+        scripted = answering.outages or self._unplayed[provider] or self._unplayed[place.key]
         known = place.history.answered(
             self.now,
             place.fake,
             active=answering.status.active,
-            settled=settled and not noticed,
+            settled=settled and not noticed and not scripted,
             until=answering.wake_at if answering.schedule is not None else None,
         )
         if known is None:
@@ -296,7 +336,7 @@ class World:
         place.under_way += 1
         self._at(when, what, place.key, uid)
 
-    def _at(self, when: datetime, what: str, key: str | ProviderKey, uid: str = "") -> None:
+    def _at(self, when: datetime, what: str, key: str | ProviderKey | ScriptEvent, uid: str = "") -> None:
         self._count += 1
         heapq.heappush(self._queue, (when, self._count, what, key, uid))
 

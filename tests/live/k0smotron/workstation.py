@@ -5,9 +5,9 @@ import uuid
 from collections.abc import Callable
 from typing import Final
 
-from fivespot.adapters.apiserver.patches import merged
 from fivespot.adapters.kube.client.resources import EVENTS, NODES, PODS, Object, Resource
 from fivespot.adapters.sandbox.clusterapi import MACHINES
+from fivespot.core.api.merge_patch import merged
 from tests.bench.fleets import PROVIDERS, SM
 from tests.live import managed, product
 from tests.live.k0smotron.floor import NAMESPACE, Floor

@@ -9,7 +9,6 @@ from typing import Final
 
 import attrs
 
-from fivespot.adapters.apiserver.patches import merged
 from fivespot.adapters.clock import SystemClock
 from fivespot.adapters.kube.client.backoff import Backoff
 from fivespot.adapters.kube.client.errors import ApiError
@@ -17,6 +16,7 @@ from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import NODES, SECRETS, Object, Resource
 from fivespot.adapters.kube.runtime.workqueue import WorkQueue
 from fivespot.adapters.sandbox.clusterapi import MACHINES
+from fivespot.core.api.merge_patch import merged
 from tests.support.k0smotron.releases import Release
 from tests.support.standins.cache import Cache, condition_of
 from tests.support.standins.working import Job

@@ -1,0 +1,41 @@
+"""Read the script of a simulation from a file of YAML or JSON."""
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import Any
+
+from fivespot.adapters.files.paths import problem, read_file
+from fivespot.adapters.files.yaml import Unreadable, read_text
+from fivespot.core.errors import FivespotError, InvalidSpec
+from fivespot.core.fleet import Problem
+
+
+@contextmanager
+def open_script(path: str) -> Iterator[Any]:
+    """Yield the value in a file. If the block refuses a field of `script`, add the file and the line to the error.
+
+    Raises:
+        FivespotError: the file cannot be read, or the script is refused.
+    """
+    text = read_file(path)
+    if isinstance(text, Problem) or text.fault:
+        raise FivespotError(str(text if isinstance(text, Problem) else text.fault))
+
+    def refused(line: int, error: InvalidSpec) -> FivespotError:
+        return FivespotError(str(problem(text.file, line, error.value, error.remedy, error.field)))
+
+    script, source = [], None
+    for found in read_text(text.content):
+        if isinstance(found, Unreadable):
+            raise refused(found.line, found)
+        if source is not None:
+            raise refused(
+                found[1].line, InvalidSpec("", None, "a script is one list of events; remove the line ---")
+            )
+        script, source = found
+    try:
+        yield script
+    except InvalidSpec as error:
+        if source is None or not error.field.startswith("script"):
+            raise
+        raise refused(source.line_of(error.field.removeprefix("script")), error) from error

@@ -1,0 +1,35 @@
+"""Print JSON or YAML one machine at a time. For a large fleet, the whole text would take hundreds of megabytes."""
+
+import json
+from collections.abc import Iterable, Mapping
+from typing import Any, Final
+
+import click
+
+from fivespot.cli.output import yaml_text
+
+_HOLE: Final = "ENTRIES-OF-MACHINES"
+
+
+def entry_text(value: Any, output: str) -> str:
+    """Return an entry of the list `machines` as `json` or `yaml`."""
+    if output == "yaml":
+        return yaml_text([value], bulk=True)
+    return json.dumps(value, indent=2, ensure_ascii=False).replace("\n", "\n    ")
+
+
+def echo_with_machines(value: Mapping[str, Any], entries: Iterable[str], output: str) -> None:
+    """Print a value whose empty list `machines` is filled with these results of `entry_text`."""
+    entries = iter(entries)
+    first = next(entries, "")
+    frame = {**value, "machines": [_HOLE] if first else []}
+    text = (
+        yaml_text(frame, bulk=True)
+        if output == "yaml"
+        else f"{json.dumps(frame, indent=2, ensure_ascii=False)}\n"
+    )
+    head, _, tail = text.partition(entry_text(_HOLE, output))
+    click.echo(head + first, nl=False)
+    for entry in entries:
+        click.echo(entry if output == "yaml" else f",\n    {entry}", nl=False)
+    click.echo(tail, nl=False)

@@ -1,0 +1,116 @@
+"""Apply an event as a user, the node agent or a provider would: change an object. `decide` finds what follows."""
+
+from collections.abc import Mapping
+from typing import Any
+
+import attrs
+
+from fivespot.core.api.admission import problems_of_document
+from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
+from fivespot.core.api.codec import encode
+from fivespot.core.api.kinds import scheduled_machine
+from fivespot.core.api.merge_patch import merged
+from fivespot.core.decision.manual_reclaim import reclaimed
+from fivespot.core.decision.observation import MachineView
+from fivespot.core.decision.reading import read_machine
+from fivespot.core.errors import InvalidSpec
+from fivespot.core.instant import format_instant
+from fivespot.core.names import (
+    RECLAIM_REASON,
+    RECLAIM_RELEASE,
+    RECLAIM_REQUESTED,
+    RECLAIM_REQUESTED_AT,
+    group_of,
+)
+from fivespot.core.simulation.fake_cluster import FakeCluster
+from fivespot.core.simulation.schedules import SimulatedProvider, answering
+from fivespot.core.simulation.script.events import ScriptEvent, Verb
+
+
+def change_machine(fake: FakeCluster, event: ScriptEvent) -> str:
+    """Apply an event to the cluster of a machine. Return why it has no effect; empty if it has one.
+
+    Raises:
+        InvalidSpec: a cluster would refuse the edit.
+    """
+    machine = fake.machine
+    if fake.gone:
+        return "the machine is deleted"
+    if event.verb is Verb.RECLAIM:
+        return _request(fake, event)
+    if event.verb is Verb.EDIT:
+        fake.machine = _edited(machine, event)
+    elif hold := reclaimed(machine):
+        annotations = {**machine.metadata.annotations, RECLAIM_RELEASE: hold.release}
+        fake.machine = attrs.evolve(machine, metadata=attrs.evolve(machine.metadata, annotations=annotations))
+    else:
+        return "no reclaim keeps the machine out at this time"
+    return ""
+
+
+def _request(fake: FakeCluster, event: ScriptEvent) -> str:
+    if reclaimed(fake.machine):
+        return "the machine is reclaimed already"
+    if not fake.machine.intent.reclaim_enabled:
+        return "the machine ignores requests; give it spec.reclaim or spec.killIfCommands"
+    if fake.node is None:
+        return "the machine is not in its cluster at this time"
+    request = {
+        RECLAIM_REQUESTED: "true",
+        RECLAIM_REASON: event.reason,
+        RECLAIM_REQUESTED_AT: format_instant(event.at),
+    }
+    fake.node = attrs.evolve(fake.node, annotations={**fake.node.annotations, **request})
+    return ""
+
+
+def _edited(machine: MachineView, event: ScriptEvent) -> MachineView:
+    spec, meta, allowed = machine.spec, machine.metadata, DEFAULT_GROUPS
+    if spec is not None:
+        # The cluster has accepted the present groups.
+        allowed = AllowedGroups(
+            bootstrap=tuple(sorted({*allowed.bootstrap, group_of(spec.bootstrap_spec.api_version)})),
+            infrastructure=tuple(
+                sorted({*allowed.infrastructure, group_of(spec.infrastructure_spec.api_version)})
+            ),
+        )
+    kind = scheduled_machine(allowed)
+    old = {
+        "apiVersion": kind.api_version,
+        "kind": kind.name,
+        "metadata": {"name": event.target[2]},
+        "spec": encode(spec) if spec is not None else {},
+        "status": encode(machine.status),
+    }
+    new = _patched(old, event, allowed)
+    for rule in kind.schema.bounds.rules:
+        if rule.transition and not rule.holds(new, old):
+            value = event.spec.get(rule.field.removeprefix("spec."))
+            raise InvalidSpec(rule.field, value, rule.remedy.removeprefix(f"{rule.field}: "))
+    metadata = attrs.evolve(meta, generation=meta.generation + 1)
+    return attrs.evolve(read_machine(new, kind=kind), metadata=metadata, status=machine.status)
+
+
+def _patched(document: Mapping[str, Any], event: ScriptEvent, allowed: AllowedGroups) -> Any:
+    patched = merged(document, {"spec": event.spec})
+    if problems := problems_of_document(patched, allowed):
+        raise problems[0]
+    return patched
+
+
+def change_provider(simulated: SimulatedProvider, event: ScriptEvent) -> None:
+    """Apply an event to a provider.
+
+    Raises:
+        InvalidSpec: a cluster would refuse the edit.
+    """
+    if event.verb is Verb.EDIT:
+        body = _patched(simulated.provider.body, event, DEFAULT_GROUPS)
+        simulated.provider = attrs.evolve(simulated.provider, body=body)
+        simulated.logic = answering(simulated.provider).logic
+        simulated.generation += 1
+    elif event.verb is Verb.ANSWER:
+        simulated.set_answer(event.at, active=event.active)
+    else:
+        simulated.outages += 1 if event.verb is Verb.UNREADABLE else -1
+    simulated.disturbed = True

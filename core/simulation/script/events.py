@@ -1,0 +1,59 @@
+"""The events of a script, and what became of them."""
+
+from collections.abc import Mapping
+from datetime import datetime
+from enum import Enum
+from typing import Any
+
+import attrs
+
+from fivespot.core.names import MACHINE_KIND
+
+
+class Verb(Enum):
+    """What an event does. Users do not write READABLE: it is the end of an outage."""
+
+    RECLAIM = "reclaim"
+    RELEASE = "release"
+    EDIT = "edit"
+    UNREADABLE = "unreadable"
+    READABLE = "readable again"
+    ANSWER = "answer"
+
+
+@attrs.frozen(kw_only=True)
+class ScriptEvent:
+    """One event for one object.
+
+    Attributes:
+        index: of its entry in the script, from 0.
+        target: kind, namespace and name of the object.
+        timezone: of the object's schedule.
+        reason: of a reclaim.
+        spec: the merge patch of an edit.
+        active: the new answer.
+        ignored: after a run, why the event had no effect; empty if it was applied.
+    """
+
+    index: int
+    at: datetime
+    verb: Verb
+    target: tuple[str, str, str]
+    timezone: str = "UTC"
+    reason: str = ""
+    spec: Mapping[str, Any] = attrs.field(factory=dict, hash=False)
+    active: bool | None = None
+    ignored: str = ""
+
+    @property
+    def machine(self) -> str | None:
+        """`namespace/name` of the machine; None if the object is a provider."""
+        kind, namespace, name = self.target
+        return f"{namespace}/{name}" if kind == MACHINE_KIND else None
+
+    def __str__(self) -> str:
+        kind, namespace, name = self.target
+        detail = {True: "active", False: "inactive", None: ", ".join(self.spec)}[self.active]
+        return f"{self.verb.value}: {self.machine or f'{kind} {namespace}/{name}'}" + (
+            f" ({detail})" if detail else ""
+        )

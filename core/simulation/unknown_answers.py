@@ -1,0 +1,44 @@
+"""Find the providers whose answers a simulation does not know. With one of them, its hours may be far from the truth."""
+
+from collections import Counter
+from collections.abc import Collection
+
+from fivespot.core.fleet import Fleet
+from fivespot.core.simulation.schedules import ProviderKey, Providers
+from fivespot.core.text import counted, listed
+
+
+def unknown_answers(fleet: Fleet, scripted: Collection[ProviderKey] = ()) -> tuple[str, ...]:
+    """Return a warning for each needed provider that is missing, or that is neither computed nor `scripted`."""
+    providers = Providers(fleet.providers)
+    counts = Counter(key for machine in fleet.machines if (key := machine.provider_key) is not None)
+    users = {key: {counted(count, "machine")} for key, count in counts.items()} or {
+        key: set() for key in providers
+    }
+    pending = list(users)
+    while pending:
+        key = pending.pop()
+        for reference in providers[key].references if key in providers else ():
+            member = (reference.kind, key[1], reference.name)
+            if member not in users:
+                pending.append(member)
+            users.setdefault(member, set()).add(f"{key[0]}/{key[2]}")
+    found = []
+    for key in sorted(users):
+        label = f"{key[0]} {key[1]}/{key[2]}"
+        if key not in providers:
+            found.append(
+                f"{label} is missing, so there is no answer for {listed(users[key])}; "
+                "add its manifest, or export all kinds with `kubectl get fivespot -A -o yaml`"
+            )
+        elif providers[key].logic is None and key not in scripted:
+            active = (providers[key].view.status or {}).get("active")
+            effect = (
+                "its stored status counts for the whole time"
+                if isinstance(active, bool)
+                else "it has no answer"
+            )
+            found.append(
+                f"{label} cannot be computed, so {effect}; a script of `5spot simulate` can give its answers"
+            )
+    return tuple(found)
