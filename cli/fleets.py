@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar, cast
 
 import click
 
+from fivespot.cli.terminal import progress
 from fivespot.core.text import counted, listed
 
 if TYPE_CHECKING:
@@ -71,7 +72,8 @@ def load_documents(paths: Sequence[str]) -> tuple[list["Document"], list["Proble
     from fivespot.adapters.files.fleet import read_contents  # noqa: PLC0415 - the YAML reader is only needed here
 
     ctx = click.get_current_context(silent=True)
-    found = read_contents(paths, kustomize=ctx is not None and ctx.meta.get(_KUSTOMIZE, False))
+    with progress("reading manifests"):
+        found = read_contents(paths, kustomize=ctx is not None and ctx.meta.get(_KUSTOMIZE, False))
     if files := found.skipped_files:
         count = counted(len(files), "file that is no manifest", "files that are no manifests")
         click.echo(f"skipped {count}: {listed(files)}", err=True)
@@ -94,7 +96,8 @@ def load_fleet(paths: Sequence[str], allowed: "AllowedGroups | None" = None) -> 
     from fivespot.core.api.allowed import DEFAULT_GROUPS  # noqa: PLC0415 - not for --help
     from fivespot.core.fleet import Fleet  # noqa: PLC0415 - likewise
 
-    fleet = Fleet.from_documents(*load_documents(paths), allowed or DEFAULT_GROUPS)
+    with progress("reading manifests"):
+        fleet = Fleet.from_documents(*load_documents(paths), allowed or DEFAULT_GROUPS)
     if fleet.skipped:
         counts = ", ".join(f"{count} {kind}" for kind, count in fleet.skipped.items())
         click.echo(f"skipped objects of other kinds: {counts}", err=True)

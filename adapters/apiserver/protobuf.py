@@ -10,7 +10,7 @@ import base64
 from collections.abc import Iterator, Mapping
 from typing import Any, Final
 
-from fivespot.adapters.apiserver.errors import NotUnderstood, Object
+from fivespot.adapters.apiserver.errors import NotUnderstood, Object, bad_request
 
 MEDIA_TYPE: Final = "application/vnd.kubernetes.protobuf"
 _MAGIC: Final = b"k8s\x00"
@@ -42,13 +42,23 @@ def decode(body: bytes) -> Object:
 
     Raises:
         NotUnderstood: it is of another kind.
+        Refused: the body is malformed.
     """
+    try:
+        return _object(body)
+    except ValueError as error:
+        raise bad_request(f"the protocol buffers cannot be read: {error}") from error
+
+
+def _object(body: bytes) -> Object:
     envelope = dict(_entries(body.removeprefix(_MAGIC)))
+    if _TYPE_META not in envelope:
+        raise ValueError("the kind is missing")
     named = {number: value.decode() for number, value in _entries(envelope[_TYPE_META])}
     kind = named.get(2, "")
     if kind not in _FIELDS:
         raise NotUnderstood(f"a {kind} as protocol buffers; write it to a file, and use kubectl apply -f")
-    return {"apiVersion": named.get(1, ""), "kind": kind, **_message(envelope[_RAW], _FIELDS[kind])}
+    return {"apiVersion": named.get(1, ""), "kind": kind, **_message(envelope.get(_RAW, b""), _FIELDS[kind])}
 
 
 def _message(data: bytes, fields: Mapping[int, tuple[str, str]]) -> Object:
@@ -82,14 +92,15 @@ def _entries(data: bytes) -> Iterator[tuple[int, Any]]:
         elif wire in (_FIXED64, _FIXED32):
             place += 8 if wire == _FIXED64 else 4
         else:
-            raise NotUnderstood("these protocol buffers")
+            raise ValueError(f"unknown wire type {wire}")
+    if place > len(data):
+        raise ValueError("a field is cut off")
 
 
 def _varint(data: bytes, place: int) -> tuple[int, int]:
-    value = shift = 0
-    while True:
-        byte = data[place]
-        value |= (byte & 0x7F) << shift
-        place, shift = place + 1, shift + 7
+    value = 0
+    for index, byte in enumerate(data[place : place + 10]):  # ten bytes hold 64 bits
+        value |= (byte & 0x7F) << 7 * index
         if not byte & 0x80:
-            return value, place
+            return value, place + index + 1
+    raise ValueError("a number is cut off, or too long")

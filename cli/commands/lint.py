@@ -1,17 +1,21 @@
 """`5spot lint`: what admission would refuse, and what a person should know."""
 
 from collections import Counter
-from datetime import UTC, datetime
 from typing import TYPE_CHECKING
 
 import click
 
 from fivespot.cli.fleets import load_fleet, paths_argument, require_something
 from fivespot.cli.options.groups import group_options
+from fivespot.cli.options.instants import TIME, instant_of
+from fivespot.cli.options.selection import selection_options
 from fivespot.cli.output import echo_json, output_option
+from fivespot.cli.terminal import progress
 from fivespot.core.errors import plain
 from fivespot.core.linting import Finding, Level, lint
+from fivespot.core.selection import Selection
 from fivespot.core.text import counted
+from fivespot.core.typed_time import TypedTime
 
 if TYPE_CHECKING:
     from fivespot.core.api.allowed import AllowedGroups
@@ -24,9 +28,20 @@ if TYPE_CHECKING:
     is_flag=True,
     help="Exit with status 1 also if there are only warnings.  [default: only if there are errors]",
 )
+@click.option(
+    "--at", type=TIME, default="now", show_default=True, help="Check the dates of schedules as of this time."
+)
+@selection_options("all namespaces", labels=False)
 @output_option("text", "json")
 @group_options
-def command(paths: tuple[str, ...], strict: bool, output: str, allowed: "AllowedGroups") -> None:
+def command(
+    paths: tuple[str, ...],
+    strict: bool,
+    at: TypedTime,
+    selection: Selection,
+    output: str,
+    allowed: "AllowedGroups",
+) -> None:
     """Find what a cluster would refuse, and what may surprise you.
 
     PATH is a file, a folder with everything below it, or - for standard input.
@@ -36,9 +51,13 @@ def command(paths: tuple[str, ...], strict: bool, output: str, allowed: "Allowed
 
     Exit status: 0 without errors, 1 with errors or if PATH has no object of 5-Spot.
     """
-    fleet = load_fleet(paths, allowed)
-    require_something(fleet, paths)
-    findings = lint(fleet, at=datetime.now(UTC))
+    whole = load_fleet(paths, allowed)
+    fleet, namespace = selection.of(whole), selection.scope()
+    require_something(fleet, [f"namespace {namespace} of {path}" for path in paths] if namespace else paths)
+    instant = instant_of(at, "--at", fleet)
+    with progress("checking manifests"):
+        # Check all namespaces: machines in two of them may have the same host.
+        findings = [finding for finding in lint(whole, at=instant) if _concerns(finding, namespace)]
     if output == "json":
         echo_json([_as_json(finding) for finding in findings])
     else:
@@ -50,6 +69,11 @@ def command(paths: tuple[str, ...], strict: bool, output: str, allowed: "Allowed
     click.echo(f"{told}; a cluster accepts {sound}", err=True)
     if counts[Level.ERROR] or (strict and counts[Level.WARNING]):
         click.get_current_context().exit(1)
+
+
+def _concerns(finding: Finding, namespace: str | None) -> bool:
+    """Return whether a finding may be about this namespace. That of a broken document is unknown."""
+    return namespace is None or "/" not in finding.object or f" {namespace}/" in finding.object
 
 
 def _as_json(finding: Finding) -> dict[str, object]:

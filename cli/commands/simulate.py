@@ -1,36 +1,41 @@
 """`5spot simulate`: what would happen to these machines between two instants."""
 
 import sys
-from datetime import UTC, datetime, timedelta
+from contextlib import nullcontext
+from datetime import datetime, timedelta
 from typing import TYPE_CHECKING
 
 import click
 from click.core import ParameterSource
 
-from fivespot.cli.fleets import load_fleet, paths_argument, require_sound
+from fivespot.cli.fleets import PATH, load_fleet, paths_argument, require_sound
 from fivespot.cli.options.groups import group_options
-from fivespot.cli.options.instants import INSTANT, INSTANT_OR_SPAN, SPAN, ZONE
-from fivespot.cli.output import (
-    output_option,
-    span,
-)
-from fivespot.cli.simulation.timelines import print_run
+from fivespot.cli.options.instants import SPAN, TIME, ZONE, instant_of
+from fivespot.cli.options.objects import MACHINE
+from fivespot.cli.options.selection import selection_options
+from fivespot.cli.output import output_option
+from fivespot.cli.simulation.timelines import print_run, print_script
 from fivespot.cli.simulation.verdicts import print_verdicts
+from fivespot.cli.terminal import progress
 from fivespot.cli.views.pictures import PICTURES, print_picture
-from fivespot.core.errors import InvalidSpec
 from fivespot.core.explanation import answers, verdicts
+from fivespot.core.fleet import Fleet
 from fivespot.core.instant import format_instant
+from fivespot.core.selection import Selection, UnknownMachine
 from fivespot.core.simulation.delays import Delays
-from fivespot.core.simulation.run import simulate
+from fivespot.core.simulation.run import MAX_LENGTH, simulate
+from fivespot.core.simulation.script.reading import read_script
+from fivespot.core.simulation.unknown_answers import unknown_answers
+from fivespot.core.typed_time import TypedTime
 
 if TYPE_CHECKING:
     from fivespot.core.api.allowed import AllowedGroups
-    from fivespot.core.fleet import Fleet
 
 _DEFAULT = Delays()
 _OF_A_RUN = {
     "start": "--from",
     "end": "--to",
+    "script": "--script",
     "provision_delay": "--provision-delay",
     "join_delay": "--join-delay",
     "remove_delay": "--remove-delay",
@@ -40,29 +45,38 @@ _OF_A_RUN = {
 
 @click.command("simulate")
 @paths_argument
-@click.option("--from", "start", type=INSTANT, help="Start of the simulation.  [default: now]")
+@click.option("--from", "start", type=TIME, default="now", show_default=True, help="Start of the simulation.")
 @click.option(
     "--to",
     "end",
-    type=INSTANT_OR_SPAN,
+    type=TIME,
     default="7d",
     show_default=True,
-    help="End of the simulation, or its duration.",
+    help="End of the simulation, or its duration: at most ten years.",
 )
 @click.option(
     "--at",
-    type=INSTANT,
+    type=TIME,
     help="Show only this instant: whether each machine should be up, what each provider answers, and until when.  "
     "[default: simulate from --from to --to]",
+)
+@click.option(
+    "--script",
+    type=PATH,
+    metavar="FILE",
+    help="What if? A list of events: reclaims, releases, edits, outages and answers of providers.  [default: none]",
 )
 @click.option("--display-tz", type=ZONE, help="Time zone of the local times.  [default: each provider's]")
 @output_option("table", *PICTURES, "json", "yaml", default_help="calendar on a terminal, else table")
 @click.option(
     "--only",
+    "machines",
+    type=MACHINE,
     multiple=True,
     metavar="NAME",
-    help="Simulate only this machine: NAME or NAMESPACE/NAME. May be repeated.  [default: all machines]",
+    help="Simulate only this machine: NAME, sm/NAME or NAMESPACE/NAME. May be repeated.  [default: all machines]",
 )
+@selection_options("all namespaces")
 @click.option(
     "--provision-delay",
     type=SPAN,
@@ -86,12 +100,13 @@ _OF_A_RUN = {
 def command(
     ctx: click.Context,
     paths: tuple[str, ...],
-    start: datetime | None,
-    end: datetime | timedelta,
-    at: datetime | None,
+    start: TypedTime,
+    end: TypedTime,
+    at: TypedTime | None,
+    script: str | None,
     display_tz: str | None,
     output: str,
-    only: tuple[str, ...],
+    selection: Selection,
     provision_delay: timedelta,
     join_delay: timedelta,
     remove_delay: timedelta,
@@ -103,24 +118,46 @@ def command(
     and also the output of `kubectl get fivespot -A -o yaml`. If the objects have a status, the simulation starts from it. The
     controller decides with the same code.
 
-    An INSTANT is an RFC 3339 time with an offset, such as 2026-03-02T09:00:00Z. A DURATION is a number and one of s, m, h, d, w,
-    such as 90s or 7d. docs/simulate.schema.json describes the JSON output.
+    A TIME is now, 08:00, friday, 2026-03-02, 2026-03-04T19:00+01:00, or a DURATION such as 90s, 1h30m or 7d. Without a zone, that of
+    the schedules counts. docs/simulate.schema.json describes the JSON output.
 
-    Exit status: 0 if the command succeeds, 1 if a cluster would refuse an object in PATH, 2 if the command line is wrong. After an
-    error, nothing is simulated.
-    """
+    \b
+    A script is a YAML list of events (docs/simulating.md):
+      - {at: monday 22:00, reclaim: desk-7, reason: java}
+      - {at: tuesday 20:00, release: desk-7}
+      - {at: wednesday, edit: sm/desk-9, spec: {enabled: false}}
+      - {at: thursday 05:00, unreadable: tbss/nights, for: 3h}
+      - {at: friday 19:00, answer: pss/idle, active: true}
+
+    Exit status: 0 if the command succeeds, 1 if a cluster would refuse an object in PATH or the script is refused, 2 if the command
+    line is wrong. After an error, nothing is simulated.
+    """  # noqa: D301 - click's mark for a paragraph that is not wrapped
+    from fivespot.adapters.files.script import open_script  # noqa: PLC0415 - the YAML reader is not for --help
+
     _refuse_beside_at(ctx, at)
-    begin = start or datetime.now(UTC).replace(microsecond=0)
-    until = _end(begin, end)
-    fleet = load_fleet(paths, allowed)
-    require_sound(fleet, paths, "simulated")
-    if only:
-        fleet = _only(fleet, only)
+    if script == "-" and "-" in paths:
+        message = "--script and PATH cannot both be standard input; put one into a file"
+        raise click.UsageError(message)
+    # Refuse a wrong range before a large fleet is read, unless the range depends on the fleet.
+    known = None if start.needs_zone or end.needs_zone else _range(start, end, Fleet(), display_tz)
+    whole = load_fleet(paths, allowed)
+    require_sound(whole, paths, "simulated")
+    fleet = _selected(whole, selection)
     if at is not None:
-        print_verdicts(verdicts(fleet, at), answers(fleet, at), output, display_tz)
+        instant = instant_of(at, "--at", fleet, display_tz=display_tz)
+        _warn(unknown_answers(fleet))
+        with progress("simulating"):
+            print_verdicts(verdicts(fleet, instant), answers(fleet, instant), output, display_tz)
         return
+    begin, until = known or _range(start, end, fleet, display_tz)
     delays = Delays(provision=provision_delay, join=join_delay, remove=remove_delay)
-    run = simulate(fleet, start=begin, end=until, delays=delays)
+    with nullcontext(()) if script is None else open_script(script) as entries, progress("simulating"):
+        # The same script serves every selection.
+        kept = {it.key for it in fleet.machines} | {it.key for it in fleet.providers}
+        events = [it for it in read_script(entries, whole, begin) if (it.machine or it.target) in kept]
+        run = simulate(fleet, start=begin, end=until, delays=delays, script=events)
+    print_script(run, display_tz)
+    _warn(run.warnings)
     if ctx.get_parameter_source("output") is ParameterSource.DEFAULT and sys.stdout and sys.stdout.isatty():
         output = "calendar"
     if output in PICTURES:
@@ -129,7 +166,7 @@ def command(
         print_run(run, output, display_tz)
 
 
-def _refuse_beside_at(ctx: click.Context, at: datetime | None) -> None:
+def _refuse_beside_at(ctx: click.Context, at: TypedTime | None) -> None:
     if at is not None and ctx.params["output"] in PICTURES:
         message = f"-o {ctx.params['output']} and --at exclude each other; use --from"
         raise click.UsageError(message)
@@ -139,20 +176,29 @@ def _refuse_beside_at(ctx: click.Context, at: datetime | None) -> None:
             raise click.UsageError(message)
 
 
-def _end(begin: datetime, end: datetime | timedelta) -> datetime:
-    try:
-        until = begin + end if isinstance(end, timedelta) else end
-    except OverflowError:
-        message = f"--to: {span(end) if isinstance(end, timedelta) else end} after --from is later than the year 9999"
-        raise click.UsageError(message) from None
-    if until <= begin:
-        message = f"--to {format_instant(until)} must be after --from {format_instant(begin)}"
+def _range(
+    start: TypedTime, end: TypedTime, fleet: Fleet, display_tz: str | None
+) -> tuple[datetime, datetime]:
+    begin = instant_of(start, "--from", fleet, display_tz=display_tz)
+    until = instant_of(end, "--to", fleet, after=begin, display_tz=display_tz)
+    if not timedelta() < until - begin <= MAX_LENGTH:
+        how = "after" if until <= begin else f"at most {MAX_LENGTH.days} days (ten years) after"
+        message = f"--to {format_instant(until)} must be {how} --from {format_instant(begin)}"
         raise click.UsageError(message)
-    return until
+    return begin, until
 
 
-def _only(fleet: "Fleet", names: tuple[str, ...]) -> "Fleet":
+def _selected(whole: Fleet, selection: Selection) -> Fleet:
     try:
-        return fleet.only(names)
-    except InvalidSpec as error:
-        raise click.BadParameter(f"{error.value!r}: {error.remedy}", param_hint="'--only'") from error
+        fleet = selection.of(whole)
+    except UnknownMachine as error:
+        raise click.BadParameter(str(error), param_hint="'--only'") from error
+    if not fleet.machines and (selection.selector or not fleet.providers):
+        message = "no machine is selected; check -n and -l"
+        raise click.ClickException(message)
+    return fleet
+
+
+def _warn(warnings: tuple[str, ...]) -> None:
+    for text in warnings:
+        click.echo(f"warning: {text}", err=True)

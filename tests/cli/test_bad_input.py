@@ -254,9 +254,9 @@ USAGE = [
         says=("--to 2026-03-01T00:00:00Z must be after --from 2026-03-02T00:00:00Z",),
     ),
     Usage(
-        id="an instant without an offset",
-        arguments=("simulate", "--from", "2026-03-02T00:00:00", "{good}"),
-        says=("'--from'", "'2026-03-02T00:00:00'", "write 2026-03-02T00:00:00Z if you mean UTC"),
+        id="a date that does not exist",
+        arguments=("simulate", "--from", "2026-02-30", "{good}"),
+        says=("'--from'", "'2026-02-30'", "does not exist"),
     ),
     Usage(
         id="a date for an instant",
@@ -271,17 +271,17 @@ USAGE = [
     Usage(
         id="a duration of another unit",
         arguments=("simulate", "--to", "7x", "{good}"),
-        says=("'--to'", "'7x'", "s, m, h, d, w"),
+        says=("'--to'", "'7x'", "1h30m"),
     ),
     Usage(
         id="an end that no calendar reaches",
         arguments=("simulate", "--from", "9999-12-31T00:00:00Z", "--to", "999999d", "{good}"),
-        says=("--to", "later than the year 9999"),
+        says=("--to", "years 1 to 9999"),
     ),
     Usage(
         id="a delay that is no duration",
         arguments=("simulate", "--join-delay", "soon", "{good}"),
-        says=("'--join-delay'", "'soon'", "such as 90s or 7d"),
+        says=("'--join-delay'", "'soon'", "such as 90s"),
     ),
     Usage(
         id="a run's option beside an instant",
@@ -378,7 +378,7 @@ def test_refused_prometheus_password_is_not_shown() -> None:
     assert "secret" not in done.err
 
 
-@pytest.mark.parametrize("option", ["--fail-on", "--script", "--seed"])
+@pytest.mark.parametrize("option", ["--fail-on", "--seed"])
 def test_unknown_option_is_refused(option: str) -> None:
     done = run("simulate", option, "x", EXAMPLES)
     assert done.status == 2
@@ -477,9 +477,11 @@ def test_closed_output_gives_no_traceback() -> None:
     assert (done.returncode, done.stderr) == (0, "")
 
 
-def test_ctrl_c_ends_a_long_simulation_with_status_130() -> None:
+def test_ctrl_c_ends_a_long_simulation_with_status_130(tmp_path: Path) -> None:
+    machines = [builders.scheduled_machine(f"desk-{n}", notice=f"{n}m") for n in range(1, 50)]
+    fleet = written(tmp_path, builders.time_based(), *machines)
     popen = subprocess.Popen(
-        [*FIVESPOT, "simulate", *WEEK, "--to", "99999d", EXAMPLES],
+        [*FIVESPOT, "simulate", *WEEK, "--to", "3650d", fleet],
         stdout=subprocess.PIPE,
         stderr=subprocess.PIPE,
     )
