@@ -22,7 +22,7 @@ HEADER = "# Made from the models by `5spot crds`; change them (core/api/) and ru
 @click.option(
     "--output",
     "-o",
-    type=click.Path(),
+    type=click.Path(file_okay=False),
     metavar="yaml|json|DIR",
     help="Print in this format, or write one YAML file for each kind into this folder.  [default: yaml]",
 )

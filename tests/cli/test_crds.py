@@ -19,6 +19,7 @@ def test_schemas_refuse_typos_but_not_embedded_fields(tmp_path: Path) -> None:
     spec = json.loads(text)["properties"]["spec"]
     assert spec["additionalProperties"] is False
     assert spec["properties"]["nodeTaints"]["items"]["additionalProperties"] is False
+    assert spec["properties"]["enabled"]["type"] == ["boolean", "null"]
     embedded = spec["properties"]["bootstrapSpec"]["properties"]
     assert "additionalProperties" not in embedded["spec"]
     assert "namespace" not in embedded["metadata"]["properties"]

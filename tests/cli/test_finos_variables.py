@@ -28,7 +28,7 @@ def test_variable_sets_its_option(
 ) -> None:
     for variable in variables.split():
         monkeypatch.setenv(*variable.split("=", 1))
-    assert run.make_context("run", []).params[option] == expected
+    assert run.make_context("run", [], help_option_names=[]).params[option] == expected
 
 
 def test_variables_set_the_options_of_the_agent(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -38,5 +38,5 @@ def test_variables_set_the_options_of_the_agent(monkeypatch: pytest.MonkeyPatch)
         ("SKIP_HOST_ID_CHECK", "true"),
     ):
         monkeypatch.setenv(name, value)
-    options = agent.make_context("run", []).params
+    options = agent.make_context("run", [], help_option_names=[]).params
     assert (options["detector"], options["proc_root"], options["skip_host_id_check"]) == ("poll", "/", True)
