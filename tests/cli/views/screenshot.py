@@ -1,0 +1,48 @@
+"""Make docs/images/week.png again: `.venv/bin/python -m tests.cli.views.screenshot`. Debian's fonts-inter has its font."""
+
+import tempfile
+from datetime import timedelta
+from pathlib import Path
+
+from fivespot.core.names import OVERRIDE
+from tests.cli.running import ROOT, WEEK, run, written
+from tests.support.browser import chromium
+from tests.support.builders import Manifest
+from tests.support.desks import MONDAY, desks, nights, placed, reclaimed
+
+NOW = MONDAY + timedelta(days=1, hours=21)
+
+
+def bank() -> list[Manifest]:
+    """An invented fleet in three cities."""
+    weekends = {"days": ["sat-sun"], "start": "06:30", "end": "06:30"}
+    london, new_york = nights(), nights("18:00", timezone="America/New_York")
+    for schedule in (london, new_york):
+        schedule["spec"]["windows"].append(weekends)
+    floor = desks(60, reclaim={"rejoinAfter": "24h"})
+    floor[6] = reclaimed(floor[6])
+    for desk in floor[48:]:
+        desk["metadata"]["annotations"] = {OVERRIDE: "off until 2026-03-04T12:00:00Z"}
+    return [
+        *placed("london", [london, *floor]),
+        *placed("new-york", [new_york, *desks(40, "trader")]),
+        *placed(
+            "tokyo",
+            [nights("20:00", "07:00", "Asia/Tokyo"), *desks(24, "quant"), *desks(2, "spare", enabled=False)],
+        ),
+    ]
+
+
+def page_of(folder: Path, documents: list[Manifest], *options: str | Path) -> Path:
+    """Write the page of a simulated week."""
+    done = run("simulate", written(folder, *documents), "-o", "html", *WEEK, *options)
+    assert done.status == 0, done.err
+    page = folder / "week.html"
+    page.write_text(done.out, encoding="utf-8")
+    return page
+
+
+if __name__ == "__main__":
+    with tempfile.TemporaryDirectory() as scratch, chromium() as browser:
+        browser.open(page_of(Path(scratch), bank()), NOW)
+        browser.screenshot(ROOT / "docs" / "images" / "week.png")

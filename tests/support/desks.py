@@ -1,0 +1,77 @@
+"""Desks that are lent at night: as manifests, and as a cluster stores them."""
+
+import json
+from collections.abc import Iterable
+from datetime import UTC, datetime, timedelta
+from typing import Any
+
+from fivespot.core.api.codec import encode
+from fivespot.core.fleet import Fleet
+from fivespot.core.names import LAST_APPLIED
+from fivespot.core.simulation.world import World
+from tests.support import builders
+from tests.support.builders import Manifest
+
+MONDAY = datetime(2026, 3, 2, tzinfo=UTC)
+EVENING = MONDAY + timedelta(hours=18, minutes=45)
+WEEK = timedelta(days=7)
+
+
+def nights(
+    start: str = "18:30", end: str = "06:30", timezone: str = "Europe/London", name: str = "nights"
+) -> Manifest:
+    """A schedule with one window on every day."""
+    windows = [{"days": ["mon-sun"], "start": start, "end": end}]
+    return builders.provider("TimeBasedSpotSchedule", name, timezone=timezone, windows=windows)
+
+
+def desks(count: int, stem: str = "desk", **spec: Any) -> list[Manifest]:
+    """The machines desk-01, desk-02 and so on."""
+    return [builders.scheduled_machine(f"{stem}-{number:02}", **spec) for number in range(1, count + 1)]
+
+
+def all_different(count: int) -> list[Manifest]:
+    """Machines that each have a schedule of their own."""
+    return [
+        document
+        for n in range(count)
+        for document in (
+            nights(f"{17 + n % 6}:{n % 60:02}", f"06:{n // 60 % 60:02}", name=f"nights-{n}"),
+            builders.scheduled_machine(f"desk-{n}", schedule=builders.reference(f"nights-{n}")),
+        )
+    ]
+
+
+def placed(namespace: str, documents: Iterable[Manifest]) -> list[Manifest]:
+    return [builders.changed(each, {"metadata.namespace": namespace}) for each in documents]
+
+
+def stored(documents: list[Manifest], now: datetime = EVENING) -> list[Manifest]:
+    """Return the objects an hour after `kubectl apply`, with the statuses that the decision code has written."""
+    fleet = Fleet.from_documents(documents)
+    assert not fleet.problems
+    world = World.of(fleet, now - timedelta(hours=1))
+    world.run(now)
+    found = []
+    for each in documents:
+        meta = {"namespace": "default", "generation": 1, **each["metadata"]}
+        key = f"{meta['namespace']}/{meta['name']}"
+        meta |= {
+            "uid": f"uid-{key}",
+            "annotations": {**meta.get("annotations", {}), LAST_APPLIED: json.dumps(each)},
+        }
+        if each["kind"] == "ScheduledMachine":
+            status = encode(world.places[key].fake.machine.status) | {"observedGeneration": 1}
+        else:
+            status = world.providers[each["kind"], meta["namespace"], meta["name"]].view.status
+        found.append({**each, "metadata": meta, "status": status or {}})
+    return found
+
+
+def reclaimed(machine: Manifest, reason: str = "process-match: java") -> Manifest:
+    """Return a machine that a reclaim has kept out since MONDAY."""
+    at = "2026-03-02T00:00:00Z"
+    hold = {"state": "Held", "reason": reason, "observedAt": at}
+    return builders.changed(
+        machine, {"status.phase": "Disabled", "status.decidedBy": "Reclaim", "status.reclaim": hold}
+    )
