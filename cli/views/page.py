@@ -15,6 +15,7 @@ from fivespot.core.text import counted, one_line
 from fivespot.core.views.activity import Activity
 from fivespot.core.views.overview import Overview
 from fivespot.core.views.timelines import machine_hours, main_zone
+from fivespot.core.zones import zone
 
 
 def print_page(overview: Overview, display_tz: str | None, scope: str = "") -> None:
@@ -49,12 +50,13 @@ def _totals(
 ) -> Iterator[tuple[str, str, str]]:
     """Yield the name, the figure and the remark of each total."""
     machines, hours = len(overview.fleet.machines), machine_hours(overview.groups)
-    possible = machines * ((overview.end - overview.start) / timedelta(hours=1))
-    yield "Machine-hours to be lent", f"{hours:,.0f}", f"{hours / (possible or 1):.0%} of the fleet's time"
+    average = hours / ((overview.end - overview.start) / timedelta(hours=1))
+    share = average / (machines or 1)
+    yield "Machine-hours", f"{hours:,.0f}", f"as much as {average:,.1f} full-time machines"
     yield (
         "Machines",
         f"{machines:,}",
-        f"on {counted(len({group.provider for group in overview.groups}), 'schedule')}",
+        f"on {counted(len({group.provider for group in overview.groups}), 'schedule')}, lent {share:.0%} of the time",
     )
     others = (
         f"{count:,} {each.value}"
@@ -62,7 +64,13 @@ def _totals(
         if (count := overview.totals.get(each)) and each is not Activity.LENT
     )
     lent = overview.totals.get(Activity.LENT, 0)
-    yield f"Lent on {moment(overview.start, timezone)}", f"{lent:,}", ", ".join(others) or "all machines"
+    yield (
+        f"Lent at {overview.start.astimezone(zone(timezone)):%H:%M}"
+        if overview.live
+        else "Lent at the start",
+        f"{lent:,}",
+        ", ".join(others) or ("all machines" if lent else ""),
+    )
     yield "Most lent at once", f"{peak:,}", f"first on {moment(peak_at, timezone)}" if peak else ""
 
 

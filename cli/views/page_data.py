@@ -82,9 +82,7 @@ class PageData:
     def _explanation(self, group: Timeline, found: Explanation | None) -> dict[str, Any]:
         if found is None:
             return {"why": "No machine follows this schedule.", "steps": []}
-        lines = [
-            f"{group.names[0]} should be {'in' if found.target.up else 'out of'} the cluster: {found.target.why}"
-        ]
+        lines = [f"{group.names[0]} should be {'in' if found.target.up else 'out of'} the cluster."]
         status, live = found.stored, self._overview.live
         if live and status.phase:
             lines.append(f"The cluster reports {status.phase}: {found.waiting}")

@@ -20,6 +20,8 @@ def needs_attention(fleet: Fleet, now: datetime) -> tuple[Finding, ...]:
     providers = [each for each in checks.providers(_providers(fleet), now) if each.level is not Level.OK]
     # A provider without an answer is one finding, not also one for its machines.
     repeated = _unresolved_reasons(machines) if providers else set()
+    # A hold needs attention only if it does not end by itself.
+    repeated.add(reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE)
     found = [
         *(
             warning(each.object, f"{each.field} cannot be read".strip(), each.remedy)

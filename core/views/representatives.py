@@ -9,6 +9,7 @@ from collections.abc import Hashable, Mapping, Sequence
 import attrs
 
 from fivespot.core.decision.observation import MachineView
+from fivespot.core.decision.phase import Phase
 from fivespot.core.fleet import Fleet, Machine
 from fivespot.core.names import CAPI_GROUP, MACHINE_GROUP
 
@@ -23,7 +24,7 @@ def representatives(fleet: Fleet) -> tuple[Fleet, Mapping[str, Sequence[str]]]:
 
 
 def _state(view: MachineView) -> Hashable:
-    """Return everything that the future phases of a machine depend on."""
+    """Return everything that the future phases of a machine depend on, and its error."""
     meta, status, spot = view.metadata, view.status, view.status.spot_schedule
     has_own_timers = (
         (status.reclaim is not None and status.reclaim.state is not None)
@@ -40,4 +41,5 @@ def _state(view: MachineView) -> Hashable:
         (status.phase, status.ready, status.decided_by, status.machine_ref is None, status.node_ref is None),
         spot and (spot.resolved, spot.active, spot.held_from, len(spot.changed_at or ())),
         status.shutdown and status.shutdown.manner,
+        status.phase == Phase.ERROR.value and (status.message or "").replace(meta.name, ""),
     )

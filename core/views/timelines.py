@@ -3,14 +3,18 @@
 from collections import Counter
 from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from datetime import datetime
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 import attrs
 
+from fivespot.core.decision.phase import Phase
 from fivespot.core.simulation.run import MachineStory, ProviderStory, Run
 from fivespot.core.simulation.schedules import ProviderKey
 from fivespot.core.views.activity import WANTED, Activity, activity_of
 from fivespot.core.views.spans import Span, hours_of, union
+
+_OWN_CAUSE: Final = (Phase.EMERGENCY_REMOVE, Phase.DISABLED, Phase.ERROR)
+"""In these phases, two machines of one schedule may have different causes."""
 
 
 class Period(NamedTuple):
@@ -103,8 +107,10 @@ def main_zone(groups: Iterable[Timeline]) -> str:
 
 def _course(story: MachineStory) -> Hashable:
     """Return a value that is equal for the machines of one group."""
-    changes = tuple((change.at, change.after, change.decided_by) for change in story.changes)
-    return story.namespace, story.provider, changes
+    changes = story.changes
+    steps = tuple((each.at, each.after, each.decided_by) for each in changes)
+    causes = tuple(each.cause.replace(story.name, "") for each in changes if each.after in _OWN_CAUSE)
+    return story.namespace, story.provider, steps, causes
 
 
 def _periods(story: MachineStory) -> Iterator[Period]:

@@ -71,7 +71,12 @@ def stored(documents: list[Manifest], now: datetime = EVENING) -> list[Manifest]
 def reclaimed(machine: Manifest, reason: str = "process-match: java") -> Manifest:
     """Return a machine that a reclaim has kept out since MONDAY."""
     at = "2026-03-02T00:00:00Z"
-    hold = {"state": "Held", "reason": reason, "observedAt": at}
+    hold = {
+        "state": "Held",
+        "reason": reason,
+        "observedAt": at,
+        "history": [{"observedAt": at, "heldAt": at}],
+    }
     return builders.changed(
         machine, {"status.phase": "Disabled", "status.decidedBy": "Reclaim", "status.reclaim": hold}
     )

@@ -60,7 +60,9 @@ function drawBars(row) {
   const track = row.querySelector(".track");
   if (track.firstChild) return;
   for (const { start, end, style, cause } of periodsOf(groups.get(row))) {
-    const bar = placed(element("i", style), start, end);
+    // Below a pixel, the pattern of a routine step would show on some bars and not on others.
+    const brief = ["joining", "leaving"].includes(style) && end - start < data.length / 1000;
+    const bar = placed(element("i", brief ? "not_lent" : style), start, end);
     bar.title = `${data.activities[style]}: ${moment(start)} to ${moment(end)}\n${cause}`.trim();
     track.append(bar);
   }
