@@ -12,16 +12,16 @@ import click
 from fivespot.cli.fleets import PATH, kustomize_option, load_documents, require_sound
 from fivespot.cli.options.cluster import ClusterAccess, acting_as_option, cluster_options
 from fivespot.cli.options.groups import group_options
-from fivespot.cli.options.instants import TIME, ZONE, instant_of
+from fivespot.cli.options.instants import TIME, ZONE
 from fivespot.cli.options.objects import MACHINE
 from fivespot.cli.options.selection import selection_options
+from fivespot.cli.options.time_range import time_range
 from fivespot.cli.output import echo_json, output_option
 from fivespot.cli.terminal import console, drop_output, progress
 from fivespot.cli.views.difference import as_json, as_markdown, as_text
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.errors import FivespotError
 from fivespot.core.fleet import DEFAULT_NAMESPACE, Document, Fleet
-from fivespot.core.instant import format_instant
 from fivespot.core.selection import Selection
 from fivespot.core.typed_time import TypedTime
 from fivespot.core.views.applying import applied, in_namespace
@@ -83,12 +83,7 @@ def command(
             else:
                 old, new = asyncio.run(_from_cluster(cluster, new_path, selection, allowed))
             old, new = _selected(old, new, selection)
-            zoned = new if new.machines else old
-            begin = instant_of(start, "--from", zoned, display_tz=display_tz)
-            until = instant_of(end, "--to", zoned, after=begin, display_tz=display_tz)
-            if until <= begin:
-                message = f"--to {format_instant(until)} must be after --from {format_instant(begin)}"
-                raise click.UsageError(message)
+            begin, until = time_range(start, end, new if new.machines else old, display_tz)
             found = compare(old, new, begin, until, display_tz)
         _print(found, output)
     if found.differs:

@@ -2,7 +2,7 @@
 
 import sys
 from contextlib import nullcontext
-from datetime import datetime, timedelta
+from datetime import timedelta
 from typing import TYPE_CHECKING
 
 import click
@@ -13,6 +13,7 @@ from fivespot.cli.options.groups import group_options
 from fivespot.cli.options.instants import SPAN, TIME, ZONE, instant_of
 from fivespot.cli.options.objects import MACHINE
 from fivespot.cli.options.selection import selection_options
+from fivespot.cli.options.time_range import time_range
 from fivespot.cli.output import output_option
 from fivespot.cli.simulation.timelines import print_run, print_script
 from fivespot.cli.simulation.verdicts import print_verdicts
@@ -20,10 +21,9 @@ from fivespot.cli.terminal import progress
 from fivespot.cli.views.pictures import PICTURES, print_picture
 from fivespot.core.explanation import answers, verdicts
 from fivespot.core.fleet import Fleet
-from fivespot.core.instant import format_instant
 from fivespot.core.selection import Selection, UnknownMachine
 from fivespot.core.simulation.delays import Delays
-from fivespot.core.simulation.run import MAX_LENGTH, simulate
+from fivespot.core.simulation.run import simulate
 from fivespot.core.simulation.script.reading import read_script
 from fivespot.core.simulation.unknown_answers import unknown_answers
 from fivespot.core.typed_time import TypedTime
@@ -139,7 +139,7 @@ def command(
         message = "--script and PATH cannot both be standard input; put one into a file"
         raise click.UsageError(message)
     # Refuse a wrong range before a large fleet is read, unless the range depends on the fleet.
-    known = None if start.needs_zone or end.needs_zone else _range(start, end, Fleet(), display_tz)
+    known = None if start.needs_zone or end.needs_zone else time_range(start, end, Fleet(), display_tz)
     whole = load_fleet(paths, allowed)
     require_sound(whole, paths, "simulated")
     fleet = _selected(whole, selection)
@@ -149,7 +149,7 @@ def command(
         with progress("simulating"):
             print_verdicts(verdicts(fleet, instant), answers(fleet, instant), output, display_tz)
         return
-    begin, until = known or _range(start, end, fleet, display_tz)
+    begin, until = known or time_range(start, end, fleet, display_tz)
     delays = Delays(provision=provision_delay, join=join_delay, remove=remove_delay)
     with nullcontext(()) if script is None else open_script(script) as entries, progress("simulating"):
         # The same script serves every selection.
@@ -174,18 +174,6 @@ def _refuse_beside_at(ctx: click.Context, at: TypedTime | None) -> None:
         if at is not None and ctx.get_parameter_source(name) is not ParameterSource.DEFAULT:
             message = f"{option} and --at exclude each other; remove one of them"
             raise click.UsageError(message)
-
-
-def _range(
-    start: TypedTime, end: TypedTime, fleet: Fleet, display_tz: str | None
-) -> tuple[datetime, datetime]:
-    begin = instant_of(start, "--from", fleet, display_tz=display_tz)
-    until = instant_of(end, "--to", fleet, after=begin, display_tz=display_tz)
-    if not timedelta() < until - begin <= MAX_LENGTH:
-        how = "after" if until <= begin else f"at most {MAX_LENGTH.days} days (ten years) after"
-        message = f"--to {format_instant(until)} must be {how} --from {format_instant(begin)}"
-        raise click.UsageError(message)
-    return begin, until
 
 
 def _selected(whole: Fleet, selection: Selection) -> Fleet:

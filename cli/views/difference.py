@@ -41,7 +41,7 @@ def as_text(found: Difference) -> Iterator[Text]:
             line.highlight_regex(r" \+\S+", "green")
             line.highlight_regex(r" -\S+", "red")
             yield line
-    yield from map(Text, _objects(found, _FEW, str))
+    yield from map(Text, _remarks(found, _FEW, str))
 
 
 def as_markdown(found: Difference) -> Iterator[str]:
@@ -61,8 +61,8 @@ def as_markdown(found: Difference) -> Iterator[str]:
             *(_row(day, _MANY) for day in found.days),
         ):
             yield f"| {' | '.join(cells)} |"
-    if objects := [f"- {line}" for line in _objects(found, _MANY, _code)]:
-        yield from ("", *objects)
+    if remarks := [f"- {line}" for line in _remarks(found, _MANY, _code)]:
+        yield from ("", *remarks)
 
 
 def as_json(found: Difference) -> dict[str, Any]:
@@ -92,7 +92,7 @@ def as_json(found: Difference) -> dict[str, Any]:
         "added": found.added,
         "removed": found.removed,
         "edited": found.edited,
-        "unanswered": found.unanswered,
+        "warnings": found.warnings,
     }
 
 
@@ -147,15 +147,13 @@ def _row(changed: ChangedDay, limit: int) -> tuple[str, ...]:
     )
 
 
-def _objects(found: Difference, limit: int, quoted: Callable[[str], str]) -> Iterator[str]:
-    for title, names in (
-        ("Added", found.added),
-        ("Removed", found.removed),
-        ("Edited", found.edited),
-        ("Schedules without an answer, whose machines stay as they are", found.unanswered),
-    ):
+def _remarks(found: Difference, limit: int, quoted: Callable[[str], str]) -> Iterator[str]:
+    for title, names in (("Added", found.added), ("Removed", found.removed), ("Edited", found.edited)):
         if names:
             yield f"{title}: {quoted(one_line(name_ranges(names, limit)))}"
+    yield from (f"Warning: {quoted(one_line(text))}" for text in found.warnings[:limit])
+    if len(found.warnings) > limit:
+        yield f"-o json has all {len(found.warnings)} warnings"
 
 
 def _code(text: str) -> str:

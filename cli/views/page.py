@@ -29,13 +29,11 @@ def print_page(overview: Overview, display_tz: str | None, scope: str = "") -> N
         script=_file("page.js"),
         title="Fleet status and forecast" if overview.live else "Fleet simulation",
         range=f"{start} to {end}",
-        source=f"Made {start} ({timezone}) from {scope}"
-        if overview.live
-        else f"Simulated from manifests. Times are in {timezone}.",
+        overview=overview,
+        scope=scope,
         start=start,
         timezone=timezone,
         totals=_totals(overview, timezone, peak_at, peak),
-        attention=overview.attention,
         legend=_legend(overview),
         peak=peak,
         capacity=f"M{data.seconds(overview.start)} 0"

@@ -10,6 +10,7 @@ from fivespot.core.explanation import verdicts
 from fivespot.core.fleet import Fleet
 from fivespot.core.simulation.delays import Delays
 from fivespot.core.simulation.run import simulate
+from fivespot.core.simulation.unknown_answers import unknown_answers
 from fivespot.core.views.activity import Activity
 from fivespot.core.views.applying import provider_spec
 from fivespot.core.views.days import Day, local_days
@@ -52,7 +53,7 @@ class Difference:
         leaving, joining: the machines that do so at `start`, each with the reason.
         added, removed: the machines that only one fleet has.
         edited: `Kind namespace/name` of the objects in both fleets whose specs differ, with or without an effect.
-        unanswered: the schedules without an answer in the new fleet. Their machines stay as they are.
+        warnings: about the providers of the new fleet that are missing, or whose answers cannot be computed.
     """
 
     start: datetime
@@ -63,7 +64,7 @@ class Difference:
     added: tuple[str, ...]
     removed: tuple[str, ...]
     edited: tuple[str, ...]
-    unanswered: tuple[str, ...]
+    warnings: tuple[str, ...]
     hours_before: float
     hours_after: float
     shifts: tuple[Shift, ...]
@@ -109,7 +110,7 @@ def compare(
         added=tuple(sorted(after.keys() - before.keys())),
         removed=tuple(sorted(before.keys() - after.keys())),
         edited=_edited(old, new),
-        unanswered=tuple(sorted({each.schedule for each in after.values() if each.unanswered})),
+        warnings=unknown_answers(new),
         hours_before=machine_hours(dict.fromkeys(before.values())),
         hours_after=machine_hours(dict.fromkeys(after.values())),
         shifts=tuple(shifts.values()),

@@ -36,6 +36,8 @@ class Overview:
     Attributes:
         live: whether `start` is the present of a cluster. Otherwise everything is simulated.
         totals: the number of machines with each activity at `start`.
+        scripted: whether a script has added events to the simulation.
+        warnings: those of a simulation of manifests.
     """
 
     fleet: Fleet
@@ -45,6 +47,8 @@ class Overview:
     totals: Mapping[Activity, int]
     groups: tuple[Timeline, ...]
     attention: tuple[Finding, ...] = ()
+    scripted: bool = False
+    warnings: tuple[str, ...] = ()
 
     def explanations(self) -> Mapping[Timeline, Explanation]:
         """Explain the first machine of each group at `start`."""
@@ -81,7 +85,16 @@ def of_run(fleet: Fleet, run: Run) -> Overview:
     """Return the overview of a simulation of this fleet."""
     groups = timelines(run)
     totals = Counter(group.periods[0].activity for group in groups if group.periods for _ in group.names)
-    return Overview(fleet=fleet, start=run.start, end=run.end, live=False, totals=totals, groups=groups)
+    return Overview(
+        fleet=fleet,
+        start=run.start,
+        end=run.end,
+        live=False,
+        totals=totals,
+        groups=groups,
+        scripted=bool(run.script),
+        warnings=run.warnings,
+    )
 
 
 def of_cluster(fleet: Fleet, now: datetime) -> Overview:

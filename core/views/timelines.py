@@ -72,9 +72,10 @@ def timelines(run: Run, represented: Mapping[str, Sequence[str]] | None = None) 
     if not run.machines:
         return tuple(_of_provider(story) for story in run.providers)
     groups: dict[Hashable, tuple[MachineStory, list[str]]] = {}
-    for story in run.machines:
-        _, names = groups.setdefault(_course(story), (story, []))
-        names += represented[f"{story.namespace}/{story.name}"] if represented else [story.name]
+    for stories in run.groups:
+        _, names = groups.setdefault(_course(stories[0]), (stories[0], []))
+        for story in stories:
+            names += represented[f"{story.namespace}/{story.name}"] if represented else [story.name]
     providers = {(story.kind, story.namespace, story.name): story for story in run.providers}
     found = []
     for story, names in groups.values():

@@ -1,16 +1,22 @@
 """Desks that are lent at night: as manifests, and as a cluster stores them."""
 
+import contextlib
 import json
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from datetime import UTC, datetime, timedelta
+from pathlib import Path
 from typing import Any
 
+from anyio.from_thread import start_blocking_portal
+
 from fivespot.core.api.codec import encode
+from fivespot.core.api.kinds import KINDS, crd, kind_of
 from fivespot.core.fleet import Fleet
 from fivespot.core.names import LAST_APPLIED
 from fivespot.core.simulation.world import World
 from tests.support import builders
 from tests.support.builders import Manifest
+from tests.support.faultyapi.server import FakeApi, fake_api
 
 MONDAY = datetime(2026, 3, 2, tzinfo=UTC)
 EVENING = MONDAY + timedelta(hours=18, minutes=45)
@@ -80,3 +86,22 @@ def reclaimed(machine: Manifest, reason: str = "process-match: java") -> Manifes
     return builders.changed(
         machine, {"status.phase": "Disabled", "status.decidedBy": "Reclaim", "status.reclaim": hold}
     )
+
+
+@contextlib.contextmanager
+def serving(objects: Iterable[Manifest], kubeconfig: Path) -> Iterator[FakeApi]:
+    """Run an API server in a thread, with the objects of `stored` and no controller."""
+    with start_blocking_portal() as portal, portal.wrap_async_context_manager(fake_api()) as server:
+        server.install(map(crd, KINDS))
+        namespaces = {"default"}
+        for each in objects:
+            kind, namespace = kind_of(each["apiVersion"], each["kind"]), each["metadata"]["namespace"]
+            if namespace not in namespaces:
+                server.create("v1", "namespaces", {"metadata": {"name": namespace}})
+                namespaces.add(namespace)
+            server.create(kind.api_version, kind.plural, {**each, "status": {}}, namespace)
+            # A create drops the status.
+            key = (namespace, each["metadata"]["name"])
+            server.world.store.get(f"{kind.plural}.{kind.group}", key)["status"] = each["status"]
+        kubeconfig.write_text(server.kubeconfig())
+        yield server

@@ -37,7 +37,8 @@ def test_edit_without_an_effect_is_named_but_no_difference() -> None:
 
 def test_machine_of_a_missing_schedule_stays_lent() -> None:
     found = difference(stored([nights(), *desks(1)]), desks(1, schedule=reference("typo")))
-    assert (found.leaving, found.hours_after, found.unanswered) == ({}, 168, ("default/typo",))
+    assert (found.leaving, found.hours_after) == ({}, 168)
+    assert "default/typo is missing" in found.warnings[0]
 
 
 def test_unchanged_query_keeps_its_stored_answer() -> None:

@@ -1,0 +1,24 @@
+"""The range of `--from` and `--to`."""
+
+from datetime import datetime, timedelta
+
+import click
+
+from fivespot.cli.options.instants import instant_of
+from fivespot.core.fleet import Fleet
+from fivespot.core.instant import format_instant
+from fivespot.core.simulation.run import MAX_LENGTH
+from fivespot.core.typed_time import TypedTime
+
+
+def time_range(
+    start: TypedTime, end: TypedTime, fleet: Fleet, display_tz: str | None
+) -> tuple[datetime, datetime]:
+    """Return both instants. A range that is empty or too long is a usage error."""
+    begin = instant_of(start, "--from", fleet, display_tz=display_tz)
+    until = instant_of(end, "--to", fleet, after=begin, display_tz=display_tz)
+    if not timedelta() < until - begin <= MAX_LENGTH:
+        how = "after" if until <= begin else f"at most {MAX_LENGTH.days} days (ten years) after"
+        message = f"--to {format_instant(until)} must be {how} --from {format_instant(begin)}"
+        raise click.UsageError(message)
+    return begin, until
