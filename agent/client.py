@@ -4,10 +4,12 @@ import json
 import socket
 from collections.abc import Callable, Mapping
 from datetime import datetime
-from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
+from http.client import HTTP_PORT, HTTPS_PORT, HTTPConnection, HTTPException, HTTPResponse
 from typing import Any, Final, TypeVar
 from urllib.parse import quote, urlsplit
 
+from fivespot.adapters.kube.client.config.proxy import host_and_port
+from fivespot.adapters.kube.client.config.tunnel import open_tunnel
 from fivespot.adapters.kube.client.errors import ApiRequest, Unavailable, error_of
 from fivespot.agent.access import Access
 from fivespot.core.agent.node import NodeState, node_state, request_patch
@@ -35,7 +37,7 @@ class ApiClient:
         self._find_access = access
         self._seconds = seconds
         self._access: Access | None = None
-        self._connection: HTTPConnection | None = None
+        self._connection: _Connection | None = None
 
     def request(
         self,
@@ -57,17 +59,10 @@ class ApiClient:
             NoAccess: there are no credentials.
         """
         access = self._current_access()
-        headers = {"Accept": "application/json", "User-Agent": FIELD_MANAGER}
-        if access.token:
-            headers["Authorization"] = f"Bearer {access.token}"
-        if patch is not None:
-            headers["Content-Type"] = "application/merge-patch+json"
-        method, body = ("GET", None) if patch is None else ("PATCH", json.dumps(patch).encode())
         succeeded = False
         try:
-            connection = self._connection = self._connection or _connect(access, self._seconds)
-            connection.request(method, f"{urlsplit(access.server).path.rstrip('/')}{path}", body, headers)
-            response = connection.getresponse()
+            connection = self._connection = self._connection or _Connection(access, self._seconds)
+            response = connection.ask(path, patch)
             if response.status != _OK:
                 answer = _decoded(response.read())
                 # The server works. A new connection would delay the next try.
@@ -77,7 +72,7 @@ class ApiClient:
             succeeded = response.isclosed()
         except (OSError, HTTPException, ValueError, LookupError, TypeError, AttributeError) as error:
             raise Unavailable(
-                asked, message=f"{access.server}: {str(error) or type(error).__name__}"
+                asked, message=f"{access.context.server}: {str(error) or type(error).__name__}"
             ) from error
         finally:
             if not succeeded:
@@ -160,12 +155,37 @@ def _node(response: HTTPResponse) -> NodeState:
     return node_state(json.load(response))
 
 
-def _connect(access: Access, seconds: float) -> HTTPConnection:
-    parts = urlsplit(access.server)
-    host = parts.hostname or ""
-    if access.tls is None:
-        return HTTPConnection(host, parts.port, timeout=seconds)
-    return HTTPSConnection(host, parts.port, timeout=seconds, context=access.tls)
+class _Connection(HTTPConnection):
+    """A connection to the server of a context, with its proxy, server name and headers."""
+
+    def __init__(self, access: Access, seconds: float) -> None:
+        self.default_port = HTTPS_PORT if access.tls else HTTP_PORT
+        super().__init__(*host_and_port(access.context.server), timeout=seconds)
+        self._access, self._seconds = access, seconds
+
+    def connect(self) -> None:
+        """Open the socket; http.client calls this when it needs one."""
+        context, tls = self._access.context, self._access.tls
+        if context.proxy:
+            self.sock = open_tunnel(context.proxy, context.server, self._seconds)
+        else:
+            super().connect()
+        if tls is not None:
+            self.sock = tls.wrap_socket(self.sock, server_hostname=context.tls_server_name or self.host)
+
+    def ask(self, path: str, patch: Mapping[str, Any] | None) -> HTTPResponse:
+        """Send a merge patch, or a GET if there is none."""
+        context, body = self._access.context, None if patch is None else json.dumps(patch).encode()
+        headers = [("Accept", "application/json"), ("User-Agent", FIELD_MANAGER), *context.headers]
+        if context.token:
+            headers.append(("Authorization", f"{context.scheme} {context.token}"))
+        if body:
+            headers += [("Content-Type", "application/merge-patch+json"), ("Content-Length", str(len(body)))]
+        self.putrequest("PATCH" if body else "GET", f"{urlsplit(context.server).path.rstrip('/')}{path}")
+        for name, value in headers:
+            self.putheader(name, value.encode())
+        self.endheaders(body)
+        return self.getresponse()
 
 
 def _decoded(content: bytes) -> Mapping[str, Any] | str:

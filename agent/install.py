@@ -12,10 +12,11 @@ from typing import Final
 import click
 
 from fivespot.adapters.node import service
+from fivespot.adapters.node.files import file_stamp
 from fivespot.agent.access import KUBELET_KUBECONFIGS, find_access
 from fivespot.agent.cluster_config import host_setups
 from fivespot.agent.options import while_labelled
-from fivespot.agent.settings import file_stamp, parse_armed, read
+from fivespot.agent.settings import parse_armed, read
 from fivespot.agent.status import Status
 from fivespot.core.agent.config import DEFAULT_PATH, parse
 from fivespot.core.agent.units import agent_unit

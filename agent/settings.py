@@ -72,12 +72,3 @@ def _parse(data: bytes, path: str) -> AgentConfig:
         return parse(data)
     except InvalidConfig as error:
         raise UnusableConfig(f"{path}, {error}" if error.line else f"{path}: {error}") from None
-
-
-def file_stamp(path: str | Path) -> object:
-    """Return a value that changes with a file, for comparison; None if the file is not there."""
-    try:
-        found = Path(path).stat()
-    except OSError:
-        return None
-    return found.st_ino, found.st_ctime_ns, found.st_size

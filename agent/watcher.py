@@ -7,8 +7,9 @@ from threading import Event
 from typing import Final, NoReturn
 
 from fivespot.adapters.node.detector import Choice, Detector, open_detector
+from fivespot.adapters.node.files import file_stamp
 from fivespot.adapters.node.procfs import Procfs
-from fivespot.agent.settings import NothingToMatch, UnusableConfig, file_stamp, load_armed
+from fivespot.agent.settings import NothingToMatch, UnusableConfig, load_armed
 from fivespot.agent.status import Status
 from fivespot.core.agent.config import AgentConfig
 from fivespot.core.agent.match import Hit, Matcher, reason

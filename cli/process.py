@@ -91,7 +91,7 @@ async def _until_signal(run: "Callable[[Process], Awaitable[None]]", options: Pr
 
 async def _work(process: "Process", run: "Callable[[Process], Awaitable[None]]") -> None:
     version = await _version(process.gateway)
-    _LOG.info("connected to %s, Kubernetes %s", process.gateway.server, version)
+    _LOG.info("connected to %s, Kubernetes %s", process.gateway.label, version)
     await run(process)
 
 

@@ -78,7 +78,6 @@ def request(
     joined = ClusterAccess(child_kubeconfig, child_context)
     if child_kubeconfig is None:
         joined = ClusterAccess(cluster.kubeconfig, child_context or cluster.context)
-    joined.check()
 
     async def ask() -> None:
         from fivespot.adapters.kube.client.errors import Invalid, NotFound  # noqa: PLC0415 - not for --help

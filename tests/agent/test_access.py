@@ -12,7 +12,7 @@ from fivespot.agent.client import NodeClient
 from tests.support.certs import CertificateAuthority
 
 
-def kubeconfig(path: Path, server: str = "http://10.0.0.1", **user: Any) -> str:
+def kubeconfig(path: Path, server: str = "https://10.0.0.1", **user: Any) -> str:
     entries = {
         "clusters": [{"name": "a", "cluster": {"server": server}}],
         "users": [{"name": "a", "user": user}],
@@ -27,10 +27,10 @@ def test_credentials_are_found_in_the_documented_order(
 ) -> None:
     option, variable, kubelet = (kubeconfig(tmp_path / name) for name in ("option", "variable", "kubelet"))
     monkeypatch.setenv("KUBECONFIG", variable)
-    assert find_access(option, [kubelet]).origin == option
-    assert find_access(None, [kubelet]).origin == variable
+    assert find_access(option, [kubelet]).context.origin == option
+    assert find_access(None, [kubelet]).context.origin == variable
     monkeypatch.delenv("KUBECONFIG")
-    assert find_access(None, [str(tmp_path / "k0s"), kubelet]).origin == kubelet
+    assert find_access(None, [str(tmp_path / "k0s"), kubelet]).context.origin == kubelet
     with pytest.raises(NoAccess, match="name a kubeconfig with --kubeconfig"):
         find_access(None, [str(tmp_path / "k0s")])
 
@@ -40,7 +40,7 @@ def test_kubeconfig_of_a_balancer_is_used_once_it_appears(tmp_path: Path) -> Non
     access = find_access(None, places)
     assert not access.outdated()
     kubeconfig(tmp_path / "balanced")
-    assert (access.outdated(), find_access(None, places).origin) == (True, places[0])
+    assert (access.outdated(), find_access(None, places).context.origin) == (True, places[0])
 
 
 def test_node_name_follows_the_certificate_of_each_join(tmp_path: Path) -> None:
@@ -55,14 +55,14 @@ def test_node_name_follows_the_certificate_of_each_join(tmp_path: Path) -> None:
     ):
         issued = authority.client(user, ["system:nodes"])
         (tmp_path / user).write_bytes(issued.key + issued.certificate)
-        kubeconfig(path, **{"client-certificate": user})
+        kubeconfig(path, **{"client-certificate": user, "client-key": user})
         assert (client.current_name(), named.current_name()) == (name, "given")
 
 
 def test_replaced_token_file_makes_the_access_outdated(tmp_path: Path) -> None:
     (tmp_path / "token").write_text("old\n")
     access = find_access(kubeconfig(tmp_path / "kubeconfig", tokenFile="token"))
-    assert (access.token, access.outdated()) == ("old", False)
+    assert (access.context.token, access.outdated()) == ("old", False)
     (tmp_path / "token").write_text("new\n")
     assert access.outdated()
 
@@ -73,18 +73,21 @@ def test_relative_kubeconfig_finds_the_files_beside_it(
     monkeypatch.chdir(tmp_path)
     Path("conf").mkdir()
     Path("conf/token").write_text("beside")
-    assert find_access(kubeconfig(Path("conf/kubeconfig"), tokenFile="token")).token == "beside"
+    assert find_access(kubeconfig(Path("conf/kubeconfig"), tokenFile="token")).context.token == "beside"
 
 
 @pytest.mark.parametrize(
     ("content", "message"),
     [
-        ({"exec": {"command": "aws"}}, "the agent does not support exec"),
-        ({"tokenFile": "token"}, "token cannot be read: No such file or directory"),
-        ({"server": "10.0.0.1:6443"}, "write an address such as https://"),
         (
-            {"server": "https://10.0.0.1", "client-certificate-data": "AAAA"},
-            "a certificate, key or token cannot be used",
+            {"exec": {"command": "aws", "apiVersion": "client.authentication.k8s.io/v1beta1"}},
+            "the agent does not support exec",
+        ),
+        ({"tokenFile": "token"}, "token cannot be read: No such file or directory"),
+        ({"server": "tcp://10.0.0.1:6443"}, "write an address such as https://"),
+        (
+            {"server": "https://10.0.0.1", "client-certificate-data": "AAAA", "client-key-data": "AAAA"},
+            "a certificate or key cannot be used",
         ),
     ],
 )

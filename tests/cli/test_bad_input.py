@@ -507,7 +507,7 @@ current-context: there
 KUBECONFIGS = [
     Case(id="no YAML", text="a: [b\n", at="a: [b", says=("this is not valid YAML",)),
     Case(id="a text", text="hello\n", says=("is not a kubeconfig", "clusters, users and contexts")),
-    Case(id="nothing", text="", says=("is not a kubeconfig",)),
+    Case(id="nothing", text="", says=("has no contexts",)),
     Case(id="no context at all", text="{contexts: []}", says=("has no contexts",)),
     Case(
         id="a context that is not there",

@@ -15,7 +15,7 @@ from fivespot.adapters.apiserver.certs import Credential
 from fivespot.adapters.kube.client.errors import Unauthorized
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import CONFIG_MAPS
-from tests.adapters.kube.scripted import Reply, Request, Scripted, scripted
+from tests.adapters.kube.scripted import Reply, Request, Scripted, scripted, server_tls
 from tests.support.certs import CertificateAuthority
 from tests.support.site.scenario import NAMESPACE, run
 
@@ -50,10 +50,8 @@ class Server:
             await reply.json(CONFIG_MAP)
 
     def _caller(self, request: Request, reply: Reply) -> str:
-        certificate: Any = reply._writer.get_extra_info("peercert")
-        names = dict(entry for part in (certificate or {}).get("subject", ()) for entry in part)
         token = request.headers.get("authorization", "").removeprefix("Bearer ")
-        return str(names.get("commonName") or token)
+        return reply.client_name or token
 
     async def _stream(self, reply: Reply) -> None:
         await reply.begin()
@@ -100,13 +98,7 @@ class Files:
 
     def tls(self) -> ssl.SSLContext:
         """Return the TLS context of a server that asks for client certificates."""
-        credential = self.authority.server()
-        (self.folder / "server.pem").write_bytes(credential.certificate + credential.key)
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        context.load_cert_chain(self.folder / "server.pem")
-        context.load_verify_locations(cadata=self.authority.certificate.decode())
-        context.verify_mode = ssl.CERT_OPTIONAL
-        return context
+        return server_tls(self.authority.server(), self.authority.certificate)
 
 
 NAMED = {"client-certificate": "client.crt", "client-key": "client.key"}
@@ -397,7 +389,7 @@ def test_impersonation_is_kept_after_a_renewal(tmp_path: Path) -> None:
             for request in server.requests:
                 assert request.headers["impersonate-user"] == "system:serviceaccount:ns:somebody"
                 assert request.headers["impersonate-uid"] == "u-1"
-                assert request.headers["impersonate-group"] in ("one", "two")
+                assert request.headers["impersonate-group"] == "one,two"
                 assert request.headers["impersonate-extra-example.com%2freason"] == "for a test"
 
     run(scenario())

@@ -8,7 +8,6 @@ import asyncio
 import contextlib
 import errno
 import logging
-import os
 import socket
 import time
 import weakref
@@ -20,7 +19,10 @@ from typing import Any, Final, Self
 import aiohttp
 
 from fivespot._version import VERSION
-from fivespot.adapters.kube.client.credentials import Credentials, Token, TokenFile
+from fivespot.adapters.kube.client.config.context import Choice, find_context, pod_context, resolve
+from fivespot.adapters.kube.client.config.files import Entry, Merged
+from fivespot.adapters.kube.client.config.tunnel import is_socks
+from fivespot.adapters.kube.client.credentials import Credentials, Token
 from fivespot.adapters.kube.client.errors import NoCluster
 from fivespot.adapters.kube.client.http import (
     Answered,
@@ -35,6 +37,7 @@ from fivespot.adapters.kube.client.in_flight import InFlight
 from fivespot.adapters.kube.client.kubeconfig import KubeconfigRejected, inline_kubeconfig
 from fivespot.adapters.kube.client.operations import Operations
 from fivespot.adapters.kube.client.service_account import SERVICE_ACCOUNT, in_cluster
+from fivespot.adapters.kube.client.socks import SocksConnector
 from fivespot.adapters.network.addresses import LOCAL, is_local
 
 _LOG: Final = logging.getLogger(__name__)
@@ -64,6 +67,7 @@ class Gateway(Operations):
     Attributes:
         server: the URL of the API server.
         namespace: the default namespace: the pod's, or that of the kubeconfig's context.
+        label: the context and the server, for people.
         reserved: the same operations with a separate limit on requests in flight; for urgent machines.
         gate: during its `urgent`, only the reserved and the unfenced operations start requests at once.
         unfenced: the same operations without this limit and without the fence; for lease renewal.
@@ -75,7 +79,6 @@ class Gateway(Operations):
         self,
         connection: "_Connection",
         *,
-        namespace: str,
         in_flight: int,
         bound: int,
         renew: "Callable[[], Awaitable[_Connection]] | None" = None,
@@ -90,8 +93,9 @@ class Gateway(Operations):
         self._renewing = asyncio.Lock()
         self._look_at = time.monotonic() + _LOOK_SECONDS
         self._closed = False
-        self.server = connection.credentials.server
-        self.namespace = namespace
+        self.server = connection.credentials.context.server
+        self.namespace = connection.credentials.context.namespace
+        self.label = str(connection.credentials.context)
         shared: dict[str, Any] = {
             "bound": bound,
             "server": self.server,
@@ -122,38 +126,24 @@ class Gateway(Operations):
     ) -> Self:
         """Return a client for the cluster of a kubeconfig.
 
-        Without `kubeconfig` and `context`, a pod uses its ServiceAccount and ignores $KUBECONFIG and ~/.kube/config.
-        Outside a pod these two count, as for kubectl. `acting_as` is a user to impersonate.
+        The kubeconfig is found as by kubectl (`find_context`). `acting_as` and `groups` are impersonated.
 
         This sends no request. If the server is down, the first request fails.
 
         Raises:
             NoCluster: there is no kubeconfig, or it cannot be used.
         """
-        here = in_cluster(service_account) if kubeconfig is None and context is None else None
-        token = TokenFile(here.token_file) if here is not None else None
+        path, pod = str(kubeconfig) if kubeconfig else None, in_cluster(service_account)
+        first = find_context(path, Choice(context, acting_as, groups), pod)
+        # `kubectl config use-context` must not lead a running command to another cluster.
+        same = Choice(first.name, acting_as, groups)
 
-        async def connection() -> _Connection:
-            if here is not None:
-                shown = "the pod's ServiceAccount"
-                loaded = await Credentials.load(
-                    here.kubeconfig, shown, acting_as=acting_as, groups=groups, token=token
-                )
-            else:
-                shown = str(kubeconfig or os.environ.get("KUBECONFIG") or "~/.kube/config")
-                path = None if kubeconfig is None else str(kubeconfig)
-                loaded = await Credentials.load(
-                    path, shown, context=context, acting_as=acting_as, groups=groups
-                )
-            return _Connection(loaded)
+        async def renewed() -> _Connection:
+            found = pod_context(pod, same) if pod and not first.name else find_context(path, same, None)
+            return _Connection(await Credentials.load(found))
 
-        first = await connection()
         return cls(
-            first,
-            namespace=here.namespace if here is not None else first.credentials.namespace,
-            in_flight=in_flight,
-            bound=ANSWER_BYTES,
-            renew=connection,
+            _Connection(await Credentials.load(first)), in_flight=in_flight, bound=ANSWER_BYTES, renew=renewed
         )
 
     @classmethod
@@ -173,14 +163,15 @@ class Gateway(Operations):
         """
         # In a thread: parsing the largest text that is allowed takes a second.
         config = await asyncio.to_thread(inline_kubeconfig, text, allow_local=allow_local)
+        merged = Merged()
+        merged.add(Entry(config, "the Secret"))
         try:
-            credentials = await Credentials.load(config, "the Secret")
+            credentials = await Credentials.load(resolve(merged, Choice()))
         except NoCluster as error:
             remedy = "certificate, key and authority must be readable, and match"
             raise KubeconfigRejected("", remedy) from error
         return cls(
             _Connection(credentials, allow_local=allow_local),
-            namespace="default",
             in_flight=in_flight,
             bound=CHILD_ANSWER_BYTES,
             fence=fence,
@@ -248,8 +239,8 @@ class Gateway(Operations):
                 headers=headers,
                 timeout=timeout,
                 allow_redirects=False,
-                proxy=connection.credentials.proxy,
-                server_hostname=connection.credentials.tls_server_name,
+                proxy=connection.http_proxy,
+                server_hostname=connection.credentials.context.tls_server_name,
             ) as response,
         ):
             yield response
@@ -286,21 +277,22 @@ class _Connection:
 
     def __init__(self, credentials: Credentials, *, allow_local: bool = True) -> None:
         self.credentials = credentials
-        self._base = credentials.server.rstrip("/")
+        context = credentials.context
+        self._base = context.server.rstrip("/")
         # With a proxy, this process connects only to the proxy. The operator chose it, so it may be local.
-        self._guarded = not allow_local and credentials.proxy is None
+        self._guarded = not allow_local and context.proxy is None
         self._sockets: weakref.WeakSet[socket.socket] = weakref.WeakSet()
+        socks = context.proxy if context.proxy and is_socks(context.proxy) else None
+        self.http_proxy = None if socks else context.proxy
+        # No limit: each watch keeps a connection, and `Transport` limits the requests.
+        pool: dict[str, Any] = {"limit": 0, "keepalive_timeout": _KEEP_ALIVE}
         self._session = aiohttp.ClientSession(
-            connector=aiohttp.TCPConnector(
-                ssl=credentials.tls,
-                # No limit: each watch keeps a connection, and `Transport` limits the requests.
-                limit=0,
-                keepalive_timeout=_KEEP_ALIVE,
-                socket_factory=self._socket,
-            ),
-            headers=[("User-Agent", f"5spot/{VERSION}"), *credentials.headers],
+            connector=SocksConnector(socks, tls=credentials.tls, **pool)
+            if socks
+            else aiohttp.TCPConnector(ssl=credentials.tls, socket_factory=self._socket, **pool),
+            headers=[("User-Agent", f"5spot/{VERSION}"), *context.headers],
             cookie_jar=aiohttp.DummyCookieJar(),
-            middlewares=(_Authorized(credentials.token),),
+            middlewares=(_Authorized(context.scheme, credentials.token),),
         )
         self._uses = 0
         self._retired = False
@@ -368,26 +360,26 @@ class _Authorized:
     but this process may no longer be the leader.
     """
 
-    def __init__(self, token: Token) -> None:
-        self._token = token
+    def __init__(self, scheme: str, token: Token) -> None:
+        self._scheme, self._token = scheme, token
 
     async def __call__(
         self, request: aiohttp.ClientRequest, handler: aiohttp.ClientHandlerType
     ) -> aiohttp.ClientResponse:
         """See aiohttp's client middlewares."""
         token = self._token.current()
-        response = await _once(request, handler, token)
+        response = await _once(request, handler, self._scheme, token)
         if response.status != _UNAUTHORIZED or (renewed := await self._token.renewed(token)) == token:
             return response
         response.close()
-        return await _once(request, handler, renewed)
+        return await _once(request, handler, self._scheme, renewed)
 
 
 async def _once(
-    request: aiohttp.ClientRequest, handler: aiohttp.ClientHandlerType, token: str | None
+    request: aiohttp.ClientRequest, handler: aiohttp.ClientHandlerType, scheme: str, token: str | None
 ) -> aiohttp.ClientResponse:
     if token:
-        request.headers["Authorization"] = f"Bearer {token}"
+        request.headers["Authorization"] = f"{scheme} {token}"
     try:
         return await handler(request)
     except aiohttp.ClientConnectorError:

@@ -3,7 +3,7 @@
 A tenant of the management cluster writes these Secrets, and a kubeconfig can name programs to run and files to read. So
 every field that is not known to be harmless is refused. Messages never repeat a value, because it may be a credential.
 
-The functions are pure. The operator's own kubeconfig is not checked here: it may have everything that kubectl supports.
+The functions are pure. The operator's own kubeconfig may have everything that kubectl supports: see `config/`.
 """
 
 import base64
@@ -81,7 +81,7 @@ def inline_kubeconfig(text: str, *, allow_local: bool) -> Object:
     Raises:
         KubeconfigRejected: a field is refused.
     """
-    (cluster_at, cluster), (user_at, user) = entries_in_use(parse(text))
+    (cluster_at, cluster), (user_at, user) = _entries_in_use(_parse(text))
     _only(cluster_at, cluster, _CLUSTER_FIELDS, _CLUSTER_REFUSED)
     _only(user_at, user, _USER_FIELDS, _USER_REFUSED)
     _check_server(f"{cluster_at}.server", cluster.get("server"), allow_local=allow_local)
@@ -93,7 +93,7 @@ def inline_kubeconfig(text: str, *, allow_local: bool) -> Object:
     return single_context(kept_cluster, kept_user)
 
 
-def parse(text: str) -> Mapping[str, Any]:
+def _parse(text: str) -> Mapping[str, Any]:
     """Read the YAML or JSON of a kubeconfig.
 
     Raises:
@@ -119,7 +119,7 @@ def parse(text: str) -> Mapping[str, Any]:
     return config
 
 
-def entries_in_use(config: Mapping[str, Any]) -> tuple[Entry, Entry]:
+def _entries_in_use(config: Mapping[str, Any]) -> tuple[Entry, Entry]:
     """Return the cluster and the user of the current context.
 
     Raises:

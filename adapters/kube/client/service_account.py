@@ -18,21 +18,16 @@ class InCluster:
     """A pod's own access to its cluster.
 
     Attributes:
-        kubeconfig: server and authority, without any credential.
-        token_file: replaced by the kubelet about once an hour.
+        kubeconfig: server, authority and token file. The kubelet replaces the token about once an hour.
         namespace: the pod's own.
     """
 
     kubeconfig: Object
-    token_file: Path
     namespace: str
 
 
 def in_cluster(folder: Path = SERVICE_ACCOUNT) -> InCluster | None:
-    """Return the pod's own access; None outside a pod, and in a pod without a ServiceAccount token.
-
-    kr8s has this function, too, but it would prefer a kubeconfig in the pod, and would not read the namespace.
-    """
+    """Return the pod's own access; None outside a pod, and in a pod without a ServiceAccount token."""
     host, port = os.environ.get("KUBERNETES_SERVICE_HOST"), os.environ.get("KUBERNETES_SERVICE_PORT")
     token, authority = folder / "token", folder / "ca.crt"
     if not host or not port or not token.is_file():
@@ -41,10 +36,10 @@ def in_cluster(folder: Path = SERVICE_ACCOUNT) -> InCluster | None:
     if authority.is_file():
         cluster["certificate-authority"] = str(authority)
     try:
-        namespace = (folder / "namespace").read_text().strip()
+        namespace = os.environ.get("POD_NAMESPACE") or (folder / "namespace").read_text().strip()
     except OSError:
         namespace = ""
-    return InCluster(single_context(cluster, {}), token, namespace or "default")
+    return InCluster(single_context(cluster, {"tokenFile": str(token)}), namespace or "default")
 
 
 def single_context(cluster: Mapping[str, str], user: Mapping[str, str]) -> Object:

@@ -16,6 +16,7 @@ from tempfile import TemporaryDirectory
 from typing import Any
 from urllib.parse import parse_qs, urlsplit
 
+from fivespot.adapters.apiserver.certs import Credential
 from fivespot.adapters.kube.client.gateway import Gateway
 
 
@@ -35,6 +36,12 @@ class Reply:
 
     def __init__(self, writer: asyncio.StreamWriter) -> None:
         self._writer = writer
+
+    @property
+    def client_name(self) -> str:
+        """The common name in the client's certificate; empty if it has none."""
+        subject = (self._writer.get_extra_info("peercert") or {}).get("subject", ())
+        return str(dict(entry for part in subject for entry in part).get("commonName", ""))
 
     async def json(self, body: Any, code: int = 200, **headers: str) -> None:
         await self.text(json.dumps(body), code, **headers)
@@ -119,11 +126,24 @@ async def _read(reader: asyncio.StreamReader) -> Request | None:
     head = await reader.readuntil(b"\r\n\r\n")
     first, *lines = head.decode().strip().split("\r\n")
     method, target, _ = first.split(" ")
-    headers = {name.lower(): value.strip() for name, _, value in (line.partition(":") for line in lines)}
+    pairs = [(name.lower(), value.strip()) for name, _, value in (line.partition(":") for line in lines)]
+    headers = {name: ",".join(value for other, value in pairs if other == name) for name, _ in pairs}
     body = await reader.readexactly(int(headers.get("content-length", "0")))
     parts = urlsplit(target)
     query = {name: values[0] for name, values in parse_qs(parts.query).items()}
     return Request(method, parts.path, query, headers, body)
+
+
+def server_tls(credential: Credential, authority: bytes) -> ssl.SSLContext:
+    """Return the TLS context of a server that accepts the client certificates of an authority."""
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    with TemporaryDirectory() as folder:
+        path = Path(folder) / "server.pem"
+        path.write_bytes(credential.certificate + credential.key)
+        context.load_cert_chain(path)
+    context.load_verify_locations(cadata=authority.decode())
+    context.verify_mode = ssl.CERT_OPTIONAL
+    return context
 
 
 @asynccontextmanager

@@ -225,11 +225,11 @@ def test_exec_plugin_runs_once_after_401(tmp_path: Path) -> None:
     plugin.write_text(
         f"""#!/bin/sh
 echo x >> {runs}
-echo '{{"status": {{"token": "'token-$(wc -l < {runs} | tr -d ' ')'"}}}}'
+echo '{{"apiVersion": "client.authentication.k8s.io/v1beta1", "status": {{"token": "'token-$(wc -l < {runs} | tr -d ' ')'"}}}}'
 """
     )
     plugin.chmod(0o700)
-    user = {"exec": {"apiVersion": "client.authentication.k8s.io/v1", "command": str(plugin)}}
+    user = {"exec": {"apiVersion": "client.authentication.k8s.io/v1beta1", "command": str(plugin)}}
 
     async def handler(request: Request, reply: Reply) -> None:
         if request.headers["authorization"] == "Bearer token-2":

@@ -1,0 +1,265 @@
+"""One finished context of a kubeconfig: chosen, checked, and with the content of the files that it names.
+
+The rules are those of client_config.go and validation.go in k8s.io/client-go/tools/clientcmd.
+"""
+
+import base64
+import os
+import ssl
+from pathlib import Path
+from urllib.parse import quote, urlsplit
+
+import attrs
+
+from fivespot.adapters.kube.client.config.files import Entry, Files, Merged, listed_paths, merge
+from fivespot.adapters.kube.client.config.plugin import Issued, Plugin, plugin_of
+from fivespot.adapters.kube.client.config.proxy import is_loopback, is_proxy_url, is_url, proxy_of_environment
+from fivespot.adapters.kube.client.errors import NoCluster
+from fivespot.adapters.kube.client.service_account import InCluster
+from fivespot.core.text import is_one_word, listed
+
+
+@attrs.frozen
+class Pem:
+    """Certificates or a key, empty if there are none; and their file, unless they are inline."""
+
+    content: bytes = attrs.field(default=b"", repr=False)
+    path: Path | None = None
+
+
+@attrs.frozen(kw_only=True)
+class Context:
+    """An API server, the way to it, and the credentials for it.
+
+    Attributes:
+        name: of the context; empty for the ServiceAccount of a pod.
+        origin: the kubeconfig files, or the ServiceAccount; for messages.
+        files: all files that were read or looked for.
+        server: the URL.
+        proxy: the URL of the proxy, from the kubeconfig or the environment.
+        headers: the user and groups to impersonate.
+        tls_server_name: the name in the server's certificate, if it is not the URL's host.
+        scheme: the word before `token` in the header Authorization.
+        token_file: has newer tokens later.
+        plugin: issues the credentials; see `with_issued`.
+    """
+
+    name: str
+    origin: str
+    files: Files
+    server: str
+    namespace: str
+    proxy: str | None = attrs.field(repr=False)
+    headers: tuple[tuple[str, str], ...]
+    tls_server_name: str | None = None
+    insecure: bool = False
+    authority: Pem = Pem()
+    certificate: Pem = Pem()
+    key: Pem = Pem()
+    scheme: str = "Bearer"
+    token: str = attrs.field(default="", repr=False)
+    token_file: Path | None = None
+    plugin: Plugin | None = None
+
+    def __str__(self) -> str:
+        source = f"context {self.name}" if self.name else self.origin
+        return f"{source}, server {self.server}"
+
+    def with_issued(self, issued: Issued) -> "Context":
+        """Return the context with the credentials of its plugin."""
+        return attrs.evolve(
+            self, token=issued.token, certificate=Pem(issued.certificate), key=Pem(issued.key)
+        )
+
+    def complete_trust(self, tls: ssl.SSLContext) -> None:
+        """Trust what Go trusts: an authority need not be a root, and without one those of the system count."""
+        tls.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
+        if not self.authority.content and not self.insecure:
+            tls.load_default_certs()
+
+    def unusable(self, error: Exception) -> NoCluster:
+        """Return the error for certificates or a key that OpenSSL refuses."""
+        paths = [str(pem.path) for pem in (self.authority, self.certificate, self.key) if pem.path]
+        where = ", ".join(dict.fromkeys([self.origin, *paths]))
+        return NoCluster(
+            f"{where}: a certificate or key cannot be used: {error}; they must be PEM, and belong together"
+        )
+
+
+@attrs.frozen
+class Choice:
+    """The values of `--context`, `--as` and `--as-group`."""
+
+    context: str | None = None
+    acting_as: str | None = None
+    groups: tuple[str, ...] = ()
+
+
+def find_context(kubeconfig: str | None, choice: Choice, pod: InCluster | None) -> Context:
+    """Return the context that kubectl would use. This reads files, but runs no plugin.
+
+    The files are `kubeconfig`, else those in $KUBECONFIG, else ~/.kube/config. If they name no cluster, `pod` counts.
+
+    Raises:
+        NoCluster: there is no such context, or it cannot be used. The message names file, field and remedy.
+    """
+    variable = os.environ.get("KUBECONFIG")
+    home = os.path.expanduser("~/.kube/config")  # noqa: PTH111 - pathlib raises for an account without a home
+    merged = merge([kubeconfig] if kubeconfig else listed_paths() if variable else [home], Files())
+    name = choice.context or merged.current
+    chosen = merged.contexts.get(name) if name else Entry()
+    if pod is not None and not kubeconfig and chosen is not None and not chosen.text("cluster"):
+        return pod_context(attrs.evolve(pod, namespace=chosen.text("namespace") or pod.namespace), choice)
+    if not merged.found:
+        where = f"no file in $KUBECONFIG exists ({variable})" if variable else "there is no ~/.kube/config"
+        where += "" if pod else ", and this process does not run in a pod"
+        where = f"{kubeconfig} does not exist" if kubeconfig else where
+        message = f"no kubeconfig found: {where}; name a kubeconfig with --kubeconfig"
+        raise NoCluster(message)
+    return resolve(merged, choice)
+
+
+def pod_context(pod: InCluster, choice: Choice) -> Context:
+    """Return the context of a pod's ServiceAccount. Raise NoCluster if its files cannot be used."""
+    merged = Merged()
+    merged.add(Entry(pod.kubeconfig, "the ServiceAccount of this pod"))
+    return attrs.evolve(resolve(merged, attrs.evolve(choice, context=None)), name="", namespace=pod.namespace)
+
+
+def resolve(merged: Merged, choice: Choice) -> Context:
+    """Return the chosen context of merged kubeconfigs. Raise NoCluster if it is missing or cannot be used."""
+    name, origin = choice.context or merged.current, ", ".join(merged.found)
+    if not merged.contexts:
+        message = f"{origin} has no contexts; name another kubeconfig with --kubeconfig"
+        raise NoCluster(message)
+    if name not in merged.contexts:
+        missing = f"context {name!r}" if name else "current-context"
+        message = (
+            f"{origin} has no {missing}; choose one of these with --context: {listed(merged.contexts, 20)}"
+        )
+        raise NoCluster(message)
+    entry = merged.contexts[name]
+    cluster = merged.clusters.get(entry.text("cluster"))
+    if cluster is None:
+        known = listed(merged.clusters, 20) or "none"
+        raise entry.refused("cluster", f"no cluster is called {entry.text('cluster')!r}; there are: {known}")
+    if entry.text("namespace") in (".", ".."):
+        raise entry.refused("namespace", "write the name of a namespace")
+    user = merged.users.get(entry.text("user"), Entry())
+    server = _server(cluster)
+    context = Context(
+        name=name,
+        origin=origin,
+        files=merged.files,
+        server=server,
+        namespace=entry.text("namespace") or "default",
+        proxy=_proxy(cluster) or proxy_of_environment(server),
+        headers=_impersonation(user, choice),
+    )
+    if server.startswith("https:"):
+        return _with_user(_with_tls(context, cluster), cluster, user)
+    # Without TLS, credentials never leave this machine.
+    return _with_user(context, cluster, user) if is_loopback(server) and not context.proxy else context
+
+
+def _server(cluster: Entry) -> str:
+    text = cluster.text("server")
+    url = text if "://" in text else f"http://{text}"
+    if not is_url(url, "http", "https") or "@" in urlsplit(url).netloc:
+        raise cluster.refused("server", "write an address such as https://api.example.com:6443")
+    return urlsplit(url)._replace(query="", fragment="").geturl()
+
+
+def _proxy(cluster: Entry) -> str:
+    url = cluster.text("proxy-url")
+    if url and not is_proxy_url(url):
+        raise cluster.refused("proxy-url", "write a URL that begins with http://, https:// or socks5://")
+    return url
+
+
+def _impersonation(user: Entry, choice: Choice) -> tuple[tuple[str, str], ...]:
+    """Return the headers of kubernetes.io/docs/reference/access-authn-authz/authentication, "User impersonation"."""
+    name, extra = choice.acting_as or user.text("as"), user.part("as-user-extra")
+    found = [("User", name), ("Uid", user.text("as-uid"))]
+    found += [("Group", group) for group in choice.groups or user.texts("as-groups")]
+    for key in extra.fields:
+        found += [
+            (f"Extra-{quote(str(key), safe='', errors='replace')}", value) for value in extra.texts(key)
+        ]
+    headers = tuple((f"Impersonate-{header}", value) for header, value in found if value)
+    if headers and not name:
+        message = "groups, a uid and extra fields can only be impersonated with a user; add --as USER"
+        raise NoCluster(message)
+    for _, value in headers:
+        if not value.isprintable():
+            message = f"{value!r} cannot be impersonated; remove its control characters"
+            raise NoCluster(message)
+    return headers
+
+
+def _with_tls(context: Context, cluster: Entry) -> Context:
+    authority = _pem(cluster, "certificate-authority", context.files)
+    insecure = cluster.flag("insecure-skip-tls-verify")
+    if insecure and authority.content:
+        raise cluster.refused("insecure-skip-tls-verify", "remove either this or the certificate authority")
+    name = cluster.text("tls-server-name") or None
+    return attrs.evolve(context, authority=authority, insecure=insecure, tls_server_name=name)
+
+
+def _with_user(context: Context, cluster: Entry, user: Entry) -> Context:
+    certificate = _pem(user, "client-certificate", context.files)
+    key = _pem(user, "client-key", context.files) if certificate.content else Pem()
+    # OpenSSL would ask for the password of an encrypted key on the terminal.
+    if certificate.content and (not key.content or b"ENCRYPTED" in key.content):
+        raise user.refused("client-key", "the client certificate needs its key, without a password")
+    context = attrs.evolve(context, certificate=certificate, key=key)
+    token, plugin = _token(user, context.files), plugin_of(user, cluster, context.authority.content)
+    if user.text("username"):
+        if token:
+            raise user.refused("username", "remove either this or the token")
+        pair = f"{user.text('username')}:{user.text('password')}"
+        return attrs.evolve(context, scheme="Basic", token=base64.b64encode(pair.encode()).decode())
+    if token or certificate.content:
+        return attrs.evolve(context, token=token, token_file=user.path("tokenFile"))
+    return attrs.evolve(context, plugin=plugin)
+
+
+def _token(user: Entry, files: Files) -> str:
+    """Return the token in `tokenFile`, else `token`, else that of the auth-provider oidc."""
+    field, token, provider = "token", user.text("token"), user.part("auth-provider")
+    if provider.fields:
+        token = token or provider.part("config").text("id-token")
+        if provider.text("name") != "oidc" or not token:
+            raise user.refused("auth-provider", "only oidc with an id-token is supported; use an exec plugin")
+    if path := user.path("tokenFile"):
+        try:
+            field, token = "tokenFile", _file(user, "tokenFile", path, files).decode(errors="replace")
+        except NoCluster:
+            if not token:
+                raise
+    if not is_one_word(token.strip()):
+        raise user.refused(field, "a token is one word of printable ASCII")
+    return token.strip()
+
+
+def _pem(entry: Entry, field: str, files: Files) -> Pem:
+    path, inline = entry.path(field), entry.text(f"{field}-data")
+    if path and inline:
+        raise entry.refused(field, f"remove either this or {field}-data")
+    if path:
+        return Pem(_file(entry, field, path, files), path)
+    try:
+        return Pem(base64.b64decode("".join(inline.split()), validate=True))
+    except ValueError:
+        raise entry.refused(f"{field}-data", "write the PEM text in base64") from None
+
+
+def _file(entry: Entry, field: str, path: Path, files: Files) -> bytes:
+    try:
+        content = files.read(path)
+    except OSError as error:
+        remedy = f"{path} cannot be read: {error.strerror}; check the path and its permissions"
+        raise entry.refused(field, remedy) from error
+    if not content.strip():
+        raise entry.refused(field, f"{path} is empty; restore it")
+    return content

@@ -1,0 +1,198 @@
+"""Finds, reads and merges kubeconfig files, by the rules of k8s.io/client-go/tools/clientcmd/loader.go.
+
+Messages do not repeat the values of fields, because they may be credentials.
+"""
+
+import codecs
+import json
+import os
+import re
+from collections.abc import Iterable, Mapping
+from pathlib import Path
+from typing import Any, Final
+
+import attrs
+import yaml
+
+from fivespot.adapters.kube.client.errors import NoCluster
+from fivespot.adapters.node.files import file_stamp
+
+_MAX_MIB: Final = 16
+_TYPES: Final = {str: "a text in quotes", bool: "true or false", list: "a list", dict: "a mapping"}
+_TABS: Final = re.compile(r"(?<=:)\t+|(?<![ \t])[ \t]++(?=\r?$)|(?<!\t)\t++(?=#)", re.MULTILINE)
+"""Blanks between tokens. YAML allows tabs there, but PyYAML does not."""
+
+
+@attrs.frozen
+class Entry:
+    """A mapping in a kubeconfig. Empty fields count as missing. A field of the wrong type raises NoCluster.
+
+    Attributes:
+        file: the file that has it.
+        place: its position, with a dot at the end, such as `users[0].user.`.
+    """
+
+    fields: Mapping[str, Any] = attrs.field(factory=dict, repr=False)
+    file: str = ""
+    place: str = ""
+
+    def refused(self, field: str, remedy: str) -> NoCluster:
+        """Return the error for a field."""
+        return NoCluster(f"{self.file}: {self.place}{field}: {remedy}")
+
+    def text(self, field: str) -> str:
+        """Return a text."""
+        return str(self._checked(field, self.fields.get(field), str))
+
+    def flag(self, field: str) -> bool:
+        """Return a boolean."""
+        return bool(self._checked(field, self.fields.get(field), bool))
+
+    def texts(self, field: str) -> list[str]:
+        """Return a list of texts."""
+        return [self._checked(name, item, str) for name, item in self._items(field)]
+
+    def part(self, field: str) -> "Entry":
+        """Return a mapping."""
+        return self._entry(field, self.fields.get(field))
+
+    def parts(self, field: str) -> "list[Entry]":
+        """Return a list of mappings."""
+        return [self._entry(name, item) for name, item in self._items(field)]
+
+    def path(self, field: str) -> Path | None:
+        """Return an absolute path. A relative one starts in the folder of the file, not in that of a link's target."""
+        name = self.text(field)
+        return Path(os.path.normpath(Path(self.file).absolute().parent / name)) if name else None
+
+    def _entry(self, name: str, value: object) -> "Entry":
+        return Entry(self._checked(name, value, dict), self.file, f"{self.place}{name}.")
+
+    def _items(self, field: str) -> list[tuple[str, object]]:
+        items = self._checked(field, self.fields.get(field), list)
+        return [(f"{field}[{number}]", item) for number, item in enumerate(items)]
+
+    def _checked(self, field: str, value: object, kind: type) -> Any:
+        if value is not None and not isinstance(value, kind):
+            raise self.refused(field, f"write {_TYPES[kind]}")
+        if isinstance(value, str) and re.search("[\0\ud800-\udfff]", value):
+            raise self.refused(field, "write valid Unicode without NUL")
+        return kind() if value is None else value
+
+
+@attrs.define
+class Files:
+    """The files that one set of credentials comes from, with their states before they were read."""
+
+    stamps: dict[Path, object] = attrs.field(factory=dict)
+
+    def note(self, path: Path) -> None:
+        """Remember the state of a file. It need not exist."""
+        self.stamps.setdefault(path, file_stamp(path))
+
+    def read(self, path: Path) -> bytes:
+        """Return the content of a file; raise OSError if it cannot be read."""
+        self.note(path)
+        content = b""
+        with path.open("rb") as file:
+            while piece := file.read(2**17):
+                content += piece
+                if len(content) > _MAX_MIB * 2**20:
+                    raise OSError(0, f"it is larger than {_MAX_MIB} MiB")
+        return content
+
+    def changed(self, but: Path | None = None) -> bool:
+        """Return whether a file has changed, appeared or disappeared. `but` does not count."""
+        return any(file_stamp(path) != stamp for path, stamp in self.stamps.items() if path != but)
+
+
+@attrs.define
+class Merged:
+    """Kubeconfigs as one. The first file with an entry of a name defines all of that entry.
+
+    Attributes:
+        found: the files that exist.
+        current: the first `current-context` that is not empty.
+    """
+
+    files: Files = attrs.field(factory=Files)
+    found: list[str] = attrs.field(factory=list)
+    current: str = ""
+    clusters: dict[str, Entry] = attrs.field(factory=dict)
+    users: dict[str, Entry] = attrs.field(factory=dict)
+    contexts: dict[str, Entry] = attrs.field(factory=dict)
+
+    def add(self, config: Entry) -> None:
+        """Add a kubeconfig with a lower precedence than the earlier ones."""
+        for field, wanted in (("kind", "Config"), ("apiVersion", "v1")):
+            if config.text(field) not in ("", wanted):
+                raise config.refused(field, f"in a kubeconfig, it is {wanted}")
+        self.found.append(config.file)
+        self.current = self.current or config.text("current-context")
+        for kind, known in (("cluster", self.clusters), ("user", self.users), ("context", self.contexts)):
+            names = set()
+            for item in config.parts(f"{kind}s"):
+                name = item.text("name")
+                if name in names:
+                    raise item.refused("name", f"another {kind} is called {name!r}, too; rename one of them")
+                names.add(name)
+                known.setdefault(name, item.part(kind))
+
+
+def listed_paths() -> list[str]:
+    """Return the files in $KUBECONFIG."""
+    return list(dict.fromkeys(filter(None, os.environ.get("KUBECONFIG", "").split(os.pathsep))))
+
+
+def merge(paths: Iterable[str], files: Files) -> Merged:
+    """Read kubeconfigs through `files`. Files that do not exist are skipped.
+
+    Raises:
+        NoCluster: a file cannot be read, or is no kubeconfig.
+    """
+    merged = Merged(files)
+    for path in paths:
+        try:
+            merged.add(_parse(merged.files.read(Path(path)), path))
+        except FileNotFoundError:
+            continue
+        except OSError as error:
+            message = f"{path} cannot be read: {error.strerror}; check the path and its permissions"
+            raise NoCluster(message) from error
+    return merged
+
+
+class _Loader(yaml.SafeLoader):
+    """Reads `2026-03-02` and `=` as texts, as kubectl does."""
+
+
+for _tag in ("timestamp", "value"):
+    _Loader.add_constructor(f"tag:yaml.org,2002:{_tag}", _Loader.construct_yaml_str)
+
+
+def _parse(content: bytes, file: str) -> Entry:
+    wide = content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
+    try:
+        config = _first_document(content.decode("utf-16" if wide else "utf-8-sig"))
+    except UnicodeDecodeError as error:
+        message = f"{file} is not a kubeconfig: its encoding is neither UTF-8 nor UTF-16"
+        raise NoCluster(message) from error
+    # For values with an unsuitable tag, PyYAML raises ValueError and others instead of YAMLError.
+    except (yaml.YAMLError, ValueError, TypeError, LookupError, OverflowError, RecursionError) as error:
+        mark = getattr(error, "problem_mark", None)
+        place = f"{file}:{mark.line + 1}" if mark is not None else file
+        message = f"{place}: this is not valid YAML, so the file is not a kubeconfig"
+        raise NoCluster(message) from None
+    if not isinstance(config, dict | None):
+        message = f"{file} is not a kubeconfig; a kubeconfig is a mapping with clusters, users and contexts"
+        raise NoCluster(message)
+    return Entry(config or {}, file)
+
+
+def _first_document(text: str) -> object:
+    try:
+        return json.loads(text)
+    except ValueError:
+        return next(
+            yaml.load_all(_TABS.sub(lambda blanks: blanks[0].replace("\t", " "), text), _Loader), None
+        )

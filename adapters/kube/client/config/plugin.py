@@ -1,0 +1,135 @@
+"""The exec plugin of a kubeconfig: how to start it, and how to read its answer. `credentials.py` runs it.
+
+The protocol: kubernetes.io/docs/reference/config-api/client-authentication.v1.
+"""
+
+import base64
+import json
+import os
+from collections.abc import Mapping
+from datetime import datetime
+from typing import Any, Final
+
+import attrs
+
+from fivespot.adapters.kube.client.config.files import Entry
+from fivespot.adapters.kube.client.errors import NoCluster
+from fivespot.core.instant import parse_instant
+from fivespot.core.text import is_one_word, one_line
+
+_GROUP: Final = "client.authentication.k8s.io"
+_DEFAULT_MODES: Final = {f"{_GROUP}/v1": "", f"{_GROUP}/v1beta1": "IfAvailable"}
+_MODES: Final = ("Never", "IfAvailable", "Always")
+_TOLD: Final = ("server", "tls-server-name", "insecure-skip-tls-verify", "proxy-url", "disable-compression")
+
+
+@attrs.frozen(kw_only=True, repr=False)
+class Issued:
+    """The credentials from one run of a plugin: a token, a PEM certificate with its key, or both."""
+
+    token: str
+    certificate: bytes
+    key: bytes
+    expires: datetime | None
+
+
+@attrs.frozen(kw_only=True, repr=False)
+class Plugin:
+    """A program that prints credentials.
+
+    Attributes:
+        entry: the field `exec`.
+        command: the program and its arguments.
+        variables: are added to the environment.
+        mode: `interactiveMode`.
+        spec: of the ExecCredential in $KUBERNETES_EXEC_INFO, without `interactive`.
+    """
+
+    entry: Entry
+    command: tuple[str, ...]
+    variables: Mapping[str, str]
+    mode: str
+    spec: Mapping[str, Any]
+
+    def interactive(self) -> bool:
+        """Return whether the plugin gets standard input. Raise NoCluster if it needs a terminal, and there is none."""
+        if self.mode == "Always" and not os.isatty(0):
+            raise self.entry.refused("interactiveMode", "it is Always; run the command on a terminal")
+        return self.mode != "Never" and os.isatty(0)
+
+    def environment(self) -> dict[str, str]:
+        """Return the whole environment of the plugin."""
+        spec = {**self.spec, "interactive": self.interactive()}
+        info = json.dumps(
+            {"kind": "ExecCredential", "apiVersion": self.entry.text("apiVersion"), "spec": spec},
+            separators=(",", ":"),
+        )
+        return {**os.environ, **self.variables, "KUBERNETES_EXEC_INFO": info}
+
+    def _failed(self, how: str) -> NoCluster:
+        return self.entry.refused("command", f"{self.command[0]} {how}")
+
+    def not_started(self, error: OSError) -> NoCluster:
+        """Return the error for a program that cannot be started."""
+        hint = one_line(self.entry.text("installHint")) or "install it, or correct the kubeconfig"
+        return self._failed(f"cannot be started: {error.strerror}; {hint}")
+
+    def issued(self, status: int, output: bytes) -> Issued:
+        """Return the credentials of a run that ended with this exit status. Raise NoCluster if there are none."""
+        if status:
+            raise self._failed(f"ended with exit status {status}; see its own message, or log in again")
+        version = self.entry.text("apiVersion")
+        try:
+            answer = Entry(dict(json.loads(output)))
+            found = answer.part("status")
+            expires = found.text("expirationTimestamp")
+            issued = Issued(
+                token=found.text("token").strip(),
+                certificate=found.text("clientCertificateData").encode(),
+                key=found.text("clientKeyData").encode(),
+                expires=parse_instant(expires) if expires else None,
+            )
+        except (ValueError, TypeError, RecursionError, NoCluster):
+            raise self._failed("did not print an ExecCredential in JSON; run it to see its output") from None
+        if answer.fields.get("apiVersion") != version:
+            raise self._failed(f"did not answer in {version}; update it, or correct apiVersion")
+        whole = bool(issued.certificate) == bool(issued.key) and is_one_word(issued.token)
+        if not whole or not (issued.token or issued.key):
+            raise self._failed("printed neither a token nor a certificate with its key; log in again")
+        return issued
+
+
+def plugin_of(user: Entry, cluster: Entry, authority: bytes) -> Plugin | None:
+    """Return the plugin of a user, if it has one. Raise NoCluster if kubectl would refuse its fields."""
+    if user.fields.get("exec") is None:
+        return None
+    entry = user.part("exec")
+    program, version = entry.text("command"), entry.text("apiVersion")
+    if not program:
+        raise entry.refused("command", "name the program")
+    if version not in _DEFAULT_MODES:
+        raise entry.refused("apiVersion", f"write {' or '.join(_DEFAULT_MODES)}")
+    mode = entry.text("interactiveMode") or _DEFAULT_MODES[version]
+    if mode not in _MODES:
+        raise entry.refused("interactiveMode", f"write one of {', '.join(_MODES)}")
+    variables = {item.text("name"): item.text("value") for item in entry.parts("env")}
+    if any(not name or "=" in name for name in variables):
+        raise entry.refused("env", "give each variable a name without '='")
+    return Plugin(
+        entry=entry,
+        command=(str(entry.path("command")) if os.sep in program else program, *entry.texts("args")),
+        variables=variables,
+        mode=mode,
+        spec={"cluster": _cluster_info(cluster, authority)} if entry.flag("provideClusterInfo") else {},
+    )
+
+
+def _cluster_info(cluster: Entry, authority: bytes) -> Any:
+    info = {field: cluster.fields[field] for field in _TOLD if cluster.fields.get(field)}
+    if authority:
+        info["certificate-authority-data"] = base64.b64encode(authority).decode()
+    extensions = {item.text("name"): item.fields.get("extension") for item in cluster.parts("extensions")}
+    try:
+        return json.loads(json.dumps({**info, "config": extensions.get(f"{_GROUP}/exec")}))
+    except (TypeError, ValueError, RecursionError):
+        raise cluster.refused("extensions", "write only values that JSON has") from None

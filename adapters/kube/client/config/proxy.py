@@ -1,0 +1,79 @@
+"""The proxy for a server, by the rules of Go's net/http (golang.org/x/net/http/httpproxy)."""
+
+import contextlib
+import ipaddress
+import os
+import re
+from typing import Final
+from urllib.parse import urlsplit
+
+from fivespot.adapters.kube.client.errors import NoCluster
+
+_PORTS: Final = {"http": 80, "https": 443, "socks5": 1080, "socks5h": 1080}
+_WITH_PORT: Final = re.compile(r"(\[.*\]|[^:]*):([^:]*)")
+
+
+def host_and_port(url: str) -> tuple[str, int]:
+    """Return the host of a server's or proxy's URL, and its port or that of its scheme."""
+    parts = urlsplit(url)
+    return parts.hostname or "", parts.port or _PORTS[parts.scheme]
+
+
+def is_url(text: str, *schemes: str) -> bool:
+    """Return whether a text is a URL with a host and one of the schemes."""
+    try:
+        return (
+            urlsplit(text).scheme in schemes and all(host_and_port(text)) and not re.search(r"[\0- \\]", text)
+        )
+    except ValueError:
+        return False
+
+
+def is_proxy_url(text: str) -> bool:
+    """Return whether a text is the URL of an HTTP, HTTPS or SOCKS5 proxy."""
+    return is_url(text, *_PORTS)
+
+
+def is_loopback(server: str) -> bool:
+    """Return whether a URL names localhost or a loopback address."""
+    host, port = host_and_port(server)
+    return host == "localhost" or _matches("127.0.0.0/8", host, port) or _matches("::1", host, port)
+
+
+def proxy_of_environment(server: str) -> str | None:
+    """Return the proxy that HTTPS_PROXY or HTTP_PROXY names; None for loopback, and for servers in NO_PROXY.
+
+    Raises:
+        NoCluster: the variable has no address of a proxy.
+    """
+    variable = f"{urlsplit(server).scheme}_proxy"
+    proxy = os.environ.get(variable.upper()) or os.environ.get(variable)
+    listed = os.environ.get("NO_PROXY") or os.environ.get("no_proxy") or ""
+    host, port = host_and_port(server)
+    direct = (entry.strip() for entry in listed.lower().split(","))
+    if not proxy or is_loopback(server) or any(_matches(entry, host, port) for entry in direct):
+        return None
+    url = proxy if "://" in proxy else f"http://{proxy}"
+    if not is_proxy_url(url):
+        message = f"${variable.upper()} is not the address of a proxy; write one such as http://proxy:3128"
+        raise NoCluster(message)
+    return url
+
+
+def _matches(entry: str, host: str, port: int) -> bool:
+    """Return whether an entry of NO_PROXY covers a server: `*`, a network, or an address or domain with an optional port."""
+    if entry == "*":
+        return True
+    if parts := _WITH_PORT.fullmatch(entry):
+        if parts[2] not in ("", str(port)):
+            return False
+        entry = parts[1].strip("[]")
+    try:
+        address = ipaddress.ip_address(host)
+    except ValueError:
+        domain = entry[1:] if entry.startswith("*.") else entry
+        # `.example.com` covers only the subdomains; `example.com` also itself.
+        return bool(domain) and (host == domain or host.endswith(f".{domain.removeprefix('.')}"))
+    with contextlib.suppress(ValueError):
+        return (getattr(address, "ipv4_mapped", None) or address) in ipaddress.ip_network(entry, strict=False)
+    return False
