@@ -46,6 +46,18 @@ class LazyGroup(click.Group):
         entry = self.lazy.get(cmd_name)
         return entry.load() if entry else None
 
+    def resolve_command(
+        self, ctx: click.Context, args: list[str]
+    ) -> tuple[str | None, click.Command | None, list[str]]:
+        """Suggest a command for a mistyped one; click knows only the commands that are imported."""
+        if args[0] not in self.lazy and not ctx.resilient_parsing:
+            import difflib  # noqa: PLC0415 - only after a typo
+
+            begun = [name for name in self.lazy if args[0] and name.startswith(args[0].lower())]
+            if near := begun or difflib.get_close_matches(args[0].lower(), self.lazy, n=1):
+                ctx.fail(f"No such command {args[0]!r}. Did you mean {' or '.join(map(repr, near))}?")
+        return super().resolve_command(ctx, args)
+
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         """List the commands with the help of the table; click's own would import them all."""
         with formatter.section("Commands"):

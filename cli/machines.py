@@ -1,106 +1,120 @@
-"""Reads one ScheduledMachine of a cluster, and patches it."""
+"""Shared by the commands that change machines: which machines they take, and how they report each result."""
 
-import contextlib
-from collections.abc import Iterator, Mapping
-from datetime import UTC, datetime
-from typing import TYPE_CHECKING, Any, Final
+import asyncio
+from collections.abc import Awaitable, Callable, Mapping, Sequence
+from typing import TYPE_CHECKING, Any, Final, Literal
 
+import attrs
 import click
 
-from fivespot.cli.options.objects import NAMESPACE
-from fivespot.core.api.kinds import SCHEDULED_MACHINE, Kind
+from fivespot.cli.options.instants import present
+from fivespot.cli.output import echo_json
 from fivespot.core.api.scheduled_machine import Decider
 from fivespot.core.decision.context import context_of
 from fivespot.core.decision.observation import MachineView, Observation
 from fivespot.core.decision.policy import DEFAULT_POLICY
-from fivespot.core.decision.reading import read_machine
+from fivespot.core.errors import FivespotError
+from fivespot.core.fleet import Fleet
+from fivespot.core.selection import Selection
+from fivespot.core.text import counted
 
 if TYPE_CHECKING:
     from fivespot.adapters.kube.client.gateway import Gateway
-    from fivespot.adapters.kube.client.resources import Resource
 
-namespace_option: Final = click.option(
-    "--namespace",
-    "-n",
-    type=NAMESPACE,
-    metavar="NAME",
-    help="Namespace of the machine.  [default: the namespace of the context]",
+all_option: Final = click.option(
+    "--all",
+    "everything",
+    is_flag=True,
+    help="All machines of the namespace; with -A, of the cluster.  [default: no]",
 )
-all_namespaces_option: Final = click.option(
-    "--namespace",
-    "-n",
-    type=NAMESPACE,
-    metavar="NAME",
-    help="Only the machines of this namespace.  [default: all namespaces]",
+dry_run_option: Final = click.option(
+    "--dry-run", is_flag=True, help="Only show what would change.  [default: no]"
 )
 
 _ORDINARY: Final = (Decider.OVERRIDE, Decider.PROVIDER, Decider.HELD, Decider.NEVER_RESOLVED)
 
 
-def machines() -> "Resource":
-    """Return the resource of ScheduledMachines."""
-    return resource_of(SCHEDULED_MACHINE)
+@attrs.frozen
+class Outcome:
+    """What a command did to the machine `NAMESPACE/NAME`, or would do in a dry run. `details` are for JSON."""
+
+    machine: str
+    result: Literal["changed", "unchanged", "failed"]
+    message: str
+    details: Mapping[str, Any] = attrs.field(factory=dict)
 
 
-def resource_of(kind: Kind) -> "Resource":
-    """Return the resource of one of our kinds."""
-    from fivespot.adapters.kube.client.resources import Resource  # noqa: PLC0415 - not for --help
-
-    return Resource(kind.group, kind.version, kind.plural, kind.name, namespaced=True)
-
-
-async def get_machine(gateway: "Gateway", namespace: str, name: str) -> MachineView:
-    """Read a machine.
-
-    Raises:
-        click.ClickException: it does not exist.
-    """
-    with _naming_the_namespace(namespace, name):
-        return read_machine(await gateway.get(machines(), namespace, name))
+def require_one_way(selection: Selection, *, everything: bool) -> None:
+    """Raise a usage error unless the machines are chosen by exactly one of names, `-l` and `--all`."""
+    ways = [bool(selection.names), bool(selection.selector), everything].count(True)
+    if ways != 1:
+        message = f"choose the machines by their names, with -l, or with --all{', but in one way only' if ways else ''}"
+        raise click.UsageError(message)
 
 
-async def annotate_machine(
-    gateway: "Gateway", namespace: str, name: str, annotation: tuple[str, str | None], field_manager: str
-) -> MachineView:
-    """Set an annotation, or remove it if its value is None, and return the machine.
+async def chosen_machines(gateway: "Gateway", selection: Selection, *, by_patch: bool = False) -> Fleet:
+    """Read the machines to change; see `read_machines`. Raise ClickException if there are none."""
+    from fivespot.adapters.kube.client.fleet import read_machines  # noqa: PLC0415 - not for --help
 
-    Raises:
-        click.ClickException: the machine does not exist.
-    """
-    patch = {"metadata": {"annotations": dict([annotation])}}
-    return await patch_machine(gateway, namespace, name, patch, field_manager)
+    fleet = await read_machines(gateway, selection, by_patch=by_patch)
+    if not fleet.machines and not fleet.problems:
+        scope = selection.scope(gateway.namespace)
+        which = f" with the labels {selection.selector}" if selection.selector else ""
+        where = f"namespace {scope}; give another with -n, or use -A" if scope else "any namespace"
+        message = f"there is no machine{which} in {where}"
+        raise click.ClickException(message)
+    return fleet
 
 
-async def patch_machine(
-    gateway: "Gateway", namespace: str, name: str, patch: Mapping[str, Any], field_manager: str
-) -> MachineView:
-    """Send a merge patch, and return the machine.
+async def change_each(fleet: Fleet, change: Callable[[MachineView], Awaitable[Outcome]]) -> list[Outcome]:
+    """Change all machines. A failure does not stop the others."""
 
-    Raises:
-        click.ClickException: the machine does not exist.
-    """
-    with _naming_the_namespace(namespace, name):
-        return read_machine(
-            await gateway.merge_patch(machines(), namespace, name, patch, field_manager=field_manager)
+    async def tried(machine: MachineView) -> Outcome:
+        try:
+            return await change(machine)
+        except FivespotError as error:
+            return Outcome(machine.metadata.key, "failed", str(error))
+
+    unreadable = [Outcome(problem.object.split()[-1], "failed", str(problem)) for problem in fleet.problems]
+    return [*await asyncio.gather(*(tried(machine.view) for machine in fleet.machines)), *unreadable]
+
+
+def report(outcomes: Sequence[Outcome], selection: Selection, output: str, *, dry_run: bool) -> None:
+    """Print the outcomes. Unchanged machines are only counted, unless the user has named them."""
+    if output == "json":
+        entries = [
+            {"machine": one.machine, "result": one.result, "message": one.message, **one.details}
+            for one in outcomes
+        ]
+        echo_json({"dryRun": dry_run, "machines": entries})
+    for one in outcomes:
+        if one.result == "failed":
+            click.echo(f"Error: {one.message}", err=True)
+        elif output != "json" and (one.result == "changed" or selection.names):
+            click.echo(one.message)
+    count = [one.result for one in outcomes].count
+    if len(selection.names) != 1:
+        click.echo(
+            f"{counted(len(outcomes), 'machine')}: {count('changed')} {'would change' if dry_run else 'changed'}, "
+            f"{count('unchanged')} with nothing to do, {count('failed')} failed",
+            err=True,
         )
+
+
+def exit_if_failed(outcomes: Sequence[Outcome]) -> None:
+    """End the command with status 1 if a machine has failed."""
+    if any(one.result == "failed" for one in outcomes):
+        raise click.exceptions.Exit(1)
+
+
+def subject(machine: MachineView) -> str:
+    """Return how a sentence names a machine."""
+    return f"sm/{machine.metadata.name} in namespace {machine.metadata.namespace}"
 
 
 def stronger_rule(machine: MachineView) -> str:
     """Return a sentence with the rule that keeps a machine out despite its override and provider; empty if there is none."""
-    target = context_of(Observation(machine=machine), datetime.now(UTC), DEFAULT_POLICY).target
+    target = context_of(Observation(machine=machine), present(), DEFAULT_POLICY).target
     return (
         "" if target.decider in _ORDINARY else f". Another rule keeps it out of the cluster now: {target.why}"
     )
-
-
-@contextlib.contextmanager
-def _naming_the_namespace(namespace: str, name: str) -> Iterator[None]:
-    from fivespot.adapters.kube.client.errors import NotFound  # noqa: PLC0415 - not for --help
-
-    try:
-        yield
-    except NotFound as error:
-        if error.kind_not_served:
-            raise
-        message = f"sm/{name} does not exist in namespace {namespace}; give its namespace with -n"
-        raise click.ClickException(message) from error

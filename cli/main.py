@@ -26,11 +26,11 @@ COMMANDS = {
     "calendar": Lazy("fivespot.cli.commands.calendar:command", "Print an exchange's calendar as a schedule."),
     "override": Lazy(
         "fivespot.cli.commands.override:command",
-        "Keep one machine in the cluster, or out of it, for a while.",
+        "Keep machines in the cluster, or out of it, for a while.",
     ),
     "reclaim": Lazy(
         "fivespot.cli.commands.reclaim:command",
-        "Take a machine out at once, or release it.",
+        "Take machines out at once, or release them.",
     ),
     "doctor": Lazy("fivespot.cli.commands.doctor:command", "Check everything that the controller needs."),
     "uninstall": Lazy(

@@ -18,12 +18,20 @@ _CLOCK_OR_DATE: Final = re.compile("[0-9]+[:-][0-9:/-]+")
 _UNITS: Final = (("d", 86_400), ("h", 3600), ("m", 60), ("s", 1))
 
 
+class _Format(click.Choice[str]):
+    """An output format. `text` and `table` are two names of the one for people."""
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> str:
+        other = {"text": "table", "table": "text"}.get(value)
+        return super().convert(other if other in self.choices else value, param, ctx)
+
+
 def output_option(*formats: str, default_help: str | None = None) -> Callable[[F], F]:
     """Return the option `--output`. The first format is the default; `default_help` describes an exception."""
     return click.option(
         "--output",
         "-o",
-        type=click.Choice(formats),
+        type=_Format(formats),
         default=formats[0],
         show_default=not default_help,
         help="Output format." + (f"  [default: {default_help}]" if default_help else ""),

@@ -27,6 +27,7 @@ from fivespot.core.errors import InvalidSpec
 from fivespot.core.fleet import Fleet, Machine
 from fivespot.core.instant import require_aware
 from fivespot.core.names import FINALIZER, RECLAIM_HOLD
+from fivespot.core.provider_tree import Branch, provider_tree
 from fivespot.core.simulation.periods import next_window
 from fivespot.core.simulation.schedules import ProviderKey
 from fivespot.core.simulation.world import World
@@ -59,6 +60,7 @@ class Explanation:
         notice: the announced end; None without `spec.notice`, or if the machine is not wanted.
         rejoin: `spec.reclaim.rejoin`.
         rejoins_at: when the window opens that ends the hold; None if none does, or if it is unknown.
+        tree: the provider and its members, down to the cause of the answer. Only `explain` sets it.
     """
 
     machine: str
@@ -80,6 +82,7 @@ class Explanation:
     notice: Notice | None = None
     rejoin: Rejoin | None = None
     rejoins_at: datetime | None = None
+    tree: Branch | None = None
 
     @property
     def until(self) -> datetime | None:
@@ -189,7 +192,12 @@ def explain(fleet: Fleet, machine: str, at: datetime, *, stored: bool = False) -
         TypeError: `at` is naive.
     """
     found = find(fleet, machine)
-    return _explained(fleet, (found,), require_aware(at), stored=stored)[0]
+    world = _world(attrs.evolve(fleet, machines=(found,)), require_aware(at), stored=stored)
+    explanation, schedule = _placed(world, found.key, stored=stored), found.view.intent.schedule
+    if schedule is None or found.provider_key not in world.providers:
+        return explanation
+    members = world.providers.members(found.view.metadata.namespace)
+    return attrs.evolve(explanation, tree=provider_tree(schedule, members, world.now))
 
 
 def verdicts(fleet: Fleet, at: datetime, *, stored: bool = False) -> tuple[Explanation, ...]:
@@ -198,7 +206,8 @@ def verdicts(fleet: Fleet, at: datetime, *, stored: bool = False) -> tuple[Expla
     Raises:
         TypeError: `at` is naive.
     """
-    return _explained(fleet, fleet.machines, require_aware(at), stored=stored)
+    world = _world(fleet, require_aware(at), stored=stored)
+    return tuple(_placed(world, key, stored=stored) for key in sorted(one.key for one in fleet.machines))
 
 
 def answers(fleet: Fleet, at: datetime) -> tuple[Answer, ...]:
@@ -249,16 +258,12 @@ def find(fleet: Fleet, name: str) -> Machine:
     return matches[0]
 
 
-def _explained(
-    fleet: Fleet, machines: tuple[Machine, ...], at: datetime, *, stored: bool
-) -> tuple[Explanation, ...]:
-    world = World.of(attrs.evolve(fleet, machines=machines), at)
+def _world(fleet: Fleet, at: datetime, *, stored: bool) -> World:
+    world = World.of(fleet, at)
     for key in world.providers.members_first():
         if not (stored and world.providers[key].view.status is not None):
             world.providers.state(key, at)
-    return tuple(
-        _placed(world, machine.key, stored=stored) for machine in sorted(machines, key=lambda m: m.key)
-    )
+    return world
 
 
 def _placed(world: World, key: str, *, stored: bool) -> Explanation:

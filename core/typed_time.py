@@ -133,6 +133,14 @@ def parse_span(text: str) -> timedelta:
     return found
 
 
+def parse_seconds(text: str) -> float:
+    """Return the seconds of a plain number, or of a duration (`parse_span`)."""
+    try:
+        return float(text)
+    except ValueError:
+        return parse_span(text).total_seconds()
+
+
 def _span(text: str) -> timedelta | None:
     match = _SPAN.fullmatch("0s" if text == "0" else text)
     if match is None or not any(match.groups()):

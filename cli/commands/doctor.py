@@ -10,6 +10,7 @@ from fivespot.cli.options.cluster import ClusterAccess, acting_as_option, cluste
 from fivespot.cli.options.election import lease_options
 from fivespot.cli.options.groups import group_options
 from fivespot.cli.output import echo_json, echo_yaml, output_option
+from fivespot.cli.terminal import progress
 from fivespot.core.doctor.checks import Finding, Level
 from fivespot.core.names import LEADER_LEASE
 from fivespot.core.text import counted
@@ -78,7 +79,12 @@ def command(
             if print_roles:
                 roles.extend(await examination.roles())
                 return
-            async for section in examination.sections():
+            sections = examination.sections()
+            while True:
+                with progress("checking the cluster"):
+                    section = await anext(sections, None)
+                if section is None:
+                    return
                 found.append(section)
                 if output == "text":
                     click.echo("\n".join(_lines(section)))

@@ -1,94 +1,98 @@
 """`5spot explain`: why a machine is up or down."""
 
 from collections.abc import Callable, Iterator
-from datetime import UTC, datetime
+from datetime import datetime
 from typing import TYPE_CHECKING
 
+import attrs
 import click
 
-from fivespot.cli.fleets import load_fleet, require_sound
+from fivespot.cli.fleets import PATH, file_options, load_fleet, require_sound
+from fivespot.cli.options.cluster import ClusterAccess, acting_as_option, cluster_options
 from fivespot.cli.options.groups import group_options
-from fivespot.cli.options.instants import INSTANT, ZONE
-from fivespot.cli.options.objects import is_machine_kind
+from fivespot.cli.options.instants import TIME, ZONE, instant_of, present
+from fivespot.cli.options.objects import MACHINE
+from fivespot.cli.options.selection import selection_options
 from fivespot.cli.output import clock, columns, echo_json, instant_or_null, output_option, span
 from fivespot.cli.simulation.verdicts import verdict_text
+from fivespot.cli.terminal import progress
+from fivespot.cli.trees import tree_as_lines
 from fivespot.core.api.codec import encode
 from fivespot.core.api.scheduled_machine import Decider, Reclaim, ReclaimState, Shutdown
 from fivespot.core.decision.manual_reclaim import release_command
 from fivespot.core.decision.notice import Notice
 from fivespot.core.decision.reclaim import repeats_of
-from fivespot.core.errors import InvalidSpec
 from fivespot.core.explanation import Explanation, explain
 from fivespot.core.fleet import Fleet
 from fivespot.core.instant import format_instant
 from fivespot.core.names import OVERRIDE
+from fivespot.core.selection import Selection, one_called
 from fivespot.core.text import counted
+from fivespot.core.typed_time import TypedTime
 from fivespot.core.zones import zone
 
 if TYPE_CHECKING:
     from fivespot.core.api.allowed import AllowedGroups
 
-_PARTS = 3
-"""Of sm/NAMESPACE/NAME."""
-
 
 @click.command("explain")
-@click.argument("machine", metavar="sm/NAME")
-@click.option(
-    "--file",
-    "-f",
-    "paths",
-    multiple=True,
-    required=True,
-    metavar="PATH",
-    help="Manifests, or the output of `kubectl get sm,tbss,cms -A -o yaml`. - is standard input. May be repeated.",
-)
+@click.argument("machines", type=MACHINE, metavar="MACHINE")
+@click.argument("more_paths", nargs=-1, type=PATH, metavar="[PATH]...")
+@file_options
+@selection_options("the namespace of the context; in files, all", labels=False)
 @click.option(
     "--at",
-    type=INSTANT,
-    help="Compute the answers of all schedules for this instant.  [default: now, with the stored answers]",
+    type=TIME,
+    help="Compute the answers of all schedules for this time, such as 08:00, friday or 2026-03-04T19:00+01:00.  "
+    "[default: now, with the stored answers]",
 )
 @click.option("--display-tz", type=ZONE, help="Time zone of the local times.  [default: the provider's]")
 @output_option("table", "json")
+@cluster_options
+@acting_as_option
 @group_options
 def command(
-    machine: str,
+    selection: Selection,
     paths: tuple[str, ...],
-    at: datetime | None,
+    more_paths: tuple[str, ...],
+    at: TypedTime | None,
     display_tz: str | None,
     output: str,
+    cluster: ClusterAccess,
     allowed: "AllowedGroups",
 ) -> None:
     """Explain why a machine is up or down: which rule decides, and what the controller waits for.
 
-    If several namespaces have a machine of this name, write sm/NAMESPACE/NAME.
+    MACHINE is desk-7, sm/desk-7 or NAMESPACE/desk-7. Without PATH, -f and -k, the command reads the cluster. A composite is shown as
+    a tree, down to the cause of its answer.
 
-    Without --at, the command uses the status in the files: the published answer of the provider, and the last status of the
-    machine. It computes the answer of a schedule only if the schedule has no status. With --at, it computes all answers.
+    Without --at, the command uses the stored status: the published answer of the provider, and the last status of the machine.
+    In files, it computes the answer of a schedule that has no status. With --at, it computes all answers.
     """
-    fleet = load_fleet(paths, allowed)
+    paths += more_paths
+    fleet = load_fleet(paths, allowed) if paths else _from_cluster(cluster, selection, allowed)
     require_sound(fleet, paths, "explained")
-    found = _explained(fleet, machine, at)
+    machine = one_called(fleet, selection.full_names()[0])
+    fleet = attrs.evolve(fleet, machines=(machine,))
+    when = instant_of(at, "--at", fleet, display_tz=display_tz) if at is not None else present()
+    found = explain(fleet, machine.key, when, stored=at is None)
     if output == "json":
         echo_json(_as_json(found))
     else:
         click.echo("\n".join(_as_lines(found, display_tz or found.timezone)))
 
 
-def _explained(fleet: Fleet, machine: str, at: datetime | None) -> Explanation:
-    kind, slash, name = machine.partition("/")
-    parts = machine.count("/") + 1
-    if slash and is_machine_kind(kind):
-        wanted = name
-    elif parts == _PARTS or (slash and not fleet.called(machine)):
-        raise click.BadParameter(f"{machine!r}: write sm/NAME or sm/NAMESPACE/NAME", param_hint="'sm/NAME'")
-    else:
-        wanted = machine
-    now = at or datetime.now(UTC).replace(microsecond=0)
-    try:
-        return explain(fleet, wanted, now, stored=at is None)
-    except InvalidSpec as error:
-        raise click.BadParameter(f"{error.value!r}: {error.remedy}", param_hint="'sm/NAME'") from error
+def _from_cluster(cluster: ClusterAccess, selection: Selection, allowed: "AllowedGroups") -> Fleet:
+    import asyncio  # noqa: PLC0415 - files need no client
+
+    from fivespot.adapters.kube.client.fleet import read_fleet  # noqa: PLC0415
+
+    async def read() -> Fleet:
+        async with await cluster.connect() as gateway:
+            with progress("reading the cluster"):
+                return await read_fleet(gateway, selection, allowed)
+
+    return asyncio.run(read())
 
 
 def _as_lines(found: Explanation, timezone: str) -> Iterator[str]:
@@ -106,6 +110,7 @@ def _as_lines(found: Explanation, timezone: str) -> Iterator[str]:
         ("at", f"{format_instant(found.at)} ({clock(found.at, local)}, {local.key})"),
         ("phase", _phase(found)),
         ("provider", _provider(found)),
+        ("", found.tree.why if found.tree and found.verdict.resolved and not found.tree.members else ""),
         ("", f"since {instant(found.since)}" if found.since is not None else ""),
         ("last answer", _last_answer(found)),
         ("next", _next(found, instant(found.until) if found.until is not None else None)),
@@ -120,6 +125,9 @@ def _as_lines(found: Explanation, timezone: str) -> Iterator[str]:
     ]
     yield from columns([fact for fact in facts if fact[1]], indent="  ")
     yield ""
+    if found.tree is not None and found.tree.members:
+        yield from (f"  {line}" for line in tree_as_lines(found.tree))
+        yield ""
     yield "  The first of these that applies decides:"
     rows = []
     decided = False
@@ -234,6 +242,7 @@ def _as_json(found: Explanation) -> dict[str, object]:
         "manner": None if found.target.up else found.target.manner.value,
         "chain": [{"step": s.decider.value, "decides": s.decides, "text": s.text} for s in found.steps],
         "provider": found.provider,
+        "tree": found.tree and attrs.asdict(found.tree),
         "verdict": verdict_text(found),
         "verdictMessage": found.verdict.message,
         "verdictSince": instant_or_null(found.since),

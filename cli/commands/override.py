@@ -1,135 +1,201 @@
-"""`5spot override`: keep one machine in the cluster or out of it, whatever its provider says."""
+"""`5spot override`: keep machines in the cluster or out of it, whatever their providers say."""
 
 import asyncio
-from datetime import UTC, datetime, timedelta
-from typing import TYPE_CHECKING, Any
+import functools
+from collections.abc import Callable
+from datetime import datetime
+from typing import TYPE_CHECKING, Any, Final
 
+import attrs
 import click
 
-from fivespot.cli.deprecated.flags import dry_run_option, even_if_reverted_option, yes_option
-from fivespot.cli.machines import get_machine, namespace_option, patch_machine, stronger_rule
+from fivespot.cli.deprecated.flags import even_if_reverted_option, yes_option
+from fivespot.cli.machines import (
+    Outcome,
+    all_option,
+    change_each,
+    chosen_machines,
+    dry_run_option,
+    exit_if_failed,
+    report,
+    require_one_way,
+    stronger_rule,
+    subject,
+)
 from fivespot.cli.options.cluster import ClusterAccess, acting_as_option, cluster_options
-from fivespot.cli.options.instants import INSTANT_OR_SPAN
-from fivespot.cli.options.objects import MACHINE_NAME
+from fivespot.cli.options.instants import TIME, instant_of, present
+from fivespot.cli.options.objects import MACHINE
+from fivespot.cli.options.selection import machines_argument, selection_options
+from fivespot.cli.output import output_option
+from fivespot.cli.terminal import progress
 from fivespot.core.api.codec import encode
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.override import Override
-from fivespot.core.instant import format_instant, later
+from fivespot.core.errors import FivespotError
+from fivespot.core.fleet import Fleet
+from fivespot.core.instant import format_instant
 from fivespot.core.names import OVERRIDE, OVERRIDE_FIELD_MANAGER
+from fivespot.core.selection import Selection
+from fivespot.core.typed_time import TypedTime
 
 if TYPE_CHECKING:
     from fivespot.adapters.kube.client.gateway import Gateway
 
+_STATES: Final = ("on", "off")
+
+
+class _LastWord(click.Choice[str]):
+    """`on` or `off`; with --clear, the last machine."""
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> str:
+        MACHINE.convert(value, param, ctx)
+        return str(value)
+
+
+def _state_argument(command: Callable[..., None]) -> Callable[..., None]:
+    """Add `[on|off]` after the machines. Click assigns the last word to it, even if that is a machine."""
+
+    @click.argument("state", required=False, type=_LastWord(_STATES), metavar="[on|off]")
+    @functools.wraps(command)
+    def sorted_out(machines: tuple[str, ...], state: str | None, **others: Any) -> None:
+        if state is not None and state not in _STATES:
+            machines, state = (*machines, MACHINE(state)), None
+        command(machines=machines, state=state, **others)
+
+    return sorted_out
+
 
 @click.command("override")
-@click.argument("machine", type=MACHINE_NAME, metavar="sm/NAME")
-@click.argument("state", required=False, type=click.Choice(["on", "off"]), metavar="[on|off]")
+@machines_argument
+@_state_argument
 @click.option(
     "--until",
-    type=INSTANT_OR_SPAN,
-    metavar="INSTANT|DURATION",
-    help="When the override ends: 2026-03-02T18:00:00Z, or 2h from now.  [default: when you remove it with --clear]",
+    type=TIME,
+    help="When the override ends, such as 08:00, friday, 2026-03-02T18:00+01:00 or 2h. Without a zone, the schedule's counts.  "
+    "[default: when you remove it with --clear]",
 )
 @click.option("--clear", is_flag=True, help="Remove the override.  [default: no]")
-@namespace_option
+@all_option
+@selection_options()
+@dry_run_option
+@output_option("text", "json")
 @cluster_options
 @acting_as_option
-@dry_run_option
 @yes_option
 @even_if_reverted_option
 def command(
-    machine: str,
+    selection: Selection,
+    everything: bool,
     state: str | None,
-    until: datetime | timedelta | None,
+    until: TypedTime | None,
     clear: bool,
-    namespace: str | None,
-    cluster: ClusterAccess,
     dry_run: bool,
+    output: str,
+    cluster: ClusterAccess,
 ) -> None:
-    """Keep a machine in the cluster (on) or out of it (off), whatever its provider says.
+    """Keep machines in the cluster (on) or out of it (off), whatever their providers say.
 
-    5spot override sm/desk-7 on --until 2026-03-02T18:00:00+01:00
+    \b
+      5spot override desk-7 desk-8 on --until 2h
+      5spot override -l floor=2 off --until 08:00
+      5spot override --all -n floor-2 --clear
 
-    5spot override sm/desk-7 --clear
-
-    The command sets the annotation 5spot.finos.org/override on the machine. You can also set it with `kubectl annotate`.
+    MACHINE is desk-7, sm/desk-7 or NAMESPACE/desk-7. The command sets the annotation 5spot.finos.org/override on each machine.
 
     `killSwitch`, `enabled: false`, a reclaim and a deletion have precedence over the override.
-    """
-    override = _override(state, until, datetime.now(UTC), clear=clear)
+    """  # noqa: D301 - click keeps the lines after a backspace
+    if clear and (state is not None or until is not None):
+        message = "--clear removes the override; use it without on, off and --until"
+        raise click.UsageError(message)
+    if not clear and state is None:
+        message = "write on, off or --clear after the machines, such as: 5spot override desk-7 on --until 2h"
+        raise click.UsageError(message)
+    require_one_way(selection, everything=everything)
 
-    async def run() -> None:
-        async with await cluster.connect() as gateway:
-            await replace_override(
-                gateway, namespace or gateway.namespace, machine, override, dry_run=dry_run
-            )
+    async def run() -> tuple[Fleet, list[Outcome]]:
+        async with await cluster.connect(announce=True) as gateway:
+            with progress("reading machines"):
+                fleet = await chosen_machines(gateway, selection, by_patch=not dry_run)
+                end = await _end(gateway, fleet, until) if until is not None else None
+            override = None if clear else Override(active=state == "on", until=end)
+            with progress("overriding machines"):
+                return fleet, await change_each(
+                    fleet, lambda one: replace_override(gateway, one, override, dry_run=dry_run)
+                )
 
-    asyncio.run(run())
+    fleet, outcomes = asyncio.run(run())
+    if dry_run and output == "text" and len(selection.names) == 1 and outcomes[0].result != "failed":
+        from fivespot.cli.deprecated.override import echo_patch  # noqa: PLC0415 - not for --help
+
+        echo_patch(fleet.machines[0].view, outcomes[0].details["patch"])
+        click.echo(outcomes[0].message, err=True)
+    else:
+        report(outcomes, selection, output, dry_run=dry_run)
+        exit_if_failed(outcomes)
+
+
+async def _end(gateway: "Gateway", fleet: Fleet, until: TypedTime) -> datetime:
+    from fivespot.adapters.kube.client.fleet import with_providers  # noqa: PLC0415 - not for --help
+
+    if until.needs_zone:
+        namespaces = {machine.view.metadata.namespace for machine in fleet.machines}
+        fleet = await with_providers(gateway, Fleet(machines=fleet.machines), namespaces)
+        if fleet.problems:
+            message = f"{until.text!r} needs a zone, such as '{until.text} UTC', since the schedules cannot be read: {fleet.problems[0]}"
+            raise click.BadParameter(message, param_hint="'--until'")
+    end, now = instant_of(until, "--until", fleet), present()
+    if end <= now:
+        message = f"{format_instant(end)} is not in the future: it is {format_instant(now)} now"
+        raise click.BadParameter(message, param_hint="'--until'")
+    return end
 
 
 async def replace_override(
-    gateway: "Gateway", namespace: str, name: str, override: Override | None, *, dry_run: bool = False
-) -> None:
-    """Replace the override of a machine, also one of the first release, and print the result. None removes it.
+    gateway: "Gateway", machine: MachineView, override: Override | None, *, dry_run: bool = False
+) -> Outcome:
+    """Replace the override of a machine, also one of the first release. None removes it.
 
     Raises:
-        click.ClickException: the machine does not exist, or its override cannot be removed.
+        FivespotError: a request failed, or the override cannot be removed.
     """
-    from fivespot.cli.deprecated import override as deprecated  # noqa: PLC0415 - not for --help
+    from fivespot.adapters.kube.client.fleet import patch_machine  # noqa: PLC0415 - not for --help
+    from fivespot.cli.deprecated import override as deprecated  # noqa: PLC0415
 
-    if dry_run:
-        machine = await get_machine(gateway, namespace, name)
-    else:
-        # An empty patch reads the machine with the only permission that an override needs.
-        machine = await patch_machine(gateway, namespace, name, {}, OVERRIDE_FIELD_MANAGER)
     undo = await deprecated.find_undo(gateway, machine)
     if undo.problem:
         if override is None:
-            raise click.ClickException(f"nothing was changed: {undo.problem}")
+            message = f"nothing was changed: {undo.problem}"
+            raise FivespotError(message)
         click.echo(f"Warning: {undo.problem}", err=True)
     # One patch for both: between two, the machine could join or leave.
-    patch: dict[str, Any] = {"metadata": {"annotations": {OVERRIDE: str(override) if override else None}}}
+    value = str(override) if override else None
+    patch: dict[str, Any] = {"metadata": {"annotations": {OVERRIDE: value}}}
     if undo.schedule is not None:
         patch["spec"] = {"schedule": encode(undo.schedule)}
+        machine = attrs.evolve(machine, intent=attrs.evolve(machine.intent, schedule=undo.schedule))
+    changes = "spec" in patch or machine.metadata.annotations.get(OVERRIDE) != value
     if dry_run:
-        deprecated.echo_dry_run(machine, patch, undo)
-        return
-    machine = await patch_machine(gateway, namespace, name, patch, OVERRIDE_FIELD_MANAGER)
-    await deprecated.delete_schedules(gateway, undo)
-    click.echo(_told(machine, override))
+        for kind, meta in undo.deletions:
+            click.echo(f"would delete {kind.name}/{meta.name}", err=True)
+    else:
+        await patch_machine(gateway, machine, patch, OVERRIDE_FIELD_MANAGER)
+        await deprecated.delete_schedules(gateway, undo)
+    told = _told(machine, override, dry_run=dry_run)
+    return Outcome(machine.metadata.key, "changed" if changes else "unchanged", told, {"patch": patch})
 
 
-def _override(
-    state: str | None, until: datetime | timedelta | None, now: datetime, *, clear: bool
-) -> Override | None:
-    """Return the override to set; None to remove it."""
-    if clear:
-        if state is not None or until is not None:
-            message = "--clear removes the override; use it without on, off and --until"
-            raise click.UsageError(message)
-        return None
-    if state is None:
-        message = "write on, off or --clear, such as: 5spot override sm/NAME on --until 2h"
-        raise click.UsageError(message)
-    end = later(now, until).replace(microsecond=0) if isinstance(until, timedelta) else until
-    if end is not None and end <= now:
-        message = f"{format_instant(end)} is not in the future: it is {format_instant(now.replace(microsecond=0))} now"
-        raise click.BadParameter(message, param_hint="'--until'")
-    return Override(active=state == "on", until=end)
-
-
-def _told(machine: MachineView, override: Override | None) -> str:
+def _told(machine: MachineView, override: Override | None, *, dry_run: bool) -> str:
     """Return what applies now, until when, and which stronger rule decides instead."""
-    meta, schedule = machine.metadata, machine.intent.schedule
+    schedule = machine.intent.schedule
     provider = schedule.label if schedule is not None else "its provider"
-    shown = f"sm/{meta.name} in namespace {meta.namespace}"
+    shown = subject(machine)
     if override is None:
-        text = f"{shown} has no override: {provider} decides"
+        text = f"{shown} {'would have' if dry_run else 'has'} no override: {provider} decides"
     else:
         end = (
             f"until {format_instant(override.until)}"
             if override.until is not None
             else "until the override is removed (--clear)"
         )
-        text = f"{shown} is kept {'in' if override.active else 'out of'} the cluster {end}; then {provider} decides"
+        text = f"{shown} {'would be' if dry_run else 'is'} kept {'in' if override.active else 'out of'} the cluster {end}; then {provider} decides"
     return f"{text}{stronger_rule(machine)}"

@@ -1,21 +1,29 @@
-"""`5spot reclaim`: get a machine back from its cluster at once, and release it afterwards."""
+"""`5spot reclaim`: get machines back from their cluster at once, and release them afterwards."""
 
 import asyncio
+import contextlib
 from datetime import UTC, datetime
+from typing import TYPE_CHECKING
 
+import attrs
 import click
 
 from fivespot.cli.machines import (
-    all_namespaces_option,
-    annotate_machine,
-    get_machine,
-    machines,
-    namespace_option,
+    Outcome,
+    all_option,
+    change_each,
+    chosen_machines,
+    dry_run_option,
+    exit_if_failed,
+    report,
+    require_one_way,
     stronger_rule,
+    subject,
 )
 from fivespot.cli.options.cluster import ClusterAccess, acting_as_option, cluster_options
-from fivespot.cli.options.objects import MACHINE_NAME
-from fivespot.cli.output import columns
+from fivespot.cli.options.selection import machines_argument, selection_options
+from fivespot.cli.output import columns, echo_json, instant_or_null, output_option
+from fivespot.cli.terminal import progress
 from fivespot.core.agent.node import request_patch
 from fivespot.core.decision import messages
 from fivespot.core.decision.manual_reclaim import (
@@ -25,19 +33,24 @@ from fivespot.core.decision.manual_reclaim import (
     release_command,
 )
 from fivespot.core.decision.observation import MachineView
-from fivespot.core.decision.reading import read_machine
+from fivespot.core.errors import FivespotError
+from fivespot.core.fleet import Fleet
 from fivespot.core.instant import format_instant
 from fivespot.core.names import RECLAIM_FIELD_MANAGER, RECLAIM_RELEASE
+from fivespot.core.selection import Selection
 from fivespot.core.text import one_line
+
+if TYPE_CHECKING:
+    from fivespot.adapters.kube.client.gateway import Gateway
 
 
 @click.group("reclaim")
 def command() -> None:
-    """Take a machine out of its cluster at once, release it afterwards, and list the reclaimed machines."""
+    """Take machines out of their cluster at once, release them afterwards, and list the reclaimed machines."""
 
 
-@command.command("request", short_help="Take a machine out of its cluster at once.")
-@click.argument("machine", type=MACHINE_NAME, metavar="sm/NAME")
+@command.command("request", short_help="Take machines out of their cluster at once.")
+@machines_argument
 @click.option(
     "--reason",
     metavar="TEXT",
@@ -45,8 +58,18 @@ def command() -> None:
     show_default=True,
     help="Reason that the status of the machine and its Events show.",
 )
-@namespace_option
+@click.option(
+    "--yes",
+    "-y",
+    is_flag=True,
+    help="Needed with several names, -l or --all.  [default: only list these machines]",
+)
+@all_option
+@selection_options()
+@dry_run_option
+@output_option("text", "json")
 @cluster_options
+@acting_as_option
 @click.option(
     "--child-kubeconfig",
     type=click.Path(exists=True, dir_okay=False),
@@ -59,97 +82,172 @@ def command() -> None:
     help="Context of the cluster that the machine has joined.  [default: that of --context, or the current context of --child-kubeconfig]",
 )
 def request(
-    machine: str,
+    selection: Selection,
+    everything: bool,
     reason: str,
-    namespace: str | None,
+    yes: bool,
+    dry_run: bool,
+    output: str,
     cluster: ClusterAccess,
     child_kubeconfig: str | None,
     child_context: str | None,
 ) -> None:
-    """Take a machine out of its cluster at once, as the node agent does when the owner starts a program.
+    """Take machines out of their cluster at once, as the node agent does when the owner starts a program.
 
-    5spot reclaim request sm/desk-7 --reason "trading starts" --child-context floor-2
+    \b
+      5spot reclaim request desk-7 --reason "trading starts" --child-context floor-2
+      5spot reclaim request -l row=3 --yes --child-context floor-2
 
     The controller deletes the pods without their grace period, and ignores PodDisruptionBudgets. The machine stays out until it
     is released.
 
-    If deploy/node-agent is installed, you must be in the group 5spot:reclaimers of the child cluster.
-    """
-    joined = ClusterAccess(child_kubeconfig, child_context)
-    if child_kubeconfig is None:
-        joined = ClusterAccess(cluster.kubeconfig, child_context or cluster.context)
+    If deploy/node-agent is installed, you must be in the group 5spot:reclaimers of the child cluster. --as and --as-group
+    apply to both clusters.
+    """  # noqa: D301 - click keeps the lines after a backspace
+    require_one_way(selection, everything=everything)
+    joined = attrs.evolve(cluster, context=child_context or cluster.context)
+    if child_kubeconfig is not None:
+        joined = attrs.evolve(cluster, kubeconfig=child_kubeconfig, context=child_context)
+    many = len(selection.names) != 1
+    unconfirmed = many and not yes and not dry_run
 
-    async def ask() -> None:
-        from fivespot.adapters.kube.client.errors import Invalid, NotFound  # noqa: PLC0415 - not for --help
-        from fivespot.adapters.kube.client.resources import NODES  # noqa: PLC0415
-
-        async with await cluster.connect() as management:
-            found = await get_machine(management, namespace or management.namespace, machine)
-        name, uid = node_to_ask(found)
-        patch = request_patch(uid, reason, datetime.now(UTC))
-        async with await joined.connect() as child:
-            try:
-                await child.merge_patch(NODES, None, name, patch, field_manager=RECLAIM_FIELD_MANAGER)
-            except (NotFound, Invalid) as error:
-                message = (
-                    f"this cluster does not have the machine's Node {name}; "
-                    "name the cluster that the machine has joined with --child-context or --child-kubeconfig"
+    async def run() -> list[Outcome]:
+        async with contextlib.AsyncExitStack() as stack:
+            child = management = await stack.enter_async_context(await cluster.connect(announce=True))
+            if joined != cluster:
+                child = await stack.enter_async_context(await joined.connect())
+                click.echo(f"For the Nodes, using {child.label}", err=True)
+            with progress("requesting machines back"):
+                fleet = await chosen_machines(management, selection)
+                return await change_each(
+                    fleet, lambda one: _request(child, one, reason, many=many, dry_run=dry_run or unconfirmed)
                 )
-                raise click.ClickException(message) from error
-        meta = found.metadata
-        click.echo(f"sm/{meta.name} in namespace {meta.namespace} will leave its cluster: {reason}")
 
-    asyncio.run(ask())
+    outcomes = asyncio.run(run())
+    report(outcomes, selection, output, dry_run=dry_run or unconfirmed)
+    if unconfirmed and any(one.result == "changed" for one in outcomes):
+        message = "nothing was changed; to end all work on these machines at once, add --yes"
+        raise click.ClickException(message)
+    exit_if_failed(outcomes)
 
 
-@command.command("release", short_help="Let a reclaimed machine join its cluster again.")
-@click.argument("machine", type=MACHINE_NAME, metavar="sm/NAME")
-@namespace_option
+async def _request(
+    child: "Gateway", machine: MachineView, reason: str, *, many: bool, dry_run: bool
+) -> Outcome:
+    """Write the request on the machine's Node. Among many, a machine that is out already is no failure."""
+    from fivespot.adapters.kube.client.errors import Invalid, NotFound  # noqa: PLC0415 - not for --help
+    from fivespot.adapters.kube.client.resources import NODES  # noqa: PLC0415
+
+    key, stored = machine.metadata.key, machine.status
+    if many and (reclaimed(machine) or not (stored.node_ref or stored.machine_ref)):
+        return Outcome(
+            key, "unchanged", f"{subject(machine)} is out of its cluster already, or is leaving it"
+        )
+    name, uid = node_to_ask(machine)
+    if not dry_run:
+        patch = request_patch(uid, reason, datetime.now(UTC))
+        try:
+            await child.merge_patch(NODES, None, name, patch, field_manager=RECLAIM_FIELD_MANAGER)
+        except (NotFound, Invalid) as error:
+            message = (
+                f"this cluster does not have the Node {name} of {key}; "
+                "name the cluster that the machine has joined with --child-context or --child-kubeconfig"
+            )
+            raise FivespotError(message) from error
+    told = f"{subject(machine)} {'would' if dry_run else 'will'} leave its cluster: {reason}"
+    return Outcome(key, "changed", told, {"node": name})
+
+
+@command.command("release", short_help="Let reclaimed machines join their cluster again.")
+@machines_argument
+@all_option
+@selection_options()
+@dry_run_option
+@output_option("text", "json")
 @cluster_options
 @acting_as_option
-def release(machine: str, namespace: str | None, cluster: ClusterAccess) -> None:
-    """Let a reclaimed machine join its cluster again when its schedule is active.
+def release(
+    selection: Selection, everything: bool, dry_run: bool, output: str, cluster: ClusterAccess
+) -> None:
+    """Let reclaimed machines join their cluster again when their schedules are active.
 
-    5spot reclaim release sm/desk-7
+    \b
+      5spot reclaim release floor-2/desk-7
+      5spot reclaim release --all -A
 
     If the program that caused the reclaim still runs, the machine leaves the cluster again.
-    """
+    """  # noqa: D301 - click keeps the lines after a backspace
+    require_one_way(selection, everything=everything)
 
-    async def annotate() -> tuple[MachineView, ReclaimedMachine | None]:
-        async with await cluster.connect() as gateway:
-            place = namespace or gateway.namespace
-            found = await get_machine(gateway, place, machine)
-            out = reclaimed(found)
-            if out is not None:
-                annotation = (RECLAIM_RELEASE, out.release)
-                found = await annotate_machine(gateway, place, machine, annotation, RECLAIM_FIELD_MANAGER)
-            return found, out
+    async def run() -> list[Outcome]:
+        async with await cluster.connect(announce=True) as gateway:
+            with progress("releasing machines"):
+                fleet = await chosen_machines(gateway, selection)
+                return await change_each(fleet, lambda one: _release(gateway, one, dry_run=dry_run))
 
-    found, out = asyncio.run(annotate())
-    shown = f"sm/{found.metadata.name} in namespace {found.metadata.namespace}"
+    outcomes = asyncio.run(run())
+    report(outcomes, selection, output, dry_run=dry_run)
+    exit_if_failed(outcomes)
+
+
+async def _release(gateway: "Gateway", machine: MachineView, *, dry_run: bool) -> Outcome:
+    from fivespot.adapters.kube.client.fleet import patch_machine  # noqa: PLC0415 - not for --help
+
+    key, shown, out = machine.metadata.key, subject(machine), reclaimed(machine)
     if out is None:
-        click.echo(f"{shown} has no reclaim: nothing to release")
-    elif out.leaving:
-        click.echo(f"{shown} is still leaving its cluster; the release takes effect after that")
+        return Outcome(key, "unchanged", f"{shown} has no reclaim: nothing to release")
+    if dry_run:
+        return Outcome(key, "changed", f"{shown} would be released from its reclaim: {out.reason}")
+    patch = {"metadata": {"annotations": {RECLAIM_RELEASE: out.release}}}
+    machine = await patch_machine(gateway, machine, patch, RECLAIM_FIELD_MANAGER)
+    if out.leaving:
+        told = "is still leaving its cluster; the release takes effect after that"
     else:
-        click.echo(
-            f"{shown} is released: it joins its cluster when its schedule is active{stronger_rule(found)}"
-        )
+        told = f"is released: it joins its cluster when its schedule is active{stronger_rule(machine)}"
+    return Outcome(key, "changed", f"{shown} {told}")
 
 
 @command.command("status", short_help="List the reclaimed machines.")
-@all_namespaces_option
+@machines_argument
+@selection_options("all namespaces")
+@output_option("table", "json")
 @cluster_options
 @acting_as_option
-def status(namespace: str | None, cluster: ClusterAccess) -> None:
+def status(selection: Selection, output: str, cluster: ClusterAccess) -> None:
     """List the reclaimed machines, with the reason, start and end of each reclaim, and the command that releases the machine."""
 
-    async def listed() -> list[ReclaimedMachine]:
-        async with await cluster.connect() as gateway:
-            documents = (await gateway.list(machines(), namespace)).each()
-            return [out for found in documents if (out := reclaimed(read_machine(found))) is not None]
+    async def listed() -> Fleet:
+        from fivespot.adapters.kube.client.fleet import read_machines  # noqa: PLC0415 - not for --help
 
-    found = asyncio.run(listed())
+        async with await cluster.connect() as gateway:
+            with progress("reading machines"):
+                return await read_machines(
+                    gateway, attrs.evolve(selection, all_namespaces=not selection.scope())
+                )
+
+    fleet = asyncio.run(listed())
+    for problem in fleet.problems:
+        click.echo(f"Warning: {problem}", err=True)
+    found = [out for machine in fleet.machines if (out := reclaimed(machine.view)) is not None]
+    if output == "json":
+        echo_json({"machines": [_as_json(out) for out in found]})
+    else:
+        _print_table(found)
+
+
+def _as_json(out: ReclaimedMachine) -> dict[str, object]:
+    return {
+        "machine": f"{out.namespace}/{out.name}",
+        "state": "leaving" if out.leaving else "out",
+        "reason": out.reason,
+        "since": format_instant(out.since),
+        "until": instant_or_null(out.until),
+        "nextWindow": out.next_window,
+        "runningPods": out.running_pods,
+    }
+
+
+def _print_table(found: list[ReclaimedMachine]) -> None:
     rows = [
         (
             f"{out.namespace}/{out.name}",

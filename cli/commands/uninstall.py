@@ -5,11 +5,13 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from fivespot.cli.machines import all_namespaces_option
 from fivespot.cli.options.cluster import ClusterAccess, acting_as_option, cluster_options
-from fivespot.cli.output import columns
+from fivespot.cli.options.selection import selection_options
+from fivespot.cli.output import columns, echo_json, output_option
+from fivespot.cli.terminal import progress
 from fivespot.core.api.kinds import SCHEDULED_MACHINE
 from fivespot.core.names import FINALIZER, ORPHAN
+from fivespot.core.selection import Selection
 from fivespot.core.text import counted, listed
 
 if TYPE_CHECKING:
@@ -29,10 +31,11 @@ _KEEP = "Keep 5-Spot and its CRDs: deleting them removes all remaining machines 
 @click.option(
     "--yes", is_flag=True, help="Delete the ScheduledMachines.  [default: only show what would happen]"
 )
-@all_namespaces_option
+@selection_options("all namespaces", labels=False)
+@output_option("table", "json")
 @cluster_options
 @acting_as_option
-def command(yes: bool, namespace: str | None, cluster: ClusterAccess) -> None:
+def command(yes: bool, selection: Selection, output: str, cluster: ClusterAccess) -> None:
     """Delete all ScheduledMachines, but leave their machines in the clusters, as `kubectl delete --cascade=orphan` does.
 
     Run this command before you delete the CRDs. If you delete the CRDs first, every machine leaves its cluster.
@@ -41,8 +44,8 @@ def command(yes: bool, namespace: str | None, cluster: ClusterAccess) -> None:
     """
 
     async def uninstall() -> "tuple[list[Object], str]":
-        kind = SCHEDULED_MACHINE
-        async with await cluster.connect() as gateway:
+        kind, namespace = SCHEDULED_MACHINE, selection.scope()
+        async with await cluster.connect(announce=True) as gateway:
             resource = await gateway.resolve(kind.group, kind.name, kind.version)
             machines = list((await gateway.list(resource, namespace)).each())
             count = counted(len(machines), "ScheduledMachine")
@@ -51,16 +54,22 @@ def command(yes: bool, namespace: str | None, cluster: ClusterAccess) -> None:
                     machines,
                     f"Nothing was changed. --yes deletes {count}; what stays is in the last column.",
                 )
-            for machine in machines:
-                await _release(gateway, resource, machine)
-            await _wait(gateway, resource, namespace, {machine["metadata"]["uid"] for machine in machines})
+            with progress(f"deleting {count}"):
+                for machine in machines:
+                    await _release(gateway, resource, machine)
+                await _wait(
+                    gateway, resource, namespace, {machine["metadata"]["uid"] for machine in machines}
+                )
             return machines, f"{count} deleted\n{await _next_step(gateway, resource)}"
 
     machines, summary = asyncio.run(uninstall())
-    if machines:
-        rows = [(_name(machine), _phase(machine), _stays(machine)) for machine in machines]
+    rows = [(_name(machine), _phase(machine), _stays(machine)) for machine in machines]
+    if output == "json":
+        entries = [{"machine": name, "phase": phase, "stays": stays} for name, phase, stays in rows]
+        echo_json({"dryRun": not yes, "machines": entries})
+    elif rows:
         click.echo("\n".join(columns([("MACHINE", "PHASE", "WHAT STAYS"), *rows])))
-    click.echo(summary)
+    click.echo(summary, err=output == "json")
 
 
 async def _next_step(gateway: "Gateway", resource: "Resource") -> str:

@@ -4,8 +4,6 @@ from typing import Final
 
 import click
 
-dry_run_option: Final = click.option("--dry-run", is_flag=True, hidden=True)
-
 # What these flags permitted needs no permission any more.
 yes_option: Final = click.option("--yes", "-y", is_flag=True, hidden=True, expose_value=False)
 even_if_reverted_option: Final = click.option(

@@ -7,8 +7,8 @@ from typing import Any
 import click
 
 from fivespot.adapters.kube.client.errors import ApiError, NotFound
+from fivespot.adapters.kube.client.fleet import resource_of
 from fivespot.adapters.kube.client.gateway import Gateway
-from fivespot.cli.machines import resource_of
 from fivespot.cli.output import echo_yaml
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.deprecated.override import KINDS, Undo, plan_undo, schedule_name
@@ -45,10 +45,8 @@ async def delete_schedules(gateway: Gateway, undo: Undo) -> None:
             click.echo(f"deleted {shown}{in_git}", err=True)
 
 
-def echo_dry_run(machine: MachineView, patch: Mapping[str, Any], undo: Undo) -> None:
-    """Print the merge patch of the machine on standard output, and the deletions on standard error."""
+def echo_patch(machine: MachineView, patch: Mapping[str, Any]) -> None:
+    """Print the merge patch of a machine."""
     metadata = {"name": machine.metadata.name, "namespace": machine.metadata.namespace, **patch["metadata"]}
     click.echo("# A merge patch, for `kubectl patch --type merge`. Nothing was changed.")
     echo_yaml({"apiVersion": MACHINE_API_VERSION, "kind": MACHINE_KIND, **patch, "metadata": metadata})
-    for kind, meta in undo.deletions:
-        click.echo(f"would delete {kind.name}/{meta.name}", err=True)

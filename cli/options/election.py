@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 import click
 
+from fivespot.cli.options.instants import SECONDS
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import SYSTEM_NAMESPACE
 
@@ -51,7 +52,7 @@ def election_options(default_name: str) -> Callable[[F], F]:
     def seconds(flag: str, default: float, of_finos: str, text: str) -> Callable[[F], F]:
         return click.option(
             f"--{flag}",
-            type=float,
+            type=SECONDS,
             metavar="SECONDS",
             default=default,
             show_default=True,

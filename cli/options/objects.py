@@ -1,4 +1,4 @@
-"""Names of objects on the command line. Machines are named as for kubectl: `sm/NAME`, `scheduledmachines/NAME`."""
+"""Names of objects on the command line. A machine is `desk-1`, `sm/desk-1` or `floor/desk-1`."""
 
 import re
 from typing import Final
@@ -13,7 +13,7 @@ _LONGEST: Final = 63
 """The CRD refuses longer names of machines, because they become label values. Namespaces have the same limit."""
 
 
-def is_machine_kind(text: str) -> bool:
+def _is_machine_kind(text: str) -> bool:
     """Whether kubectl accepts the text as the kind ScheduledMachine."""
     return text.lower().removesuffix(f".{MACHINE_GROUP}") in _KINDS
 
@@ -43,21 +43,6 @@ class ObjectName(click.ParamType[str]):
         return name
 
 
-class MachineName(ObjectName):
-    """`sm/NAME`; the value is NAME."""
-
-    name = "machine"
-
-    def convert(self, value: object, param: click.Parameter | None, ctx: click.Context | None) -> str:
-        """Return the name, or fail with a usage error."""
-        kind, slash, name = str(value).partition("/")
-        if not slash or not is_machine_kind(kind):
-            self.fail(f"{value!r}: write sm/NAME", param, ctx)
-        if "/" in name:
-            self.fail(f"{value!r}: write sm/NAME, and the namespace with -n", param, ctx)
-        return super().convert(name, param, ctx)
-
-
 class Machine(ObjectName):
     """`NAME` or `NAMESPACE/NAME`, each also after `sm/`. The value is without `sm/`."""
 
@@ -66,7 +51,7 @@ class Machine(ObjectName):
     def convert(self, value: object, param: click.Parameter | None, ctx: click.Context | None) -> str:
         """Return the name, or fail with a usage error."""
         *before, name = str(value).split("/")
-        if before and is_machine_kind(before[0]):
+        if before and _is_machine_kind(before[0]):
             del before[0]
         if len(before) > 1:
             self.fail(f"{value!r}: write NAME, sm/NAME or NAMESPACE/NAME", param, ctx)
@@ -75,6 +60,5 @@ class Machine(ObjectName):
 
 
 MACHINE: Final = Machine("a machine", _LONGEST)
-MACHINE_NAME: Final = MachineName("a machine", _LONGEST)
 OBJECT: Final = ObjectName("an object", int(OBJECT_NAME.max_length or 0))
 NAMESPACE: Final = ObjectName("a namespace", _LONGEST, dots=False)

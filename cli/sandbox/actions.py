@@ -3,10 +3,10 @@
 from collections.abc import Mapping
 from typing import Any, Final
 
+from fivespot.adapters.kube.client.fleet import MACHINES
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import NODES, Object, Resource
 from fivespot.adapters.kube.runtime.watch_state import Key
-from fivespot.cli.machines import machines
 from fivespot.core.agent.node import request_patch
 from fivespot.core.decision.manual_reclaim import node_to_ask, reclaimed
 from fivespot.core.decision.reading import read_machine
@@ -29,7 +29,7 @@ class Actions:
 
     async def start_program(self, key: Key) -> str:
         """Request a reclaim, as the node agent does when the owner starts a program."""
-        found = read_machine(await self._gateway.get(machines(), *key))
+        found = read_machine(await self._gateway.get(MACHINES, *key))
         node, uid = node_to_ask(found)
         patch = request_patch(uid, f"process-match: {_PROGRAM}", self._clock.now())
         await self._gateway.merge_patch(NODES, None, node, patch)
@@ -37,22 +37,22 @@ class Actions:
 
     async def release(self, key: Key) -> str:
         """Let a reclaimed machine join again."""
-        out = reclaimed(read_machine(await self._gateway.get(machines(), *key)))
+        out = reclaimed(read_machine(await self._gateway.get(MACHINES, *key)))
         if out is None:
             return f"{key[1]} is not out after a reclaim: nothing to release"
         patch = {"metadata": {"annotations": {RECLAIM_RELEASE: out.release}}}
-        await self._gateway.merge_patch(machines(), *key, patch)
+        await self._gateway.merge_patch(MACHINES, *key, patch)
         return f"{key[1]} is released: its schedule decides again"
 
     async def switch(self, key: Key) -> str:
         """Turn the kill switch on or off."""
-        on = not (await self._gateway.get(machines(), *key))["spec"].get("killSwitch")
-        await self._gateway.merge_patch(machines(), *key, {"spec": {"killSwitch": on}})
+        on = not (await self._gateway.get(MACHINES, *key))["spec"].get("killSwitch")
+        await self._gateway.merge_patch(MACHINES, *key, {"spec": {"killSwitch": on}})
         return f"spec.killSwitch of {key[1]} is {str(on).lower()}"
 
     async def break_provider(self, key: Key) -> str:
         """Delete the provider of a machine, so that its answer cannot be read; or create it again."""
-        reference: Mapping[str, Any] = (await self._gateway.get(machines(), *key))["spec"]["schedule"]
+        reference: Mapping[str, Any] = (await self._gateway.get(MACHINES, *key))["spec"]["schedule"]
         named = (reference["kind"], key[0], reference["name"])
         shown = f"{reference['kind']}/{reference['name']}"
         if (deleted := self._deleted.pop(named, None)) is not None:

@@ -120,6 +120,11 @@ class Composite:
         edge = furthest(known) if outcome.enough else nearest(known)
         return Look(active=outcome.active, edge=edge, abstains=outcome.abstains)
 
+    def causes(self, active: bool | None, members: Members, now: datetime) -> set[str]:  # noqa: FBT001 - a value
+        """Return `kind/name` of the members that lead to this answer; none if their answers lead to another."""
+        outcome = self._outcome([_member(reference, members, now) for reference in self.references])
+        return {member.name for member in outcome.by} if outcome.active is active else set()
+
     def _outcome(self, seen: Sequence[S]) -> _Outcome[S]:
         operators: Mapping[str, _Operator[S]] = {
             "allOf": _all_of,

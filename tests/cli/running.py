@@ -3,6 +3,7 @@
 import contextlib
 import io
 import os
+import re
 import subprocess
 import sys
 from collections.abc import Iterable, Mapping
@@ -27,6 +28,10 @@ class Ended:
     status: int
     out: str
     err: str
+
+    def without_contexts(self) -> "Ended":
+        """Return the result without the lines that name a context and its server."""
+        return attrs.evolve(self, err=re.sub(r".*[Uu]sing context .*\n", "", self.err))
 
 
 def run(*arguments: str | Path) -> Ended:

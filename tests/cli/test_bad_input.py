@@ -259,11 +259,6 @@ USAGE = [
         says=("'--from'", "'2026-02-30'", "does not exist"),
     ),
     Usage(
-        id="a date for an instant",
-        arguments=("explain", "sm/desk-1", "-f", "{good}", "--at", "2026-03-02"),
-        says=("'--at'", "write 2026-03-02T00:00:00Z if you mean UTC"),
-    ),
-    Usage(
         id="a date that does not exist for an instant",
         arguments=("simulate", "--at", "2026-02-30T00:00:00Z", "{good}"),
         says=("'--at'", "'2026-02-30T00:00:00Z'"),
@@ -304,26 +299,13 @@ USAGE = [
         says=("'--display-tz'", "'Europe/Londen'", "did you mean Europe/London"),
     ),
     Usage(
-        id="a machine to explain that is not there",
-        arguments=("explain", "sm/nobody", "-f", "{good}"),
-        says=("'nobody'", "there are default/desk-1"),
-    ),
-    Usage(
-        id="a pod to explain",
-        arguments=("explain", "pod/desk-1", "-f", "{good}"),
-        says=("'pod/desk-1'", "write sm/NAME or sm/NAMESPACE/NAME"),
-    ),
-    Usage(
         id="a wrong option",
         arguments=("simulate", "--form", "2026-03-02T00:00:00Z", "{good}"),
         says=("No such option '--form'", "'--from'"),
     ),
     Usage(id="no path", arguments=("simulate",), says=("Missing argument 'PATH...'",)),
     Usage(id="no path to lint", arguments=("lint",), says=("Missing argument 'PATH...'",)),
-    Usage(id="no machine to explain", arguments=("explain",), says=("Missing argument 'sm/NAME'",)),
-    Usage(
-        id="no file to explain from", arguments=("explain", "sm/desk-1"), says=("Missing option", "'--file'")
-    ),
+    Usage(id="no machine to explain", arguments=("explain",), says=("Missing argument 'MACHINE'",)),
     Usage(
         id="a form that does not exist",
         arguments=("simulate", "-o", "csv", "{good}"),

@@ -21,23 +21,21 @@ PROVIDER = "TimeBasedSpotSchedule/nights"
 @pytest.mark.parametrize(
     ("line", "said"),
     [
-        ("", "Missing argument 'sm/NAME'"),
-        ("desk-7 on", "'desk-7': write sm/NAME"),
-        ("node/desk-7 on", "'node/desk-7': write sm/NAME"),
-        ("sm/floor-2/desk-7 on", "'sm/floor-2/desk-7': write sm/NAME, and the namespace with -n"),
+        ("on", "choose the machines by their names, with -l, or with --all"),
+        ("desk-7 --all on", "but in one way only"),
+        ("--selector= on", "'': write a label selector"),
+        ("node/floor-2/desk-7 on", "write NAME, sm/NAME or NAMESPACE/NAME"),
+        ("floor-2/desk-7 --clear -n lab", "floor-2/desk-7 is not in namespace lab; leave out -n"),
         ("sm/ on", "'' is not a valid name of a machine; write lower case letters, digits, '-' and '.', at most 63 characters"),
         ("sm/.. on", "'..' is not a valid name of a machine"),
         ("sm/Desk on", "'Desk' is not a valid name of a machine"),
         (f"sm/{'m' * 64} on", "is not a valid name of a machine"),
         ("sm/desk-7 on -n ..", "'..' is not a valid name of a namespace"),
-        ("sm/desk-7", "write on, off or --clear, such as: 5spot override sm/NAME on --until 2h"),
-        ("sm/desk-7 up", "'up' is not one of 'on', 'off'"),
+        ("sm/desk-7", "write on, off or --clear after the machines, such as: 5spot override desk-7 on --until 2h"),
+        ("sm/desk-7 up", "write on, off or --clear"),
         ("sm/desk-7 on --clear", "--clear removes the override; use it without on, off and --until"),
         ("sm/desk-7 --clear --until 2h", "--clear removes the override; use it without on, off and --until"),
-        ("sm/desk-7 on --until six", "'six': not an RFC 3339 instant with an offset"),
-        ("sm/desk-7 on --until 2026-03-02T18:00:00", "write 2026-03-02T18:00:00Z if you mean UTC"),
-        ("sm/desk-7 on --until 2020-03-02T18:00:00+01:00", "2020-03-02T17:00:00Z is not in the future: it is 20"),
-        ("sm/desk-7 on --until 0s", "is not in the future"),
+        ("sm/desk-7 on --until six", "'six': write a time such as now, 08:00"),
     ],
 )  # fmt: skip
 def test_wrong_command_line_says_what_to_write(line: str, said: str) -> None:
@@ -72,7 +70,7 @@ def applied(folder: Path, *lines: str, allowed: bool = True, **spec: Any) -> tup
             label = f"{SCHEDULED_MACHINE.plural}.{SCHEDULED_MACHINE.group}"
             found = server.world.store.get(label, ("default", "desk-7"))
             assert found is not None
-            return done, found["metadata"]["annotations"]
+            return done.without_contexts(), found["metadata"]["annotations"]
 
     return asyncio.run(scenario())
 

@@ -59,7 +59,9 @@ def reclaim(line: str, folder: Path, status: Mapping[str, Any], **spec: Any) -> 
             files = (part for option in options for part in (option, folder / option))
             ended = await asyncio.to_thread(run, "reclaim", *line.split(), *files)
             found = store.get(MACHINES, ("default", "desk-7")), child.world.store.get("nodes", ("", "desk-7"))
-            return Result(ended, *((body or {})["metadata"].get("annotations", {}) for body in found))
+            return Result(
+                ended.without_contexts(), *((body or {})["metadata"].get("annotations", {}) for body in found)
+            )
 
     return asyncio.run(scenario())
 

@@ -114,4 +114,4 @@ def test_new_override_needs_only_the_right_to_patch(tmp_path: Path) -> None:
 def test_help_hides_the_deprecated_flags() -> None:
     shown = run("override", "--help").out + run("provider", "run", "--help").out
     assert "--until" in shown
-    assert not [flag for flag in ("--yes", "--dry-run", "--even-if", "--allow-local") if flag in shown]
+    assert not [flag for flag in ("--yes", "--even-if", "--allow-local") if flag in shown]

@@ -7,12 +7,14 @@ from contextlib import asynccontextmanager
 import pytest
 
 from fivespot.adapters.apiserver.schemas import unknown
+from fivespot.adapters.kube.client.fleet import read_machines
 from fivespot.adapters.kube.control.provider.controller import provider_controllers
 from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.cli.commands.override import replace_override
 from fivespot.core import Fleet
 from fivespot.core.names import RECLAIM_RELEASE, SKIP_REMEDIATION
 from fivespot.core.provider.kinds import PROVIDER_KINDS
+from fivespot.core.selection import Selection
 from tests.releases.stored import AGE, FIRST, RELEASES, objects_of, restore
 from tests.support.site.lab import Lab, lab
 from tests.support.site.scenario import NAMESPACE, NOON, gateway_to
@@ -111,7 +113,8 @@ def test_every_state_can_be_undone_after_an_upgrade(release: str) -> None:
             for name in ("active", "pending", "queried"):
                 _refer_to(here, name, "closed")
             _refer_to(here, "draining", "open")
-            await replace_override(here.gateway, NAMESPACE, "overridden", None)
+            found = await read_machines(here.gateway, Selection(names=(f"{NAMESPACE}/overridden",)))
+            await replace_override(here.gateway, found.machines[0].view, None)
             await here.rest()
             here.others.joins = True
             held = here.machine("held")

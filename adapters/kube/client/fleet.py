@@ -1,10 +1,10 @@
-"""Reads machines and their providers from a cluster, with their statuses.
+"""Reads machines and their providers from a cluster, with their statuses, and patches machines.
 
 The cluster has accepted these objects, so a machine or provider with an invalid spec is part of the fleet.
 """
 
 import asyncio
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from typing import Final
 
 import attrs
@@ -14,6 +14,7 @@ from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Object, Resource
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
 from fivespot.core.api.kinds import COMPOSITE, SCHEDULED_MACHINE, Kind, scheduled_machine
+from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.fleet import Fleet, Machine, Problem, Provider, object_label
@@ -43,9 +44,11 @@ async def read_fleet(
 
 
 async def read_machines(
-    gateway: Gateway, selection: Selection, allowed: AllowedGroups = DEFAULT_GROUPS
+    gateway: Gateway, selection: Selection, allowed: AllowedGroups = DEFAULT_GROUPS, *, by_patch: bool = False
 ) -> Fleet:
     """Return the selected machines, without providers. `problems` has those whose metadata or status is unreadable.
+
+    `by_patch` reads named machines with an empty patch, for users whose only permission is to patch them.
 
     Raises:
         UnknownMachine: a named machine does not exist, or several namespaces have one of that name.
@@ -53,7 +56,7 @@ async def read_machines(
     """
     keys = selection.full_names(gateway.namespace)
     if keys and all("/" in key for key in keys):
-        fleet = _machines([await _get(gateway, key) for key in keys], allowed)
+        fleet = _machines([await _get(gateway, key, by_patch=by_patch) for key in keys], allowed)
         return Selection(selector=selection.selector).of(fleet)
     listed = await gateway.list(MACHINES, selection.scope(gateway.namespace), selection.selector)
     fleet = _machines(listed.each(), allowed)
@@ -62,16 +65,18 @@ async def read_machines(
 
 
 async def with_providers(gateway: Gateway, fleet: Fleet, namespaces: Iterable[str | None]) -> Fleet:
-    """Add the providers in these namespaces (None: all): our kinds, and others that a machine or composite refers to.
+    """Add the providers in these namespaces (None: all): our kinds, and others that the machines depend on.
 
-    `problems` gets an entry for each kind that is referred to, but that the user may not list.
+    `problems` gets an entry for each kind that they depend on, but that the user may not list.
     """
     providers: list[Provider] = []
     problems = list(fleet.problems)
     for namespace in namespaces:
         listed = await _list_kinds(gateway, BY_KIND, namespace)
-        used = {key[0] for one in fleet.machines if (key := one.provider_key) and namespace in (None, key[1])}
-        used.update(_kinds_of_members(listed[COMPOSITE.name]))
+        used = _used_kinds(
+            [one for one in fleet.machines if namespace in (None, one.view.metadata.namespace)],
+            listed[COMPOSITE.name],
+        )
         listed |= await _list_kinds(gateway, sorted(used - set(listed)), namespace)
         for kind, found in listed.items():
             if not isinstance(found, Forbidden):
@@ -83,19 +88,27 @@ async def with_providers(gateway: Gateway, fleet: Fleet, namespaces: Iterable[st
     return attrs.evolve(fleet, providers=tuple(providers), problems=tuple(problems))
 
 
-def missing_machine(key: str) -> UnknownMachine:
-    """Return the error for a machine `NAMESPACE/NAME` that the cluster does not have."""
-    namespace, _, name = key.partition("/")
-    return UnknownMachine(f"sm/{name} does not exist in namespace {namespace}; give its namespace with -n")
+async def patch_machine(
+    gateway: Gateway, machine: MachineView, patch: Object, field_manager: str
+) -> MachineView:
+    """Send a merge patch, and return the machine after it."""
+    meta = machine.metadata
+    return read_machine(
+        await gateway.merge_patch(MACHINES, meta.namespace, meta.name, patch, field_manager=field_manager)
+    )
 
 
-async def _get(gateway: Gateway, key: str) -> Object:
+async def _get(gateway: Gateway, key: str, *, by_patch: bool) -> Object:
+    namespace, name = key.split("/")
     try:
-        return await gateway.get(MACHINES, *key.split("/"))
+        if by_patch:
+            return await gateway.merge_patch(MACHINES, namespace, name, {})
+        return await gateway.get(MACHINES, namespace, name)
     except NotFound as error:
         if error.kind_not_served:
             raise
-        raise missing_machine(key) from error
+        message = f"sm/{name} does not exist in namespace {namespace}; give its namespace with -n"
+        raise UnknownMachine(message) from error
 
 
 def _machines(documents: Iterable[Object], allowed: AllowedGroups) -> Fleet:
@@ -113,9 +126,16 @@ def _machines(documents: Iterable[Object], allowed: AllowedGroups) -> Fleet:
     return Fleet(machines=tuple(machines), problems=tuple(problems))
 
 
-def _kinds_of_members(composites: list[Provider] | Forbidden) -> Iterator[str]:
-    if not isinstance(composites, Forbidden):
-        yield from (member.kind for composite in composites for member in answering(composite).references)
+def _used_kinds(machines: list[Machine], composites: list[Provider] | Forbidden) -> set[str]:
+    """Return the kinds of the machines' providers, and of the members of their composites."""
+    unvisited = {} if isinstance(composites, Forbidden) else {one.key: one for one in composites}
+    kinds, due = set(), [key for machine in machines if (key := machine.provider_key)]
+    while due:
+        key = due.pop()
+        kinds.add(key[0])
+        if (composite := unvisited.pop(key, None)) is not None:
+            due += [(member.kind, key[1], member.name) for member in answering(composite).references]
+    return kinds
 
 
 async def _list_kinds(
@@ -143,5 +163,6 @@ def _provider(resource: Resource, body: Object) -> Provider:
         api_version=resource.api_version,
         namespace=meta.get("namespace", ""),
         name=meta["name"],
-        body=body,
+        # Without a status, `explain` would compute an answer that no machine of the cluster has got.
+        body={"status": {}, **body},
     )

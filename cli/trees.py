@@ -1,0 +1,31 @@
+"""The tree of a composite in `5spot explain`, as text."""
+
+import io
+from typing import TYPE_CHECKING, Final
+
+from fivespot.cli.terminal import console
+from fivespot.core.provider_tree import Branch
+from fivespot.core.text import one_line
+
+if TYPE_CHECKING:
+    from rich.tree import Tree
+
+_ANSWERS: Final = {True: "is active", False: "is inactive", None: "has no answer"}
+_UNWRAPPED: Final = 10_000
+
+
+def tree_as_lines(root: Branch) -> list[str]:
+    """Return one line for each provider. `=>` marks the way to the cause."""
+    text = io.StringIO()
+    console(file=text, width=_UNWRAPPED, color_system=None).print(_tree(root))
+    return [line.rstrip() for line in text.getvalue().splitlines()]
+
+
+def _tree(branch: Branch) -> "Tree":
+    from rich.tree import Tree  # noqa: PLC0415 - only composites need rich
+
+    name = f"{branch.provider} ({branch.operator})" if branch.operator else branch.provider
+    why = "see above" if branch.repeated else "" if branch.members else one_line(branch.why)
+    tree = Tree(f"{'=> ' if branch.decides else ''}{name} {_ANSWERS[branch.active]}{why and f': {why}'}")
+    tree.children = [_tree(member) for member in branch.members]
+    return tree

@@ -1,0 +1,69 @@
+"""A provider and the members of its composites as a tree, down to the providers that cause the answer."""
+
+from datetime import datetime
+
+import attrs
+
+from fivespot.core.api import reasons
+from fivespot.core.api.common import condition
+from fivespot.core.api.scheduled_machine import ScheduleReference
+from fivespot.core.decision.knowledge import value_of
+from fivespot.core.decision.verdict import verdict_of
+from fivespot.core.provider.answer import Members
+from fivespot.core.provider.composite import DEPTH, Composite
+from fivespot.core.provider.publish import stored_status
+
+
+@attrs.frozen(kw_only=True)
+class Branch:
+    """One provider in the tree.
+
+    Attributes:
+        provider: `kind/name`.
+        active: its answer; None if it has none.
+        why: the message of its `Ready`, or why it cannot be read.
+        decides: whether the answer at the root comes from this provider.
+        operator: of a composite, such as `allOf`; empty for other kinds.
+        members: of a composite. Empty if they are earlier in the tree, or nested too deeply.
+        repeated: whether its members are earlier in the tree.
+    """
+
+    provider: str
+    active: bool | None
+    why: str
+    decides: bool
+    operator: str = ""
+    members: tuple["Branch", ...] = ()
+    repeated: bool = False
+
+
+def provider_tree(root: ScheduleReference, members: Members, now: datetime) -> Branch:
+    """Return the tree below a provider. Its size is linear in the number of references, even with shared members.
+
+    The members of a composite are listed where it first appears, and once more if it first decides at a later place.
+    """
+    listed: set[tuple[str, bool]] = set()
+
+    def branch(reference: ScheduleReference, depth: int, *, decides: bool) -> Branch:
+        found, logic = _alone(reference, members, decides=decides), members.logic(reference)
+        if not isinstance(logic, Composite):
+            return found
+        repeated = (found.provider, decides) in listed
+        if repeated or depth > DEPTH:
+            return attrs.evolve(found, operator=logic.operator, repeated=repeated)
+        listed.update({(found.provider, decides), (found.provider, False)})
+        causes = logic.causes(found.active, members, now) if decides else set()
+        below = tuple(
+            branch(member, depth + 1, decides=member.label in causes) for member in logic.references
+        )
+        return attrs.evolve(found, operator=logic.operator, members=below)
+
+    return branch(root, 1, decides=True)
+
+
+def _alone(reference: ScheduleReference, members: Members, *, decides: bool) -> Branch:
+    seen = members.seen(reference)
+    verdict, view = verdict_of(seen, reference), value_of(seen)
+    ready = condition(stored_status(view.status).conditions, reasons.READY) if view is not None else None
+    why = (ready and ready.message) or "" if verdict.resolved else verdict.message
+    return Branch(provider=reference.label, active=verdict.active, why=why, decides=decides)
