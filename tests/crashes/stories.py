@@ -188,8 +188,8 @@ async def its_owners_programs_change(here: Lab) -> None:
     here.child.create("v1", "namespaces", {"metadata": {"name": SYSTEM_NAMESPACE}})
     store, key = here.child.world.store, (SYSTEM_NAMESPACE, f"reclaim-agent-{DESK}")
 
-    def looked_for() -> str:
-        return (store.get("configmaps", key) or {"data": {}})["data"].get("reclaim.toml", "")
+    def looked_for(name: str = "reclaim.toml") -> str:
+        return (store.get("configmaps", key) or {"data": {}})["data"].get(name, "")
 
     def is_labelled() -> bool:
         return AGENT_LABEL in (here.node()["metadata"].get("labels") or {})
@@ -199,9 +199,12 @@ async def its_owners_programs_change(here: Lab) -> None:
     assert '"java"' in looked_for()
     here.edit(killIfCommands=["idea"])
     await here.until(lambda: '"idea"' in looked_for() and '"java"' not in looked_for())
+    assert looked_for("ownerFirst") == "false"
+    here.edit(reclaim={"ownerFirst": True})
+    await here.until(lambda: looked_for("ownerFirst") == "true")
     store.remove("configmaps", key)
     await here.until(lambda: '"idea"' in looked_for())
-    here.edit(killIfCommands=[])
+    here.edit(killIfCommands=[], reclaim={"ownerFirst": False})
     await here.until(lambda: not is_labelled())
     assert store.get("configmaps", key) is None
 

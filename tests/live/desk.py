@@ -96,9 +96,9 @@ class Desk:
         return containers
 
     @contextlib.contextmanager
-    def reclaim(self) -> Iterator[TimeLine]:
+    def reclaim(self, burning: list[psutil.Process] | None = None) -> Iterator[TimeLine]:
         """Start the owner's program, and wait until the machine has left. The program runs until the block ends."""
-        containers = self.burn()
+        containers = burning or self.burn()
         start = datetime.now(UTC)
         with self._agent_log() as log, running([self.program, "600"]) as pid:
             psutil.wait_procs(containers, timeout=60)

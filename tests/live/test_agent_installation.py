@@ -1,6 +1,7 @@
 """The agent as a systemd service: install, update, interrupt at any point, and remove it."""
 
 import itertools
+import json
 import shutil
 import subprocess
 from collections.abc import Iterator
@@ -9,11 +10,18 @@ from pathlib import Path
 import attrs
 import pytest
 
-from fivespot.adapters.node.service import CONFIG, PROGRAM, UNIT, UNIT_NAME
+from fivespot.adapters.node.host import host_identity
+from fivespot.adapters.node.service import CONFIG, OWNER_FIRST_UNIT, PROGRAM, UNIT, UNIT_NAME
+from fivespot.core.names import RECLAIM_REASON
+from tests.adapters.node.started import program as copy_of_sleep
+from tests.adapters.node.started import running, unique
+from tests.agent.nodes import node as node_of
+from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.controlplane.waiting import wait_until
 from tests.support.nodeagent.systemd_host import SystemdHost
 
 KUBECONFIG = "/etc/kubernetes/kubelet.conf"
+DEPLOY = Path(__file__).parents[2] / "deploy" / "node-agent"
 
 
 @attrs.frozen
@@ -30,10 +38,10 @@ class Installer:
         whole = [*self.host.beside, *inside, self.agent, command, "--host-root", self.host.root, *options]
         return subprocess.run(whole, capture_output=True, text=True, check=False)
 
-    def install(self, program: str, node: str = "desk-7", killed_at: str = "") -> int:
+    def install(self, program: str, *options: str, killed_at: str = "") -> int:
         config = self.folder / "reclaim.toml"
         config.write_text(f'match_commands = ["{program}"]\n')
-        return self._run("install", killed_at, "--config", str(config), "--node-name", node)
+        return self._run("install", killed_at, "--config", str(config), *options)
 
     def uninstall(self, killed_at: str = "") -> int:
         return self._run("uninstall", killed_at)
@@ -97,7 +105,13 @@ def test_interrupted_installation_is_completed(installer: Installer) -> None:
         # These system calls come while a file is written, before it is put in place, and before systemctl runs.
         for number in itertools.count(1):
             program = f"{call}-{number}"
-            if installer.install(program, program, killed_at=f"{call}:signal=KILL:when={number}") == 0:
+            installer.host.run("rm", "-f", PROGRAM)
+            if (
+                installer.install(
+                    program, f"--node-name={program}", killed_at=f"{call}:signal=KILL:when={number}"
+                )
+                == 0
+            ):
                 break
             killed += 1
         installer.is_armed(program)
@@ -109,9 +123,89 @@ def test_interrupted_installation_is_completed(installer: Installer) -> None:
 
 
 def test_host_that_left_its_cluster_removes_the_agent(installer: Installer) -> None:
-    assert installer.install("java") == 0
+    assert installer.install("java", "--while-labelled") == 0
     (installer.host.root / KUBECONFIG.removeprefix("/")).unlink()
     wait_until(lambda: installer.host.left_of_agent() == [], seconds=60, what="the agent is gone")
+
+
+def test_installation_by_hand_serves_each_join(
+    installer: Installer, start_control_plane: StartControlPlane
+) -> None:
+    host, name = installer.host, unique()
+    (host.root / KUBECONFIG.removeprefix("/")).unlink(missing_ok=True)
+    assert "waits for the next join" in installer("install", f"--config={DEPLOY}/reclaim.toml").stdout
+    for path in (UNIT, CONFIG):
+        assert host.run("cat", path) == (DEPLOY / path.name).read_text()
+    started = host.agent_pid()
+    assert installer.install(name) == 0
+    copy_of_sleep(host.root / "tmp", name)
+    host.run("systemd-run", f"/tmp/{name}", "600")
+    with start_control_plane() as plane:
+        for node, place in (
+            ("monday", "var/lib/k0s/kubelet.conf"),
+            ("tuesday", "var/lib/rancher/k3s/agent/kubelet.kubeconfig"),
+        ):
+            body = {"apiVersion": "v1", "kind": "Node", **node_of(node, host_identity())}
+            plane.kubectl("create", "-f", "-", input=json.dumps(body))
+            kubeconfig = host.root / place
+            kubeconfig.parent.mkdir(parents=True)
+            kubeconfig.write_text(plane.kubeconfig_text(f"system:node:{node}", ["system:nodes"]))
+            wait_until(
+                lambda node=node: RECLAIM_REASON in plane.kubectl("get", "node", node, "-o", "json"),
+                seconds=60,
+                what=f"the request on {node}",
+                every=0.5,
+            )
+            plane.kubectl("delete", "node", node)
+            kubeconfig.unlink()
+    assert host.agent_pid() == started
+    assert installer.uninstall() == 0
+
+
+@pytest.fixture
+def pod() -> Iterator[int]:
+    with running(["sleep", "600"]) as pid:
+        yield pid
+
+
+def test_weights_are_kept_and_restored(installer: Installer, pod: int) -> None:
+    host = installer.host
+    top = host.allow_cpu_weights()
+    file, scale = ("cpu.shares", 10.24) if (top / "cpu.shares").exists() else ("cpu.weight", 1)
+
+    def weights() -> list[int]:
+        groups = ("kubepods", "kubepods.slice", "user.slice")
+        return [round(int((top / group / file).read_text()) / scale) for group in groups]
+
+    def await_weights(*wanted: int) -> None:
+        wait_until(lambda: weights() == list(wanted), seconds=60, what=f"the weights are {wanted}")
+
+    def kubelets_write(weight: int) -> None:
+        """Write the weight as the drivers systemd and cgroupfs do."""
+        host.run("systemctl", "set-property", "--runtime", "kubepods.slice", f"CPUWeight={weight}")
+        wait_until((top / "kubepods" / file).exists, seconds=60, what="the controller is enabled")
+        (top / "kubepods" / file).write_text(str(round(weight * scale)))
+
+    host.run("systemd-run", "--slice=user.slice", "--property=CPUWeight=100", "sleep", "600")
+    host.run("systemd-run", "--slice=kubepods.slice", "sleep", "600")
+    (top / "kubepods").mkdir()
+    (top / "kubepods" / "cgroup.procs").write_text(str(pod))
+    kubelets_write(600)
+    assert installer.install("java", "--owner-first") == 0
+    await_weights(1, 1, 1000)
+    kubelets_write(500)
+    await_weights(1, 1, 1000)
+    host.run("systemctl", "kill", "--signal=STOP", OWNER_FIRST_UNIT.name)
+    host.run("systemctl", "daemon-reload")
+    assert weights() == [1, 1, 1000], "systemd itself keeps the weight of a slice"
+    pid = ("systemctl", "show", "--value", "--property=MainPID", OWNER_FIRST_UNIT.name)
+    killed = host.run(*pid)
+    host.run("systemctl", "kill", "--signal=KILL", OWNER_FIRST_UNIT.name)
+    wait_until(lambda: host.run(*pid) not in {"0\n", killed}, seconds=60, what="the unit runs again")
+    await_weights(1, 1, 1000)
+    assert installer.uninstall() == 0
+    await_weights(500, 500, 100)
+    assert host.left_of_agent() == []
 
 
 def test_host_without_systemd_is_refused(agent_file: Path, tmp_path: Path) -> None:

@@ -8,10 +8,12 @@ from pathlib import Path
 import attrs
 import pytest
 
+from fivespot.adapters.node.service import OWNER_FIRST_UNIT, PROGRAM, UNIT_NAME
 from fivespot.core.names import (
     AGENT_CONFIG_KEY,
     AGENT_CONFIG_PREFIX,
     AGENT_LABEL,
+    OWNER_FIRST_KEY,
     RECLAIM_REASON,
     SYSTEM_NAMESPACE,
 )
@@ -48,7 +50,7 @@ class Site:
             "apiVersion": "v1",
             "kind": "ConfigMap",
             "metadata": {"name": f"{AGENT_CONFIG_PREFIX}{node}", "namespace": SYSTEM_NAMESPACE},
-            "data": {AGENT_CONFIG_KEY: f'match_commands = ["{program}"]\n'},
+            "data": {AGENT_CONFIG_KEY: f'match_commands = ["{program}"]\n', OWNER_FIRST_KEY: "true"},
         }
         self.plane.kubectl("apply", "-f", "-", input=json.dumps(config))
         self.plane.kubectl("label", "node", node, f"{AGENT_LABEL}=enabled", "--overwrite")
@@ -112,6 +114,25 @@ def test_service_of_the_host_lives_as_long_as_the_label(site: Site) -> None:
     program(site.host.root / "tmp", name)
     with running(["nsenter", f"--target={site.host.pid}", "--all", "--", f"/tmp/{name}", "600"]):
         site.await_request(IN_SYSTEMD, name)
+    assert site.host.agent_pid() == started, "a new list needs no restart"
+    units = (UNIT_NAME, OWNER_FIRST_UNIT.name)
+    for damage in (("systemctl", "stop", UNIT_NAME), (PROGRAM, "uninstall")):
+        site.host.run(*damage)
+        # Any change of the ConfigMap spares the minute until the installer's next check.
+        site.plane.kubectl(
+            "annotate",
+            "configmap",
+            f"{AGENT_CONFIG_PREFIX}{IN_SYSTEMD}",
+            "-n",
+            SYSTEM_NAMESPACE,
+            f"{damage[1]}=done",
+        )
+        wait_until(
+            lambda: site.host.run("systemctl", "is-active", *units, check=False) == "active\nactive\n",
+            seconds=120,
+            what=f"the repair after {damage[1]}",
+        )
+    started = site.host.agent_pid()
     site.plane.kubectl("delete", *site.pods(), "-n", NAMESPACE)
     assert site.host.agent_pid() == started, "the pod of a labelled node leaves the service alone"
     wait_until(site.pods, seconds=60, what="the next pod")

@@ -13,13 +13,15 @@ from pathlib import Path
 from tests.support.controlplane import supervisor
 from tests.support.node.host import cgroup
 
+_HIERARCHIES = frozenset({"cgroup", "systemd", "unified", "cpu", "cpuacct", "cpu,cpuacct", "blkio"})
+
 
 @contextmanager
 def surroundings(folder: Path) -> Iterator[None]:
     """Enter a new cgroup, because systemd-nspawn leaves its cgroups behind in the current one."""
     with cgroup(folder.name) as folders:
-        # Only move into the hierarchies that systemd uses. Others would refuse the process.
-        own = [path for path in folders if path.parent.name in {"cgroup", "systemd", "unified"}]
+        # Only move into the hierarchies that systemd uses, and those with weights. Others would refuse the process.
+        own = [path for path in folders if path.parent.name in _HIERARCHIES]
         _move(own)
         try:
             yield

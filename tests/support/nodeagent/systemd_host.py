@@ -81,13 +81,25 @@ class SystemdHost(StoppedAtTheEnd):
         entered = ["nsenter", f"--target={self.pid}", "--all", "--", *command]
         return subprocess.run(entered, check=check, capture_output=True, text=True).stdout
 
+    def allow_cpu_weights(self) -> Path:
+        """Let the host change the weights below its own control group. Return that group, as the host sees it."""
+        top = self.root / "sys/fs/cgroup"
+        if (top / "cgroup.controllers").exists():
+            return top
+        # On cgroup v1, systemd-nspawn mounts the controllers read-only. systemd uses these two only together.
+        for name in ("cpu", "cpuacct"):
+            assert (top / name).samefile(Path("/sys/fs/cgroup", name, self._processes.folder.name))
+            self.run("mount", "-o", "remount,bind,rw", f"/sys/fs/cgroup/{name}")
+        self.run("systemctl", "daemon-reexec")
+        return top / "cpu"
+
     def agent_pid(self) -> int:
         """Return the process id of the node agent's service as seen on the host, or 0 if it does not run."""
         return int(self.run("systemctl", "show", "--value", "--property=MainPID", UNIT_NAME))
 
     def left_of_agent(self) -> list[str]:
         """Return all traces of the node agent: files, units and processes."""
-        folders = (CONFIG.parent, PROGRAM.parent, UNIT.parent)
+        folders = (CONFIG.parent, PROGRAM.parent, UNIT.parent, "/run")
         files = self.run("find", *folders, "-name", "*5spot*", "-o", "-name", "*reclaim*", check=False)
         units = self.run("systemctl", "list-units", "--all", "--plain", "--no-legend", "*5spot*")
         processes = self.run("pgrep", "--list-full", "--exact", "5spot-agent", check=False)

@@ -1,0 +1,128 @@
+"""How long `java Hello.java` takes beside busy pods on a real Node, with and without the weights of `ownerFirst`.
+
+Four control groups stand for the pods, `user.slice`, `system.slice` (kubelet, containerd, agent), and the computers of the
+control planes. $FIVESPOT_BENCH_PODS changes the number of pods.
+"""
+
+import contextlib
+import os
+import shutil
+import statistics
+import subprocess
+import sys
+import time
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import attrs
+import psutil
+import pytest
+
+from fivespot.adapters.node.weights import in_force
+from tests.adapters.node.started import unique
+from tests.live.desk import NAME, Desk, desk
+from tests.support.clusterapi.pytest_plugin import MakeClusterApi
+from tests.support.controlplane.pytest_plugin import StartControlPlane
+from tests.support.controlplane.waiting import wait_until
+from tests.support.node.binaries import NodePrograms
+from tests.support.node.host import cgroup
+
+pytestmark = pytest.mark.skipif(not shutil.which("javac"), reason="no JDK on this machine")
+
+PODS = int(os.environ.get("FIVESPOT_BENCH_PODS", "40"))
+RUNS = 7
+HELLO = 'class Hello { public static void main(String[] all) { System.out.println("hello"); } }'
+IS_V2 = Path("/sys/fs/cgroup/cgroup.controllers").exists()
+CPU, WEIGHT = (Path("/sys/fs/cgroup"), "cpu.weight") if IS_V2 else (Path("/sys/fs/cgroup/cpu"), "cpu.shares")
+
+
+@attrs.frozen
+class Workstation:
+    """The desk, and the control groups of its owner, its services, and the rest of the cluster."""
+
+    at: Desk
+    folder: Path
+    owner: Path
+    system: Path
+    cluster: Path
+
+    def join(self) -> Path:
+        """Wait for the pods, put each process into its group, and return the group of the pods."""
+        self.at.join(PODS)
+        node = self.at.hosts.nodes[NAME]
+        pods = CPU / node.folder.name
+        # On a workstation, kubepods is at the top of the hierarchy.
+        (pods / WEIGHT).write_text((pods / "kubepods" / WEIGHT).read_text())
+        busy, of_node = self.at.containers(), psutil.Process(node.pids["host"]).children(recursive=True)
+        for process in psutil.Process().children(recursive=True):
+            with contextlib.suppress(ProcessLookupError, psutil.NoSuchProcess):
+                if process not in busy and process.name() != "sleep":
+                    group = self.system if process in of_node else self.cluster
+                    (group / "cgroup.procs").write_text(str(process.pid))
+        return pods
+
+    def java(self) -> float:
+        """Return the seconds that the owner's program takes."""
+        script = f"echo $$ >{self.owner}/cgroup.procs; echo; exec java Hello.java"
+        with subprocess.Popen(["sh", "-c", script], cwd=self.folder, stdout=subprocess.PIPE) as process:
+            assert process.stdout is not None
+            process.stdout.readline()
+            begun = time.monotonic()
+            assert process.stdout.read() == b"hello\n"
+        return time.monotonic() - begun
+
+    @contextlib.contextmanager
+    def owner_first(self, pods: Path) -> Iterator[None]:
+        """Run the program of the unit."""
+        options = [
+            f"--pods-cgroup={pods.name}",
+            f"--owner-cgroup={self.owner.name}",
+            f"--state-dir={self.folder}",
+        ]
+        with subprocess.Popen(
+            [Path(sys.executable).with_name("5spot-agent"), "owner-first", *options]
+        ) as unit:
+            try:
+                wait_until(lambda: in_force(self.folder), seconds=60, what="the weights are set")
+                yield
+            finally:
+                unit.terminate()
+
+
+@pytest.fixture
+def host(
+    start_control_plane: StartControlPlane,
+    make_cluster_api: MakeClusterApi,
+    node_programs: NodePrograms,
+    image: Path,
+    tmp_path: Path,
+) -> Iterator[Workstation]:
+    name = unique()
+    groups = [CPU / f"5spot-{part}-{name}" for part in ("owner", "system", "cluster")]
+    (tmp_path / "Hello.java").write_text(HELLO)
+    with contextlib.ExitStack() as stack:
+        for group in groups:
+            stack.enter_context(cgroup(group.name))
+        with desk(start_control_plane, make_cluster_api, node_programs, image, tmp_path, name) as at:
+            yield Workstation(at, tmp_path, *groups)
+
+
+@pytest.mark.timeout(0)
+def test_owners_program_beside_busy_pods(host: Workstation) -> None:
+    for first in (True, False):
+        pods = host.join()
+        with host.owner_first(pods) if first else contextlib.nullcontext(), ThreadPoolExecutor() as pool:
+            idle = statistics.median(host.java() for _ in range(RUNS))
+            containers = host.at.burn()
+            busy = statistics.median(host.java() for _ in range(RUNS))
+            reclaiming = pool.submit(host.java)
+            with host.at.reclaim(containers) as line:
+                seconds = line.seconds()
+        print(
+            f"\nownerFirst {first}: {idle:.2f} s on the idle node, {busy / idle:.2f} times that beside {PODS} busy pods, "
+            f"{reclaiming.result() / idle:.2f} times in a reclaim (target 1.2); "
+            f"Node deleted after {seconds['node_deleted']:.2f} s, containers stopped after {seconds['containers_stopped']:.2f} s"
+        )
+        if first:
+            host.at.release()
