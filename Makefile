@@ -15,7 +15,7 @@ export PYTHONDONTWRITEBYTECODE :=
 .DELETE_ON_ERROR:
 
 demo: $(VENV)/.installed ## a day of the examples, on a cluster in this process; on a terminal, a live table
-	$(BIN)/5spot sandbox deploy/examples --start 2026-03-02T18:20:00Z
+	$(BIN)/5spot sandbox
 
 test: lint ## lint, and the tests that need no real server: five minutes on a fresh clone
 	$(PYTEST) -n logical --dist loadgroup -m "not slow"

@@ -45,3 +45,8 @@ def listed(names: Collection[str], limit: int = 3) -> str:
 def is_one_word(text: str) -> bool:
     """Return whether a text is printable ASCII without blanks, as headers and URLs need it. True for an empty text."""
     return text.isascii() and text.isprintable() and " " not in text
+
+
+def natural_order(name: str) -> str:
+    """Return a key that sorts `desk-9` before `desk-10`."""
+    return re.sub("[0-9]+", lambda digits: digits[0].zfill(20), name)

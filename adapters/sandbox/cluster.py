@@ -22,6 +22,7 @@ from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.sandbox.clusterapi import ClusterApi
 from fivespot.adapters.sandbox.crds import CLUSTER_API, CONTRACT, crd
 from fivespot.adapters.sandbox.kubelets import Kubelets
+from fivespot.adapters.sandbox.server import SandboxServer
 from fivespot.adapters.sandbox.workloads import Workloads
 from fivespot.core.api import kinds
 from fivespot.core.api.admission import problems_of_document
@@ -95,7 +96,7 @@ class Cluster:
 @asynccontextmanager
 async def cluster(clock: Clock) -> AsyncIterator[Cluster]:
     """Run an empty cluster during the block."""
-    server, token = ApiServer(tls=True, now=clock.now), secrets.token_urlsafe(24)
+    server, token = SandboxServer(tls=True, now=clock.now), secrets.token_urlsafe(24)
     server.tokens = {token: ADMIN}
     Workloads(server.world.store)
     await server.start()

@@ -1,25 +1,30 @@
 """`5spot sandbox`: the real controllers on a cluster in this process."""
 
-from datetime import UTC, datetime, timedelta
+from datetime import timedelta
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 import attrs
 import click
 
-from fivespot.cli.fleets import load_documents, paths_argument, require_sound
+from fivespot.cli.fleets import PATH, kustomize_option, load_documents, require_sound
 from fivespot.cli.options.groups import group_options
-from fivespot.cli.options.instants import INSTANT, SPAN
+from fivespot.cli.options.instants import SPAN, TIME, instant_of, present
+from fivespot.core.typed_time import TypedTime
 
 if TYPE_CHECKING:
     from fivespot.core.api.allowed import AllowedGroups
 
-_DAY = timedelta(days=1)
-
 
 @click.command("sandbox")
-@paths_argument
-@click.option("--start", type=INSTANT, help="What time it is in the sandbox at the start.  [default: now]")
+@click.argument("paths", nargs=-1, type=PATH, metavar="[PATH]...")
+@kustomize_option
+@click.option(
+    "--start",
+    "--from",
+    type=TIME,
+    help="What time it is in the sandbox at the start.  [default: now; without PATH, a Monday evening]",
+)
 @click.option(
     "--for",
     "length",
@@ -42,7 +47,7 @@ _DAY = timedelta(days=1)
 @group_options
 def command(
     paths: tuple[str, ...],
-    start: datetime | None,
+    start: TypedTime | None,
     length: timedelta | None,
     speed: float | None,
     kubeconfig: Path | None,
@@ -54,23 +59,20 @@ def command(
     it contains, and runs the same controllers as `5spot controller run` and `5spot provider run`. Cluster API and the hosts are
     simulated. kubectl works, and nothing leaves this machine.
 
+    Without PATH, it runs the examples of the package: a day with a reclaim and the outage of a provider.
+
     On a terminal, the command shows a live table until you quit. Otherwise it runs one day in a few seconds, and tells what happened.
 
     Exit status: 0 if the command succeeds, 1 if a cluster would refuse an object in PATH or if a machine did not do what its schedule
     says, 2 if the command line is wrong.
     """
-    try:
-        from fivespot.cli.sandbox.controllers import Manifests  # noqa: PLC0415 - likewise
-        from fivespot.cli.sandbox.run import Options, run  # noqa: PLC0415 - only when it runs
-    except ModuleNotFoundError as error:
-        package = (error.name or "").partition(".")[0]
-        if package not in ("anyio", "cryptography", "rich"):
-            raise
-        message = f"the package {package} is missing; in the folder of 5-Spot's sources, run: pip install '.[sandbox]'"
-        raise click.ClickException(message) from error
+    from fivespot.cli.sandbox import demo  # noqa: PLC0415 - only when it runs
+    from fivespot.cli.sandbox.controllers import Manifests  # noqa: PLC0415
+    from fivespot.cli.sandbox.run import Options, run  # noqa: PLC0415
     from fivespot.core.fleet import Fleet  # noqa: PLC0415
+    from fivespot.core.simulation.script.reading import read_script  # noqa: PLC0415
 
-    found, problems = load_documents(paths)
+    found, problems = load_documents(paths or demo.examples())
     # Applying a manifest does not set the status, so the machines begin without one.
     documents = [
         attrs.evolve(one, body={key: value for key, value in one.body.items() if key != "status"})
@@ -78,7 +80,16 @@ def command(
     ]
     fleet = Fleet.from_documents(documents, problems, allowed)
     require_sound(fleet, paths, "applied")
-    begin = start or datetime.now(UTC).replace(microsecond=0)
-    options = Options(start=begin, length=length, speed=speed, kubeconfig=kubeconfig)
+    if paths or start:
+        begin, script = instant_of(start, "--start", fleet) if start else present(), []
+    else:
+        begin, script = demo.START, [*demo.SCRIPT]
+    options = Options(
+        start=begin,
+        length=length,
+        speed=speed,
+        kubeconfig=kubeconfig,
+        script=read_script(script, fleet, begin),
+    )
     manifests = Manifests(fleet=fleet, documents=[one.body for one in documents], allowed=allowed)
     click.get_current_context().exit(run(options, manifests))

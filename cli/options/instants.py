@@ -15,9 +15,11 @@ from fivespot.core.typed_time import TypedTime
 from fivespot.core.zones import DEFAULT, zone
 
 if TYPE_CHECKING:
+    from fivespot.adapters.kube.client.gateway import Gateway
     from fivespot.core.fleet import Fleet
 
 T = TypeVar("T")
+_SANDBOX_TIME: Final = "fivespot.sandbox_time"
 
 _UNITS: Final = {"s": 1, "m": 60, "h": 3600, "d": 86_400, "w": 604_800}
 _SPAN: Final = re.compile(r"\+?([0-9]{1,6})([smhdw])")
@@ -88,8 +90,17 @@ class Typed(click.ParamType[T]):
 
 
 def present() -> datetime:
-    """Return the present, in whole seconds."""
-    return datetime.now(UTC).replace(microsecond=0)
+    """Return the present, in whole seconds; after `follow_clock`, that of a sandbox."""
+    ctx = click.get_current_context(silent=True)
+    of_sandbox: datetime | None = ctx.meta.get(_SANDBOX_TIME) if ctx else None
+    return (of_sandbox or datetime.now(UTC)).replace(microsecond=0)
+
+
+async def follow_clock(gateway: "Gateway") -> None:
+    """If the cluster is a sandbox, let `present` return the time that it has now."""
+    from fivespot.adapters.kube.client.sandbox_time import sandbox_time  # noqa: PLC0415 - not for --help
+
+    click.get_current_context().meta[_SANDBOX_TIME] = await sandbox_time(gateway)
 
 
 def instant_of(

@@ -10,7 +10,7 @@ from fivespot.adapters.kube.runtime.watch_state import Key
 from fivespot.core.agent.node import request_patch
 from fivespot.core.decision.manual_reclaim import node_to_ask, reclaimed
 from fivespot.core.decision.reading import read_machine
-from fivespot.core.names import PROVIDER_GROUP, RECLAIM_RELEASE, group_of
+from fivespot.core.names import PROVIDER_GROUP, RECLAIM_RELEASE
 from fivespot.core.ports import Clock
 
 _PROGRAM: Final = "java"
@@ -53,18 +53,18 @@ class Actions:
     async def break_provider(self, key: Key) -> str:
         """Delete the provider of a machine, so that its answer cannot be read; or create it again."""
         reference: Mapping[str, Any] = (await self._gateway.get(MACHINES, *key))["spec"]["schedule"]
-        named = (reference["kind"], key[0], reference["name"])
-        shown = f"{reference['kind']}/{reference['name']}"
+        return await self.toggle_provider((reference["kind"], key[0], reference["name"]))
+
+    async def toggle_provider(self, named: tuple[str, str, str]) -> str:
+        """Delete the provider with this kind, namespace and name; or create it again."""
+        kind, namespace, name = named
         if (deleted := self._deleted.pop(named, None)) is not None:
             resource, body = deleted
-            await self._gateway.create(resource, key[0], body)
-            return f"{shown} is back"
-        group = group_of(reference.get("apiVersion") or "") or PROVIDER_GROUP
-        resource = await self._gateway.resolve(group, reference["kind"])
-        body = await self._gateway.get(resource, key[0], reference["name"])
-        await self._gateway.delete(resource, key[0], reference["name"])
-        metadata = {
-            name: body["metadata"][name] for name in ("name", "annotations") if name in body["metadata"]
-        }
+            await self._gateway.create(resource, namespace, body)
+            return f"the provider {name} is back"
+        resource = await self._gateway.resolve(PROVIDER_GROUP, kind)
+        body = await self._gateway.get(resource, namespace, name)
+        await self._gateway.delete(resource, namespace, name)
+        metadata = {key: body["metadata"][key] for key in ("name", "annotations") if key in body["metadata"]}
         self._deleted[named] = resource, {"metadata": metadata, "spec": body["spec"]}
-        return f"{shown} is deleted, so its machines stay as they are"
+        return f"the provider {name} cannot be read; its machines stay as they are"

@@ -4,9 +4,10 @@ import asyncio
 import signal
 import sys
 import time
+from collections.abc import Awaitable
 from datetime import datetime, timedelta
 from pathlib import Path
-from typing import Final
+from typing import Any, Final
 
 import attrs
 import click
@@ -14,14 +15,19 @@ import click
 from fivespot.adapters.sandbox.virtual_time import IdleSelector, VirtualClock
 from fivespot.adapters.sandbox.virtual_time import run as run_loop
 from fivespot.cli.output import hours
+from fivespot.cli.sandbox.actions import Actions
 from fivespot.cli.sandbox.controllers import Manifests, Sandbox, sandbox
+from fivespot.cli.sandbox.demo import play
 from fivespot.cli.sandbox.phases import Phases
 from fivespot.cli.sandbox.screen import Screen
 from fivespot.cli.sandbox.story import Story, names_by_kind
+from fivespot.core.fleet import Fleet
 from fivespot.core.instant import later
 from fivespot.core.simulation.delays import Delays
 from fivespot.core.simulation.deviations import deviations
 from fivespot.core.simulation.run import Run, simulate
+from fivespot.core.simulation.schedules import Providers
+from fivespot.core.simulation.script.events import ScriptEvent
 from fivespot.core.text import counted
 
 _DAY: Final = timedelta(days=1)
@@ -40,21 +46,22 @@ class Options:
         length: how much time passes; None for the default.
         speed: how much faster than real time the clock runs; None for the default.
         kubeconfig: the file to write; None for a temporary one.
+        script: what happens besides the schedules.
     """
 
     start: datetime
     length: timedelta | None
     speed: float | None
     kubeconfig: Path | None
+    script: tuple[ScriptEvent, ...] = ()
 
 
 def run(options: Options, manifests: Manifests) -> int:
     """Run a sandbox, and return the exit status."""
     clock = VirtualClock(options.start)
-    if sys.stdin.isatty() and sys.stdout.isatty():
-        selector = IdleSelector(clock, options.speed or _SPEED)
-        return run_loop(lambda: _shown(options, manifests, clock, selector), selector)
-    return run_loop(lambda: _told(options, manifests, clock), IdleSelector(clock, options.speed))
+    on_terminal = sys.stdin.isatty() and sys.stdout.isatty()
+    selector = IdleSelector(clock, options.speed or (_SPEED if on_terminal else None))
+    return run_loop(lambda: (_shown if on_terminal else _told)(options, manifests, clock, selector), selector)
 
 
 async def _shown(options: Options, manifests: Manifests, clock: VirtualClock, selector: IdleSelector) -> int:
@@ -62,35 +69,34 @@ async def _shown(options: Options, manifests: Manifests, clock: VirtualClock, se
     end = later(options.start, options.length) if options.length is not None else None
     async with sandbox(clock, manifests, options.kubeconfig, _DELAYS) as here:
         stop = _signalled()
-        showing = asyncio.ensure_future(Screen(here, clock, selector, stop.set).run())
-        try:
-            await _until(clock, end, here, stop, showing)
-        finally:
-            showing.cancel()
-            await asyncio.gather(showing, return_exceptions=True)
+        screen = Screen(here, clock, selector, stop.set, _timezones(manifests.fleet))
+        await _until(
+            clock,
+            selector,
+            end,
+            here,
+            stop.wait(),
+            screen.run(),
+            play(options.script, screen.actions, clock, screen.report),
+        )
     click.echo("The sandbox has ended. Its cluster and its kubeconfig are gone.")
     return 0
 
 
-async def _told(options: Options, manifests: Manifests, clock: VirtualClock) -> int:
+async def _told(options: Options, manifests: Manifests, clock: VirtualClock, selector: IdleSelector) -> int:
     """Run a day, or as long as wanted, and print what happens."""
     begun, end = time.monotonic(), later(options.start, options.length or _DAY)
-    expected = simulate(manifests.fleet, start=options.start, end=end, delays=_DELAYS)
-    zones = {(story.kind, story.namespace, story.name): story.timezone for story in expected.providers}
-    story = Story(
-        {
-            f"{machine.namespace}/{machine.name}": zones.get(machine.provider or ("", "", ""), "UTC")
-            for machine in expected.machines
-        }
-    )
+    expected = simulate(manifests.fleet, start=options.start, end=end, delays=_DELAYS, script=options.script)
+    story = Story(_timezones(manifests.fleet))
     phases = Phases(clock.now, story.add)
     async with sandbox(clock, manifests, options.kubeconfig, _DELAYS) as here:
         _introduce(here, options)
         phases.follow(here.cluster.server.world.store)
         stop = _signalled()
-        printing = asyncio.ensure_future(story.run(clock))
-        await _until(clock, end, here, stop, printing)
-        printing.cancel()
+        playing = play(
+            options.script, Actions(here.gateway, clock), clock, lambda text: story.tell(clock.now(), text)
+        )
+        await _until(clock, selector, end, here, stop.wait(), story.run(clock), playing)
     story.end()
     if stop.is_set():
         raise KeyboardInterrupt
@@ -122,29 +128,33 @@ def _signalled() -> asyncio.Event:
 
 
 async def _until(
-    clock: VirtualClock,
-    end: datetime | None,
-    here: Sandbox,
-    stop: asyncio.Event,
-    *others: "asyncio.Future[None]",
+    clock: VirtualClock, selector: IdleSelector, end: datetime | None, here: Sandbox, *work: Awaitable[object]
 ) -> None:
-    """Wait until the clock reaches the end, or `stop` is set.
+    """Do some work until a part of it ends, or the clock reaches the end.
 
     Raises:
-        BaseException: a controller, or one of the others, has failed.
+        BaseException: a controller, or a part of the work, has failed.
     """
-    passing = [asyncio.ensure_future(clock.sleep_until(end))] if end is not None else []
-    passing.append(asyncio.ensure_future(_set(stop)))
-    await asyncio.wait((*passing, here.failed, *others), return_when=asyncio.FIRST_COMPLETED)
-    for task in passing:
-        task.cancel()
-    for running in (here.failed, *others):
-        if running.done():
-            running.result()
+    tasks: list[asyncio.Future[Any]] = [
+        asyncio.ensure_future(part) for part in (*work, *([clock.sleep_until(end)] if end else []))
+    ]
+    try:
+        done, _ = await asyncio.wait([*tasks, here.failed], return_when=asyncio.FIRST_COMPLETED)
+    finally:
+        for task in tasks:
+            task.cancel()
+        await asyncio.gather(*tasks, return_exceptions=True)
+        # Controllers wait by this clock while they stop, and it may be slow or paused.
+        selector.set_speed(None)
+    for ended in done:
+        ended.result()
 
 
-async def _set(event: asyncio.Event) -> None:
-    await event.wait()
+def _timezones(fleet: Fleet) -> dict[str, str]:
+    """Return the time zone of each machine's provider."""
+    providers = Providers(fleet.providers)
+    zones = {key: providers.timezone(key) for key in providers}
+    return {machine.key: zones.get(machine.provider_key or ("", "", ""), "UTC") for machine in fleet.machines}
 
 
 def _totals(expected: Run, phases: Phases, seconds: float) -> str:

@@ -7,10 +7,9 @@ import os
 import sys
 import termios
 import tty
-from collections.abc import Awaitable, Callable, Iterator
+from collections.abc import Awaitable, Callable, Iterator, Mapping
 from typing import Final
 
-from rich.console import Console
 from rich.live import Live
 
 from fivespot.adapters.apiserver.store import Change
@@ -20,6 +19,7 @@ from fivespot.adapters.sandbox.workloads import EVENTS
 from fivespot.cli.sandbox.actions import Actions
 from fivespot.cli.sandbox.controllers import Sandbox
 from fivespot.cli.sandbox.table import View
+from fivespot.cli.terminal import console
 from fivespot.core.errors import FivespotError
 
 _FRAME_SECONDS: Final = 0.25
@@ -35,52 +35,57 @@ class Screen:
         clock: its clock.
         selector: advances the clock at some speed.
         quit_: called when the user quits.
+        timezones: of each machine of the manifests.
     """
 
     def __init__(
-        self, here: Sandbox, clock: VirtualClock, selector: IdleSelector, quit_: Callable[[], None]
+        self,
+        here: Sandbox,
+        clock: VirtualClock,
+        selector: IdleSelector,
+        quit_: Callable[[], None],
+        timezones: Mapping[str, str],
     ) -> None:
         self._clock = clock
         self._selector = selector
         self._quit = quit_
         self._speed = selector.speed or 1.0
         self._store = here.cluster.server.world.store
-        self._view = View(self._store, here.kubeconfig, self._speed)
-        self._actions = Actions(here.gateway, clock)
+        self._view = View(self._store, here.kubeconfig, self._speed, timezones)
+        self.actions = Actions(here.gateway, clock)
         self._doing: set[asyncio.Task[None]] = set()
         self._on_machine: dict[bytes, Callable[[Key], Awaitable[str]]] = {
-            b"j": self._actions.start_program,
-            b"r": self._actions.release,
-            b"k": self._actions.switch,
-            b"b": self._actions.break_provider,
+            b"j": self.actions.start_program,
+            b"r": self.actions.release,
+            b"k": self.actions.switch,
+            b"b": self.actions.break_provider,
         }
 
     async def run(self) -> None:
         """Show the table until cancelled."""
-        console = Console()
+        screen = console()
         quiet = self._store.listen(self._changed)
         with (
-            _warnings(self._report),
+            _warnings(self.report),
             _single_keys(self._pressed),
-            Live(console=console, screen=True, auto_refresh=False) as live,
+            Live(console=screen, screen=True, auto_refresh=False) as live,
         ):
             try:
                 while True:
-                    live.update(self._view.render(self._clock.now(), console.size.height), refresh=True)
+                    live.update(self._view.render(self._clock.now(), *screen.size), refresh=True)
                     await asyncio.sleep(_FRAME_SECONDS)
             finally:
                 quiet()
 
-    def _report(self, text: str) -> None:
-        self._view.told.append(f"{self._clock.now():%H:%M:%S}  {text}")
+    def report(self, text: str) -> None:
+        """Add a line below the table."""
+        self._view.told.append(f"{self._clock.now():%H:%M}  {text}")
 
     def _changed(self, change: Change) -> None:
         if change.resource == EVENTS and change.new is not None:
             regarding = change.new.get("regarding") or {}
             note = change.new.get("note") or ""
-            self._report(
-                f"{regarding.get('namespace')}/{regarding.get('name')} {change.new.get('reason')}: {note}"
-            )
+            self.report(f"{regarding.get('name')} {change.new.get('reason')}: {note}")
 
     def _pressed(self, key: bytes) -> None:
         if key == b"q":
@@ -104,9 +109,9 @@ class Screen:
 
     async def _do(self, action: Callable[[Key], Awaitable[str]], machine: Key) -> None:
         try:
-            self._report(await action(machine))
+            self.report(await action(machine))
         except FivespotError as error:
-            self._report(str(error))
+            self.report(str(error))
 
 
 @contextlib.contextmanager

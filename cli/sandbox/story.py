@@ -3,7 +3,7 @@
 import asyncio
 import sys
 from collections.abc import Iterable, Mapping
-from datetime import timedelta
+from datetime import datetime, timedelta
 from typing import Any, Final
 
 import attrs
@@ -57,6 +57,10 @@ class Story:
             await clock.sleep_until(later(clock.now(), _SAME_TIME))
             self._print()
 
+    def tell(self, at: datetime, text: str) -> None:
+        """Print something that the user or the world has done."""
+        click.echo(f"* {format_instant(at.replace(microsecond=0))}  {text}")
+
     def end(self) -> None:
         """Print the last changes, and how many have no line."""
         self._print()
@@ -81,5 +85,5 @@ class Story:
             local = f"{at.astimezone(zone(timezone)):%a %H:%M} {timezone:{width}}"
             machines = listed({change.machine for change in changes})
             instant = format_instant(at.replace(microsecond=0))
-            click.echo(f"  {instant}  {local}  {phase.value:12}  {machines}: {why}")
+            click.echo(f"  {instant}  {local}  {phase.value:15}  {machines}: {why}")
         sys.stdout.flush()

@@ -1,7 +1,7 @@
 """The live table of a sandbox: its machines, the last Events, and the keys."""
 
-from collections import deque
-from collections.abc import Sequence
+from collections import Counter, deque
+from collections.abc import Mapping, Sequence
 from datetime import datetime, timedelta
 from pathlib import Path
 from typing import Any, Final
@@ -17,14 +17,16 @@ from fivespot.adapters.kube.runtime.watch_state import Key
 from fivespot.cli.output import span
 from fivespot.cli.sandbox.phases import MACHINES
 from fivespot.core.api.kinds import kind_of
+from fivespot.core.api.reasons import SPOT_SCHEDULE_RESOLVED
 from fivespot.core.decision.phase import Phase
 from fivespot.core.instant import format_instant, parse_instant
+from fivespot.core.text import counted, natural_order, one_line
 from fivespot.core.zones import zone
 
 _KEYS: Final = (
-    ("↑↓", "select"), ("j", "its owner starts java"), ("r", "release"), ("k", "kill switch"), ("b", "break its provider"),
-    ("space", "pause"), ("+ -", "speed"), ("q", "quit"),
-)  # fmt: skip
+    (("↑↓", "select"), ("j", "its owner starts java"), ("r", "release"), ("k", "kill switch")),
+    (("b", "break its provider"), ("space", "pause"), ("+ -", "speed"), ("q", "quit")),
+)
 _COLOURS: Final = {
     Phase.ACTIVE: "green",
     Phase.PENDING: "yellow",
@@ -34,7 +36,9 @@ _COLOURS: Final = {
 }
 _MINUTE: Final = timedelta(minutes=1)
 _TOLD: Final = 8
-_FRAME: Final = 7
+_WIDE: Final = 110
+"""Columns from which the table has room for time zones."""
+_FRAME: Final = 8
 """Lines around the machines and the Events."""
 
 
@@ -43,6 +47,7 @@ class View:
     """What the screen shows.
 
     Attributes:
+        timezones: by `namespace/name`, for machines whose provider publishes none, such as a composite.
         selected: the position of the selected machine.
         told: the last Events, and the answers to keys.
         speed: how much faster than real time the clock runs; 0 while it is paused.
@@ -51,12 +56,13 @@ class View:
     store: Store
     kubeconfig: Path
     speed: float
+    timezones: Mapping[str, str]
     selected: int = 0
     told: deque[str] = attrs.field(factory=lambda: deque(maxlen=_TOLD))
 
     def machines(self) -> list[tuple[Key, Object]]:
         """Return the machines in the order of the table."""
-        return self.store.items(MACHINES)
+        return sorted(self.store.items(MACHINES), key=lambda entry: natural_order("/".join(entry[0])))
 
     def select(self, by: int) -> None:
         """Move the selection."""
@@ -68,57 +74,110 @@ class View:
         found = self.machines()
         return found[self.selected][0] if found else None
 
-    def render(self, now: datetime, height: int) -> RenderableType:
-        """Return the screen for a terminal with `height` lines."""
-        self.select(0)
+    def render(self, now: datetime, width: int, height: int) -> RenderableType:
+        """Return the screen for a terminal of this size."""
         found = self.machines()
-        space = max(1, height - _FRAME - _TOLD)
+        self.selected = min(self.selected, max(0, len(found) - 1))
+        lines = max(_TOLD // 2, min(_TOLD, height - _FRAME - len(found)))
+        space = max(1, height - _FRAME - lines)
         first = max(0, min(self.selected - space // 2, len(found) - space))
         rate = "paused" if not self.speed else f"{self.speed:g} times as fast as real time"
         shown = f"{now:%a} {format_instant(now.replace(microsecond=0))}"
         rows = found[first : first + space]
-        others = (
-            f", {first + 1} to {first + len(rows)} of {len(found)} machines" if len(rows) < len(found) else ""
-        )
-        told = [*self.told, *[""] * (_TOLD - len(self.told))]
+        told = [*[""] * lines, *self.told][-lines:]
         return Group(
-            Text.assemble(("5-Spot sandbox  ", "bold"), (shown, "bold cyan"), f"  {rate}{others}"),
-            self._table(rows, first, now),
+            Text.assemble(("5-Spot sandbox  ", "bold"), (shown, "bold cyan"), f"  {rate}"),
+            _totals(found, f"; rows {first + 1}-{first + len(rows)}" if len(rows) < len(found) else ""),
+            self._table(rows, first, now, width, _names([key for key, _ in found], width // 3)),
             "",
-            *(Text(line, no_wrap=True, overflow="ellipsis", style="dim") for line in told),
+            *(Text(one_line(line), no_wrap=True, overflow="ellipsis", style="dim") for line in told),
             "",
             Text(f"kubectl --kubeconfig {self.kubeconfig} get sm -A -w", style="cyan"),
-            Text.assemble(*(part for name, does in _KEYS for part in ((name, "bold"), f" {does}  "))),
+            *(
+                Text.assemble(*(part for name, does in keys for part in ((name, "bold"), f" {does}  ")))
+                for keys in _KEYS
+            ),
         )
 
-    def _table(self, rows: Sequence[tuple[Key, Object]], first: int, now: datetime) -> Table:
+    def _table(
+        self,
+        rows: Sequence[tuple[Key, Object]],
+        first: int,
+        now: datetime,
+        width: int,
+        names: Mapping[Key, str],
+    ) -> Table:
         table = Table(box=None, pad_edge=False, expand=True, header_style="bold dim")
         shared: dict[str, Any] = {"no_wrap": True, "overflow": "ellipsis"}
-        table.add_column("MACHINE", ratio=3, **shared)
-        table.add_column("PHASE", width=max(len(phase.value) for phase in Phase), **shared)
-        table.add_column("WHY", ratio=7, **shared)
-        table.add_column("NEXT CHANGE", ratio=6, **shared)
+        table.add_column("MACHINE", width=max(map(len, ["MACHINE", *names.values()])), **shared)
+        table.add_column("PHASE", **shared)
+        table.add_column("WHY", ratio=1, **shared)
+        table.add_column("NEXT CHANGE", **shared)
         for place, (key, item) in enumerate(rows, first):
             status = item.get("status") or {}
             phase = status.get("phase")
             table.add_row(
-                "/".join(key),
+                names[key],
                 Text(phase or "", style=_COLOURS.get(Phase(phase), "") if phase else ""),
-                status.get("message") or "",
-                self._next(item, now),
+                _why(item),
+                self._next(item, now, wide=width >= _WIDE),
                 style="reverse" if place == self.selected else "",
             )
         return table
 
-    def _next(self, item: Object, now: datetime) -> str:
+    def _next(self, item: Object, now: datetime, *, wide: bool) -> str:
         """Return when the answer of the provider changes, in its own time zone."""
         if not (at := (item.get("status") or {}).get("nextTransition")):
             return ""
         schedule, instant = item["spec"]["schedule"], parse_instant(at)
         kind, home = kind_of(schedule["apiVersion"], schedule["kind"]), item["metadata"]["namespace"]
         provider = self.store.get(f"{kind.plural}.{kind.group}", (home, schedule["name"])) if kind else None
-        timezone = ((provider or {}).get("status") or {}).get("effectiveTimezone") or "UTC"
+        timezone = ((provider or {}).get("status") or {}).get("effectiveTimezone") or self.timezones.get(
+            f"{home}/{item['metadata']['name']}", "UTC"
+        )
         local = f"{instant.astimezone(zone(timezone)):%a %H:%M} {timezone}"
         # Seconds would change too fast to read.
         left = timedelta(minutes=(instant - now) // _MINUTE)
-        return f"in {span(left)}, {local}" if left > timedelta() else local
+        soon = f"in {span(left)}" if left > timedelta() else "now"
+        return f"{soon}, {local}" if wide else soon
+
+
+def _names(keys: Sequence[Key], room: int) -> dict[Key, str]:
+    """Return the names to show. Names differ at their ends, so a long one loses its beginning."""
+    several = len({namespace for namespace, _ in keys}) > 1
+    whole = {key: "/".join(key) if several else key[1] for key in keys}
+    return {key: name if len(name) <= room else f"…{name[1 - room :]}" for key, name in whole.items()}
+
+
+def _provider_fault(item: Object) -> str:
+    """Return the reason why the provider of a machine cannot be read; empty if it can."""
+    conditions = (item.get("status") or {}).get("conditions") or ()
+    return next(
+        (
+            one["reason"]
+            for one in conditions
+            if (one["type"], one["status"]) == (SPOT_SCHEDULE_RESOLVED, "False")
+        ),
+        "",
+    )
+
+
+def _why(item: Object) -> Text:
+    # The kind of the provider would fill the column.
+    message = one_line((item.get("status") or {}).get("message") or "").replace(
+        f"{item['spec']['schedule']['kind']}/", ""
+    )
+    fault = _provider_fault(item)
+    return Text.assemble((f"{fault}: " if fault else "", "red"), message)
+
+
+def _totals(machines: Sequence[tuple[Key, Object]], rows: str) -> Text:
+    phases = Counter((item.get("status") or {}).get("phase") or "new" for _, item in machines)
+    broken = sum(bool(_provider_fault(item)) for _, item in machines)
+    return Text.assemble(
+        f"{counted(len(machines), 'machine')}: {', '.join(f'{count} {phase}' for phase, count in sorted(phases.items()))}",
+        (f"; {broken} with a broken provider" if broken else "", "red"),
+        rows,
+        no_wrap=True,
+        overflow="ellipsis",
+    )

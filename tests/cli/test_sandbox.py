@@ -1,10 +1,16 @@
 """`5spot sandbox` without a terminal: what it prints, and what it refuses."""
 
-import subprocess
-import sys
+import asyncio
+import io
 from pathlib import Path
 
-from tests.cli.running import EXAMPLES, process, run, written
+from fivespot.adapters.sandbox.cluster import cluster
+from fivespot.adapters.sandbox.virtual_time import VirtualClock
+from fivespot.cli.sandbox.demo import START
+from fivespot.cli.sandbox.table import View
+from fivespot.cli.terminal import console
+from fivespot.core.api.allowed import DEFAULT_GROUPS
+from tests.cli.running import EXAMPLES, one_line, process, run, written
 from tests.support import builders
 
 
@@ -24,16 +30,11 @@ def test_half_an_hour_is_told_in_few_lines() -> None:
     assert told[-1] == "Every machine did what its schedule says."
 
 
-def test_missing_package_is_named_with_its_remedy() -> None:
-    program = (
-        "import sys; sys.modules['cryptography'] = None; from fivespot.cli.main import run; "
-        f"sys.exit(run(['sandbox', {str(EXAMPLES)!r}]))"
-    )
-    done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=False)
-    assert (done.returncode, done.stderr) == (
-        1,
-        "Error: the package cryptography is missing; in the folder of 5-Spot's sources, run: pip install '.[sandbox]'\n",
-    )
+def test_demo_has_a_reclaim_and_an_outage() -> None:
+    done = process("sandbox", "--for", "8h")
+    assert done.status == 0, done.out + done.err
+    assert one_line(done.out, "T21:10", "EmergencyRemove", "desk-7")
+    assert "cannot be read" in one_line(done.out, "T01:")
 
 
 def test_existing_file_is_not_replaced_by_the_kubeconfig(tmp_path: Path) -> None:
@@ -60,3 +61,22 @@ def test_machines_join_with_mixed_api_versions(tmp_path: Path) -> None:
     path = written(tmp_path, builders.time_based(), *machines)
     done = process("sandbox", str(path), "--start", "2026-03-02T17:30:00Z", "--for", "50m")
     assert done.out.splitlines()[-1] == "Every machine did what its schedule says.", done.out
+
+
+def test_table_of_sixty_desks_fits_a_small_terminal() -> None:
+    async def screen() -> str:
+        clock, out = VirtualClock(START), io.StringIO()
+        desks = [builders.scheduled_machine(f"a-very-long-name-of-a-trading-desk-{n}") for n in range(60)]
+        async with cluster(clock) as here:
+            here.serve_kinds(desks, DEFAULT_GROUPS)
+            here.apply(desks)
+            view = View(here.server.world.store, Path("kubeconfig"), 600, {})
+            broken = {"type": "SpotScheduleResolved", "status": "False", "reason": "ProviderNotFound"}
+            view.machines()[11][1]["status"] = {"phase": "Active", "conditions": [broken]}
+            console(file=out, width=80).print(view.render(START, 80, 24))
+        return out.getvalue()
+
+    shown = asyncio.run(screen())
+    assert len(shown.splitlines()) == 24
+    assert one_line(shown, "60 machines", "1 with a broken provider")
+    assert one_line(shown, "desk-11 ", "Active", "ProviderNotFound")

@@ -5,7 +5,7 @@ Nothing is written: the server stores neither dry runs nor the reviews that ask 
 
 from collections import Counter
 from collections.abc import AsyncIterator, Iterable
-from datetime import timedelta
+from datetime import datetime, timedelta
 from typing import Any, Final, TypeVar
 
 import attrs
@@ -13,6 +13,7 @@ import attrs
 from fivespot.adapters.kube.client.errors import ApiError, Forbidden, KindNotServed, NotFound
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import CRDS, LEASES, Resource
+from fivespot.adapters.kube.client.sandbox_time import sandbox_time
 from fivespot.adapters.kube.control.machine.children import (
     child_key,
 )
@@ -48,6 +49,7 @@ from fivespot.core.ports import Clock
 from fivespot.core.text import counted
 
 T = TypeVar("T")
+_SANDBOX: Final = ok("controllers", "this is a sandbox: it runs them itself, without Deployments and Leases")
 _DEPLOYMENTS: Final = Resource("apps", "v1", "deployments", "Deployment", namespaced=True)
 
 
@@ -86,30 +88,33 @@ class Examination:
         if reached.level is Level.FAILED:
             yield Section(title="management cluster", findings=(reached,))
             return
+        in_sandbox = await sandbox_time(self.gateway)
+        now = in_sandbox or self.clock.now()
         machines, problems = await self._machines()
         schedules = [machine.intent.schedule for machine in machines]
         needed = {SCHEDULED_MACHINE.name, *(schedule.kind for schedule in schedules if schedule is not None)}
         known = [
             await examine_kind(self.gateway, kind, needed=kind.name in needed) for kind in kinds(self.allowed)
         ]
-        leaders = (await self._leader(), *await self._other_leaders())
-        running, account = await self._installation(has_leader=leaders[0].level is Level.OK)
-        yield Section(title="management cluster", findings=(reached, *known, *running, *leaders))
+        running, account = ([_SANDBOX], None) if in_sandbox else await self._running()
+        yield Section(title="management cluster", findings=(reached, *known, *running))
         found = [*problems, *checks.specs(machines)]
         if not found:
             found = [ok("ScheduledMachines", f"{counted(len(machines), 'machine')}, all valid")]
         found += fleet_health.problems(machines)
         yield Section(title="machines", findings=tuple(shortened(found)))
-        capi, made_of = await self._cluster_api(machines)
+        capi, made_of = await self._cluster_api(machines, now)
         if machines:
-            capi += await try_creations(self.gateway, machines, made_of, self.clock.now())
+            capi += await try_creations(self.gateway, machines, made_of, now)
         yield Section(title="Cluster API", findings=tuple(shortened(capi)))
         yield Section(
             title="permissions", findings=tuple(await self._permissions(machines, made_of, account))
         )
         if machines:
-            yield Section(title="schedules", findings=tuple(shortened(await self._providers(machines))))
-            children = await child_clusters(self.gateway, machines, allow_local=self.allow_local)
+            yield Section(title="schedules", findings=tuple(shortened(await self._providers(machines, now))))
+            children = await child_clusters(
+                self.gateway, machines, allow_local=self.allow_local or bool(in_sandbox)
+            )
             yield Section(title="child clusters", findings=tuple(children))
 
     async def roles(self) -> list[dict[str, Any]]:
@@ -128,6 +133,11 @@ class Examination:
         return kubeconfig_roles([(key.namespace, key.secret) for key in keys if key.secret], account)
 
     # Deployments, the leader, machines
+
+    async def _running(self) -> tuple[list[Finding], str | None]:
+        leaders = (await self._leader(), *await self._other_leaders())
+        found, account = await self._installation(has_leader=leaders[0].level is Level.OK)
+        return [*found, *leaders], account
 
     async def _deployments(self) -> list[Deployment]:
         try:
@@ -200,7 +210,9 @@ class Examination:
 
     # Cluster API, and the kinds that machines embed
 
-    async def _cluster_api(self, machines: list[MachineView]) -> tuple[list[Finding], set[Resource]]:
+    async def _cluster_api(
+        self, machines: list[MachineView], now: datetime
+    ) -> tuple[list[Finding], set[Resource]]:
         """Return the findings, and the kinds that the machines embed."""
         found: list[Finding] = []
         try:
@@ -208,7 +220,7 @@ class Examination:
             found.append(ok("Machine", f"{capi.api_version} is served"))
             seen = (await self._all(CAPI_MACHINES)).values()
             ours = [known.value for known in seen if isinstance(known, Present)]
-            found.append(checks.cluster_api_acts(ours, self.clock.now()))
+            found.append(checks.cluster_api_acts(ours, now))
             found += checks.clusters(machines, await self._all(CLUSTERS))
         except KindNotServed as error:
             found.append(failed("Cluster API", str(error), "install Cluster API: clusterctl init"))
@@ -265,7 +277,7 @@ class Examination:
 
     # Schedules
 
-    async def _providers(self, machines: list[MachineView]) -> list[Finding]:
+    async def _providers(self, machines: list[MachineView], now: datetime) -> list[Finding]:
         """Check the providers of the machines, with one list request for each kind."""
         wanted: dict[WatchSpec[Any], list[checks.ProviderKey]] = {}
         for machine in machines:
@@ -284,7 +296,7 @@ class Examination:
                 missing = Unknown(reasons.PROVIDER_UNREADABLE, str(error))
             for namespace, reference in keys:
                 found[namespace, reference] = there.get((namespace, reference.name), missing)
-        return checks.providers(found, self.clock.now())
+        return checks.providers(found, now)
 
     # Reading
 

@@ -1,0 +1,22 @@
+"""Recognize the API server of `5spot sandbox`, whose clock is not ours."""
+
+from datetime import datetime
+from typing import Final
+from urllib.parse import urlsplit
+
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.core.errors import FivespotError
+from fivespot.core.instant import parse_instant
+
+TIME_FIELD: Final = "sandboxTime"
+"""In the sandbox's answer to /version."""
+
+
+async def sandbox_time(gateway: Gateway) -> datetime | None:
+    """Return the present of a sandbox; None for every other cluster. A server on another machine cannot claim to be one."""
+    if urlsplit(gateway.server).hostname != "127.0.0.1":
+        return None
+    try:
+        return parse_instant(str((await gateway.version()).get(TIME_FIELD)))
+    except (FivespotError, ValueError):
+        return None

@@ -1,0 +1,50 @@
+"""The day of `5spot sandbox` without PATH: the examples of the package, a reclaim, and the outage of a provider."""
+
+import asyncio
+from collections.abc import Callable, Iterable
+from datetime import UTC, datetime
+from importlib.resources import files
+from typing import Final
+
+from fivespot.cli.sandbox.actions import Actions
+from fivespot.core.errors import FivespotError
+from fivespot.core.ports import Clock
+from fivespot.core.simulation.script.events import ScriptEvent, Verb
+
+START: Final = datetime(2026, 3, 2, 18, 20, tzinfo=UTC)
+"""A Monday, ten minutes before the trading floor is lent."""
+SCRIPT: Final = (
+    {"at": "2026-03-02T21:10:00Z", "reclaim": "desk-7"},
+    {"at": "2026-03-02T22:30:00Z", "release": "desk-7"},
+    {"at": "2026-03-03T01:00:00Z", "unreadable": "out-of-hours", "for": "1h"},
+)
+
+
+def examples() -> tuple[str, ...]:
+    """Return the paths of the example manifests."""
+    return tuple(
+        sorted(
+            str(file)
+            for file in (files("fivespot") / "data" / "examples").iterdir()
+            if file.name.endswith(".yaml")
+        )
+    )
+
+
+async def play(
+    events: Iterable[ScriptEvent], actions: Actions, clock: Clock, report: Callable[[str], None]
+) -> None:
+    """Perform the events of SCRIPT at their times, and then wait until cancelled."""
+    for event in events:
+        await clock.sleep_until(event.at)
+        try:
+            if event.verb is Verb.RECLAIM:
+                report(await actions.start_program(event.target[1:]))
+            elif event.verb is Verb.RELEASE:
+                report(await actions.release(event.target[1:]))
+            else:
+                report(await actions.toggle_provider(event.target))
+        except FivespotError as error:
+            # The user has changed the machine meanwhile.
+            report(str(error))
+    await asyncio.Event().wait()
