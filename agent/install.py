@@ -41,11 +41,13 @@ _host_root = click.option(
     "--config",
     default=DEFAULT_PATH,
     show_default=True,
+    type=click.Path(readable=False),
     metavar="FILE",
     help="File that names the programs to look for.",
 )
 @click.option(
     "--kubeconfig",
+    type=click.Path(readable=False),
     metavar="FILE",
     help="Path of the kubelet's kubeconfig on the host.  [default: that of k0s, kubeadm, k3s or RKE2]",
 )

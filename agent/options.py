@@ -81,11 +81,13 @@ _OPTIONS = (
         "--config",
         default=DEFAULT_PATH,
         show_default=True,
+        type=click.Path(readable=False),
         metavar="FILE",
         help="File that names the programs to look for.",
     ),
     click.option(
         "--kubeconfig",
+        type=click.Path(readable=False),
         metavar="FILE",
         help="Kubeconfig for the API server.  [default: $KUBECONFIG, else the pod's ServiceAccount, else the kubelet's kubeconfig]",
     ),

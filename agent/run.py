@@ -67,6 +67,7 @@ _GONE: Final = 10
 )
 @click.option(
     "--while-exists",
+    type=click.Path(readable=False),
     metavar="FILE",
     help=f"Exit with status {REMOVED} when FILE has been missing for 10 seconds. For example, name the kubelet's kubeconfig: it is deleted "
     "when the host leaves its cluster.",

@@ -33,10 +33,37 @@ def kustomize_option(command: F) -> F:
 
 
 def paths_argument(command: F) -> F:
-    """Add `-k` and the argument `PATH...` to a command: files, folders, or `-` for standard input."""
-    return click.argument("paths", nargs=-1, required=True, type=PATH, metavar="PATH...")(
-        kustomize_option(command)
-    )
+    """Add `PATH...` to a command that needs at least one; see `path_arguments`."""
+    return path_arguments("PATH...")(command)
+
+
+def path_arguments(metavar: str, *, required: bool = True) -> Callable[[F], F]:
+    """Add `-k`, and paths as arguments or with `-f`: files, folders, or `-` for standard input. The command gets `paths`."""
+
+    def decorate(command: F) -> F:
+        @click.argument("paths", nargs=-1, type=PATH, metavar=metavar)
+        @click.option(
+            "--file",
+            "-f",
+            "files",
+            multiple=True,
+            type=PATH,
+            help="A path, as for kubectl. May be repeated.  [default: the arguments]",
+        )
+        @kustomize_option
+        @functools.wraps(command)
+        def gathered(*args: Any, paths: tuple[str, ...], files: tuple[str, ...], **others: Any) -> Any:
+            # Click does not keep the order between options and arguments, and it matters for `diff`.
+            if paths and files:
+                message = "write -f before every path, or before none"
+                raise click.UsageError(message)
+            if required and not (paths or files):
+                raise click.MissingParameter(param_hint=repr(metavar), param_type="argument")
+            return command(*args, paths=paths or files, **others)
+
+        return cast("F", gathered)
+
+    return decorate
 
 
 def file_options(command: F) -> F:

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any, Final, Literal
 import attrs
 import click
 
-from fivespot.cli.options.instants import present
+from fivespot.cli.options.instants import follow_clock, present
 from fivespot.cli.output import echo_json
 from fivespot.core.api.scheduled_machine import Decider
 from fivespot.core.decision.context import context_of
@@ -63,6 +63,7 @@ async def chosen_machines(gateway: "Gateway", selection: Selection, *, by_patch:
         where = f"namespace {scope}; give another with -n, or use -A" if scope else "any namespace"
         message = f"there is no machine{which} in {where}"
         raise click.ClickException(message)
+    await follow_clock(gateway)
     return fleet
 
 

@@ -14,8 +14,8 @@ if TYPE_CHECKING:
     from rich.console import Console
 
 _PROGRESS_AFTER_SECONDS: Final = 2.0
-_spinners: Final[list[Callable[[], None]]] = []
-"""The function that stops the present spinner, if there is one."""
+_spinners: Final[list[tuple[str, Callable[[], None]]]] = []
+"""The text of the present spinner, if there is one, and the function that stops it."""
 
 
 def escaped_output() -> contextlib.AbstractContextManager[None]:
@@ -58,6 +58,24 @@ def progress(doing: str, *, after_seconds: float = _PROGRESS_AFTER_SECONDS) -> I
     if _spinners or not sys.stderr or not sys.stderr.isatty():
         yield
         return
+    _start_spinner(doing, after_seconds)
+    try:
+        yield
+    finally:
+        _stop_spinner()
+
+
+@contextlib.contextmanager
+def without_progress() -> Iterator[None]:
+    """Hide the spinner during the block, because another program may use the terminal."""
+    paused = [doing for doing, _ in _spinners]
+    _stop_spinner()
+    yield
+    for doing in paused:
+        _start_spinner(doing, _PROGRESS_AFTER_SECONDS)
+
+
+def _start_spinner(doing: str, after_seconds: float) -> None:
     done = threading.Event()
     thread = threading.Thread(target=_spin, args=(doing, after_seconds, done), daemon=True)
 
@@ -66,16 +84,13 @@ def progress(doing: str, *, after_seconds: float = _PROGRESS_AFTER_SECONDS) -> I
         thread.join()
 
     thread.start()
-    _spinners.append(stop)
-    try:
-        yield
-    finally:
-        _stop_spinner()
+    _spinners.append((doing, stop))
 
 
 def _stop_spinner() -> None:
     if _spinners:
-        _spinners.pop()()
+        _, stop = _spinners.pop()
+        stop()
 
 
 def _spin(doing: str, after_seconds: float, done: threading.Event) -> None:

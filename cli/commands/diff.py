@@ -9,7 +9,7 @@ from typing import Final
 import attrs
 import click
 
-from fivespot.cli.fleets import PATH, kustomize_option, load_documents, require_sound
+from fivespot.cli.fleets import load_documents, path_arguments, require_sound
 from fivespot.cli.options.cluster import ClusterAccess, acting_as_option, cluster_options
 from fivespot.cli.options.groups import group_options
 from fivespot.cli.options.instants import TIME, ZONE
@@ -32,13 +32,24 @@ _FAILED: Final = 2
 
 
 @click.command("diff")
-@click.argument("paths", nargs=-1, required=True, type=PATH, metavar="[OLD] NEW")
-@kustomize_option
+@path_arguments("[OLD] NEW")
 @click.option(
-    "--from", "start", type=TIME, default="now", show_default=True, help="When the change is applied."
+    "--from",
+    "--start",
+    "start",
+    type=TIME,
+    default="now",
+    show_default=True,
+    help="When the change is applied.",
 )
 @click.option(
-    "--to", "end", type=TIME, default="7d", show_default=True, help="End of the comparison, or its duration."
+    "--to",
+    "--for",
+    "end",
+    type=TIME,
+    default="7d",
+    show_default=True,
+    help="End of the comparison, or its duration.",
 )
 @click.option(
     "--display-tz", type=ZONE, help="Time zone of the days.  [default: that of most machines that change]"

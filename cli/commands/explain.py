@@ -10,7 +10,7 @@ import click
 from fivespot.cli.fleets import PATH, file_options, load_fleet, require_sound
 from fivespot.cli.options.cluster import ClusterAccess, acting_as_option, cluster_options
 from fivespot.cli.options.groups import group_options
-from fivespot.cli.options.instants import TIME, ZONE, instant_of, present
+from fivespot.cli.options.instants import TIME, ZONE, follow_clock, instant_of, present
 from fivespot.cli.options.objects import MACHINE
 from fivespot.cli.options.selection import selection_options
 from fivespot.cli.output import clock, columns, echo_json, instant_or_null, output_option, span
@@ -26,7 +26,7 @@ from fivespot.core.explanation import Explanation, explain
 from fivespot.core.fleet import Fleet
 from fivespot.core.instant import format_instant
 from fivespot.core.names import OVERRIDE
-from fivespot.core.selection import Selection, one_called
+from fivespot.core.selection import Selection, UnknownMachine, one_called
 from fivespot.core.text import counted
 from fivespot.core.typed_time import TypedTime
 from fivespot.core.zones import zone
@@ -72,7 +72,10 @@ def command(
     paths += more_paths
     fleet = load_fleet(paths, allowed) if paths else _from_cluster(cluster, selection, allowed)
     require_sound(fleet, paths, "explained")
-    machine = one_called(fleet, selection.full_names()[0])
+    try:
+        machine = one_called(fleet, selection.full_names()[0])
+    except UnknownMachine as error:
+        raise click.BadParameter(str(error), param_hint="'MACHINE'") from error
     fleet = attrs.evolve(fleet, machines=(machine,))
     when = instant_of(at, "--at", fleet, display_tz=display_tz) if at is not None else present()
     found = explain(fleet, machine.key, when, stored=at is None)
@@ -90,7 +93,9 @@ def _from_cluster(cluster: ClusterAccess, selection: Selection, allowed: "Allowe
     async def read() -> Fleet:
         async with await cluster.connect() as gateway:
             with progress("reading the cluster"):
-                return await read_fleet(gateway, selection, allowed)
+                fleet = await read_fleet(gateway, selection, allowed)
+                await follow_clock(gateway)
+                return fleet
 
     return asyncio.run(read())
 

@@ -2,7 +2,6 @@
 
 import asyncio
 import contextlib
-from datetime import UTC, datetime
 from typing import TYPE_CHECKING
 
 import attrs
@@ -21,6 +20,7 @@ from fivespot.cli.machines import (
     subject,
 )
 from fivespot.cli.options.cluster import ClusterAccess, acting_as_option, cluster_options
+from fivespot.cli.options.instants import present
 from fivespot.cli.options.selection import machines_argument, selection_options
 from fivespot.cli.output import columns, echo_json, instant_or_null, output_option
 from fivespot.cli.terminal import progress
@@ -95,7 +95,7 @@ def request(
     """Take machines out of their cluster at once, as the node agent does when the owner starts a program.
 
     \b
-      5spot reclaim request desk-7 --reason "trading starts" --child-context floor-2
+      5spot reclaim request desk-7 --reason trading --child-context floor-2
       5spot reclaim request -l row=3 --yes --child-context floor-2
 
     The controller deletes the pods without their grace period, and ignores PodDisruptionBudgets. The machine stays out until it
@@ -145,7 +145,7 @@ async def _request(
         )
     name, uid = node_to_ask(machine)
     if not dry_run:
-        patch = request_patch(uid, reason, datetime.now(UTC))
+        patch = request_patch(uid, reason, present())
         try:
             await child.merge_patch(NODES, None, name, patch, field_manager=RECLAIM_FIELD_MANAGER)
         except (NotFound, Invalid) as error:

@@ -7,9 +7,9 @@ from typing import TYPE_CHECKING
 import attrs
 import click
 
-from fivespot.cli.fleets import PATH, kustomize_option, load_documents, require_sound
+from fivespot.cli.fleets import load_documents, path_arguments, require_sound
 from fivespot.cli.options.groups import group_options
-from fivespot.cli.options.instants import SPAN, TIME, instant_of, present
+from fivespot.cli.options.instants import TIME, instant_of, present
 from fivespot.core.typed_time import TypedTime
 
 if TYPE_CHECKING:
@@ -17,8 +17,7 @@ if TYPE_CHECKING:
 
 
 @click.command("sandbox")
-@click.argument("paths", nargs=-1, type=PATH, metavar="[PATH]...")
-@kustomize_option
+@path_arguments("[PATH]...", required=False)
 @click.option(
     "--start",
     "--from",
@@ -27,9 +26,10 @@ if TYPE_CHECKING:
 )
 @click.option(
     "--for",
-    "length",
-    type=SPAN,
-    help="End after this time of the sandbox.  [default: until you quit; 1d without a terminal]",
+    "--to",
+    "end",
+    type=TIME,
+    help="End after this duration, or at this time of the sandbox.  [default: until you quit; 1d without a terminal]",
 )
 @click.option(
     "--speed",
@@ -48,7 +48,7 @@ if TYPE_CHECKING:
 def command(
     paths: tuple[str, ...],
     start: TypedTime | None,
-    length: timedelta | None,
+    end: TypedTime | None,
     speed: float | None,
     kubeconfig: Path | None,
     allowed: "AllowedGroups",
@@ -84,6 +84,10 @@ def command(
         begin, script = instant_of(start, "--start", fleet) if start else present(), []
     else:
         begin, script = demo.START, [*demo.SCRIPT]
+    length = instant_of(end, "--to", fleet, after=begin) - begin if end else None
+    if length is not None and length < timedelta():
+        message = "the end is before the start; check --from and --to"
+        raise click.UsageError(message)
     options = Options(
         start=begin,
         length=length,

@@ -45,9 +45,12 @@ _OF_A_RUN = {
 
 @click.command("simulate")
 @paths_argument
-@click.option("--from", "start", type=TIME, default="now", show_default=True, help="Start of the simulation.")
+@click.option(
+    "--from", "--start", "start", type=TIME, default="now", show_default=True, help="Start of the simulation."
+)
 @click.option(
     "--to",
+    "--for",
     "end",
     type=TIME,
     default="7d",

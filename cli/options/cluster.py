@@ -7,6 +7,8 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar, cast
 import attrs
 import click
 
+from fivespot.cli.terminal import without_progress
+
 if TYPE_CHECKING:
     from fivespot.adapters.kube.client.gateway import Gateway
 
@@ -38,9 +40,11 @@ class ClusterAccess:
         """
         from fivespot.adapters.kube.client.gateway import Gateway  # noqa: PLC0415 - not for --help
 
-        gateway = await Gateway.connect(
-            kubeconfig=self.kubeconfig, context=self.context, acting_as=self.acting_as, groups=self.groups
-        )
+        # An exec plugin may prompt.
+        with without_progress():
+            gateway = await Gateway.connect(
+                kubeconfig=self.kubeconfig, context=self.context, acting_as=self.acting_as, groups=self.groups
+            )
         if announce:
             click.echo(f"Using {gateway.label}", err=True)
         return gateway

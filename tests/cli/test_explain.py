@@ -129,7 +129,7 @@ def test_explain_refuses_a_name_in_two_namespaces(tmp_path: Path) -> None:
     other["metadata"]["namespace"] = "lab"
     path = written(tmp_path, one, other)
     done = run("explain", "sm/desk-1", "-f", path)
-    assert done.status == 1
+    assert done.status == 2
     assert done.err.splitlines()[-1].endswith("several namespaces; say which: default/desk-1, lab/desk-1")
     assert explained("sm/lab/desk-1", path).startswith("lab/desk-1 should be ")
 

@@ -63,7 +63,7 @@ def test_missing_crd_ends_the_command_with_the_remedy(
 
 def test_override_names_the_missing_crd(plane: ControlPlane) -> None:
     identity = str(plane.kubeconfig("test:admin", product.ADMINS))
-    status, (line,) = _ended("override", "sm/desk-1", "on", "-n", "default", "--kubeconfig", identity)
+    status, (_, line) = _ended("override", "sm/desk-1", "on", "-n", "default", "--kubeconfig", identity)
     assert status == 1
     assert line == (
         "Error: patch scheduledmachines.5spot.finos.org default/desk-1: 404 page not found (404); the cluster does not serve "
