@@ -186,7 +186,7 @@ spec:
                   apiVersion:
                     description: Group and version.
                     type: string
-                    pattern: ^(infra[.]example[.]com|k0smotron[.]io)/v[0-9][a-z0-9]{0,62}$
+                    pattern: ^(infrastructure[.]cluster[.]x-k8s[.]io|k0smotron[.]io)/v[0-9][a-z0-9]{0,62}$
                     maxLength: 253
                   kind:
                     description: Kind of the object.
