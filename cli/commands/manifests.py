@@ -1,0 +1,52 @@
+"""`5spot manifests`: the installation, for users who have only the package."""
+
+import re
+
+import click
+import yaml
+
+from fivespot.adapters.files.installation import shipped_objects
+from fivespot.cli.options.groups import group_options
+from fivespot.core.api.allowed import AllowedGroups
+from fivespot.core.api.kinds import crd, kinds
+from fivespot.core.installation import configured
+
+_AGENT_FOLDERS = {"service": "node-agent", "pod": "node-agent-pod"}
+_IMAGE = re.compile(
+    r"""(([A-Za-z0-9.-]+|\[[0-9a-fA-F:]+\])(:[0-9]+)?/)?  # registry
+        [a-z0-9]+(([./]|__?|-+)[a-z0-9]+)*                # repository
+        (:\w[\w.-]{0,127})?                               # tag
+        (@sha256:[a-f0-9]{64})?""",
+    re.VERBOSE | re.ASCII,
+)
+
+
+@click.command("manifests")
+@click.option(
+    "--image",
+    required=True,
+    metavar="IMAGE",
+    help="The image of 5-Spot in your registry, with a tag or a digest.",
+)
+@click.option(
+    "--node-agent",
+    type=click.Choice(list(_AGENT_FOLDERS)),
+    help="Print the node agent instead, for a cluster that machines join. "
+    "It runs as a systemd service of the host, or in a pod.  [default: no]",
+)
+@group_options
+def command(image: str, node_agent: str | None, allowed: AllowedGroups) -> None:
+    """Print the manifests that install 5-Spot, as YAML for `kubectl apply -f -`.
+
+    They are for the management cluster: the CRDs, the controller and the providers, with their permissions and
+    policies. The command needs no cluster, no Helm and no copy of the repository.
+    """
+    if not _IMAGE.fullmatch(image):
+        message = f"{image!r} is not the name of an image: write REGISTRY/NAME:TAG, with NAME in lower case"
+        raise click.BadParameter(message, param_hint="'--image'")
+    if node_agent:
+        objects = shipped_objects(_AGENT_FOLDERS[node_agent])
+    else:
+        objects = [*map(crd, kinds(allowed)), *shipped_objects("controller"), *shipped_objects("providers")]
+    documents = (configured(found, image, allowed) for found in objects)
+    click.echo(yaml.safe_dump_all(documents, sort_keys=False, allow_unicode=True, width=1000), nl=False)

@@ -1,0 +1,28 @@
+"""Apply an operator's settings to the manifests that install 5-Spot. The Helm chart does the same, and a test compares them."""
+
+import copy
+from typing import Any
+
+from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
+
+
+def configured(manifest: dict[str, Any], image: str, allowed: AllowedGroups) -> dict[str, Any]:
+    """Return an object of deploy/ with this image, and with the flags and permissions for these groups."""
+    manifest = copy.deepcopy(manifest)
+    if manifest["kind"] in ("Deployment", "DaemonSet"):
+        for container in manifest["spec"]["template"]["spec"]["containers"]:
+            container["image"] = image
+            if container["name"] == "controller":
+                container["args"] += _group_flags(allowed)
+    for rule in manifest.get("rules", ()):
+        if set(rule["apiGroups"]) == set(DEFAULT_GROUPS.every):
+            rule["apiGroups"] = sorted(allowed.every)
+    return manifest
+
+
+def _group_flags(allowed: AllowedGroups) -> list[str]:
+    options = (
+        ("--bootstrap-group", allowed.bootstrap, DEFAULT_GROUPS.bootstrap),
+        ("--infrastructure-group", allowed.infrastructure, DEFAULT_GROUPS.infrastructure),
+    )
+    return [f"{flag}={group}" for flag, groups, default in options if groups != default for group in groups]

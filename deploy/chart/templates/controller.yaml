@@ -1,0 +1,23 @@
+{{- if .Values.controller.enabled -}}
+  {{- $flags := list -}}
+  {{- range $of, $groups := .Values.apiGroups -}}
+    {{- if ne (join " " $groups) (print $of ".cluster.x-k8s.io k0smotron.io") -}}
+      {{- range $groups }}{{ $flags = append $flags (printf "--%s-group=%s" $of .) }}{{ end -}}
+    {{- end -}}
+  {{- end -}}
+  {{- range $name, $count := .Values.limits -}}
+    {{- if int $count }}{{ $flags = append $flags (printf "--%s=%d" (kebabcase $name) (int $count)) }}{{ end -}}
+  {{- end -}}
+
+  {{- range include "5spot.folder" (list . "controller") | fromJsonArray -}}
+    {{- if eq .kind "Deployment" -}}
+      {{- include "5spot.workload" (dict "root" $ "object" . "values" $.Values.controller "flags" $flags) -}}
+    {{- end -}}
+    {{- range .rules -}}
+      {{- if has "bootstrap.cluster.x-k8s.io" .apiGroups -}}
+        {{- $_ := set . "apiGroups" (concat $.Values.apiGroups.bootstrap $.Values.apiGroups.infrastructure | uniq | sortAlpha) -}}
+      {{- end -}}
+    {{- end -}}
+    {{- include "5spot.print" (list $ .) -}}
+  {{- end -}}
+{{- end -}}

@@ -1,0 +1,39 @@
+{{- if .Values.providers.enabled -}}
+  {{- $prometheus := .Values.prometheus -}}
+  {{- if and $prometheus.tokenSecret.name (not (hasPrefix "https://" $prometheus.url)) -}}
+    {{- fail (printf "prometheus.url %q is refused: with prometheus.tokenSecret, write an https:// URL" $prometheus.url) -}}
+  {{- end -}}
+  {{- if and (or $prometheus.tenant $prometheus.caSecret.name) (not $prometheus.url) -}}
+    {{- fail "prometheus.url is empty: set it, or remove prometheus.tenant and prometheus.caSecret" -}}
+  {{- end -}}
+
+  {{- $flags := list -}}
+  {{- $port := int $prometheus.targetPort -}}
+  {{- with $prometheus.url -}}
+    {{- $flags = append $flags (print "--prometheus-url=" .) -}}
+    {{- $written := regexFind ":[0-9]+$" (urlParse .).host | trimPrefix ":" | int -}}
+    {{- $port = coalesce $port $written (hasPrefix "https" . | ternary 443 80) -}}
+  {{- end -}}
+  {{- with $prometheus.tenant }}{{ $flags = append $flags (print "--prometheus-tenant=" .) }}{{ end -}}
+  {{- $secrets := list -}}
+  {{- range $file, $secret := dict "token" $prometheus.tokenSecret "ca" $prometheus.caSecret -}}
+    {{- if $secret.name -}}
+      {{- $flags = append $flags (printf "--prometheus-%s-file=/var/run/prometheus/%s" $file $file) -}}
+      {{- $secrets = append $secrets (dict "secret" (dict "name" $secret.name "items" (list (dict "key" $secret.key "path" $file)))) -}}
+    {{- end -}}
+  {{- end -}}
+
+  {{- range include "5spot.folder" (list . "providers") | fromJsonArray -}}
+    {{- if eq .kind "Deployment" -}}
+      {{- include "5spot.workload" (dict "root" $ "object" . "values" $.Values.providers "flags" $flags) -}}
+      {{- if $secrets -}}
+        {{- $pod := .spec.template.spec -}}
+        {{- $_ := set $pod "volumes" (list (dict "name" "prometheus" "projected" (dict "sources" $secrets))) -}}
+        {{- $_ := set (first $pod.containers) "volumeMounts" (list (dict "name" "prometheus" "mountPath" "/var/run/prometheus")) -}}
+      {{- end -}}
+    {{- else if and (eq .kind "NetworkPolicy") $port -}}
+      {{- $_ := set .spec "egress" (append .spec.egress (dict "ports" (list (dict "port" $port)))) -}}
+    {{- end -}}
+    {{- include "5spot.print" (list $ .) -}}
+  {{- end -}}
+{{- end -}}

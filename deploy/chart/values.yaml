@@ -1,0 +1,100 @@
+# The pods run in 5spot-system and 5spot-node-agent, whatever the namespace of the release is.
+
+image:
+  # No image is published: build one with `make image`, and push it to your registry.
+  repository: localhost/5spot
+  # Empty: the version of the chart.
+  tag: ""
+  # Such as sha256:4f53...
+  digest: ""
+  # Empty: the default of Kubernetes.
+  pullPolicy: ""
+# Such as [{name: registry}]. The node agent needs its own copy of the Secret in 5spot-node-agent.
+imagePullSecrets: []
+
+# The Secrets with the kubeconfigs of child clusters, by namespace, such as {floor-2: [grid-kubeconfig]}.
+# The namespaces must exist. Without its kubeconfig, the controller neither drains a cluster's Nodes nor sees their reclaims.
+kubeconfigSecrets: {}
+
+# The API groups whose kinds machines may use. They go into the CRD, the ClusterRole and the flags of the controller.
+apiGroups:
+  bootstrap: [bootstrap.cluster.x-k8s.io, k0smotron.io]
+  infrastructure: [infrastructure.cluster.x-k8s.io, k0smotron.io]
+
+# How many machines may join, or be drained, at the same time. 0 is no limit. Reclaims never wait.
+limits:
+  maxProvisioning: 0
+  maxProvisioningPerCluster: 0
+  maxDraining: 0
+  maxDrainingPerCluster: 0
+
+# The server that answers PrometheusSpotSchedules.
+prometheus:
+  url: ""
+  # The header X-Scope-OrgID.
+  tenant: ""
+  # Secrets in 5spot-system with the bearer token, and with the certificate authority.
+  tokenSecret: {name: "", key: token}
+  caSecret: {name: "", key: ca.crt}
+  # The NetworkPolicy allows the port of the URL. If a Service maps it to another port, name that one here.
+  targetPort: 0
+
+controller:
+  enabled: true
+  replicas: 2
+  # There is no CPU limit: it would delay reclaims.
+  resources:
+    requests: {cpu: 20m, memory: 96Mi}
+    limits: {memory: 512Mi}
+  # See `5spot controller run --help`.
+  extraArgs: []
+  extraEnv: []
+  podLabels: {}
+  podAnnotations: {}
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
+  priorityClassName: ""
+
+providers:
+  enabled: true
+  replicas: 2
+  resources:
+    requests: {cpu: 20m, memory: 96Mi}
+    limits: {memory: 512Mi}
+  # See `5spot provider run --help`.
+  extraArgs: []
+  extraEnv: []
+  podLabels: {}
+  podAnnotations: {}
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
+  priorityClassName: ""
+
+# For the clusters that machines with killIfCommands join.
+nodeAgent:
+  enabled: false
+  # service: a pod installs a systemd service on the host. pod: the agent runs in the pod, without root.
+  mode: service
+  # Empty: the requests and limits of the mode.
+  resources: {}
+  extraArgs: []
+  extraEnv: []
+  podLabels: {}
+  podAnnotations: {}
+
+networkPolicies:
+  enabled: true
+
+monitoring:
+  enabled: false
+  # These two need the CRDs of the Prometheus Operator.
+  serviceMonitors: true
+  alerts: true
+  # A ConfigMap for the sidecar of Grafana.
+  dashboard: true
+  # The labels by which your Prometheus selects these objects, such as {release: kube-prometheus-stack}.
+  labels: {}
+  # Relabel the metrics for the alerts of finos/5-spot.
+  finosRelabelings: false

@@ -1,0 +1,19 @@
+"""`5spot manifests`. tests/packaging/test_chart.py compares its output with kustomize and Helm."""
+
+import pytest
+
+from tests.cli.running import run
+
+
+@pytest.mark.parametrize(
+    "name", ["5spot", "registry.example.com:5000/a/b-c:v1.0_x", f"a/b@sha256:{'0' * 64}"]
+)
+def test_pods_get_the_image(name: str) -> None:
+    assert f"image: {name}\n" in run("manifests", "--image", name, "--node-agent", "pod").out
+
+
+@pytest.mark.parametrize("name", ["", "a b", "a:", "a/B:1", "https://example.com/a", "a@sha256:0", "a:1\n"])
+def test_invalid_image_is_refused(name: str) -> None:
+    done = run("manifests", "--image", name)
+    assert (done.status, done.out) == (2, "")
+    assert f"{name!r} is not the name of an image" in done.err
