@@ -11,7 +11,7 @@ LIVE_WORKERS ?= 4
 # The tests start hundreds of commands. Without stored byte code, each of them compiles the sources again.
 export PYTHONDONTWRITEBYTECODE :=
 
-.PHONY: demo test test-all test-oldest lint bench format generate install agent image tools clean
+.PHONY: demo test test-all test-oldest lint bench format generate install agent image release tools clean
 .DELETE_ON_ERROR:
 
 demo: $(VENV)/.installed ## a day of the examples, on a cluster in this process; on a terminal, a live table
@@ -81,6 +81,20 @@ image: $(VENV)/.ready ## the image of 5spot and 5spot-agent; its packages come f
 	  $(if $(BASE),--build-arg BASE=$(BASE) --build-arg DEBIAN=$(BASE)) \
 	  $(addprefix --build-arg PIP_INDEX_URL=,$(call pip-setting,index-url)) \
 	  $(addprefix --build-arg PIP_CERT=/run/secrets/ca --secret id=ca$(comma)src=,$(call pip-setting,cert)) .
+
+# IMAGE_ARCHIVE names an image that is already built from this checkout, as `docker save` writes it.
+DIST ?= dist
+save-image = $(if $(findstring buildah,$(BUILDER)),push $(IMAGE) docker-archive:$(1):$(IMAGE),save --output $(1) $(IMAGE))
+
+release: $(VENV)/.ready tools ## all files of a release in dist/, signed with COSIGN_KEY (docs/releases.md)
+	@test -n "$(COSIGN_KEY)" || { echo "name the signing key: make release COSIGN_KEY=FILE (docs/releases.md)" >&2; exit 1; }
+ifndef IMAGE_ARCHIVE
+	$(MAKE) image
+	rm -f build/release-image.tar
+	$(BUILDER) $(call save-image,build/release-image.tar)
+endif
+	PATH="$(abspath build/tools/bin):$$PATH" PYTHONPATH=src $(BIN)/python -m deploy.release.assemble \
+	  --image "$(or $(IMAGE_ARCHIVE),build/release-image.tar)" --key "$(COSIGN_KEY)" --output "$(DIST)"
 
 $(VENV)/.ready: constraints.txt
 	@echo "making $(VENV) with $$($(PYTHON) --version) and the exact packages of constraints.txt: about a minute"

@@ -1,0 +1,53 @@
+"""Read the files of the image, and of the static agent in it."""
+
+import json
+import shutil
+import tarfile
+import zipfile
+from importlib.metadata import PathDistribution
+from pathlib import Path
+
+AGENT = "opt/5spot/bin/5spot-agent"
+PACKAGES = "opt/5spot/lib/python3*/site-packages"
+_LINKED_INTO_AGENT = "opt/5spot/share/5spot-agent"
+
+
+def unpack(archive: Path, root: Path) -> str:
+    """Write the regular files of an image archive to `root`, and return its architecture, such as `amd64`."""
+    with tarfile.open(archive) as image:
+        (manifest,) = json.load(image.extractfile("manifest.json"))
+        for name in manifest["Layers"]:
+            with tarfile.open(fileobj=image.extractfile(name)) as layer:
+                for member in layer:
+                    # Debian 12's Python has no extraction filters.
+                    path = (root / member.name).resolve()
+                    if member.isfile() and path.is_relative_to(root.resolve()):
+                        path.parent.mkdir(parents=True, exist_ok=True)
+                        path.write_bytes(layer.extractfile(member).read())
+        return json.load(image.extractfile(manifest["Config"]))["architecture"]
+
+
+def agent_modules(root: Path) -> set[str]:
+    """Return the names of the Python modules in the static agent."""
+    with zipfile.ZipFile(root / AGENT) as appended:
+        return {_module(name) for name in appended.namelist()}
+
+
+def standard_modules(root: Path) -> set[str]:
+    """Return the names of the Python modules in the image's standard library."""
+    (library,) = (found.parent for found in root.glob("usr/**/python3.*/os.py"))
+    return {_module(str(path.relative_to(library))) for path in library.rglob("*.py")}
+
+
+def collect_agent_metadata(root: Path, folder: Path) -> Path:
+    """Copy the metadata of the agent's Debian and Python packages to a new folder. syft finds none in a static file."""
+    shutil.copytree(root / _LINKED_INTO_AGENT, folder)
+    modules = agent_modules(root)
+    for metadata in root.glob(f"{PACKAGES}/*.dist-info"):
+        if any(_module(str(file)) in modules for file in PathDistribution(metadata).files):
+            shutil.copytree(metadata, folder / metadata.name)
+    return folder
+
+
+def _module(path: str) -> str:
+    return path.rpartition(".")[0].removesuffix("/__init__").replace("/", ".")
