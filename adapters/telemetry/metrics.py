@@ -156,6 +156,7 @@ class Metrics:
             "events_dropped",
             "Events that were dropped: the queue was full, or they still waited 2 seconds after SIGTERM.",
         )
+        self._calendars: dict[str, Callable[[], Iterable[Sample]]] = {}
         self._queues: dict[str, Callable[[], int]] = {}
         self.watch_state(
             State("queue_depth", "Number of keys that wait for a worker.", ("queue",), self._depths),
@@ -180,6 +181,19 @@ class Metrics:
     def watch_queue(self, queue: str, depth: Callable[[], int]) -> None:
         """Show how many keys wait in a queue."""
         self._queues[queue] = depth
+
+    def watch_calendars(self, kind: str, ends: Callable[[], Iterable[Sample]]) -> None:
+        """Show when the calendars of a provider kind end. All kinds share one gauge."""
+        if not self._calendars:
+            self.watch_state(
+                State(
+                    "calendar_end_timestamp_seconds",
+                    "When the calendar of a schedule ends, in Unix seconds.",
+                    ("kind", "namespace", "name"),
+                    lambda: [sample for read in self._calendars.values() for sample in read()],
+                )
+            )
+        self._calendars[kind] = ends
 
     def info(self, name: str, text: str, labels: Mapping[str, str]) -> None:
         """Add the metric `<name>_info` with value 1. Its labels describe this process."""

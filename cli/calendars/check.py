@@ -1,7 +1,7 @@
 """`5spot calendar --check`: compare the schedules of a manifest with their sources."""
 
 import re
-from datetime import date, timedelta
+from datetime import UTC, date, datetime, timedelta
 from pathlib import Path
 from typing import Final
 
@@ -18,6 +18,7 @@ from fivespot.core.errors import InvalidSpec
 from fivespot.core.fleet import Provider
 from fivespot.core.names import CALENDAR, CALENDAR_DAYS, CALENDAR_DURING, CALENDAR_MARGINS, CALENDAR_SOURCE
 from fivespot.core.schedule import compile_schedule
+from fivespot.core.schedule.calendar_end import calendar_end
 from fivespot.core.text import counted
 
 _SHOWN: Final = 20
@@ -55,6 +56,9 @@ def compare_manifest(path: str, ics: Path | None) -> None:
     if others:
         remedy = "name that file with --ics" if ics is None else "compare them in a separate run"
         click.echo(f"Not compared: schedules that were made from {others}; {remedy}.", err=True)
+    for provider in chosen:
+        if (end := calendar_end(provider.body)) and (warning := end.warning(datetime.now(UTC))):
+            click.echo(f"Warning: {provider.label}: {warning}", err=True)
     if any([_differs(provider, ics) for provider in chosen]):  # noqa: C419 - print all of them
         raise click.exceptions.Exit(1)
 

@@ -52,6 +52,36 @@ class Look:
     abstains: bool = False
 
 
+@attrs.frozen(kw_only=True)
+class Nesting:
+    """What lies below a provider.
+
+    Attributes:
+        levels: of composites, with the provider itself.
+        providers: the labels of the providers below it, up to a limit.
+        cyclic: whether there is a cycle of references. Then the other attributes are empty.
+    """
+
+    levels: int = 0
+    providers: frozenset[str] = frozenset()
+    cyclic: bool = False
+
+
+@attrs.define(eq=False)
+class Shared:
+    """Results that the composites of a namespace share, so that layers of them cost linear time.
+
+    Attributes:
+        nestings: by the label of a provider.
+        looks: by label, instant, and whether the forecast looks back.
+        now: of the forecasts that have made `looks`.
+    """
+
+    nestings: dict[str, Nesting] = attrs.field(factory=dict)
+    looks: dict[tuple[str, datetime, bool], Look] = attrs.field(factory=dict)
+    now: datetime | None = None
+
+
 @attrs.frozen
 class Members:
     """The other providers of the same namespace, as they are known now.
@@ -59,10 +89,12 @@ class Members:
     Attributes:
         seen: returns what a provider publishes.
         logic: returns the logic of its spec; None if it does not exist, is refused, or is of a kind that is not ours.
+        shared: computed from these two. Make new Members when a spec changes, or the status of a provider without logic.
     """
 
     seen: Callable[[ScheduleReference], Known[ProviderView]]
     logic: "Callable[[ScheduleReference], Logic | None]"
+    shared: Shared = attrs.field(factory=Shared)
 
 
 @attrs.frozen(kw_only=True)

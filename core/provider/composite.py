@@ -4,7 +4,7 @@ An unreadable answer is unknown, and so is the result, unless the other members 
 that abstain on purpose: while a person edits an override, the calendar after it must not take over.
 """
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from datetime import datetime
 from typing import Any, Final, Generic, Protocol, TypeAlias, TypeVar
 
@@ -21,14 +21,11 @@ from fivespot.core.decision.verdict import STALE_GRACE, Verdict, is_punctual, st
 from fivespot.core.instant import format_instant, later
 from fivespot.core.provider.answer import Answer, Inputs, Look, Members, Outlook
 from fivespot.core.provider.forecast import Forecast
+from fivespot.core.provider.nesting import refusal_of
 from fivespot.core.provider.publish import stored_status
 
-DEPTH: Final = 8
-"""Levels to which composites may be nested."""
 _NAMED: Final = 5
 """Members without an answer that a message names at most."""
-_SEARCHED: Final = 64
-"""Depth to which reference cycles are searched. Deeper references are refused anyway, because of `DEPTH`."""
 
 
 class _Says(Protocol):
@@ -94,7 +91,7 @@ class Composite:
         """Return the answer. It is known as soon as some members decide it, even if others are unknown."""
         members = inputs.members
         seen = [_member(reference, members, now) for reference in self.references]
-        wrong = _tangled(self.references, members)
+        wrong = refusal_of(self.references, members)
         if wrong is not None:
             return wrong
         outcome = self._outcome(seen)
@@ -218,48 +215,6 @@ def _first_of(seen: Sequence[S]) -> _Outcome[S]:
 
 def _word(verdict: Verdict) -> str:
     return "active" if verdict.active else "inactive"
-
-
-class _Circle(Exception):  # noqa: N818 - it never leaves this module
-    """A reference cycle; the message is the path from a composite back to itself."""
-
-
-def _tangled(references: Iterable[ScheduleReference], members: Members) -> Answer | None:
-    """Return the answer for references that form a cycle or are nested too deeply; None if they are fine.
-
-    A cycle anywhere below counts, since the composites above it have no answer either.
-    """
-    known: dict[str, int] = {}
-    try:
-        height = 1 + max((_height(reference, members, (), known) for reference in references), default=0)
-    except _Circle as circle:
-        text = f"the references form a cycle: {circle}"
-        return Answer(active=None, reason=reasons.REFERENCE_CYCLE, message=text)
-    if height > DEPTH:
-        text = f"composites are nested more than {DEPTH} levels deep"
-        return Answer(active=None, reason=reasons.REFERENCES_TOO_DEEP, message=text)
-    return None
-
-
-def _height(
-    reference: ScheduleReference, members: Members, above: tuple[str, ...], known: dict[str, int]
-) -> int:
-    """Return the levels of composites from this provider down. Each provider is visited once.
-
-    Raises:
-        _Circle: the provider refers to itself, directly or through others.
-    """
-    name = reference.label
-    if name in above:
-        raise _Circle(" -> ".join([*above, name]))
-    if len(above) > _SEARCHED:
-        return 1
-    if name not in known:
-        logic = members.logic(reference)
-        below = logic.references if logic is not None else ()
-        heights = (_height(member, members, (*above, name), known) for member in below)
-        known[name] = 1 + max(heights) if below else 0
-    return known[name]
 
 
 def read_composite(spec: Mapping[str, Any]) -> Composite:

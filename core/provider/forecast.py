@@ -12,10 +12,11 @@ import attrs
 from fivespot.core.api.scheduled_machine import ScheduleReference
 from fivespot.core.decision.verdict import verdict_of
 from fivespot.core.provider.answer import Logic, Look, Members
+from fivespot.core.provider.nesting import nesting_of, refusal_of
 
 _SECOND: Final = timedelta(seconds=1)
 _LOOKS: Final = 1000
-"""Answers that one forecast looks up at most; this takes some milliseconds."""
+"""Answers that one forecast looks up, which takes some milliseconds: the more providers, the fewer instants."""
 
 
 @attrs.define(eq=False)
@@ -29,16 +30,23 @@ class Forecast:
     members: Members
     now: datetime
     back: bool = False
-    _known: dict[tuple[str, datetime], Look] = attrs.field(factory=dict)
+
+    def __attrs_post_init__(self) -> None:
+        shared = self.members.shared
+        if shared.now != self.now:
+            shared.now, shared.looks = self.now, {}
 
     def change(self, logic: Logic, active: bool) -> datetime | None:  # noqa: FBT001 - a value, not a flag
         """Return the first second whose answer is not `active`; if `back`, since when the answer is `active`.
 
         None if there is none, or if it is unknown.
         """
-        at = self.now
+        # The limit does not depend on what other forecasts have left in `shared`, so the result does not either.
+        at, instants = self.now, _LOOKS // (len(nesting_of(logic.references, self.members).providers) or 1)
         try:
             while (look := logic.look(at, self)) and look.active is active and look.edge is not None:
+                if not (instants := instants - 1):
+                    return None
                 at = look.edge - _SECOND if self.back else look.edge
             found = at + _SECOND if self.back else at
         except OverflowError:
@@ -46,14 +54,15 @@ class Forecast:
         return found if look is not None and look.active is (not active) and at != self.now else None
 
     def look(self, reference: ScheduleReference, at: datetime) -> Look:
-        """Return what a provider says at an instant; unknown after `_LOOKS` answers."""
-        key = (reference.label, at)
-        if key not in self._known:
-            if len(self._known) >= _LOOKS:
+        """Return what a provider says at an instant."""
+        key, known = (reference.label, at, self.back), self.members.shared.looks
+        if key not in known:
+            # Else the recursion would not end, or would overflow the stack.
+            if refusal_of([reference], self.members):
                 return Look(active=None)
             logic = self.members.logic(reference)
-            self._known[key] = (logic and logic.look(at, self)) or self._published(reference, at)
-        return self._known[key]
+            known[key] = (logic and logic.look(at, self)) or self._published(reference, at)
+        return known[key]
 
     def _published(self, reference: ScheduleReference, at: datetime) -> Look:
         """Return the published answer up to its transition, the opposite one for the second beyond, else unknown."""

@@ -4,6 +4,7 @@ The code of production computes the answers of 5-Spot's own kinds. Other kinds, 
 `status` that they have in the documents.
 """
 
+import heapq
 from collections.abc import Iterable, Iterator, Mapping
 from datetime import datetime
 from typing import Any
@@ -108,15 +109,22 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
 
     def __init__(self, providers: Iterable[Provider]) -> None:
         self._answering = {provider.key: answering(provider) for provider in providers}
+        self._updated: set[ProviderKey] = set()
         self.link()
 
     def link(self) -> None:
         """Find the members of the composites. Call it again after a change of a provider's logic."""
         self._members = {namespace: self._in_namespace(namespace) for _, namespace, _ in self._answering}
         self._users: dict[ProviderKey, list[ProviderKey]] = {}
-        for key in self._answering:
+        self._ranks = {key: rank for rank, key in enumerate(self.members_first())}
+        self._zones: dict[ProviderKey, frozenset[str]] = {}
+        for key in self._ranks:
+            schedule, status = self._answering[key].schedule, self._answering[key].view.status
+            own = schedule.timezone if schedule is not None else stored_status(status).effective_timezone
+            self._zones[key] = zone_names() & {own}
             for member in self._members_of(key):
                 self._users.setdefault(member, []).append(key)
+                self._zones[key] |= self._zones.get(member, frozenset())
 
     def __getitem__(self, key: ProviderKey) -> SimulatedProvider:
         return self._answering[key]
@@ -129,16 +137,23 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
 
     def advance(self, key: ProviderKey, now: datetime) -> list[ProviderKey]:
         """Update a provider for `now`, and the composites above it. Return those whose status changed."""
-        changed, due = [], [key]
+        if self._answering[key].disturbed:
+            self._members[key[1]] = self._in_namespace(key[1])
+        # Members come first, so a composite is updated once, however many of them change.
+        changed, due, queued = [], [(self._ranks[key], key)], {key}
         while due:
-            at = due.pop(0)
+            _, at = heapq.heappop(due)
             if self.state(at, now):
                 changed.append(at)
-                due += self._users.get(at, ())
+                # A composite that has had no update yet gets its first one after all its members.
+                for user in self._updated.intersection(self._users.get(at, ())) - queued:
+                    queued.add(user)
+                    heapq.heappush(due, (self._ranks[user], user))
         return changed
 
     def state(self, key: ProviderKey, now: datetime) -> bool:
         """Update one provider for `now`, but no composite above it. Return whether its status changed."""
+        self._updated.add(key)
         return self._answering[key].advance(now, self._members[key[1]])
 
     def since(self, key: ProviderKey, now: datetime) -> datetime | None:
@@ -176,16 +191,7 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
 
     def timezones(self, keys: Iterable[ProviderKey]) -> set[str]:
         """Return the known time zones of these providers and their members."""
-        zones, due, seen = set[str](), list(keys), set[ProviderKey]()
-        while due:
-            at = due.pop()
-            schedule, status = self._answering[at].schedule, self._answering[at].view.status
-            zones.add(
-                schedule.timezone if schedule is not None else stored_status(status).effective_timezone or ""
-            )
-            seen.add(at)
-            due += [member for member in self._members_of(at) if member not in seen]
-        return zones & zone_names()
+        return {zone for key in keys for zone in self._zones[key]}
 
     def members_first(self) -> list[ProviderKey]:
         """Return every key after those of its members. The order within a reference cycle is arbitrary."""

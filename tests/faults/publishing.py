@@ -12,6 +12,7 @@ from typing import Any
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.adapters.kube.control.provider.controller import ProviderController
 from fivespot.adapters.kube.runtime.manager import no_election
+from fivespot.adapters.telemetry.metrics import Metrics
 from fivespot.core.provider.kinds import BY_KIND
 from tests.support import builders
 from tests.support.faultyapi import FakeApi, fake_api
@@ -97,7 +98,7 @@ class Publishing:
 
 
 @asynccontextmanager
-async def publishing() -> AsyncIterator[Publishing]:
+async def publishing(metrics: Metrics | None = None) -> AsyncIterator[Publishing]:
     """Run the controller, starting half an hour before the schedule becomes active."""
     clock = HandClock(MORNING)
     async with fake_api(now=clock.now) as server, gateway_to(server) as gateway:
@@ -110,6 +111,7 @@ async def publishing() -> AsyncIterator[Publishing]:
             clock,
             BY_KIND["TimeBasedSpotSchedule"],
             clock_trusted_from=MORNING - timedelta(days=1),
+            metrics=metrics,
             resync=None,
         )
         working = asyncio.ensure_future(controller.run(no_election))

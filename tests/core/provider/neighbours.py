@@ -8,7 +8,7 @@ import attrs
 from fivespot.core.api.scheduled_machine import ScheduleReference
 from fivespot.core.decision.knowledge import Absent, Known, Present
 from fivespot.core.decision.observation import ProviderView
-from fivespot.core.provider.answer import Logic
+from fivespot.core.provider.answer import Logic, Shared
 
 API = "spotschedules.5spot.finos.org/v1alpha1"
 MANUAL, COMPOSITE = "ManualSpotSchedule", "CompositeSpotSchedule"
@@ -48,6 +48,7 @@ class Neighbours:
 
     known: Mapping[str, Known[ProviderView]] = attrs.field(factory=dict)
     specs: Mapping[str, Logic] = attrs.field(factory=dict)
+    shared: Shared = attrs.field(factory=Shared, init=False)
 
     def seen(self, reference: ScheduleReference) -> Known[ProviderView]:
         return self.known.get(reference.name, Absent(live=True, why="ProviderNotFound"))

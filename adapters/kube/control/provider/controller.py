@@ -35,6 +35,8 @@ from fivespot.core.provider.answer import Logic
 from fivespot.core.provider.kinds import ProviderKind
 from fivespot.core.provider.publish import Publication, is_transition, publish, stored_status
 from fivespot.core.provider.query import Query
+from fivespot.core.provider.timed import Timed
+from fivespot.core.schedule.calendar_end import CalendarEnd, calendar_end
 
 _LOG: Final = logging.getLogger(__name__)
 _PATIENCE: Final = 5.0
@@ -48,6 +50,7 @@ class _Known:
     metadata: Metadata
     logic: Logic | InvalidSpec
     status: ProviderStatus
+    end: CalendarEnd | None
 
     @property
     def references(self) -> tuple[ScheduleReference, ...]:
@@ -129,6 +132,7 @@ class ProviderController:
         self._metrics.watch_state(
             State(f"{name}_active", "1 if the provider is active.", ("namespace", "name"), self._active),
         )
+        self._metrics.watch_calendars(kind.name, self._ends)
 
     async def run(self, won: Callable[[], Awaitable[object]]) -> None:
         """Start the watches, wait until `won()` returns, then publish until `stop` is called.
@@ -158,6 +162,13 @@ class ProviderController:
         return [
             Sample((known.metadata.namespace, known.metadata.name), known.status.active is True)
             for known in self._known.values()
+        ]
+
+    def _ends(self) -> Iterable[Sample]:
+        return [
+            Sample((self._kind.name, known.metadata.namespace, known.metadata.name), known.end.timestamp)
+            for known in self._known.values()
+            if known.end is not None
         ]
 
     def stop(self) -> None:
@@ -193,9 +204,8 @@ class ProviderController:
         else:
             self._known[key] = new
             self._loop.enqueue([key])
-        if references != (old.references if old is not None else ()):
-            # For composites above, the nesting may now be too deep or circular. No watch event reports that.
-            self._loop.enqueue(self._members.above(self._stream, *of))
+        if old is None or new is None or old.logic is not new.logic:
+            self._members.spec_changed(*of)
 
     def _read(self, body: Object, before: _Known | None) -> _Known:
         found = body["metadata"]
@@ -211,9 +221,11 @@ class ProviderController:
             metadata.uid,
             metadata.generation,
         )
+        logic = before.logic if before is not None and same else self._logic(body)
         return _Known(
             metadata=metadata,
-            logic=before.logic if before is not None and same else self._logic(body),
+            logic=logic,
+            end=calendar_end(body) if isinstance(logic, Timed) else None,
             status=stored_status(body.get("status")),
         )
 

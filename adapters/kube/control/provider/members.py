@@ -19,8 +19,9 @@ from fivespot.core.decision.knowledge import Known, Present, value_of
 from fivespot.core.decision.observation import ProviderView
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.ports import Clock
-from fivespot.core.provider.answer import Logic, Members
+from fivespot.core.provider.answer import Logic, Members, Shared
 from fivespot.core.provider.kinds import BY_KIND, ProviderKind
+from fivespot.core.provider.nesting import DEPTH
 
 _Place = tuple[WatchSpec[Any], str, str]
 LogicOf = Callable[[str, ScheduleReference], Logic | None]
@@ -88,14 +89,16 @@ class MemberWatches:
     ) -> None:
         self._clock = clock
         self._own = own
+        self._on_news = on_news
+        self._shared: dict[str, Shared] = {}
         self._logic_of = logic_of
         self._users: ReverseIndex[str, _Place] = ReverseIndex()
         self._stale: dict[_Place, datetime] = {}
         self._watches = Watches(
             gateway,
             clock,
-            on_change=lambda stream, of, _old, _new: on_news(self.above(stream, *of)),
-            on_state=lambda _stream, users: on_news(users),
+            on_change=lambda stream, of, _old, _new: self._changed(stream, *of),
+            on_state=lambda _stream, users: self._state_changed(users),
             metrics=metrics,
         )
 
@@ -109,15 +112,32 @@ class MemberWatches:
         self._stale = {place: since for place, since in self._stale.items() if self._users.of(place)}
         self._watches.want(key, [stream for stream, _, _ in places])
 
-    def above(self, of: WatchSpec[Any], namespace: str, name: str) -> frozenset[str]:
-        """Return the keys of the composites that contain a provider, directly or through others."""
-        found: frozenset[str] = frozenset()
-        due: list[_Place] = [(of, namespace, name)]
-        while due:
-            users = frozenset(self._users.of(due.pop())) - found
+    def spec_changed(self, namespace: str, name: str) -> None:
+        """Requeue the composites above one whose spec has changed. Their forecast or their nesting may differ now."""
+        self._shared.pop(namespace, None)
+        self._on_news(self._above((self._own, namespace, name), DEPTH))
+
+    def _changed(self, stream: WatchSpec[Any], namespace: str, name: str) -> None:
+        if stream == self._own:
+            # Only its direct users read the status of a composite.
+            self._on_news(self._above((stream, namespace, name), 1))
+        else:
+            self._shared.pop(namespace, None)
+            self._on_news(self._above((stream, namespace, name), DEPTH))
+
+    def _state_changed(self, users: Iterable[str]) -> None:
+        self._shared.clear()
+        self._on_news(users)
+
+    def _above(self, place: _Place, levels: int) -> list[str]:
+        """Return the keys of the composites that contain a provider, the lowest level first."""
+        found: dict[str, None] = {}
+        due = [place]
+        for _ in range(levels):
+            users = dict.fromkeys(user for at in due for user in self._users.of(at) if user not in found)
             found |= users
-            due += [(self._own, namespace, user.partition("/")[2]) for user in users]
-        return found
+            due = [(self._own, place[1], user.partition("/")[2]) for user in users]
+        return list(found)
 
     def pending(self, key: str) -> bool:
         """Return whether the first answer about a member is still missing."""
@@ -128,6 +148,7 @@ class MemberWatches:
         return Members(
             functools.partial(self.seen, namespace),
             functools.partial(self.logic, namespace),
+            self._shared.setdefault(namespace, Shared()),
         )
 
     async def close(self) -> None:

@@ -1,0 +1,76 @@
+"""What lies below a composite: how many levels, which providers, and whether their references form a cycle."""
+
+from collections.abc import Sequence
+from itertools import islice
+from typing import Final
+
+from fivespot.core.api import reasons
+from fivespot.core.api.scheduled_machine import ScheduleReference
+from fivespot.core.provider.answer import Answer, Members, Nesting
+
+DEPTH: Final = 8
+"""Levels to which composites may be nested."""
+COUNTED: Final = 64
+"""Providers below a composite that are counted at most."""
+_NAMED: Final = 12
+"""Composites on the way to a cycle that a message names at most."""
+_CYCLE: Final = Nesting(cyclic=True)
+
+
+def nesting_of(references: Sequence[ScheduleReference], members: Members) -> Nesting:
+    """Return the nesting of a provider with these members. All composites of a namespace together visit each one once."""
+    known, entered = members.shared.nestings, set[str]()
+    # No recursion: a chain of references may be longer than the stack.
+    pending = [(reference, False) for reference in references]
+    while pending:
+        reference, leaving = pending.pop()
+        if leaving:
+            known[reference.label] = _above(_references(reference, members), known)
+        elif reference.label not in known and reference.label not in entered:
+            entered.add(reference.label)
+            pending.append((reference, True))
+            pending += [(member, False) for member in _references(reference, members)]
+    return _above(references, known)
+
+
+def refusal_of(references: Sequence[ScheduleReference], members: Members) -> Answer | None:
+    """Return the answer for references that form a cycle or are nested too deeply; None if they are fine.
+
+    A cycle anywhere below counts, since the composites above it have no answer either.
+    """
+    nesting = nesting_of(references, members)
+    if nesting.cyclic:
+        text = f"the references form a cycle: {' -> '.join(_way_to_cycle(references, members))}"
+        return Answer(active=None, reason=reasons.REFERENCE_CYCLE, message=text)
+    if nesting.levels > DEPTH:
+        text = f"composites are nested more than {DEPTH} levels deep"
+        return Answer(active=None, reason=reasons.REFERENCES_TOO_DEEP, message=text)
+    return None
+
+
+def _references(reference: ScheduleReference, members: Members) -> Sequence[ScheduleReference]:
+    logic = members.logic(reference)
+    return logic.references if logic is not None else ()
+
+
+def _above(references: Sequence[ScheduleReference], known: dict[str, Nesting]) -> Nesting:
+    # A member without a result is still being visited, so it contains this provider.
+    below = {reference.label: known.get(reference.label, _CYCLE) for reference in references}
+    if any(member.cyclic for member in below.values()):
+        return _CYCLE
+    providers = set(below).union(*(member.providers for member in below.values()))
+    return Nesting(
+        levels=max((member.levels + 1 for member in below.values()), default=0),
+        providers=frozenset(islice(providers, COUNTED)),
+    )
+
+
+def _way_to_cycle(references: Sequence[ScheduleReference], members: Members) -> list[str]:
+    way: list[str] = []
+    for _ in range(_NAMED):
+        step = next(member for member in references if members.shared.nestings[member.label].cyclic)
+        if step.label in way:
+            return [*way, step.label]
+        way.append(step.label)
+        references = _references(step, members)
+    return [*way, "..."]

@@ -1,0 +1,73 @@
+"""The last day for which a schedule was written. `lint`, `calendar --check` and a gauge of the provider report it."""
+
+import contextlib
+from collections.abc import Mapping, Sequence
+from datetime import date, datetime, time, timedelta
+from typing import Any, Final
+
+import attrs
+
+from fivespot.core import zones
+from fivespot.core.names import CALENDAR_DAYS
+
+NOTICE: Final = timedelta(days=30)
+"""How long before its end a calendar is reported."""
+VALID_THROUGH: Final = "spec.validThrough"
+
+_DAYS: Final = f"metadata.annotations.{CALENDAR_DAYS}"
+_AFTERWARDS: Final = {
+    VALID_THROUGH: "the schedule is never active; write a later date, or remove validThrough",
+    _DAYS: "the schedule knows no holidays or events; print it again with `5spot calendar` and later --years",
+}
+
+
+@attrs.frozen(kw_only=True)
+class CalendarEnd:
+    """The end of a calendar.
+
+    Attributes:
+        field: path of the field that has it.
+        last_day: in the zone of the schedule.
+        timestamp: Unix seconds at the end of that day.
+    """
+
+    field: str
+    last_day: date
+    timestamp: float
+
+    def warning(self, now: datetime) -> str | None:
+        """Return what happens and what to do, if the calendar has ended or ends within `NOTICE`."""
+        left = self.timestamp - now.timestamp()
+        if left > NOTICE.total_seconds():
+            return None
+        ends = "ends" if left > 0 else "ended"
+        return f"the calendar {ends} on {self.last_day}; after that day, {_AFTERWARDS[self.field]}"
+
+
+def calendar_end(schedule: Mapping[str, Any]) -> CalendarEnd | None:
+    """Return the earlier of `validThrough` and the last day that `5spot calendar` has read; None without both.
+
+    Args:
+        schedule: a whole object with a valid spec.
+    """
+    spec, annotations = schedule["spec"], schedule["metadata"].get("annotations") or {}
+    days = {}
+    for field, text in ((VALID_THROUGH, spec.get("validThrough")), (_DAYS, annotations.get(CALENDAR_DAYS))):
+        with contextlib.suppress(ValueError):  # no schema checks an annotation
+            days[field] = date.fromisoformat((text or "").rpartition("/")[2])
+    if not days:
+        return None
+    field = min(days, key=days.__getitem__)
+    # The next midnight may be in the year 10000.
+    last = datetime.combine(
+        days[field], time(23, 59, 59, fold=1), zones.zone(spec.get("timezone") or zones.DEFAULT)
+    )
+    return CalendarEnd(field=field, last_day=days[field], timestamp=last.timestamp() + 1)
+
+
+def missing_holidays(holidays: Sequence[str], now: datetime) -> str | None:
+    """Return advice if the year of a market's last holiday is over, or ends within `NOTICE`. That end is only a guess."""
+    year = max((int(text.rpartition("/")[2][:4]) for text in holidays), default=None)
+    if year is None or date(year, 12, 31) - now.date() >= NOTICE:
+        return None
+    return f"the calendar has no holiday after {year}, so the market then opens on holidays, too; add those of later years"
