@@ -108,5 +108,5 @@ class _ConfigMap(ApiClient):
 def _configuration(response: HTTPResponse) -> tuple[str, HostSetup]:
     found = json.load(response)
     data = (found["items"] and found["items"][0].get("data")) or {}
-    setup = HostSetup((text_in(data) or "").encode(), data.get(OWNER_FIRST_KEY) == "true")
+    setup = HostSetup(text_in(data).encode(), data.get(OWNER_FIRST_KEY) == "true")
     return found["metadata"]["resourceVersion"], setup

@@ -13,6 +13,7 @@ from fivespot.adapters.node.procfs import Procfs
 from fivespot.agent.settings import load
 from fivespot.core.agent.config import DEFAULT_PATH, AgentConfig
 from fivespot.core.agent.match import Answer, Hit, Matcher, Miss, Undecided
+from fivespot.core.agent.mistakes import mistakes
 from fivespot.core.agent.near import NearMiss, NearMisses
 from fivespot.core.agent.process import Itself, ProcessFacts
 from fivespot.core.instant import format_instant
@@ -171,6 +172,9 @@ def _notes(config: str, settings: AgentConfig, found: Survey) -> Iterator[str]:
     )
     if not settings.armed:
         yield f"Nothing can fire: {config} names no program to look for."
+    entries = (*settings.match_commands, *(pattern.entry for pattern in settings.programs))
+    for index, text in mistakes(entries) if settings.armed else ():
+        yield f"Warning: {entries[index]!r}: {text}."
     if found.unreadable:
         yield (
             f"The executable of {_count(found.unreadable, 'process', 'processes')} may not be read; "

@@ -18,9 +18,11 @@ _spinners: Final[list[tuple[str, Callable[[], None]]]] = []
 """The text of the present spinner, if there is one, and the function that stops it."""
 
 
-def escaped_output() -> contextlib.AbstractContextManager[None]:
+@contextlib.contextmanager
+def escaped_output() -> Iterator[None]:
     """Escape the control characters in standard output and standard error during the block."""
-    return escaped_streams(before_write=_clear_terminal)
+    with escaped_streams(before_write=_clear_terminal):
+        yield
 
 
 def _clear_terminal(stream: TextIO) -> None:

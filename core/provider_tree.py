@@ -10,7 +10,8 @@ from fivespot.core.api.scheduled_machine import ScheduleReference
 from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.verdict import verdict_of
 from fivespot.core.provider.answer import Members
-from fivespot.core.provider.composite import DEPTH, Composite
+from fivespot.core.provider.composite import Composite
+from fivespot.core.provider.nesting import DEPTH
 from fivespot.core.provider.publish import stored_status
 
 

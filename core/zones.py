@@ -22,9 +22,20 @@ MAX_NAME_LENGTH = 64
 DEFAULT = "UTC"
 """The zone of a schedule without `timezone`."""
 
+_WEST = (
+    "Pacific/Pago_Pago Pacific/Honolulu America/Anchorage America/Los_Angeles America/Denver America/Chicago "
+    "America/New_York America/Halifax America/Sao_Paulo America/Noronha Atlantic/Cape_Verde"
+)
+_EAST = (
+    "Europe/Paris Europe/Athens Europe/Istanbul Asia/Dubai Asia/Karachi Asia/Dhaka Asia/Bangkok Asia/Singapore Asia/Tokyo "
+    "Australia/Brisbane Pacific/Noumea Pacific/Fiji Pacific/Tongatapu Pacific/Kiritimati"
+)
+PLACES = dict(enumerate(f"{_WEST} {DEFAULT} {_EAST}".split(), start=-11))
+"""An example of a zone for each offset of standard time, in hours east of UTC."""
+
 _UNUSABLE = frozenset({"Factory", "localtime"})
 _WANTED = "write an IANA time zone name such as Europe/London, America/New_York or UTC"
-_OFFSET = re.compile(r"(?:UTC|GMT|Z)?[+-]?[0-9]{1,2}(?::?[0-9]{2})?", re.ASCII)
+_OFFSET = re.compile(r"(?:Etc/)?(?:UTC|GMT|Z)?([+-]?[0-9]{1,2}?)(?::?([0-9]{2}))?", re.ASCII | re.IGNORECASE)
 _ABBREVIATION = re.compile(r"[A-Z]{2,5}", re.ASCII)
 
 
@@ -73,23 +84,26 @@ def _load(name: str) -> ZoneInfo:
 
 def _remedy(name: str) -> str:
     """Return what to write instead of `name`, which is not a known zone."""
+    # First: `GMT+8` resembles Etc/GMT+8, which is 16 hours away.
+    if offset := _OFFSET.fullmatch(name):
+        example = None if int(offset[2] or 0) else PLACES.get(int(offset[1]))
+        wanted = f"write the IANA name of your place, such as {example}" if example else _WANTED
+        return f"an offset says nothing about clock changes; {wanted}"
     same = [known for known in names() if known.lower() == name.strip().lower()]
     if same:
-        return f"write {same[0]}; upper and lower case count, and there are no blanks"
+        return f"write {canonical(same[0])}; upper and lower case count, and there are no blanks"
     place = f"/{name.strip().replace(' ', '_').lower()}"
     cities = sorted(known for known in names() if known.lower().endswith(place))
     if cities:
-        return f"write {cities[0]}; a place comes with its region"
+        return f"write {canonical(cities[-1])}; a place comes with its region"
     first, _, rest = name.partition("/")
     if first in {"posix", "right"} and rest in names():
-        return f"write {rest}; only the plain names are known, not {first}/..."
+        return f"write {canonical(rest)}; only the plain names are known, not {first}/..."
     if name in _UNUSABLE:
         return f"every replica must read the same clock; {_WANTED}"
-    if _OFFSET.fullmatch(name):
-        return f"an offset says nothing about clock changes; {_WANTED}, or Etc/GMT-2, which is two hours east of UTC"
     close = difflib.get_close_matches(name, sorted(names()), n=3, cutoff=0.6)
     if close and not _ABBREVIATION.fullmatch(name):
-        return f"did you mean {' or '.join(close)}? {_WANTED[0].upper()}{_WANTED[1:]}"
+        return f"did you mean {' or '.join(dict.fromkeys(map(canonical, close)))}? {_WANTED[0].upper()}{_WANTED[1:]}"
     if _ABBREVIATION.fullmatch(name):
         return f"an abbreviation is not a zone name; {_WANTED}"
     return f"not listed in tzdata {tzdata_version()}; {_WANTED}"

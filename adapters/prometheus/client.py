@@ -25,18 +25,25 @@ class Prometheus:
         url: base URL, without credentials.
         token_file: file with a bearer token.
         ca_file: PEM file with the certificate authorities to trust; None trusts those of the system.
+        tenant: sent in the header X-Scope-OrgID, which Mimir requires.
     """
 
-    def __init__(self, url: str, *, token_file: Path | None = None, ca_file: Path | None = None) -> None:
+    def __init__(
+        self,
+        url: str,
+        *,
+        token_file: Path | None = None,
+        ca_file: Path | None = None,
+        tenant: str | None = None,
+    ) -> None:
         self._url = url.rstrip("/")
         self._token_file = token_file
         self._ca_file = ca_file
         self._ca = b""
         self._tls: ssl.SSLContext | bool = True
+        headers = {"User-Agent": f"5spot/{VERSION}"} | ({"X-Scope-OrgID": tenant} if tenant else {})
         # trust_env stays off: it would also send passwords from ~/.netrc.
-        self._session = aiohttp.ClientSession(
-            timeout=aiohttp.ClientTimeout(total=_TIMEOUT), headers={"User-Agent": f"5spot/{VERSION}"}
-        )
+        self._session = aiohttp.ClientSession(timeout=aiohttp.ClientTimeout(total=_TIMEOUT), headers=headers)
 
     async def __aenter__(self) -> Self:
         return self
@@ -52,9 +59,9 @@ class Prometheus:
         """
         if refusal := query.own_server.refusal(self._url):
             raise QueryError(reasons.PROMETHEUS_NOT_CONFIGURED, refusal)
-        return await self.query(query.text)
+        return await self.query(query.text, hold_if_empty=query.hold_if_empty)
 
-    async def query(self, query: str) -> bool:
+    async def query(self, query: str, *, hold_if_empty: bool = False) -> bool:
         """Return whether the result of a PromQL query counts as true.
 
         Raises:
@@ -78,7 +85,9 @@ class Prometheus:
         except aiohttp.ClientError as error:
             raise _failed(f"no answer from {self._url}", str(error)) from error
         if status in (401, 403):
-            raise _failed(f"{self._url} answered HTTP {status}; check --prometheus-token-file")
+            raise _failed(
+                f"{self._url} answered HTTP {status}; check --prometheus-token-file, and for Mimir --prometheus-tenant"
+            )
         try:
             answer = json.loads(body)
         except ValueError:
@@ -86,7 +95,7 @@ class Prometheus:
         if not isinstance(answer, dict) or answer.get("status") not in ("success", "error"):
             message = f"{self._url} answered HTTP {status}, but not as Prometheus does; is it the base URL?"
             raise _failed(message)
-        return truth_of(answer)
+        return truth_of(answer, hold_if_empty=hold_if_empty)
 
     def _authorization(self) -> dict[str, str]:
         """Return the header with the token. The file is read each time, since tokens are rotated."""

@@ -12,6 +12,7 @@ from fivespot.cli.options.election import election_options
 from fivespot.cli.options.process import ProcessOptions, process_options
 from fivespot.cli.process import serve
 from fivespot.core.provider.kinds import PROVIDER_KINDS
+from fivespot.core.text import is_one_word
 
 if TYPE_CHECKING:
     from fivespot.adapters.kube.runtime.manager import Election
@@ -31,6 +32,12 @@ def _check_base_url(_context: click.Context, _option: click.Parameter, url: str 
         )
         raise click.BadParameter(message)
     return url
+
+
+def _check_tenant(_context: click.Context, _option: click.Parameter, tenant: str | None) -> str | None:
+    if tenant and not is_one_word(tenant):
+        raise click.BadParameter(f"{tenant!r} is no tenant ID; write ASCII without blanks, such as team-a")
+    return tenant
 
 
 @click.group("provider")
@@ -65,6 +72,14 @@ def command() -> None:
     show_envvar=True,
     help="PEM file with the certificate authority of Prometheus.  [default: the certificate authorities of the system]",
 )
+@click.option(
+    "--prometheus-tenant",
+    metavar="ID",
+    callback=_check_tenant,
+    envvar="FIVESPOT_PROMETHEUS_TENANT",
+    show_envvar=True,
+    help="Tenant in Mimir. It is sent in the header X-Scope-OrgID.  [default: none]",
+)
 @allow_local_prometheus_option
 @process_options
 @election_options(
@@ -77,6 +92,7 @@ def run(
     prometheus_url: str | None,
     prometheus_token_file: Path | None,
     prometheus_ca_file: Path | None,
+    prometheus_tenant: str | None,
 ) -> None:
     """Publish in the status of each schedule whether it is active. The command runs until you stop it.
 
@@ -96,6 +112,8 @@ def run(
     if (prometheus_token_file or prometheus_ca_file) and not (prometheus_url or "").startswith("https:"):
         message = "--prometheus-token-file and --prometheus-ca-file need --prometheus-url with https"
         raise click.UsageError(message)
+    if prometheus_tenant and not prometheus_url:
+        raise click.UsageError("--prometheus-tenant needs --prometheus-url")
     from fivespot._version import BUILT  # noqa: PLC0415 - only when it runs
     from fivespot.adapters.clock import SystemClock  # noqa: PLC0415
     from fivespot.adapters.kube.control.provider.controller import provider_controllers  # noqa: PLC0415
@@ -106,7 +124,12 @@ def run(
 
     async def drive(running: Process) -> None:
         client = (
-            Prometheus(prometheus_url, token_file=prometheus_token_file, ca_file=prometheus_ca_file)
+            Prometheus(
+                prometheus_url,
+                token_file=prometheus_token_file,
+                ca_file=prometheus_ca_file,
+                tenant=prometheus_tenant,
+            )
             if prometheus_url
             else nullcontext()
         )

@@ -26,15 +26,15 @@ def data_for(text: str) -> dict[str, str]:
     return {AGENT_CONFIG_KEY: wider, FULL_KEY: text}
 
 
-def text_in(data: Mapping[str, Any]) -> str | None:
-    """Return the configuration in the `data` of a ConfigMap; None if there is none.
+def text_in(data: Mapping[str, Any]) -> str:
+    """Return the configuration in the `data` of a ConfigMap; empty if there is none.
 
     The full text counts only while `reclaim.toml` agrees with it: after a rollback, an older controller updates only
     that key.
     """
     common, full = data.get(AGENT_CONFIG_KEY), data.get(FULL_KEY)
-    if not isinstance(common, str) or not common:
-        return None
+    if not isinstance(common, str):
+        return ""
     if isinstance(full, str) and (config := _parsed(full)) and widened(config) == _parsed(common):
         return full
     return common

@@ -48,11 +48,14 @@ def problems_of_document(
 def _kind(document: Mapping[str, Any], known: Sequence[Kind]) -> Kind | InvalidSpec:
     """Return the kind that the manifest names, or the problem if there is no such kind."""
     api_version, name = document.get("apiVersion"), document.get("kind")
+    named = [kind for kind in known if kind.name == name]
     if not isinstance(api_version, str) or group_of(api_version) not in _GROUPS:
-        versions = " or ".join(sorted({kind.api_version for kind in known}))
+        versions = " or ".join(sorted({kind.api_version for kind in named or known}))
         return InvalidSpec("apiVersion", api_version, f"write {versions}")
     of_group = [kind.name for kind in known if kind.group == group_of(api_version)]
     if not isinstance(name, str) or name not in of_group:
+        if named:
+            return InvalidSpec("kind", name, f"for this kind, write apiVersion: {named[0].api_version}")
         near = difflib.get_close_matches(name, of_group, n=1) if isinstance(name, str) else []
         guess = f"did you mean {near[0]}? " if near else ""
         return InvalidSpec("kind", name, f"{guess}known in {api_version}: {', '.join(of_group)}")

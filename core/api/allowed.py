@@ -76,7 +76,7 @@ def _of(template: Schema, groups: tuple[str, ...], what: str) -> Schema:
     bounds = Bounds(
         pattern=f"^({choice})/{VERSION_PATTERN}$",
         max_length=_LONGEST,
-        remedy=f"{what} kinds must come from {' or '.join(groups)}, with a version",
+        remedy=f"{what} kinds must come from {' or '.join(groups)}, with a version, such as {groups[0]}/v1beta1",
     )
     version = attrs.evolve(template.properties["apiVersion"], bounds=bounds)
     return attrs.evolve(template, properties={**template.properties, "apiVersion": version})

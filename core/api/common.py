@@ -19,7 +19,7 @@ OBJECT_NAME: Final = Bounds(
     pattern=f"^{_SUBDOMAIN}$",
     min_length=1,
     max_length=253,
-    remedy="write an RFC 1123 name: lower case letters, digits, '-' and '.', at most 253 characters",
+    remedy="write an RFC 1123 name: lower case letters, digits, '-' and '.', at most 253 characters, with a letter or digit at both ends and around each '.'",
 )
 KIND_NAME: Final = Bounds(
     pattern="^[A-Z][A-Za-z0-9]{0,62}$",
@@ -32,7 +32,7 @@ QUALIFIED_KEY: Final = Bounds(
     pattern=f"^({_SUBDOMAIN}/)?{_LABEL_NAME}$",
     min_length=1,
     max_length=_KEY_LENGTH,
-    remedy="write a qualified name such as example.com/role: an optional DNS prefix, '/', and at most 63 characters",
+    remedy="write a qualified name such as example.com/role: an optional DNS prefix, '/', and at most 63 letters, digits, '-', '_' or '.', with a letter or digit at both ends",
 )
 LABEL_VALUE: Final = Bounds(
     pattern=f"^({_LABEL_NAME})?$",

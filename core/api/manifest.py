@@ -70,7 +70,7 @@ class ManifestMetadata:
         bounds=Bounds(
             pattern="^[a-z0-9]([a-z0-9-]*[a-z0-9])?$",
             max_length=63,
-            remedy="write an RFC 1123 label: at most 63 lower case letters, digits and '-'",
+            remedy="write an RFC 1123 label: at most 63 lower case letters, digits and '-', with a letter or digit at both ends",
         ),
     )
     labels: Mapping[str, str] = prop(

@@ -84,6 +84,13 @@ class CompositeSpec:
     )
 
 
+class OnEmpty(Enum):
+    """What a PrometheusSpotSchedule says if its query returns no sample."""
+
+    INACTIVE = "Inactive"
+    HOLD = "Hold"
+
+
 @attrs.frozen(kw_only=True)
 class PrometheusSpec(DeprecatedServerFields):
     """Active while a PromQL query is true."""
@@ -111,6 +118,10 @@ class PrometheusSpec(DeprecatedServerFields):
         default=Duration.parse("0s"),
         server_default="0s",
         wire="for",
+    )
+    on_empty: OnEmpty = prop(
+        "If the query returns no sample, as when scraping fails: machines leave (Inactive, the default), or stay as they are (Hold).",
+        default=OnEmpty.INACTIVE,
     )
 
 

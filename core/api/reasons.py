@@ -120,6 +120,7 @@ MEMBERS_INACTIVE: Final = "MembersInactive"
 MEMBER_UNRESOLVED: Final = "MemberUnresolved"
 QUERY_TRUE: Final = "QueryTrue"
 QUERY_FALSE: Final = "QueryFalse"
+QUERY_EMPTY: Final = "QueryEmpty"
 QUERY_FAILED: Final = "QueryFailed"
 QUERY_UNUSABLE: Final = "QueryUnusable"
 PROMETHEUS_NOT_CONFIGURED: Final = "PrometheusNotConfigured"
@@ -145,6 +146,7 @@ PROVIDER_REASONS: Final[Mapping[str, str]] = {
     REFERENCES_TOO_DEEP: "not Ready: composites are nested too deeply",
     QUERY_TRUE: "a sample of the query is not zero",
     QUERY_FALSE: "all samples are zero, or there is none",
+    QUERY_EMPTY: "not Ready: there is no sample, and `onEmpty` is Hold",
     QUERY_FAILED: "not Ready: Prometheus did not answer, or returned an error; the message says which",
     QUERY_UNUSABLE: "not Ready: the result is neither true nor false: NaN, a wrong type, or incomplete",
     PROMETHEUS_NOT_CONFIGURED: "not Ready: the provider was started without `--prometheus-url`, or the schedule names another server or credentials",

@@ -47,7 +47,7 @@ _CLUSTER_NAME: Final = Bounds(
     pattern="^[A-Za-z0-9][A-Za-z0-9._-]*$",
     min_length=1,
     max_length=63,
-    remedy="write the name of the Cluster: at most 63 letters, digits, '.', '_' or '-'",
+    remedy="write the name of the Cluster: at most 63 letters, digits, '.', '_' or '-', beginning with a letter or digit",
 )
 
 
@@ -86,7 +86,10 @@ class ScheduleReference:
             ),
         ),
     )
-    kind: str = prop("Kind of the provider.", bounds=KIND_NAME)
+    kind: str = prop(
+        "Kind of the provider.",
+        bounds=attrs.evolve(KIND_NAME, remedy="write the kind in PascalCase, such as TimeBasedSpotSchedule"),
+    )
     name: str = prop("Name of the provider.", bounds=OBJECT_NAME)
 
     @property
@@ -116,7 +119,12 @@ class EmbeddedTemplate:
     """The bootstrap or infrastructure object of the machine. Its `spec` is copied unchanged."""
 
     api_version: str = prop("Group and version.", bounds=_EMBEDDED_GROUP)
-    kind: str = prop("Kind of the object.", bounds=KIND_NAME)
+    kind: str = prop(
+        "Kind of the object.",
+        bounds=attrs.evolve(
+            KIND_NAME, remedy="write the kind in PascalCase, such as K0sWorkerConfig or RemoteMachine"
+        ),
+    )
     metadata: EmbeddedMetadata = prop(
         "Labels and annotations. Name and namespace are those of the ScheduledMachine.",
         default=EmbeddedMetadata(),
@@ -150,7 +158,7 @@ class SecretKeyReference:
             pattern="^[-._a-zA-Z0-9]+$",
             min_length=1,
             max_length=253,
-            remedy="write the key of the Secret's data",
+            remedy="write the key of the Secret's data: at most 253 letters, digits, '-', '_' or '.'",
         ),
     )
 

@@ -4,7 +4,7 @@ The schedule engine reads these models. Only the engine can refuse an unknown ti
 object then has `Ready=False` with reason InvalidSpec.
 """
 
-from typing import Any, Final
+from typing import Final
 
 import attrs
 
@@ -27,8 +27,8 @@ BLANKS: Final = "\t\n\v\f\r "
 _CLOCK: Final = "([01][0-9]|2[0-3]):[0-5][0-9]"
 
 
-def _at_most(limit: int, item: Bounds | None = None, **more: Any) -> Bounds:
-    return Bounds(max_items=limit, remedy=f"write at most {limit} entries", item=item, **more)
+def _at_most(limit: int, item: Bounds | None = None) -> Bounds:
+    return Bounds(max_items=limit, remedy=f"write at most {limit} entries", item=item)
 
 
 def _tokens(token: str, remedy: str) -> Bounds:
@@ -41,7 +41,7 @@ def _tokens(token: str, remedy: str) -> Bounds:
 
 DAYS: Final = _tokens(
     "(mon|tue|wed|thu|fri|sat|sun)",
-    "write days as mon tue wed thu fri sat sun, ranges as mon-fri, several with commas",
+    "write days in lower case as mon tue wed thu fri sat sun, ranges as mon-fri, several with commas",
 )
 HOURS: Final = _tokens(
     r"\+?0*([0-9]|1[0-9]|2[0-3])",
@@ -113,7 +113,12 @@ class Override:
 
     dates: tuple[str, ...] = prop(
         "Dates and ranges of dates, both ends included.",
-        bounds=_at_most(MAX_DATES, _DATES, min_items=1),
+        bounds=Bounds(
+            min_items=1,
+            max_items=MAX_DATES,
+            item=_DATES,
+            remedy=f"write at least 1 and at most {MAX_DATES} entries",
+        ),
     )
     name: str | None = prop("A name for people.", default=None, bounds=Bounds(max_length=MAX_NAME_LENGTH))
     open: str | None = prop("The schedule is closed before this local time.", default=None, bounds=START)

@@ -4,12 +4,12 @@ It uses the schema tree from which the CRDs are generated. The parity test lists
 checks.
 """
 
-import difflib
 import functools
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any
 
+from fivespot.core.api import advice
 from fivespot.core.api.openapi import forbidden_rule
 from fivespot.core.api.schema import Bounds, Rule, Schema, Type, json_path
 from fivespot.core.errors import InvalidSpec
@@ -35,7 +35,7 @@ def _checker(schema: Schema) -> _Check:
 
     def check(value: Any, path: str) -> Sequence[InvalidSpec]:
         if problem := wrong_type(value):
-            return [InvalidSpec(path, value, problem)]
+            return [InvalidSpec(path, value, advice.for_type(schema, value, problem))]
         # Do not check the entries of a list that is too long: report one problem, not a hundred thousand.
         for holds, remedy in limits:
             if not holds(value):
@@ -71,24 +71,15 @@ def _properties(
     for name in schema.required:
         # The server fills in defaults before it checks for missing fields.
         if value.get(name) is None and schema.properties[name].default is None:
-            text = schema.properties[name].description.partition(". ")[0]
-            remedy = f"this field is missing: {text[:1].lower()}{text[1:].rstrip('.')}"
+            remedy = advice.for_missing(schema.properties[name])
             found.append(InvalidSpec(json_path(path, name), None, remedy))
     for name, item in value.items():
         check = children.get(name)
         if check is None and name not in schema.bounds.forbidden:
-            found.append(InvalidSpec(json_path(path, name), item, _unknown(name, schema)))
+            found.append(InvalidSpec(json_path(path, name), item, advice.for_unknown(name, schema, value)))
         elif check is not None and item is not None:
             found += check(item, json_path(path, name))
     return found
-
-
-def _unknown(name: str, schema: Schema) -> str:
-    if name in schema.bounds.removed:
-        return schema.bounds.removed[name]
-    near = difflib.get_close_matches(name, schema.properties, n=1)
-    guess = f"did you mean `{near[0]}`?" if near else f"known here: {', '.join(schema.properties)}"
-    return f"unknown field; {guess}"
 
 
 def _refused_by(rule: Rule, value: Any, path: str) -> InvalidSpec:

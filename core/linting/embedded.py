@@ -46,7 +46,7 @@ def pitfalls(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
             f"{_HOST}.pool",
             infrastructure.spec["pool"],
             "a reclaimed host returns to its pool, and another machine of this pool may lend it again at once",
-            "name the host by its address",
+            "remove pool, and name the host with address and sshKeyRef",
         )
 
 

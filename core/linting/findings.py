@@ -1,6 +1,7 @@
 """Check a fleet: what admission would refuse, and what it accepts although it may surprise people."""
 
 import difflib
+import functools
 from collections.abc import Iterable, Iterator, Mapping
 from datetime import datetime
 from enum import Enum
@@ -8,16 +9,28 @@ from typing import Any, Final
 
 import attrs
 
-from fivespot.core.api.kinds import MANUAL, PROMETHEUS, SCHEDULE_KINDS
+from fivespot.core.agent.mistakes import mistakes
+from fivespot.core.api.kinds import (
+    CAPITAL_MARKETS,
+    COMPOSITE,
+    MANUAL,
+    PROMETHEUS,
+    SCHEDULE_KINDS,
+    SCHEDULED_MACHINE,
+)
+from fivespot.core.api.providers import OnEmpty
 from fivespot.core.decision.override import FIELD, override_of
 from fivespot.core.errors import InvalidSpec, shown
 from fivespot.core.fleet import Fleet, Machine, Origin, Problem, Provider, located
 from fivespot.core.instant import require_aware
+from fivespot.core.linting.composites import composite_pitfalls
 from fivespot.core.linting.embedded import pitfalls
+from fivespot.core.linting.queries import query_advice
 from fivespot.core.linting.timing import timing_pitfalls
 from fivespot.core.provider.kinds import BY_KIND
-from fivespot.core.provider.prometheus import comparison_that_keeps_zero
 from fivespot.core.schedule import lint_schedule
+from fivespot.core.schedule.calendar_end import calendar_end, missing_holidays
+from fivespot.core.simulation.schedules import Providers
 
 
 class Level(Enum):
@@ -71,6 +84,7 @@ def lint(fleet: Fleet, *, at: datetime | None = None) -> tuple[Finding, ...]:
         TypeError: `at` is naive.
     """
     at = require_aware(at) if at is not None else None
+    providers = Providers(fleet.providers)
     found = [
         *(_error(problem) for problem in fleet.problems),
         *_schedules(fleet, at),
@@ -78,7 +92,9 @@ def lint(fleet: Fleet, *, at: datetime | None = None) -> tuple[Finding, ...]:
         *_references(fleet),
         *_hosts(fleet),
         *_embedded(fleet),
-        *_timing(fleet, at),
+        *_programs(fleet),
+        *_composites(fleet, providers, at),
+        *_timing(fleet, providers, at),
         *_overrides(fleet),
         *_providers(fleet),
     ]
@@ -114,34 +130,70 @@ def _advice(
 def _schedules(fleet: Fleet, at: datetime | None) -> Iterator[Finding]:
     for provider in fleet.providers:
         if provider.kind in SCHEDULE_KINDS:
+            ending = _ending(provider, at) if at is not None else None
+            if ending is not None:
+                yield ending
             for advice in lint_schedule(provider.kind, provider.body["spec"], at=at):
                 field = f"spec.{advice.field}" if advice.field else "spec"
                 level = Level.NOTE if advice.usual else Level.WARNING
-                yield _advice(provider.origin, provider.label, field, advice.value, advice.text, level)
+                if ending is None or field != ending.field:
+                    yield _advice(provider.origin, provider.label, field, advice.value, advice.text, level)
+
+
+def _ending(provider: Provider, at: datetime) -> Finding | None:
+    """Return the finding about a calendar that has ended, or ends soon."""
+    field, level, text = "spec.holidays", Level.NOTE, None
+    if end := calendar_end(provider.body):
+        field, level, text = end.field, Level.WARNING, end.warning(at)
+    elif provider.kind == CAPITAL_MARKETS.name:
+        text = missing_holidays(provider.body["spec"].get("holidays") or (), at)
+    return _advice(provider.origin, provider.label, field, None, text, level) if text else None
 
 
 def _queries(fleet: Fleet) -> Iterator[Finding]:
     for provider in fleet.providers:
         if provider.kind == PROMETHEUS.name:
-            query = provider.body["spec"]["query"]
-            if found := comparison_that_keeps_zero(query):
-                text = f"`{found}` can return the value 0, which counts as false; write `{found} bool`, which returns 1"
-                yield _advice(provider.origin, provider.label, "spec.query", query, text)
+            spec = provider.body["spec"]
+            if text := query_advice(spec["query"], hold_if_empty=spec.get("onEmpty") == OnEmpty.HOLD.value):
+                yield _advice(provider.origin, provider.label, "spec.query", spec["query"], text)
+
+
+def _composites(fleet: Fleet, providers: Providers, at: datetime | None) -> Iterator[Finding]:
+    for provider, field, text in composite_pitfalls(fleet, providers, at):
+        yield _advice(provider.origin, provider.label, field, None, text)
+
+
+def _programs(fleet: Fleet) -> Iterator[Finding]:
+    for machine in fleet.machines:
+        if machine.view.spec is not None and (entries := machine.view.spec.kill_if_commands):
+            for index, text in mistakes(entries):
+                field = f"spec.killIfCommands[{index}]"
+                yield _advice(machine.origin, f"ScheduledMachine {machine.key}", field, entries[index], text)
 
 
 def _references(fleet: Fleet) -> Iterator[Finding]:
     providers = {provider.key: provider for provider in fleet.providers}
     refused = {problem.object for problem in fleet.problems}
+
+    @functools.cache
+    def missing(key: tuple[str, str, str]) -> str | None:
+        return (
+            _missing(key, providers) if key not in providers and refused.isdisjoint(_labels(*key)) else None
+        )
+
     for machine in fleet.machines:
-        key = machine.provider_key
-        found = providers.get(key) if key is not None else None
-        label = f"ScheduledMachine {machine.key}"
-        if found is None and key is not None and refused.isdisjoint(_labels(*key)):
-            text = _missing(key, providers)
-            yield _advice(machine.origin, label, "spec.schedule.name", key[2], text)
-        elif found is not None and _abstains(found):
-            text = "it has no answer after `until`, and then the machine stays as it is; refer to a CompositeSpotSchedule that contains it"
-            yield _advice(machine.origin, label, "spec.schedule.name", found.name, text)
+        if (key := machine.provider_key) is None:
+            continue
+        text = missing(key)
+        if key in providers and _abstains(providers[key]):
+            text = "it has no answer after `until`, and then the machine stays as it is; refer to a CompositeSpotSchedule that has it in firstOf, before another schedule"
+        if text:
+            yield _advice(
+                machine.origin, f"ScheduledMachine {machine.key}", "spec.schedule.name", key[2], text
+            )
+    for composite, field, member in _members(fleet):
+        if text := missing(member):
+            yield _advice(composite.origin, composite.label, f"{field}.name", member[2], text)
 
 
 def _hosts(fleet: Fleet) -> Iterator[Finding]:
@@ -165,8 +217,8 @@ def _embedded(fleet: Fleet) -> Iterator[Finding]:
             yield _advice(machine.origin, f"ScheduledMachine {machine.key}", found.field, found.value, text)
 
 
-def _timing(fleet: Fleet, at: datetime | None) -> Iterator[Finding]:
-    for machine, field, value, text in timing_pitfalls(fleet, at):
+def _timing(fleet: Fleet, providers: Providers, at: datetime | None) -> Iterator[Finding]:
+    for machine, field, value, text in timing_pitfalls(fleet, providers, at):
         yield _advice(machine.origin, f"ScheduledMachine {machine.key}", field, value, text)
 
 
@@ -194,6 +246,8 @@ def _missing(key: tuple[str, str, str], providers: Iterable[tuple[str, str, str]
     elsewhere = sorted(other for of, other, called in providers if (of, called) == (kind, name))
     if elsewhere:
         return f"{text}; the one in namespace {elsewhere[0]} does not count, because a machine uses the schedules of its own namespace"
+    if kinds := [of for of, other, called in providers if (other, called) == (namespace, name)]:
+        return f"{text}; there is a {kinds[0]} of this name, so correct one of the two kinds"
     near = difflib.get_close_matches(
         name, [called for of, other, called in providers if (of, other) == (kind, namespace)], n=1
     )
@@ -206,10 +260,14 @@ def _abstains(provider: Provider) -> bool:
 
 def _providers(fleet: Fleet) -> Iterator[Finding]:
     """Find providers without a reference, and those whose answer only their own controller can compute."""
-    used = {machine.provider_key for machine in fleet.machines} | set(_members(fleet))
+    used = {machine.provider_key for machine in fleet.machines} | {key for _, _, key in _members(fleet)}
+    # A refused object may have the reference. Deleting the provider would then be wrong.
+    complete = not any(
+        it.object.startswith((SCHEDULED_MACHINE.name, COMPOSITE.name)) for it in fleet.problems
+    )
     for provider in fleet.providers:
         if provider.key not in used:
-            text = "no machine refers to it"
+            text = "no machine refers to it" + ("" if complete else ", unless one with an error does")
             yield _advice(provider.origin, provider.label, "metadata.name", provider.name, text)
         elif provider.kind not in BY_KIND:
             status = provider.body.get("status")
@@ -223,10 +281,13 @@ def _providers(fleet: Fleet) -> Iterator[Finding]:
             yield _advice(provider.origin, provider.label, "kind", provider.kind, text, Level.NOTE)
 
 
-def _members(fleet: Fleet) -> Iterator[tuple[str, str, str]]:
-    """Return the providers that composites refer to."""
+def _members(fleet: Fleet) -> Iterator[tuple[Provider, str, tuple[str, str, str]]]:
+    """Yield each reference of a composite: the composite, the field, and the key of the member."""
     for provider in fleet.providers:
-        spec = provider.body.get("spec") or {}
-        for name in ("allOf", "anyOf", "not", "firstOf"):
-            for member in spec.get(name) or ():
-                yield member["kind"], provider.namespace, member["name"]
+        for operator, members in provider.body["spec"].items() if provider.kind == COMPOSITE.name else ():
+            for index, member in enumerate(members or ()):
+                yield (
+                    provider,
+                    f"spec.{operator}[{index}]",
+                    (member["kind"], provider.namespace, member["name"]),
+                )

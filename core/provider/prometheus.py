@@ -7,7 +7,6 @@ Source: the Prometheus documentation, "HTTP API": instant queries, expression qu
 """
 
 import math
-import re
 from collections.abc import Mapping
 from datetime import datetime
 from typing import Any, Final
@@ -16,7 +15,7 @@ import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.api.codec import decode_valid
-from fivespot.core.api.providers import PrometheusSpec
+from fivespot.core.api.providers import OnEmpty, PrometheusSpec
 from fivespot.core.api.scheduled_machine import ScheduleReference
 from fivespot.core.deprecated.prometheus import DeprecatedServerFields
 from fivespot.core.provider.answer import Answer, Inputs, Outlook
@@ -24,9 +23,6 @@ from fivespot.core.provider.query import Query, QueryError
 
 _INFO: Final = "PromQL info:"
 """Prefix of warnings about the style of a query. Any other warning says that series may be missing."""
-_NOT_CODE: Final = re.compile(r"""\"(?:\\.|[^\"\\])*\"|'(?:\\.|[^'\\])*'|`[^`]*`|\{[^}]*\}|\#[^\n]*""")
-"""Strings, label matchers and comments."""
-_KEEPS_ZERO: Final = re.compile(r"(?:<=|<(?!=)|==|!=)(?!\s*bool\b)")
 
 
 @attrs.frozen
@@ -59,11 +55,11 @@ class QueryLogic:
         """Return None: no spec tells what a query will return."""
 
 
-def truth_of(answer: Any) -> bool:
+def truth_of(answer: Any, *, hold_if_empty: bool = False) -> bool:
     """Return the truth of a query from the decoded JSON that Prometheus answered.
 
     Raises:
-        QueryError: the answer is an error, incomplete, or neither true nor false.
+        QueryError: the answer is an error, incomplete, or neither true nor false. With `hold_if_empty`, also if it has no sample.
     """
     try:
         if answer["status"] == "error":
@@ -86,6 +82,9 @@ def truth_of(answer: Any) -> bool:
     except (KeyError, TypeError, ValueError) as error:
         # For example a native histogram.
         raise _unusable("a sample has no number; write a query that returns plain samples") from error
+    if hold_if_empty and not numbers:
+        message = "the query returns no sample, and onEmpty is Hold; check that Prometheus scrapes its series"
+        raise QueryError(reasons.QUERY_EMPTY, message)
     if any(math.isnan(number) for number in numbers):
         raise _unusable("a sample is NaN; guard the query, with `> 0` or `or vector(0)`")
     return any(number != 0 for number in numbers)
@@ -95,15 +94,6 @@ def _unusable(message: str, detail: str = "") -> QueryError:
     return QueryError(reasons.QUERY_UNUSABLE, message, detail)
 
 
-def comparison_that_keeps_zero(query: str) -> str | None:
-    """Return the first comparison of a query that may return a 0, which counts as false; None if there is none.
-
-    A comparison with `bool` returns 1, and `>` rarely returns a 0.
-    """
-    found = _KEEPS_ZERO.search(_NOT_CODE.sub(" ", query))
-    return found[0] if found else None
-
-
 def read_prometheus(spec: Mapping[str, Any]) -> QueryLogic:
     """Read the spec of a PrometheusSpotSchedule; raise InvalidSpec if it is refused."""
     found = decode_valid(spec, PrometheusSpec)
@@ -111,5 +101,11 @@ def read_prometheus(spec: Mapping[str, Any]) -> QueryLogic:
         url=found.url, tls=found.tls, bearer_token_secret_ref=found.bearer_token_secret_ref
     )
     return QueryLogic(
-        Query(text=found.query, interval=found.interval.seconds, hold=found.for_.seconds, own_server=own)
+        Query(
+            text=found.query,
+            interval=found.interval.seconds,
+            hold=found.for_.seconds,
+            own_server=own,
+            hold_if_empty=found.on_empty is OnEmpty.HOLD,
+        )
     )

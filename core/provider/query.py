@@ -24,12 +24,14 @@ class Query:
         interval: seconds between two attempts.
         hold: seconds for which a changed result must last before it is published.
         own_server: the server that the schedule names itself.
+        hold_if_empty: whether a result without samples is no answer, instead of false.
     """
 
     text: str
     interval: int
     hold: int
     own_server: DeprecatedServerFields = DeprecatedServerFields()
+    hold_if_empty: bool = False
 
 
 @attrs.frozen

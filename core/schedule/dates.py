@@ -7,6 +7,8 @@ from datetime import date
 
 from attrs import frozen
 
+from fivespot.core.schedule.line import DAY
+
 _EPOCH = date(1970, 1, 1).toordinal()
 
 
@@ -37,3 +39,10 @@ def days_of(text: str) -> Days:
     """Return the days of a date, or of a range such as `2026-12-24/2026-12-26`."""
     first, _, last = text.partition("/")
     return Days(day_of(first), day_of(last or first))
+
+
+def format_clock(local: int) -> str:
+    """Return the time of day of a local second, such as `23:59`."""
+    minutes, second = divmod(local % DAY, 60)
+    text = f"{minutes // 60:02}:{minutes % 60:02}"
+    return f"{text}:{second:02}" if second else text

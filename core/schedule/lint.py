@@ -4,6 +4,7 @@ It refuses nothing; `spec.py` raises InvalidSpec. The advice is about the manife
 beside the checked values. It has no clock: advice that depends on the date needs `at`.
 """
 
+import re
 from collections.abc import Iterator, Mapping
 from datetime import datetime
 from typing import Any, Final
@@ -16,12 +17,14 @@ from fivespot.core.api.schedules import CapitalMarketsSpec, TimeBasedSpec
 from fivespot.core.api.schema import schema_of
 from fivespot.core.instant import FIRST_SECOND, format_instant, from_seconds, seconds
 from fivespot.core.schedule import grammar
-from fivespot.core.schedule.dates import Days, days_of, format_day
+from fivespot.core.schedule.dates import Days, days_of, format_clock, format_day
 from fivespot.core.schedule.engine import Schedule
+from fivespot.core.schedule.gaps import short_gaps
 from fivespot.core.schedule.line import DAY, Line
 from fivespot.core.schedule.offsets import offsets
 from fivespot.core.schedule.precedence import line_for
 from fivespot.core.schedule.spec import ScheduleSpec, read_spec
+from fivespot.core.text import counted
 
 _TWO_YEARS: Final = 731 * DAY
 _LAST_HOUR: Final = 23
@@ -59,6 +62,7 @@ def lint_schedule(kind: str, spec: object, *, at: datetime | None = None) -> lis
         *_timezone(checked),
         *_hours(checked, written),
         *_windows(written),
+        *(Advice(*gap) for gap in short_gaps(checked, line)),
         *_beside_windows(checked, written),
         *_early_closes(written),
         *_overrides(checked, written),
@@ -70,7 +74,12 @@ def lint_schedule(kind: str, spec: object, *, at: datetime | None = None) -> lis
 def _timezone(spec: ScheduleSpec) -> Iterator[Advice]:
     name = spec.timezone
     preferred = zones.canonical(name)
-    if "/" not in name and name != zones.DEFAULT:
+    if fixed := re.fullmatch("Etc/GMT([+-][1-9][0-9]?)", name):
+        hours = -int(fixed[1])
+        text = f"the sign is reversed: this is UTC{hours:+}, {counted(abs(hours), 'hour')} {'east' if hours > 0 else 'west'} of UTC"
+        places = [f"{place} for UTC{it:+}" for it in (-hours, hours) if (place := zones.PLACES.get(it))]
+        yield Advice("timezone", name, f"{text}; write your place, such as {' or '.join(places)}")
+    elif "/" not in name and name != zones.DEFAULT:
         instead = (
             f"IANA's name for its clock is {preferred}"
             if preferred != name
@@ -101,8 +110,8 @@ def _hours(checked: ScheduleSpec, spec: Mapping[str, Any]) -> Iterator[Advice]:
                         field,
                         entry,
                         f"hours 0 to {last} belong to the new day, not to the night before: the last evening ends at "
-                        "midnight, and the first day begins at 00:00; for whole nights, write windows, such as "
-                        'start: "22:00", end: "06:00"',
+                        "midnight, and the first day begins at 00:00; for whole nights, replace the hours and their days with windows, such as "
+                        f'start: "{first:02}:00", end: "{last + 1:02}:00"',
                     )
 
 
@@ -125,7 +134,7 @@ def _beside_windows(checked: ScheduleSpec, spec: Mapping[str, Any]) -> Iterator[
             yield Advice(
                 name,
                 spec[name],
-                "ignored, because windows is set; only programs that do not know windows use it",
+                "ignored, because windows is set; only programs that do not know windows use it, so remove it unless you have such a program",
             )
     if isinstance(checked, CapitalMarketsSpec) and checked.early_closes:
         text = "ignored, because windows is set; write overrides with close instead"
@@ -137,7 +146,7 @@ def _early_closes(spec: Mapping[str, Any]) -> Iterator[Advice]:
     for index, close in enumerate(spec.get("earlyCloses", ())):
         day = close["date"]
         if day in first:
-            text = f"earlyCloses[{first[day]}] has the same date, and only the first one counts"
+            text = f"earlyCloses[{first[day]}] has the same date, and only the first one counts; remove one of the two"
             yield Advice(f"earlyCloses[{index}].date", day, text)
         first.setdefault(day, index)
 
@@ -190,8 +199,8 @@ def _folds(checked: ScheduleSpec, line: Line, at: datetime | None) -> Iterator[A
         if edge is not None and edge < cut + before:
             text = (
                 f"at {format_instant(from_seconds(cut))} the clock in {checked.timezone} goes back, so the times from "
-                f"{_clock(cut + after)} to {_clock(cut + before)} occur twice: the schedule changes at {_clock(edge)}, "
-                f"changes back, and changes again at the second {_clock(edge)}"
+                f"{format_clock(cut + after)} to {format_clock(cut + before)} occur twice: the schedule changes at {format_clock(edge)}, "
+                f"changes back, and changes again at the second {format_clock(edge)}"
             )
             yield Advice(_base_field(checked), format_day(edge // DAY), text)
         cut, before = following, after
@@ -205,9 +214,3 @@ def _base_field(checked: ScheduleSpec) -> str:
 
 def _overlap(one: Days, other: Days) -> bool:
     return one.first <= other.last and other.first <= one.last
-
-
-def _clock(local: int) -> str:
-    minutes, second = divmod(local % DAY, 60)
-    text = f"{minutes // 60:02}:{minutes % 60:02}"
-    return f"{text}:{second:02}" if second else text

@@ -42,7 +42,7 @@ def line_for(spec: ScheduleSpec) -> Line:
     def week(overridden: int | None, closed: int | None) -> Week:
         override = None if overridden is None else spec.overrides[overridden]
         if override is not None and override.windows is not None:
-            return _week((tuple(map(_segment, override.windows)),) * 7, override, None)
+            return _week((tuple(map(segment_of, override.windows)),) * 7, override, None)
         return _week(usual, override, closed)
 
     def week_on(day: int) -> Week:
@@ -63,7 +63,7 @@ def _usual_days(spec: ScheduleSpec) -> SevenDays:
     """Return the segments of each weekday, Monday first, on dates without special rules."""
     placed: list[tuple[frozenset[int], Segments]]
     if spec.windows is not None:
-        placed = [(grammar.days(window.days), (_segment(window),)) for window in spec.windows]
+        placed = [(grammar.days(window.days), (segment_of(window),)) for window in spec.windows]
     elif isinstance(spec, TimeBasedSpec):
         placed = [(grammar.days(spec.days_of_week or ()), _hours(spec.hours_of_day or ()))]
     else:
@@ -77,7 +77,7 @@ def _usual_days(spec: ScheduleSpec) -> SevenDays:
     )
 
 
-def _segment(window: OverrideWindow) -> tuple[int, int]:
+def segment_of(window: OverrideWindow) -> tuple[int, int]:
     """Return start and end in seconds after midnight. If the end is not later than the start, it is on the next day."""
     start, end = grammar.seconds(window.start) + DAY * window.start_day, grammar.seconds(window.end)
     return start, end if end > start else end + DAY

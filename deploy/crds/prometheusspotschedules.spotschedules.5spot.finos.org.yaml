@@ -132,6 +132,12 @@ spec:
                 - rule: '!self.matches(''^[0-9]{1,8}[smh]$'') || duration(self) <= duration(''24h'')'
                   message: write a whole number and one of s, m, h, at most 24h, such as 90s, 5m or 2h
                 default: 0s
+              onEmpty:
+                description: 'If the query returns no sample, as when scraping fails: machines leave (Inactive, the default), or stay as they are (Hold).'
+                type: string
+                enum:
+                - Inactive
+                - Hold
             required:
             - query
           status:

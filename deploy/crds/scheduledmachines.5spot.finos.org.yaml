@@ -143,7 +143,7 @@ spec:
                         - rule: self.all(key, key in ['5spot.finos.org/scheduled-by', 'kubernetes.io/description', 'cluster.x-k8s.io/watch-filter', 'cluster.x-k8s.io/skip-remediation'] || !key.matches('^(5spot[.]finos[.]org/.*|kubernetes[.]io/.*|node-role[.]kubernetes[.]io/control-plane|node-role[.]kubernetes[.]io/master|k8s[.]io/.*|cluster[.]x-k8s[.]io/.*|.*[.]hook[.]machine[.]cluster[.]x-k8s[.]io/.*|.*[.]internal[.]cluster[.]x-k8s[.]io/.*|clusterctl[.]cluster[.]x-k8s[.]io/delete-for-move)$'))
                           message: 'use no reserved key: 5spot.finos.org/*, kubernetes.io/*, node-role.kubernetes.io/control-plane, node-role.kubernetes.io/master, k8s.io/*, cluster.x-k8s.io/*, *.hook.machine.cluster.x-k8s.io/*, *.internal.cluster.x-k8s.io/*, clusterctl.cluster.x-k8s.io/delete-for-move (allowed: 5spot.finos.org/scheduled-by, kubernetes.io/description, cluster.x-k8s.io/watch-filter, cluster.x-k8s.io/skip-remediation)'
                         - rule: self.all(key, key.indexOf('/') <= 253 && key.matches('^([a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$'))
-                          message: 'every key must be a qualified name: write a qualified name such as example.com/role: an optional DNS prefix, ''/'', and at most 63 characters'
+                          message: 'every key must be a qualified name: write a qualified name such as example.com/role: an optional DNS prefix, ''/'', and at most 63 letters, digits, ''-'', ''_'' or ''.'', with a letter or digit at both ends'
                       annotations:
                         description: Annotations.
                         type: object
@@ -155,7 +155,7 @@ spec:
                         - rule: self.all(key, key in ['5spot.finos.org/scheduled-by', 'kubernetes.io/description', 'cluster.x-k8s.io/watch-filter', 'cluster.x-k8s.io/skip-remediation'] || !key.matches('^(5spot[.]finos[.]org/.*|kubernetes[.]io/.*|node-role[.]kubernetes[.]io/control-plane|node-role[.]kubernetes[.]io/master|k8s[.]io/.*|cluster[.]x-k8s[.]io/.*|.*[.]hook[.]machine[.]cluster[.]x-k8s[.]io/.*|.*[.]internal[.]cluster[.]x-k8s[.]io/.*|clusterctl[.]cluster[.]x-k8s[.]io/delete-for-move)$'))
                           message: 'use no reserved key: 5spot.finos.org/*, kubernetes.io/*, node-role.kubernetes.io/control-plane, node-role.kubernetes.io/master, k8s.io/*, cluster.x-k8s.io/*, *.hook.machine.cluster.x-k8s.io/*, *.internal.cluster.x-k8s.io/*, clusterctl.cluster.x-k8s.io/delete-for-move (allowed: 5spot.finos.org/scheduled-by, kubernetes.io/description, cluster.x-k8s.io/watch-filter, cluster.x-k8s.io/skip-remediation)'
                         - rule: self.all(key, key.indexOf('/') <= 253 && key.matches('^([a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$'))
-                          message: 'every key must be a qualified name: write a qualified name such as example.com/role: an optional DNS prefix, ''/'', and at most 63 characters'
+                          message: 'every key must be a qualified name: write a qualified name such as example.com/role: an optional DNS prefix, ''/'', and at most 63 letters, digits, ''-'', ''_'' or ''.'', with a letter or digit at both ends'
                       name:
                         description: Refused.
                         type: string
@@ -210,7 +210,7 @@ spec:
                         - rule: self.all(key, key in ['5spot.finos.org/scheduled-by', 'kubernetes.io/description', 'cluster.x-k8s.io/watch-filter', 'cluster.x-k8s.io/skip-remediation'] || !key.matches('^(5spot[.]finos[.]org/.*|kubernetes[.]io/.*|node-role[.]kubernetes[.]io/control-plane|node-role[.]kubernetes[.]io/master|k8s[.]io/.*|cluster[.]x-k8s[.]io/.*|.*[.]hook[.]machine[.]cluster[.]x-k8s[.]io/.*|.*[.]internal[.]cluster[.]x-k8s[.]io/.*|clusterctl[.]cluster[.]x-k8s[.]io/delete-for-move)$'))
                           message: 'use no reserved key: 5spot.finos.org/*, kubernetes.io/*, node-role.kubernetes.io/control-plane, node-role.kubernetes.io/master, k8s.io/*, cluster.x-k8s.io/*, *.hook.machine.cluster.x-k8s.io/*, *.internal.cluster.x-k8s.io/*, clusterctl.cluster.x-k8s.io/delete-for-move (allowed: 5spot.finos.org/scheduled-by, kubernetes.io/description, cluster.x-k8s.io/watch-filter, cluster.x-k8s.io/skip-remediation)'
                         - rule: self.all(key, key.indexOf('/') <= 253 && key.matches('^([a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$'))
-                          message: 'every key must be a qualified name: write a qualified name such as example.com/role: an optional DNS prefix, ''/'', and at most 63 characters'
+                          message: 'every key must be a qualified name: write a qualified name such as example.com/role: an optional DNS prefix, ''/'', and at most 63 letters, digits, ''-'', ''_'' or ''.'', with a letter or digit at both ends'
                       annotations:
                         description: Annotations.
                         type: object
@@ -222,7 +222,7 @@ spec:
                         - rule: self.all(key, key in ['5spot.finos.org/scheduled-by', 'kubernetes.io/description', 'cluster.x-k8s.io/watch-filter', 'cluster.x-k8s.io/skip-remediation'] || !key.matches('^(5spot[.]finos[.]org/.*|kubernetes[.]io/.*|node-role[.]kubernetes[.]io/control-plane|node-role[.]kubernetes[.]io/master|k8s[.]io/.*|cluster[.]x-k8s[.]io/.*|.*[.]hook[.]machine[.]cluster[.]x-k8s[.]io/.*|.*[.]internal[.]cluster[.]x-k8s[.]io/.*|clusterctl[.]cluster[.]x-k8s[.]io/delete-for-move)$'))
                           message: 'use no reserved key: 5spot.finos.org/*, kubernetes.io/*, node-role.kubernetes.io/control-plane, node-role.kubernetes.io/master, k8s.io/*, cluster.x-k8s.io/*, *.hook.machine.cluster.x-k8s.io/*, *.internal.cluster.x-k8s.io/*, clusterctl.cluster.x-k8s.io/delete-for-move (allowed: 5spot.finos.org/scheduled-by, kubernetes.io/description, cluster.x-k8s.io/watch-filter, cluster.x-k8s.io/skip-remediation)'
                         - rule: self.all(key, key.indexOf('/') <= 253 && key.matches('^([a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$'))
-                          message: 'every key must be a qualified name: write a qualified name such as example.com/role: an optional DNS prefix, ''/'', and at most 63 characters'
+                          message: 'every key must be a qualified name: write a qualified name such as example.com/role: an optional DNS prefix, ''/'', and at most 63 letters, digits, ''-'', ''_'' or ''.'', with a letter or digit at both ends'
                       name:
                         description: Refused.
                         type: string
@@ -262,7 +262,7 @@ spec:
                     - rule: self.all(key, key in ['5spot.finos.org/scheduled-by', 'kubernetes.io/description', 'cluster.x-k8s.io/watch-filter', 'cluster.x-k8s.io/skip-remediation'] || !key.matches('^(5spot[.]finos[.]org/.*|kubernetes[.]io/.*|node-role[.]kubernetes[.]io/control-plane|node-role[.]kubernetes[.]io/master|k8s[.]io/.*|cluster[.]x-k8s[.]io/.*|.*[.]hook[.]machine[.]cluster[.]x-k8s[.]io/.*|.*[.]internal[.]cluster[.]x-k8s[.]io/.*|clusterctl[.]cluster[.]x-k8s[.]io/delete-for-move)$'))
                       message: 'use no reserved key: 5spot.finos.org/*, kubernetes.io/*, node-role.kubernetes.io/control-plane, node-role.kubernetes.io/master, k8s.io/*, cluster.x-k8s.io/*, *.hook.machine.cluster.x-k8s.io/*, *.internal.cluster.x-k8s.io/*, clusterctl.cluster.x-k8s.io/delete-for-move (allowed: 5spot.finos.org/scheduled-by, kubernetes.io/description, cluster.x-k8s.io/watch-filter, cluster.x-k8s.io/skip-remediation)'
                     - rule: self.all(key, key.indexOf('/') <= 253 && key.matches('^([a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$'))
-                      message: 'every key must be a qualified name: write a qualified name such as example.com/role: an optional DNS prefix, ''/'', and at most 63 characters'
+                      message: 'every key must be a qualified name: write a qualified name such as example.com/role: an optional DNS prefix, ''/'', and at most 63 letters, digits, ''-'', ''_'' or ''.'', with a letter or digit at both ends'
                   annotations:
                     description: Annotations.
                     type: object
@@ -274,7 +274,7 @@ spec:
                     - rule: self.all(key, key in ['5spot.finos.org/scheduled-by', 'kubernetes.io/description', 'cluster.x-k8s.io/watch-filter', 'cluster.x-k8s.io/skip-remediation'] || !key.matches('^(5spot[.]finos[.]org/.*|kubernetes[.]io/.*|node-role[.]kubernetes[.]io/control-plane|node-role[.]kubernetes[.]io/master|k8s[.]io/.*|cluster[.]x-k8s[.]io/.*|.*[.]hook[.]machine[.]cluster[.]x-k8s[.]io/.*|.*[.]internal[.]cluster[.]x-k8s[.]io/.*|clusterctl[.]cluster[.]x-k8s[.]io/delete-for-move)$'))
                       message: 'use no reserved key: 5spot.finos.org/*, kubernetes.io/*, node-role.kubernetes.io/control-plane, node-role.kubernetes.io/master, k8s.io/*, cluster.x-k8s.io/*, *.hook.machine.cluster.x-k8s.io/*, *.internal.cluster.x-k8s.io/*, clusterctl.cluster.x-k8s.io/delete-for-move (allowed: 5spot.finos.org/scheduled-by, kubernetes.io/description, cluster.x-k8s.io/watch-filter, cluster.x-k8s.io/skip-remediation)'
                     - rule: self.all(key, key.indexOf('/') <= 253 && key.matches('^([a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$'))
-                      message: 'every key must be a qualified name: write a qualified name such as example.com/role: an optional DNS prefix, ''/'', and at most 63 characters'
+                      message: 'every key must be a qualified name: write a qualified name such as example.com/role: an optional DNS prefix, ''/'', and at most 63 letters, digits, ''-'', ''_'' or ''.'', with a letter or digit at both ends'
               version:
                 description: Kubernetes version of the Node, copied to Machine.spec.version.
                 type: string

@@ -125,6 +125,16 @@ def test_status_follows_the_truth_of_the_query(site: Site) -> None:
     assert events() == ["WindowOpened"]
 
 
+def test_empty_result_holds_the_answer_if_chosen(site: Site) -> None:
+    site.set_busy(3)
+    site.apply("holds", f"{BUSY} > bool 2", onEmpty="Hold")
+    site.wait_for_active("holds", active=True)
+    site.set_busy(0)
+    assert site.wait_for_failure("holds", "QueryEmpty", "no sample")["active"] is True
+    site.set_busy(1)
+    site.wait_for_active("holds", active=False)
+
+
 def test_unchanged_result_writes_nothing(site: Site) -> None:
     site.apply("quiet")
     site.wait_for_active("quiet", active=False)

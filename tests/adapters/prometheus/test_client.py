@@ -20,8 +20,8 @@ async def answer_true(_: Request, reply: Reply) -> None:
     await reply.json(TRUE)
 
 
-async def result_from(url: str, **files: Path) -> QueryResult:
-    async with Prometheus(url, **files) as prometheus:
+async def result_from(url: str, **options: Any) -> QueryResult:
+    async with Prometheus(url, **options) as prometheus:
         try:
             return QueryResult(await prometheus.query("up > 0 and é"))
         except QueryError as error:
@@ -47,6 +47,7 @@ def test_query_is_posted_below_the_path_of_the_url(slash: str) -> None:
             assert (request.method, request.path) == ("POST", "/prometheus/api/v1/query")
             assert request.body == b"query=up+%3E+0+and+%C3%A9"
             assert "authorization" not in request.headers
+            assert "x-scope-orgid" not in request.headers
 
     asyncio.run(scenario())
 
@@ -73,6 +74,15 @@ def test_answer_without_result_is_a_failure(status: int, body: str, text: str) -
     result = result_of(handler)
     assert (result.active, result.reason) == (None, "QueryFailed")
     assert text in result.text
+
+
+def test_tenant_is_sent_in_the_header_of_mimir() -> None:
+    async def scenario() -> None:
+        async with scripted(answer_true) as server:
+            await result_from(server.url, tenant="team-a|team-b")
+            assert server.requests[0].headers["x-scope-orgid"] == "team-a|team-b"
+
+    asyncio.run(scenario())
 
 
 def test_redirect_is_not_followed() -> None:

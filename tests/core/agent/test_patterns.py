@@ -66,8 +66,7 @@ def written(*entries: str) -> str:
     return render(config_from(found), found)
 
 
-def matched(text: str | None) -> set[str]:
-    assert text is not None
+def matched(text: str) -> set[str]:
     matcher = Matcher(parse(text.encode()))
     return {name for name, process in PROCESSES.items() if isinstance(matcher.match(process), Hit)}
 

@@ -7,9 +7,9 @@ import pytest
 
 from fivespot.core.api import reasons
 from fivespot.core.api.providers import ProviderStatus
+from fivespot.core.linting.queries import comparison_that_keeps_zero
 from fivespot.core.provider.prometheus import (
     QueryLogic,
-    comparison_that_keeps_zero,
     read_prometheus,
     truth_of,
 )
@@ -85,6 +85,9 @@ def test_error_of_prometheus_is_quoted_in_brief() -> None:
         ("load ==bool 0", None),
         ("load ==\n bool 0 and load < 2", "<"),
         ("load >= 1", None),
+        ("up == 1 or load != 0", None),
+        ("count by (a) (rate(x[5m]) == 0) > 2", None),
+        ("count(up == 0) < 2", "<"),
         ('up{job!="a", mode=~"x<y"}', None),
         ("""label_replace(up, "a", "<1", 'b', "\\"<")""", None),
         ("up # < 1", None),

@@ -1,0 +1,56 @@
+"""What to write instead of a value of the wrong type, and for a missing or unknown field.
+
+The advice includes the bounds of the field, so that following it does not lead to the next error.
+"""
+
+import difflib
+from collections.abc import Mapping
+from typing import Any
+
+from fivespot.core.api.schema import Schema, Type
+
+
+def for_type(schema: Schema, value: Any, problem: str) -> str:
+    """Return the remedy for a value of the wrong type. `problem` is the remedy for the type alone."""
+    form = _form(schema)
+    if schema.type is Type.STRING:
+        if isinstance(value, list | Mapping) or value is None:
+            return f"{form or 'write a text'}, as one text in quotes"
+        return f"{form}, and quote it" if form else problem
+    if schema.type is Type.INTEGER and form:
+        return form + (", without quotes" if "whole number" in form else ", as a whole number without quotes")
+    return problem if isinstance(value, Mapping) and schema.type is not Type.ARRAY else form or problem
+
+
+def for_missing(schema: Schema) -> str:
+    """Return the remedy for a required field that is missing."""
+    text = schema.description.partition(". ")[0]
+    missing = f"this field is missing: {text[:1].lower()}{text[1:].rstrip('.')}"
+    return f"{missing}; {form}" if (form := _form(schema)) else missing
+
+
+def for_unknown(name: str, schema: Schema, mapping: Mapping[str, Any]) -> str:
+    """Return the remedy for a field of `mapping` that its schema does not have."""
+    if name in schema.bounds.removed:
+        return schema.bounds.removed[name]
+    for parent, child in schema.properties.items():
+        if name in (child.item or child).properties and not difflib.get_close_matches(
+            name, schema.properties, cutoff=0.8
+        ):
+            return f"unknown field here; it belongs in {'an entry of ' if child.item else ''}`{parent}`"
+    near = difflib.get_close_matches(
+        name, [known for known in schema.properties if known not in mapping], n=1
+    )
+    guess = f"did you mean `{near[0]}`?" if near else f"known here: {', '.join(schema.properties)}"
+    return f"unknown field; {guess}"
+
+
+def _form(schema: Schema) -> str:
+    """Return how a valid value is written; empty if its type says all."""
+    if schema.type is Type.ARRAY and schema.item is not None:
+        entry = _form(schema.item)
+        return f"write a list (- item){f'; as an entry, {entry}' if entry else ''}"
+    if schema.type is Type.OBJECT:
+        fields = ", ".join(schema.required) or f"any of {', '.join(schema.properties)}"
+        return f"write a mapping (key: value) with {fields}"
+    return f"write one of {', '.join(schema.bounds.enum)}" if schema.bounds.enum else schema.bounds.remedy

@@ -1,0 +1,55 @@
+"""PromQL comparisons without `bool`. They return the value of each series that passes, and nothing for the others."""
+
+import re
+from typing import Final
+
+_NOT_CODE: Final = re.compile(r"""\"(?:\\.|[^\"\\])*\"|'(?:\\.|[^'\\])*'|`[^`]*`|\{[^}]*\}|\#[^\n]*""")
+"""Strings, label matchers and comments."""
+_FILTER: Final = re.compile(r"([<>]=|[<>](?!=)|==|!=)(?!\s*bool\b)(?:\s*([0-9]+(?:\.[0-9]+)?)\b)?")
+_COUNTING: Final = re.compile(
+    r"\b(?:count|group|absent|count_over_time)\s*(?:(?:by|without)\s*\([^()]*\)\s*)?$"
+)
+_SET_OPERATOR: Final = re.compile(r"\b(?:and|or|unless)\b")
+_FALLBACK: Final = re.compile(r"\bor\b[^<>=]*$")
+
+
+def query_advice(query: str, *, hold_if_empty: bool) -> str | None:
+    """Return why a query does not give the answer that it seems to give, and the remedy; None if it does."""
+    code = _NOT_CODE.sub(" ", query)
+    if hold_if_empty and (found := _FILTER.search(code)) and not _FALLBACK.search(code):
+        operator, effect = (
+            found[1],
+            "returns nothing when it is false, so with onEmpty: Hold the machines never leave",
+        )
+    elif keeps := comparison_that_keeps_zero(query):
+        operator, effect = keeps, "can return the value 0, which counts as false"
+    else:
+        return None
+    text = f"`{operator}` {effect}; write `{operator} bool`, which returns 1 or 0"
+    if _SET_OPERATOR.search(code) or _without_counts(code) != code:
+        text += "; do so in each comparison, and write `(a) * (b)` for `a and b`, `(a) + (b)` for `a or b`, and sum for count"
+    return text
+
+
+def comparison_that_keeps_zero(query: str) -> str | None:
+    """Return the first comparison of a query that may return a 0, which counts as false; None if there is none."""
+    for found in _FILTER.finditer(_without_counts(_NOT_CODE.sub(" ", query))):
+        operator, number = found[1], float(found[2]) if found[2] else None
+        if (
+            operator.startswith("<")
+            or (operator == "==" and not number)
+            or (operator == "!=" and number != 0)
+        ):
+            return operator
+    return None
+
+
+def _without_counts(code: str) -> str:
+    """Return the code without the arguments of functions that ignore values. There, `bool` would change the count."""
+    kept, depth = "", 0
+    for part in re.split("([()])", code):
+        if depth or (part == "(" and _COUNTING.search(kept)):
+            depth += (part == "(") - (part == ")")
+        else:
+            kept += part
+    return kept
