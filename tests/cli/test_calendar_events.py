@@ -120,6 +120,14 @@ def test_check_accepts_an_unchanged_schedule_of_events(freeze: Path, during: str
     assert told.startswith("TimeBasedSpotSchedule default/freeze: as freeze.ics (sha256:")
 
 
+def test_check_warns_about_a_calendar_that_has_ended(freeze: Path) -> None:
+    freeze.write_text(FREEZE.replace("2026", "2020").replace("2027", "2021"))
+    path = freeze.with_name("old.yaml")
+    path.write_text(printed("--ics", freeze, "--years", "2020", "--name", "old"))
+    done = run("--check", path, "--ics", freeze)
+    assert (done.status, "the calendar ended on 2020-12-31" in done.err) == (0, True)
+
+
 def test_check_lists_differences_from_the_ics_file(freeze: Path) -> None:
     path = schedule(freeze)
     with_lunch(freeze)
