@@ -6,13 +6,12 @@ import traceback
 from collections.abc import Iterator
 from typing import Final
 
-import attrs
 import click
 
 from fivespot.cli.fleets import load_documents, path_arguments, require_sound
 from fivespot.cli.options.cluster import ClusterAccess, acting_as_option, cluster_options
 from fivespot.cli.options.groups import group_options
-from fivespot.cli.options.instants import TIME, ZONE
+from fivespot.cli.options.instants import TIME, ZONE, follow_clock
 from fivespot.cli.options.objects import MACHINE
 from fivespot.cli.options.selection import selection_options
 from fivespot.cli.options.time_range import time_range
@@ -24,7 +23,7 @@ from fivespot.core.errors import FivespotError
 from fivespot.core.fleet import DEFAULT_NAMESPACE, Document, Fleet
 from fivespot.core.selection import Selection
 from fivespot.core.typed_time import TypedTime
-from fivespot.core.views.applying import applied, in_namespace
+from fivespot.core.views.applying import applied, in_namespace, namespaces_of
 from fivespot.core.views.difference import Difference, compare
 
 _DIFFERS: Final = 1
@@ -158,27 +157,25 @@ async def _from_cluster(
     cluster: ClusterAccess, path: str, selection: Selection, allowed: AllowedGroups
 ) -> tuple[Fleet, Fleet]:
     """Read the namespaces that the manifests have, so that the user needs no permission in others."""
-    from fivespot.adapters.kube.client.fleet import read_machines, with_providers  # noqa: PLC0415 - not for two paths
+    from fivespot.adapters.kube.client.fleet import read_fleet, with_providers  # noqa: PLC0415 - not for two paths
 
     documents = _documents(path)
     async with await cluster.connect() as gateway:
         default = selection.namespace or gateway.namespace
-        new = Fleet.from_documents((in_namespace(each, default) for each in documents), allowed=allowed)
-        require_sound(new, [path], "compared")
-        named = {each.view.metadata.namespace for each in new.machines} | {
-            each.namespace for each in new.providers
-        }
-        scopes = [selection.scope()] if selection.namespace or selection.all_namespaces else [*sorted(named)]
-        old = _joined(
-            *[
-                await read_machines(gateway, Selection(namespace=each, all_namespaces=not each), allowed)
-                for each in scopes
-            ]
-        )
-        # The new machines may refer to a third-party kind that no stored machine uses.
-        old = attrs.evolve(await with_providers(gateway, _joined(old, new), scopes), machines=old.machines)
-    del new
-    return _sound(old), _sound(applied(_placed(documents, default), old, prune=False, allowed=allowed))
+        named = namespaces_of((in_namespace(each, default) for each in documents), allowed)
+        if not named:
+            require_sound(Fleet.from_documents(documents, allowed=allowed), [path], "compared")
+        scopes = [selection.scope()] if selection.namespace or selection.all_namespaces else [*named]
+        whole = [Selection(namespace=each, all_namespaces=each is None) for each in scopes]
+        old = _sound(_joined(*[await read_fleet(gateway, each, allowed) for each in whole]))
+        new = _sound(applied(_placed(documents, default), old, prune=False, allowed=allowed))
+        known = {each.key for each in new.providers}
+        if any(each.provider_key not in known for each in new.machines):
+            # It may be of a third-party kind that no stored machine uses.
+            listed = _sound(await with_providers(gateway, new, scopes)).providers
+            new = _joined(new, Fleet(providers=tuple(each for each in listed if each.key not in known)))
+        await follow_clock(gateway)
+    return old, new
 
 
 def _joined(*fleets: Fleet) -> Fleet:

@@ -10,7 +10,7 @@ import click
 from fivespot.adapters.kube.client.fleet import read_fleet
 from fivespot.cli.options.cluster import ClusterAccess, acting_as_option, cluster_options
 from fivespot.cli.options.groups import group_options
-from fivespot.cli.options.instants import ZONE, present
+from fivespot.cli.options.instants import ZONE, follow_clock, present
 from fivespot.cli.options.selection import machines_argument, selection_options
 from fivespot.cli.output import output_option
 from fivespot.cli.terminal import progress
@@ -59,6 +59,7 @@ def command(
         async with await cluster.connect() as gateway:
 
             async def read() -> Overview:
+                await follow_clock(gateway)
                 return of_cluster(await read_fleet(gateway, selection, allowed), present())
 
             with progress("reading the cluster"):

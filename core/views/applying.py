@@ -28,6 +28,18 @@ def in_namespace(document: Document, namespace: str) -> Document:
     return attrs.evolve(document, body={**document.body, "metadata": {**meta, "namespace": namespace}})
 
 
+def namespaces_of(documents: Iterable[Document], allowed: AllowedGroups) -> list[str]:
+    """Return the namespaces that have a valid machine or provider. It decodes only the first of each."""
+    found: set[str] = set()
+    for document in documents:
+        meta = document.body.get("metadata")
+        if isinstance(meta, Mapping) and (namespace := str(meta.get("namespace"))) not in found:
+            alone = Fleet.from_documents([document], allowed=allowed)
+            if alone.machines or alone.providers:
+                found.add(namespace)
+    return sorted(found)
+
+
 def applied(
     documents: Iterable[Document], old: Fleet, *, prune: bool, allowed: AllowedGroups = DEFAULT_GROUPS
 ) -> Fleet:

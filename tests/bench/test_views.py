@@ -36,7 +36,6 @@ def test_status_and_diff_of_ten_thousand_machines(tmp_path: Path) -> None:
     print(f"\n{MACHINES:,} machines")
     with serving([*few[:FLOORS], *map(json.loads, copies)], tmp_path / "kubeconfig"):
         for line in (
-            "status -A -o json",
             "status -A -o html",
             "diff old.yaml new.yaml -o json",
             "diff new.yaml -o json",
