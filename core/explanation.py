@@ -17,7 +17,7 @@ from fivespot.core.decision.context import context_of
 from fivespot.core.decision.decide import decide
 from fivespot.core.decision.knowledge import Present
 from fivespot.core.decision.notice import Notice, notice_of
-from fivespot.core.decision.observation import Observation
+from fivespot.core.decision.observation import ClusterView, Observation
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.policy import DEFAULT_POLICY
 from fivespot.core.decision.reclaim import held, release
@@ -269,6 +269,9 @@ def _world(fleet: Fleet, at: datetime, *, stored: bool) -> World:
 def _placed(world: World, key: str, *, stored: bool) -> Explanation:
     """Explain one machine, with the zone and the start of its provider's answer."""
     place = world.places[key]
+    if stored and place.fake.machine.status.decided_by == Decider.CLUSTER_DELETING.value:
+        # A fleet has no Clusters. The controller saw this one.
+        place.fake.cluster = Present(ClusterView(deleting=True))
     rejoins_at = _advance_hold(world, key, stored=stored)
     found = explain_observation(place.fake.observe(world.seen_by(key)), world.now)
     found = attrs.evolve(found, rejoins_at=rejoins_at)

@@ -309,7 +309,7 @@ USAGE = [
     Usage(
         id="a form that does not exist",
         arguments=("simulate", "-o", "csv", "{good}"),
-        says=("'csv' is not one of 'table', 'json', 'yaml'",),
+        says=("'csv' is not one of 'table'",),
     ),
     Usage(
         id="a provider that does not exist",

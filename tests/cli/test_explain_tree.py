@@ -43,6 +43,12 @@ def test_answer_that_was_never_published_does_not_count(floors: Floors) -> None:
 
 
 @on_floors
+def test_deleted_cluster_is_named_as_the_cause(floors: Floors) -> None:
+    floors.add("tokyo", builders.scheduled_machine("desk-7"), {"decidedBy": "ClusterDeleting"})
+    assert json.loads(floors.run("explain tokyo/desk-7 -o json").out)["decidedBy"] == "ClusterDeleting"
+
+
+@on_floors
 def test_stored_objects_with_invalid_specs_are_explained(floors: Floors) -> None:
     floors.add("tokyo", provider(TIME_BASED.name, "typo", timezone="Asia/Tokio"))
     floors.add("tokyo", builders.scheduled_machine("desk-7", schedule=reference(TIME_BASED.name, "typo")))

@@ -308,7 +308,7 @@ def test_two_gateways_of_one_kubeconfig_are_independent(control_plane: ControlPl
     run(scenario())
 
 
-def test_service_account_has_precedence_in_a_pod(
+def test_pod_without_a_cluster_uses_its_account(
     control_plane: ControlPlane, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     address = urlsplit(control_plane.url)
