@@ -125,7 +125,8 @@ class Fleet:
         ignored_kustomizations: kustomization files that were found, but not applied.
     """
 
-    machines: tuple[Machine, ...] = ()
+    # On Python 3.11, asyncio.run takes the repr of its result. With every machine in it, that needs 100 MB and seconds.
+    machines: tuple[Machine, ...] = attrs.field(default=(), repr=lambda found: f"<{len(found)}>")
     providers: tuple[Provider, ...] = ()
     problems: tuple[Problem, ...] = ()
     skipped: Mapping[str, int] = attrs.field(factory=dict)

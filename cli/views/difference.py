@@ -140,7 +140,7 @@ def _row(changed: ChangedDay, limit: int) -> tuple[str, ...]:
     ]
     return (
         day_name(day.date),
-        str(changed.machines),
+        f"{changed.machines:,}",
         f"+{amount(changed.hours_gained)}" if changed.gained else "0",
         f"-{amount(changed.hours_lost)}" if changed.lost else "0",
         " ".join(times) + (f" and {len(spans) - limit} more" if len(spans) > limit else ""),

@@ -27,13 +27,21 @@ class StatusScreen:
 
     @contextlib.contextmanager
     def refreshing(self) -> Iterator[None]:
-        """During the block, each text replaces the one before, if the terminal can do that."""
+        """During the block, each text replaces the one before, if the terminal can do that. The last one stays."""
         if self._output == "text" and self._console.is_interactive:
             self._live = Live(
-                console=self._console, auto_refresh=False, redirect_stdout=False, redirect_stderr=False
+                console=self._console,
+                screen=True,
+                auto_refresh=False,
+                redirect_stdout=False,
+                redirect_stderr=False,
             )
-        with self._live or contextlib.nullcontext():
-            yield
+        try:
+            with self._live or contextlib.nullcontext():
+                yield
+        finally:
+            if self._live is not None:
+                self._console.print(self._text, soft_wrap=True)
 
     def show(self, overview: Overview) -> None:
         """Print an overview, unless only its time differs from the last one in a pipe."""

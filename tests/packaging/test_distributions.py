@@ -67,3 +67,4 @@ def _use(home: Path, folder: Path) -> None:
     assert output_of(home / "bin" / "python", "-W", "error", "-c", program, cwd=folder) == "4\n"
     simulate = ("simulate", examples, "--from", "2026-03-02T00:00:00Z", "--output", "json")
     assert '"hoursActive"' in output_of(home / "bin" / "5spot", *simulate)
+    assert "</html>" in output_of(home / "bin" / "5spot", "simulate", examples, "--output", "html")
