@@ -248,7 +248,8 @@ def kill_switch_wins(seen: Seen) -> str | None:
     if seen.status.phase not in (*going, seen.stored.phase):
         return f"phase {seen.status.phase}"
     decided = "Deleted" if seen.obs.machine.metadata.deleting else "KillSwitch"
-    written = seen.status != seen.stored
+    # A hold is restored from its annotation in a step that changes nothing else.
+    written = attrs.evolve(seen.status, reclaim=seen.stored.reclaim) != seen.stored
     return f"decided by {seen.status.decided_by}" if written and seen.status.decided_by != decided else None
 
 
