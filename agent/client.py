@@ -3,7 +3,8 @@
 import json
 import socket
 from collections.abc import Callable, Mapping
-from datetime import datetime
+from datetime import UTC, datetime
+from email.utils import mktime_tz, parsedate_tz
 from http.client import HTTP_PORT, HTTPS_PORT, HTTPConnection, HTTPException, HTTPResponse
 from typing import Any, Final, TypeVar
 from urllib.parse import quote, urlsplit
@@ -12,12 +13,15 @@ from fivespot.adapters.kube.client.config.proxy import host_and_port
 from fivespot.adapters.kube.client.config.tunnel import open_tunnel
 from fivespot.adapters.kube.client.errors import ApiRequest, Unavailable, error_of
 from fivespot.agent.access import Access
+from fivespot.core.agent.heartbeat import heartbeat_patch
 from fivespot.core.agent.node import NodeState, node_state, request_patch
 
 T = TypeVar("T")
 FIELD_MANAGER: Final = "5spot-reclaim-agent"
 _SECONDS: Final = 10.0
 """For each step of a request. A request that takes longer is sent again."""
+_OPEN_SECONDS: Final = 1.0
+"""The same on a connection that was open already. After a suspend, it is dead without any sign."""
 _OK: Final = 200
 _CONFLICT: Final = 409
 
@@ -125,11 +129,15 @@ class NodeClient(ApiClient):
             NoAccess: there are no credentials.
         """
         path = self._path()
-        return self.request(ApiRequest("get", "nodes", name=self.name), path, _node)
+        return self._node_request("get", path)
 
     def request_reclaim(self, node: NodeState, reason: str, at: datetime) -> NodeState:
         """Write the request, and return the Node with it. Raise Conflict if the Node has changed."""
         return self.patch(request_patch(node.uid, reason, at, node.resource_version))
+
+    def renew_heartbeat(self, node: NodeState, digest: str, at: datetime) -> NodeState:
+        """Write the heartbeat, and return the Node with it."""
+        return self.patch(heartbeat_patch(node.uid, digest, at))
 
     def patch(self, patch: Mapping[str, Any], *, dry_run: bool = False) -> NodeState:
         """Apply a merge patch, and return the Node after it.
@@ -143,7 +151,19 @@ class NodeClient(ApiClient):
             NoAccess: there are no credentials.
         """
         path = f"{self._path()}?fieldManager={FIELD_MANAGER}{'&dryRun=All' if dry_run else ''}"
-        return self.request(ApiRequest("patch", "nodes", name=self.name), path, _node, patch)
+        return self._node_request("patch", path, patch)
+
+    def _node_request(self, verb: str, path: str, patch: Mapping[str, Any] | None = None) -> NodeState:
+        """Send a request; if the open connection is silent, again on a new one. It does no harm if both arrive."""
+        asked = ApiRequest(verb, "nodes", name=self.name)
+        if self._connection is not None and self._connection.sock is not None:
+            self._connection.sock.settimeout(_OPEN_SECONDS)
+            try:
+                return self.request(asked, path, _node, patch)
+            except Unavailable as error:
+                if not isinstance(error.__cause__, TimeoutError):
+                    raise
+        return self.request(asked, path, _node, patch)
 
 
 def _host_name() -> str:
@@ -152,7 +172,8 @@ def _host_name() -> str:
 
 
 def _node(response: HTTPResponse) -> NodeState:
-    return node_state(json.load(response))
+    date = parsedate_tz(response.headers.get("Date"))
+    return node_state(json.load(response), datetime.fromtimestamp(mktime_tz(date), UTC) if date else None)
 
 
 class _Connection(HTTPConnection):

@@ -1,18 +1,21 @@
-"""Delivers matches to the Node, in a thread of its own."""
+"""Delivers matches and heartbeats to the Node, in a thread of its own."""
 
+import time
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from datetime import UTC, datetime
 from random import Random
-from threading import Event
+from threading import Condition, Event
 from typing import TYPE_CHECKING, Final
-
-import attrs
 
 from fivespot.adapters.kube.client.backoff import URGENT, Backoff
 from fivespot.adapters.kube.client.errors import ApiError, Conflict, NotFound
-from fivespot.agent.access import NoAccess
+from fivespot.agent.access import NoAccess, NotJoined
 from fivespot.agent.status import Status
+from fivespot.core.agent.delivery import Match, awaits_kubelet, was_lent
+from fivespot.core.agent.heartbeat import RENEW_AFTER, digest_in
 from fivespot.core.agent.node import HostIdentity, NodeState, identity_problem
+from fivespot.core.agent.owner import Loan
 
 if TYPE_CHECKING:
     from fivespot.core.ports import ReclaimRequester
@@ -20,114 +23,207 @@ if TYPE_CHECKING:
 _REFRESH: Final = 10.0
 """Seconds between two reads of the Node. They also keep the connection open."""
 _RETRY: Final = Backoff(first=0.1, most=URGENT.most)
+_PAUSE: Final = 0.1
+"""Seconds after a match that led to no request. A build may start a hundred matching programs a second."""
+_SCAN_COUNTS: Final = 30.0
+"""Seconds for which a scan shows that the watcher works. A read in /proc can hang."""
 _PART: Final = "node"
 
 
-@attrs.frozen
-class Match:
-    """A match that is not delivered yet; `uid` is the Node's at that time."""
-
-    uid: str
-    reason: str
-    at: datetime
+def _uptime() -> float:
+    return time.clock_gettime(time.CLOCK_BOOTTIME)
 
 
 class Reporter:
     """Writes the reclaim request, as soon as there is a match and the API server accepts it.
 
-    It is armed while its Node exists, is the Node of this host, and has no request. Only then `submit` takes matches.
+    It is armed while its Node exists, is the Node of this host, and has no request. That may have changed since the last read, so it
+    drops a match only after another read.
 
     Args:
         client: for the Node.
         host: to compare with the Node; None compares nothing.
         status: gets problems, and the number of requests.
+        uptime: returns the seconds since the boot.
     """
 
-    def __init__(self, client: "ReclaimRequester", host: HostIdentity | None, status: Status) -> None:
+    def __init__(
+        self,
+        client: "ReclaimRequester",
+        host: HostIdentity | None,
+        status: Status,
+        uptime: Callable[[], float] = _uptime,
+    ) -> None:
         self._client = client
         self._host = host
         self._status = status
-        self._uid = ""
+        self._uptime = uptime
+        self._uid: str | None = None
         self._node: NodeState | None = None
-        self._pending: Match | None = None
+        self._armed = False
+        self._problem = f"Node {client.name} has not been read yet"
+        self._waiting: tuple[Match, ...] = ()
+        """The first match and the latest. The first may be older than the Node."""
+        self._sent: Match | None = None
+        """The match of a patch that has had no answer."""
+        self._shown: Match | None = None
+        self._scan: tuple[str, float] | None = None
+        """The digest of the list in the last scan, and the time of that scan."""
+        self._renew_at = 0.0
+        self._looked_at = 0.0
+        self._changed = Condition()
         self._wake = Event()
-        self._random = Random()  # noqa: S311 - for the jitter of retries
-        self.requested = False
-        """Whether the Node carries a request."""
         self.labelled = True
         """Whether the Node has the label of the agent; also False if there is no Node."""
-        self.first_look = Event()
-        """Set after the first request, whatever its result."""
         self.newly_armed = Event()
         """Set when the reporter arms: the programs that already run have to be matched."""
-        status.problem(_PART, f"Node {client.name} has not been read yet", level="info")
+        status.problem(_PART, self._problem, level="info")
 
-    def submit(self, reason: str) -> bool:
-        """Take a match, and return whether the reporter is armed. The first match is enough for a request."""
-        uid = self._uid
-        if uid and self._pending is None:
-            self._pending = Match(uid, reason, datetime.now(UTC))
+    @property
+    def requested(self) -> bool:
+        """Whether the Node carries a request."""
+        node = self._node
+        return node is not None and node.requested
+
+    def submit(self, reason: str, executable: str = "") -> bool:
+        """Take a match, and wake the reporter. Return False if the last read has shown that no request can be made."""
+        match = Match(
+            reason=reason, executable=executable, at=datetime.now(UTC), uptime=self._uptime(), uid=self._uid
+        )
+        expected = self._armed or match.uid is None
+        with self._changed:
+            if self._shown is None or not (self._waiting or self.requested):
+                self._shown = match
+            self._waiting = (*self._waiting[:1], match)
+        self._wake.set()
+        return expected
+
+    def scanned(self, digest: str) -> None:
+        """Record that all processes were compared with the list of this digest."""
+        self._scan = (digest, self._uptime())
+        if self._due_heartbeat():
             self._wake.set()
-        return bool(uid)
+
+    def loan(self, seconds: float) -> Loan:
+        """Have the Node read again, wait for that at most `seconds`, and return what is known."""
+        asked_at = self._uptime()
+        self._wake.set()
+        with self._changed:
+            read = self._changed.wait_for(lambda: self._looked_at >= asked_at, seconds)
+            return Loan(
+                name=self._client.name,
+                node=self._node,
+                problem=self._problem or ("" if read else "the cluster does not answer"),
+                match=self._shown,
+                undelivered=bool(self._waiting),
+            )
 
     def run(self) -> None:
         """Read the Node every _REFRESH seconds, and deliver matches at once. It never returns."""
-        failures = 0
+        failures, random = 0, Random()  # noqa: S311 - for the jitter of retries
         while True:
-            failures = 0 if self.look() else failures + 1
-            self.first_look.set()
-            urgent = self._pending is not None and failures
-            self._wake.wait(_RETRY.delay(failures, self._random) if urgent else _REFRESH)
+            matched, requests = bool(self._waiting), self._status.requests
+            failures = 0 if self.look() or not self._waiting else failures + 1
+            if matched and requests == self._status.requests:
+                time.sleep(_PAUSE)
+            self._wake.wait(_RETRY.delay(failures, random) if failures else _REFRESH)
             self._wake.clear()
 
     def look(self) -> bool:
-        """Read the Node, arm or disarm, and deliver the match that waits. Return False if it has to be retried."""
+        """Read the Node, deliver the matches that wait, and renew the heartbeat. Return False if it has to be retried."""
+        begun, matches, done = self._uptime(), self._waiting, True
         try:
-            self._look()
+            done = self._look(matches)
+        except NotJoined as error:
+            self._forget_node(str(error), "info")
         except (ApiError, NoAccess) as error:
-            if not isinstance(error, NotFound) or error.kind_not_served:
-                self._status.problem(_PART, str(error))
-                return False
-            self._uid, self._pending, self.requested, self.labelled = "", None, False, False
-            self._status.problem(
-                _PART, f"there is no Node {self._client.name}; if it has another name, set --node-name"
-            )
-        return True
+            if isinstance(error, NotFound) and not error.kind_not_served:
+                self.labelled = False
+                self._forget_node(
+                    f"there is no Node {self._client.name}; if it has another name, set --node-name", "error"
+                )
+            else:
+                done, self._problem = False, str(error)
+                self._status.problem(_PART, self._problem)
+        with self._changed:
+            if done:
+                self._waiting = tuple(match for match in self._waiting if match not in matches)
+            self._looked_at = begun
+            self._changed.notify_all()
+        self._renew_heartbeat()
+        return done
 
-    def _look(self) -> None:
-        match, known, self._node = self._pending, self._node, None
+    def _look(self, matches: Sequence[Match]) -> bool:
         node = None
-        if match is not None and known is not None:
+        if self._node is not None and not self._problem:
             # The Node was read a few seconds ago. If it has not changed since, one request is enough.
             with suppress(Conflict):
-                node = self._deliver(match, known)
+                node = self._deliver(matches, self._node)
         if node is None:
-            node, match = self._client.read(), self._pending
-            if match is not None:
-                node = self._deliver(match, node)
-        self._node = node
-        problem = self._identity_problem(node)
-        self._status.problem(_PART, problem)
-        self.requested, self.labelled = node.requested, node.labelled
-        before, self._uid = self._uid, "" if problem or node.requested else node.uid
-        if match is not None:
-            # Do this after the change of `_uid`: a match in between would lead to a second request.
-            self._pending = None
-        if self._uid not in {"", before}:
-            self.newly_armed.set()
+            node = self._client.read()
+            node = self._deliver(matches, node) or node
+        self._remember(node)
+        if self._host is None or not self._problem or not matches:
+            return True
+        return not awaits_kubelet(matches[-1], node, self._host, self._uptime())
 
-    def _deliver(self, match: Match, node: NodeState) -> NodeState:
-        """Request the machine back, unless the Node has a request or is not the Node of the match. Return the Node.
+    def _deliver(self, matches: Sequence[Match], node: NodeState) -> NodeState | None:
+        """Request the machine back, and return the Node; None if it has a request, or is not the Node of a match.
 
         Raises:
             Conflict: the Node has changed since it was read.
         """
-        if match.uid != node.uid or node.requested or self._identity_problem(node):
-            return node
-        node = self._client.request_reclaim(node, match.reason, match.at)
-        self._status.requests += 1
-        self._status.log("info", f"requested the machine back: {match.reason}", node=self._client.name)
-        return node
+        match = next((match for match in matches if was_lent(match, node, self._uptime())), None)
+        if match is None or node.requested or self._identity_problem(node):
+            return None
+        self._sent = match
+        return self._client.request_reclaim(node, match.reason, match.at)
+
+    def _remember(self, node: NodeState) -> None:
+        self._problem = self._identity_problem(node)
+        armed = not (self._problem or node.requested)
+        newly = armed and not (self._armed and self._uid == node.uid)
+        self._node, self._uid, self._armed, self.labelled = node, node.uid, armed, node.labelled
+        if newly:
+            self.newly_armed.set()
+            self._scan = None
+        self._status.problem(_PART, self._problem)
+        sent, self._sent = self._sent, None
+        if sent is not None and node.requested and node.reason == sent.reason:
+            self._shown = sent
+            self._status.requests += 1
+            text = f"requested the machine back: {sent.reason}"
+            self._status.log("info", text, node=self._client.name, exe=sent.executable)
+
+    def _forget_node(self, why: str, level: str) -> None:
+        self._node, self._uid, self._armed, self._problem = None, "", False, ""
+        self._status.problem(_PART, why, level=level)
 
     def _identity_problem(self, node: NodeState) -> str:
         return "" if self._host is None else identity_problem(self._client.name, self._host, node.identity)
+
+    def _due_heartbeat(self) -> str:
+        """Return the digest to write now; empty for none. A match goes first, because a heartbeat lets pods onto the Node."""
+        node, scan, now = self._node, self._scan, self._uptime()
+        if (
+            node is None
+            or scan is None
+            or not (self._armed and node.labelled)
+            or self._problem
+            or self._waiting
+        ):
+            return ""
+        digest, scanned_at = scan
+        due = now >= self._renew_at or digest_in(node.heartbeat) != digest
+        return digest if due and now - scanned_at < _SCAN_COUNTS else ""
+
+    def _renew_heartbeat(self) -> None:
+        if self._node is None or not (digest := self._due_heartbeat()):
+            return
+        try:
+            self._remember(self._client.renew_heartbeat(self._node, digest, datetime.now(UTC)))
+        except (ApiError, NoAccess) as error:
+            self._status.problem("heartbeat", f"the heartbeat was not written: {error}", level="warning")
+        else:
+            self._renew_at = self._uptime() + RENEW_AFTER
+            self._status.problem("heartbeat", "")

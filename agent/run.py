@@ -15,13 +15,12 @@ import click
 from fivespot.adapters.node.files import read_file, replace_file
 from fivespot.agent.cluster_config import configurations
 from fivespot.agent.options import Options, shared_options, while_labelled
+from fivespot.agent.owner_commands import answer_owner, socket_option
 from fivespot.agent.reporter import Reporter
+from fivespot.agent.settings import UnusableConfig, load_armed
 from fivespot.agent.status import Status
 from fivespot.agent.watcher import Watcher
 from fivespot.core.agent.units import REMOVED
-
-_FIRST_LOOK: Final = 1.0
-"""Seconds to wait for the API server's first answer before the running programs are matched."""
 
 _GONE: Final = 10
 """Seconds after which a missing file counts as deleted. Before that, it may be in the middle of a replacement."""
@@ -73,6 +72,7 @@ _GONE: Final = 10
     "when the host leaves its cluster.",
 )
 @while_labelled
+@socket_option
 def command(
     options: Options,
     *,
@@ -84,10 +84,11 @@ def command(
     from_cluster: bool,
     while_exists: str | None,
     while_labelled: bool,
+    socket: Path,
 ) -> None:
     """Request this machine back as soon as a configured program runs.
 
-    The agent writes three annotations on its own Node. It never stops or delays a program.
+    The agent writes only annotations of its own Node. It never stops or delays a program.
     """
     threading.excepthook = _end_process
     for number in (signal.SIGTERM, signal.SIGINT):
@@ -96,7 +97,11 @@ def command(
     status = Status(as_json=log_format == "json" or (log_format == "auto" and not sys.stderr.isatty()))
     if from_cluster:
         config, changes = Path(options.config), configurations(options.access, options.node, status)
-        replace_file(config, next(changes))
+        try:
+            # After a restart during an outage, the last copy is all there is.
+            load_armed(options.config)
+        except UnusableConfig:
+            replace_file(config, next(changes))
         Thread(target=_follow, args=(changes, config), name="configuration", daemon=True).start()
     reporter = None if dry_run else Reporter(options.client(), options.host(), status)
     watcher = Watcher(
@@ -104,7 +109,8 @@ def command(
         options.procfs,
         options.choice,
         status=status,
-        submit=reporter.submit if reporter else lambda _: True,
+        submit=reporter.submit if reporter else lambda *_: True,
+        scanned=reporter.scanned if reporter and not once else lambda _: None,
         newly_armed=reporter.newly_armed if reporter else Event(),
     )
     if once:
@@ -117,8 +123,8 @@ def command(
     if metrics_port:
         status.serve(bind_address, metrics_port)
     if reporter:
+        answer_owner(socket, reporter, watcher, status)
         Thread(target=reporter.run, name="reporter", daemon=True).start()
-        reporter.first_look.wait(_FIRST_LOOK)
     if while_exists or while_labelled:
         file, labelled = Path(while_exists) if while_exists else None, reporter if while_labelled else None
         Thread(target=_end_when_removed, args=(file, labelled, status), name="removal", daemon=True).start()

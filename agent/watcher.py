@@ -12,6 +12,7 @@ from fivespot.adapters.node.procfs import Procfs
 from fivespot.agent.settings import NothingToMatch, UnusableConfig, load_armed
 from fivespot.agent.status import Status
 from fivespot.core.agent.config import AgentConfig
+from fivespot.core.agent.heartbeat import list_digest
 from fivespot.core.agent.match import Hit, Matcher, reason
 from fivespot.core.agent.proc_events import EventsLost
 from fivespot.core.text import one_line
@@ -32,7 +33,8 @@ class Watcher:
         procfs: reads the processes.
         choice: of the detector.
         status: gets problems, matches, and the detector in use.
-        submit: takes the reason of a match; returns False if no request can be made now.
+        submit: takes the reason and the executable of a match. If it returns False, the next scan submits the process again.
+        scanned: takes the digest of the list after each scan of all processes.
         newly_armed: when it is set, the programs that already run have to be submitted again.
 
     Raises:
@@ -47,7 +49,8 @@ class Watcher:
         choice: Choice,
         *,
         status: Status,
-        submit: Callable[[str], bool],
+        submit: Callable[[str, str], bool],
+        scanned: Callable[[str], None],
         newly_armed: Event,
     ) -> None:
         self._path = path
@@ -55,6 +58,7 @@ class Watcher:
         self._choice = choice
         self._status = status
         self._submit = submit
+        self._scanned = scanned
         self._newly_armed = newly_armed
         self._itself = procfs.itself()
         self._reported: set[tuple[int, int]] = set()
@@ -68,6 +72,11 @@ class Watcher:
         self._matcher = Matcher(self._config)
         self._detector = self._open()
         self._next_tick = self._next_scan = 0.0
+
+    @property
+    def config(self) -> AgentConfig:
+        """The configuration in force."""
+        return self._config
 
     def run(self) -> NoReturn:
         """Watch until an exception, such as the SystemExit of a signal."""
@@ -95,6 +104,8 @@ class Watcher:
         if not self._unread:
             # Forget processes that have ended.
             self._reported &= self._found
+            if not self._newly_armed.is_set() and not self._procfs.hidden_problem():
+                self._scanned(list_digest(self._config))
 
     def _step(self) -> None:
         """Compare the next program that starts with the configuration, and then one process of a scan of all processes.
@@ -143,7 +154,7 @@ class Watcher:
         facts, hit = found[0], found[1]
         at, process = datetime.now(UTC), (facts.pid, facts.started)
         self._found.add(process)
-        if process in self._reported or not self._submit(reason(hit)):
+        if process in self._reported or not self._submit(reason(hit), hit.executable):
             return
         self._reported.add(process)
         self._status.matches += 1
@@ -163,8 +174,11 @@ class Watcher:
         if config == self._config:
             return
         self._status.log("info", f"read {self._path}")
+        interval = self._config.poll_interval
         self._config, self._matcher = config, Matcher(config)
-        self._replace_detector()
+        # A new detector would lose the events that wait in the present one.
+        if self._detector.name is Choice.POLL and config.poll_interval != interval:
+            self._replace_detector()
         self._newly_armed.set()
 
     def _open(self) -> Detector:

@@ -111,3 +111,6 @@ class ReclaimRequester(Protocol):
 
     def request_reclaim(self, node: NodeState, reason: str, at: datetime) -> NodeState:
         """Write the request, and return the Node with it. This fails if the Node has changed since `node` was read."""
+
+    def renew_heartbeat(self, node: NodeState, digest: str, at: datetime) -> NodeState:
+        """Write the heartbeat for the list with this digest, and return the Node with it."""

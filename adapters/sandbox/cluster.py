@@ -19,6 +19,7 @@ from fivespot.adapters.apiserver.errors import Cause, Object
 from fivespot.adapters.apiserver.handler import ADMIN
 from fivespot.adapters.apiserver.server import ApiServer
 from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.sandbox.agents import Agents
 from fivespot.adapters.sandbox.clusterapi import ClusterApi
 from fivespot.adapters.sandbox.crds import CLUSTER_API, CONTRACT, crd
 from fivespot.adapters.sandbox.kubelets import Kubelets
@@ -119,6 +120,7 @@ async def run_stand_ins(gateway: Gateway, clock: Clock, delays: Delays) -> None:
     )
     async with asyncio.TaskGroup() as group:
         group.create_task(kubelets.run())
+        group.create_task(Agents(gateway, clock).run())
         group.create_task(machines.run())
 
 

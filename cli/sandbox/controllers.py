@@ -20,6 +20,7 @@ from fivespot.adapters.kube.runtime.manager import Controller, no_election
 from fivespot.adapters.sandbox.cluster import Cluster, cluster, run_stand_ins
 from fivespot.adapters.sandbox.virtual_time import VirtualClock
 from fivespot.core.api.allowed import AllowedGroups
+from fivespot.core.decision.policy import Policy
 from fivespot.core.fleet import Fleet
 from fivespot.core.names import SYSTEM_NAMESPACE
 from fivespot.core.provider.kinds import PROVIDER_KINDS
@@ -27,6 +28,8 @@ from fivespot.core.simulation.delays import Delays
 from fivespot.core.simulation.prerequisites import missing_objects
 
 _BEGIN: Final = datetime.min.replace(tzinfo=UTC)
+_POLICY: Final = Policy(agent_silent_after=None)
+"""The stand-in for node agents renews no heartbeat."""
 _SYSTEM: Final = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": SYSTEM_NAMESPACE}}
 
 
@@ -111,7 +114,9 @@ async def _work(
     """Run the controllers of `5spot controller run` and `5spot provider run`, and the stand-ins, until cancelled."""
     # No resync: a virtual week would spend most of its time on a thousand of them.
     controllers: list[Controller] = [
-        MachineController(gateway, clock, allowed=allowed, allow_local_child=True, resync=None),
+        MachineController(
+            gateway, clock, policy=_POLICY, allowed=allowed, allow_local_child=True, resync=None
+        ),
         # The user chooses the time, so every time is right.
         *provider_controllers(PROVIDER_KINDS, gateway, clock, clock_trusted_from=_BEGIN, resync=None),
     ]

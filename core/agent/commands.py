@@ -73,6 +73,8 @@ def render(config: AgentConfig, found: Sequence[Origin] = ()) -> str:
     out.append(f"poll_interval_ms = {config.poll_interval // timedelta(milliseconds=1)}")
     out.append(f"scope = {quoted(config.scope.value)}")
     out.append(f"ignore_case = {'true' if config.ignore_case else 'false'}")
+    if config.request_group != AgentConfig().request_group:
+        out.append(f"request_group = {quoted(config.request_group)}")
     return "\n".join(out) + "\n"
 
 

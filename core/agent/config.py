@@ -64,6 +64,7 @@ class AgentConfig:
         poll_interval: how often /proc is read if the kernel does not report new programs.
         scope: which processes count.
         ignore_case: whether `Java` and `java` are the same, for all patterns.
+        request_group: name or number of the group that may run `5spot-agent request`.
     """
 
     match_commands: tuple[str, ...] = ()
@@ -72,6 +73,7 @@ class AgentConfig:
     poll_interval: timedelta = timedelta(milliseconds=250)
     scope: Scope = Scope.HOST
     ignore_case: bool = False
+    request_group: str = "fivespot"
 
     @property
     def patterns(self) -> tuple[Pattern, ...]:
@@ -117,6 +119,7 @@ def parse(data: bytes) -> AgentConfig:
         poll_interval=file.interval("poll_interval_ms"),
         scope=file.scope("scope"),
         ignore_case=file.flag("ignore_case"),
+        request_group=file.group("request_group"),
     )
 
 
@@ -191,6 +194,12 @@ class _File:
             raise self.refused(key, found, 'write "host" (all but pods) or "all"')
         return Scope(found)
 
+    def group(self, key: str) -> str:
+        found = self.document.get(key, AgentConfig().request_group)
+        if type(found) not in (str, int) or not re.fullmatch(r"\w[\w .@$-]{0,255}", str(found)):
+            raise self.refused(key, found, 'write the name or the number of a group, such as "users"')
+        return str(found)
+
     def flag(self, key: str) -> bool:
         found = self.document.get(key, False)
         if not isinstance(found, bool):
@@ -209,4 +218,4 @@ _LISTS: Final[Mapping[str, Callable[[str], Pattern]]] = {
     "match_argv_substrings": lambda text: Pattern(text, in_command_line=True),
     "programs": read_entry,
 }
-_KEYS = (*_LISTS, "poll_interval_ms", "scope", "ignore_case")
+_KEYS = (*_LISTS, "poll_interval_ms", "scope", "ignore_case", "request_group")

@@ -6,8 +6,9 @@ from typing import Any
 
 import attrs
 
-from fivespot.core.instant import format_instant
+from fivespot.core.instant import format_instant, parse_instant
 from fivespot.core.names import (
+    AGENT_HEARTBEAT,
     AGENT_LABEL,
     AGENT_LABEL_VALUE,
     RECLAIM_REASON,
@@ -41,6 +42,10 @@ class NodeState:
         labelled: whether it has the label that asks for an agent.
         requested: whether it carries a reclaim request.
         identity: of its host.
+        reason: of the request.
+        cordoned: whether it takes no new pods.
+        heartbeat: the value of the agent's annotation.
+        age: whole seconds since its creation, by the API server's clock; 0 if unknown.
     """
 
     uid: str
@@ -48,6 +53,10 @@ class NodeState:
     labelled: bool
     requested: bool
     identity: HostIdentity
+    reason: str = ""
+    cordoned: bool = False
+    heartbeat: str = ""
+    age: float = 0.0
 
 
 def is_labelled(labels: Mapping[str, str]) -> bool:
@@ -55,15 +64,20 @@ def is_labelled(labels: Mapping[str, str]) -> bool:
     return labels.get(AGENT_LABEL) == AGENT_LABEL_VALUE
 
 
-def node_state(node: Mapping[str, Any]) -> NodeState:
+def node_state(node: Mapping[str, Any], server_time: datetime | None = None) -> NodeState:
     """Read a Node object of the API server."""
     metadata = node["metadata"]
+    annotations, created = metadata.get("annotations") or {}, metadata.get("creationTimestamp")
     info = node.get("status", {}).get("nodeInfo", {})
     return NodeState(
         uid=metadata["uid"],
         resource_version=metadata["resourceVersion"],
         labelled=is_labelled(metadata.get("labels") or {}),
-        requested=(metadata.get("annotations") or {}).get(RECLAIM_REQUESTED) == "true",
+        requested=annotations.get(RECLAIM_REQUESTED) == "true",
+        reason=annotations.get(RECLAIM_REASON, ""),
+        cordoned=node.get("spec", {}).get("unschedulable") is True,
+        heartbeat=annotations.get(AGENT_HEARTBEAT, ""),
+        age=(server_time - parse_instant(created)).total_seconds() if server_time and created else 0.0,
         identity=HostIdentity(
             machine_id=info.get("machineID", ""),
             system_uuid=info.get("systemUUID", ""),

@@ -19,6 +19,7 @@ RECLAIM_HONOURED: Final = "ReclaimHonoured"
 STATUS_STORED: Final = "StatusStored"
 HOST_UNIQUE: Final = "HostUnique"
 AGENT_PROJECTED: Final = "AgentProjected"
+AGENT_READY: Final = "AgentReady"
 SPEC_ACCEPTED: Final = "SpecAccepted"
 HOST_RESET: Final = "HostReset"
 PROGRESSING: Final = "Progressing"
@@ -31,9 +32,10 @@ CONDITION_TYPES: Final[Mapping[str, str]] = {
     SPOT_SCHEDULE_RESOLVED: "whether the provider's answer can be read",
     MACHINE_READY: "how far the CAPI Machine and its Node are",
     REFERENCES_VALID: "whether the spec is valid, and the objects that it refers to can be read",
-    NODE_TAINTED: "whether `nodeTaints` and the taint of `notice` are on the Node; only while some are wanted or recorded",
+    NODE_TAINTED: "whether `nodeTaints` and the taints of `notice` and `requireAgent` are on the Node; only while some are wanted or recorded",
     CHILD_CLUSTER_REACHABLE: "whether the child cluster can be reached; only while a machine exists",
     AGENT_PROJECTED: "whether the node agent's ConfigMap and label are in the child cluster; only with `killIfCommands`",
+    AGENT_READY: "whether a node agent on the host watches for the present `killIfCommands`; only while there is a Node",
     RECLAIM_HONOURED: "False while a reclaim request is on a Node whose machine has no emergency path",
     HOST_UNIQUE: "False while another ScheduledMachine of the namespace has the same host",
     SPEC_ACCEPTED: "whether the API server accepts the three objects of the machine in a strict dry run",
@@ -96,6 +98,11 @@ DRY_RUN_PASSED: Final = "DryRunPassed"
 DRY_RUN_REFUSED: Final = "DryRunRefused"
 DRY_RUN_UNANSWERED: Final = "DryRunUnanswered"
 UNKNOWN_FIELDS: Final = "UnknownFields"
+AGENT_WATCHING: Final = "AgentWatching"
+AGENT_STARTING: Final = "AgentStarting"
+AGENT_NOT_SEEN: Final = "AgentNotSeen"
+AGENT_SILENT: Final = "AgentSilent"
+AGENT_OUTDATED: Final = "AgentOutdated"
 STALLED: Final = "Stalled"
 LENT_TOO_LONG: Final = "LentTooLong"
 
@@ -208,6 +215,11 @@ REASONS: Final[Mapping[str, str]] = {
     DRY_RUN_REFUSED: "the API server would refuse an object; the controller tries to create it all the same",
     DRY_RUN_UNANSWERED: "the dry run got no answer; it blocks nothing, and is repeated",
     UNKNOWN_FIELDS: "`bootstrapSpec.spec` or `infrastructureSpec.spec` has a field that its kind does not know",
+    AGENT_WATCHING: "the node agent has scanned the host for the present list, and renews its heartbeat",
+    AGENT_STARTING: "the controller waits for a heartbeat with the present list",
+    AGENT_NOT_SEEN: "no heartbeat after four minutes: the node agent does not run, or is too old to send one",
+    AGENT_SILENT: "the node agent has not renewed its heartbeat for three minutes",
+    AGENT_OUTDATED: "after four minutes, the node agent still watches for another list",
     STALLED: "a wait has lasted for ten minutes; the message has the cause and a command",
     LENT_TOO_LONG: "the host should be back with its owner, and is not",
     RAPID_RE_RECLAIM: "reclaimed for the third time within ten minutes",

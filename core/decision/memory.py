@@ -9,6 +9,7 @@ from fivespot.core.api.scheduled_machine import SpecCheck
 from fivespot.core.decision.actions import Decision
 from fivespot.core.decision.down.stop_work import HEAD_START
 from fivespot.core.decision.drain import DrainHistory
+from fivespot.core.decision.heartbeat_timer import HeartbeatTimer
 from fivespot.core.decision.knowledge import Absent, Known, Present, value_of
 from fivespot.core.decision.observation import BlockedEviction, Failure, Observation, PodView
 from fivespot.core.decision.outcome import Outcome
@@ -56,6 +57,7 @@ class Memory:
     provider_id: str = ""
     clock_origin: datetime | None = None
     drain: DrainHistory = DrainHistory()
+    heartbeat: HeartbeatTimer = attrs.Factory(HeartbeatTimer)
 
     def waits_until(self, patience: float, now: float, *, pending: bool) -> float | None:
         """Return until when to wait for first answers that are `pending`; None to decide now."""
@@ -89,6 +91,7 @@ class Memory:
         return attrs.evolve(
             obs,
             pods=pods,
+            heartbeat=self.heartbeat.measure(obs.node, monotonic),
             pods_stopped_at=self.pods_stopped_at,
             spec_check=Present(self.spec_check) if self.spec_check is not None else Absent(),
             former_provider_id=self.provider_id,

@@ -220,8 +220,37 @@ def taint_conflict(taints: Sequence[str]) -> str:
     return f"the Node has {listed(taints)} already, not set by 5-Spot: remove it from the Node or from spec.nodeTaints"
 
 
-def agent_set_up(programs: int) -> str:
-    return f"the node agent looks for {counted(programs, 'program')}"
+AGENT_SET_UP: Final = "the ConfigMap and the label for the node agent are in place"
+_AGENT_PODS: Final = "in the child cluster, run: kubectl describe pods -n 5spot-node-agent"
+
+
+def agent_watching(node: str) -> str:
+    return f"the node agent on Node {node} watches for the programs of spec.killIfCommands"
+
+
+def agent_starting(node: str) -> str:
+    return f"waiting for the node agent on Node {node} to confirm spec.killIfCommands"
+
+
+def agent_not_seen(node: str) -> str:
+    return (
+        f"no node agent has reported from Node {node}, so the owner's programs may not give the host back: it is not installed, "
+        f"lacks its image, or is too old to report; {_AGENT_PODS}"
+    )
+
+
+def agent_silent(node: str) -> str:
+    return (
+        f"the node agent on Node {node} has stopped reporting, so the owner's programs may not give the host back; "
+        f"on the host, run: systemctl status 5spot-reclaim-agent; {_AGENT_PODS}"
+    )
+
+
+def agent_outdated(node: str) -> str:
+    return (
+        f"the node agent on Node {node} watches for other programs than spec.killIfCommands; "
+        f"on the host, run: 5spot-agent status; {_AGENT_PODS}"
+    )
 
 
 def setting_up_agent(part: str, *, wanted: bool) -> str:

@@ -18,9 +18,10 @@ from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.taints import applied_taints
 from fivespot.core.decision.verdict import announced_end
 from fivespot.core.instant import format_instant, later
-from fivespot.core.names import LEAVES_AT, LEAVING_TAINT
+from fivespot.core.names import AGENT_TAINT, LEAVES_AT, LEAVING_TAINT
 
 _TAINT: Final = NodeTaint(key=LEAVING_TAINT, effect=TaintEffect.NO_SCHEDULE)
+_TEMPORARY: Final = (LEAVING_TAINT, AGENT_TAINT)
 
 
 @attrs.frozen(kw_only=True)
@@ -90,15 +91,15 @@ def notice_events(
 
 
 def withdraw_notice(node: NodeView) -> tuple[Action, ...]:
-    """Return the next action that removes taint and label from a Node which stays without 5-Spot; none if it has neither."""
+    """Return the next action that removes the label and the temporary taints from a Node which stays without 5-Spot."""
     recorded = applied_taints(node.annotations)
-    if not _has_taint(recorded):
+    if not _has_taint(recorded) and all(taint.key != AGENT_TAINT for taint in node.taints):
         return label_actions(None, node)
     untaint = SetTaints(
         node=node.name,
         resource_version=node.resource_version,
-        taints=tuple(taint for taint in node.taints if taint.key != LEAVING_TAINT),
-        applied=tuple(taint for taint in recorded if taint.key != LEAVING_TAINT),
+        taints=tuple(taint for taint in node.taints if taint.key not in _TEMPORARY),
+        applied=tuple(taint for taint in recorded if taint.key not in _TEMPORARY),
     )
     return (untaint,)
 

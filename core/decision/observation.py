@@ -242,6 +242,19 @@ class AgentConfigView:
     """None if the observer does not read this key. Then it is not compared."""
 
 
+@attrs.frozen(kw_only=True)
+class HeartbeatAge:
+    """How old the heartbeat of a Node's agent is.
+
+    Attributes:
+        age: for how long this process has seen the same value, or has not been able to read the Node.
+        renewed: whether this process has seen the value change. If not, it may be older than `age`.
+    """
+
+    age: timedelta
+    renewed: bool
+
+
 AGENT_STEP: Final = "set up the node agent"
 """`Failure.step` begins with this if only the node agent is affected."""
 
@@ -339,6 +352,7 @@ class Observation(DeprecatedObservationFields):
         pods_cached: whether `pods` come from a cache, which may lack some.
         pods_stopped_at: when pods were deleted apart from the plan (`down/stop_work.py`); None if none were.
         machine_confirmed: whether `capi_machine` was read live for this decision.
+        heartbeat: None if the caller does not measure its age; then each heartbeat counts as new.
     """
 
     machine: MachineView
@@ -373,6 +387,7 @@ class Observation(DeprecatedObservationFields):
     machine_confirmed: bool = False
     pods_cached: bool = False
     pods_stopped_at: datetime | None = None
+    heartbeat: HeartbeatAge | None = None
 
 
 def owned_by(metadata: Metadata, machine: Metadata) -> OwnerReference | None:

@@ -24,6 +24,7 @@ class Policy(DeprecatedPolicyFields):
         next_transition_interval: shortest time between two writes of status if only `nextTransition` changes.
         unsteady_window: if a provider changes its answer for the third time within this time, no machine joins until it has been the
             same for as long.
+        agent_silent_after: how long the heartbeat of a node agent counts; None for ever.
         force_finalizer_on_timeout: whether to remove the finalizer if a removal cannot finish.
     """
 
@@ -39,6 +40,7 @@ class Policy(DeprecatedPolicyFields):
     next_transition_interval: timedelta = timedelta(minutes=1)
     unsteady_window: timedelta = timedelta(minutes=10)
     force_finalizer_on_timeout: bool = False
+    agent_silent_after: timedelta | None = timedelta(minutes=3)
 
 
 DEFAULT_POLICY = Policy()

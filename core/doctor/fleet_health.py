@@ -13,6 +13,7 @@ from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.spec_check import blocks_creation, current_check, spec_condition
 from fivespot.core.doctor.checks import Finding, Level, failed, warning
 from fivespot.core.linting.embedded import pitfalls
+from fivespot.core.linting.startup_taint import startup_taint_pitfalls
 from fivespot.core.text import listed
 
 _ROUTINE: Final = frozenset(
@@ -21,7 +22,7 @@ _ROUTINE: Final = frozenset(
         reasons.NO_NODE_YET, reasons.WAITING_FOR_SLOT, reasons.SCHEDULE_ACTIVE, reasons.SCHEDULE_INACTIVE,
         reasons.SCHEDULE_DISABLED, reasons.AWAITING_SCHEDULE, reasons.GRACE_PERIOD_ACTIVE, reasons.NODE_DRAINING,
         reasons.NODE_DRAINED, reasons.MACHINE_DELETED, reasons.KILL_SWITCH_ACTIVATED, reasons.EMERGENCY_RECLAIM,
-        reasons.DRY_RUN_PASSED,
+        reasons.DRY_RUN_PASSED, reasons.AGENT_WATCHING, reasons.AGENT_STARTING,
     }
 )  # fmt: skip
 """Reasons that need no action. Every other reason is at least a warning."""
@@ -93,5 +94,6 @@ def _status(machine: MachineView) -> Iterator[Finding]:
 
 
 def _pitfalls(machine: MachineView) -> Iterator[Finding]:
-    for found in pitfalls(machine.spec) if machine.spec is not None else ():
+    spec = machine.spec
+    for found in (*pitfalls(spec), *startup_taint_pitfalls(spec)) if spec is not None else ():
         yield warning(found.field, found.effect, found.remedy)

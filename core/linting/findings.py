@@ -26,6 +26,7 @@ from fivespot.core.instant import require_aware
 from fivespot.core.linting.composites import composite_pitfalls
 from fivespot.core.linting.embedded import pitfalls
 from fivespot.core.linting.queries import query_advice
+from fivespot.core.linting.startup_taint import startup_taint_pitfalls
 from fivespot.core.linting.timing import timing_pitfalls
 from fivespot.core.provider.kinds import BY_KIND
 from fivespot.core.schedule import lint_schedule
@@ -212,7 +213,8 @@ def _hosts(fleet: Fleet) -> Iterator[Finding]:
 
 def _embedded(fleet: Fleet) -> Iterator[Finding]:
     for machine in fleet.machines:
-        for found in pitfalls(machine.view.spec) if machine.view.spec is not None else ():
+        spec = machine.view.spec
+        for found in (*pitfalls(spec), *startup_taint_pitfalls(spec)) if spec is not None else ():
             text = f"{found.effect}; {found.remedy}"
             yield _advice(machine.origin, f"ScheduledMachine {machine.key}", found.field, found.value, text)
 

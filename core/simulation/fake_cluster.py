@@ -11,6 +11,7 @@ from typing import Any, Final, TypeVar
 
 import attrs
 
+from fivespot.core.agent.heartbeat import file_digest
 from fivespot.core.api.common import OwnerReference
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.knowledge import Absent, Known, Present
@@ -31,6 +32,7 @@ from fivespot.core.decision.reading import read_capi_machine, read_dependent
 from fivespot.core.decision.taints import taints_annotation
 from fivespot.core.instant import format_instant
 from fivespot.core.names import (
+    AGENT_HEARTBEAT,
     AGENT_LABEL,
     AGENT_LABEL_VALUE,
     APPLIED_TAINTS,
@@ -186,6 +188,9 @@ class FakeCluster:
                     text=action.text,
                     owner_first=action.owner_first,
                 )
+                # A healthy agent confirms the list. `observe` gives its heartbeat no age, so it needs no renewal.
+                confirmed = {**annotations, AGENT_HEARTBEAT: file_digest(action.text)}
+                self.node = attrs.evolve(self.node, annotations=confirmed)
             case act.DeleteAgentConfig():
                 self.agent_config = None
             case act.DeleteNode():

@@ -36,6 +36,7 @@ spec:
     kind: K0sWorkerConfig
     spec:
       version: v1.37.2+k0s.0
+      args: ["--taints=5spot.finos.org/agent-not-ready:NoSchedule"]
   infrastructureSpec:
     apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
     kind: RemoteMachine
@@ -47,6 +48,9 @@ spec:
       sshKeyRef:
         name: floor-2-ssh
   killIfCommands: [java, excel]
+  reclaim:
+    ownerFirst: true    # the owner's programs get the processor before the pods
+    requireAgent: true  # no pods without a node agent; needs the taint in `args` above
   nodeTaints:
     - key: example.com/borrowed
       value: "true"

@@ -21,10 +21,16 @@ spec:
     expression: object.metadata.?annotations.orValue({})
   - name: was
     expression: "oldObject == null ? {} : oldObject.metadata.?annotations.orValue({})"
-  - name: requests
+  - name: heartbeat
+    expression: "'5spot.finos.org/agent-heartbeat'"
+  - name: keysOfAgent
+    expression: variables.keys + [variables.heartbeat]
+  - name: changed
     expression: >-
-      variables.keys.exists(key, key in variables.now
+      variables.keysOfAgent.filter(key, key in variables.now
         && !(key in variables.was && variables.was[key] == variables.now[key]))
+  - name: requests
+    expression: variables.keys.exists(key, key in variables.changed)
   # The service of deploy/node-agent has the credentials of its kubelet.
   - name: isKubelet
     expression: >-
@@ -45,15 +51,19 @@ spec:
       'only the kubelet and the node agent of Node ' + object.metadata.name
         + ', and members of the group 5spot:reclaimers, may request this machine back; the user is ' + request.userInfo.username
   - expression: >-
+      !(variables.heartbeat in variables.changed) || variables.isKubelet || (variables.isAgent && variables.isHere)
+    reason: Forbidden
+    message: only the kubelet and the node agent of a Node may write the heartbeat of its agent
+  - expression: >-
       !variables.isAgent || (oldObject != null && variables.isHere
-        && variables.now.all(key, key in variables.keys || (key in variables.was && variables.was[key] == variables.now[key]))
-        && variables.was.all(key, key in variables.keys || key in variables.now)
+        && variables.now.all(key, key in variables.keysOfAgent || (key in variables.was && variables.was[key] == variables.now[key]))
+        && variables.was.all(key, key in variables.keysOfAgent || key in variables.now)
         && object.metadata.?labels.orValue({}) == oldObject.metadata.?labels.orValue({})
         && object.metadata.?finalizers.orValue([]) == oldObject.metadata.?finalizers.orValue([])
         && object.metadata.?ownerReferences.orValue([]) == oldObject.metadata.?ownerReferences.orValue([])
         && object.spec == oldObject.spec && object.status == oldObject.status)
     reason: Forbidden
-    message: the node agent may change nothing but the reclaim annotations of its own Node
+    message: the node agent may change nothing but the reclaim annotations and the heartbeat of its own Node
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

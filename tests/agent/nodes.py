@@ -4,21 +4,27 @@ import asyncio
 import functools
 import io
 from collections.abc import AsyncIterator, Awaitable, Callable
-from contextlib import asynccontextmanager, closing
+from contextlib import AbstractContextManager, asynccontextmanager, closing
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
 
 import attrs
 
+from fivespot.adapters.sandbox.virtual_time import VirtualClock
 from fivespot.agent.access import find_access
 from fivespot.agent.client import NodeClient
 from fivespot.agent.reporter import Reporter
 from fivespot.agent.status import Status
 from fivespot.core.agent.node import HostIdentity
+from fivespot.core.instant import format_instant
 from fivespot.core.names import RECLAIM_REASON, RECLAIM_REQUESTED, RECLAIM_REQUESTED_AT
+from tests.agent.running import AGENT, RunningAgent, agent
 from tests.support.faultyapi import FakeApi, fake_api
+from tests.support.faultyapi.faults import Answer
 
 HOST = HostIdentity(machine_id="m1", system_uuid="ABC", boot_id="b1")
+NO_NODE = Answer(404, "NotFound", details={"name": "desk-7", "kind": "nodes"})
 ANNOTATIONS = (RECLAIM_REQUESTED, RECLAIM_REASON, RECLAIM_REQUESTED_AT)
 
 
@@ -36,6 +42,22 @@ class Scene:
     kubeconfig: Path
     status: Status
     reporter: Reporter
+    clock: VirtualClock
+
+    def agent(
+        self, config: str, *options: str, program: Path = AGENT
+    ) -> AbstractContextManager[RunningAgent]:
+        """Run a whole agent for the Node, with this text as its configuration."""
+        path = self.kubeconfig.with_name("reclaim.toml")
+        path.write_text(config)
+        access = ("--kubeconfig", self.kubeconfig, "--node-name=desk-7", "--skip-host-id-check")
+        return agent(path, *access, *options, program=(program,), dry=False)
+
+    def set_age(self, seconds: float, **metadata: Any) -> None:
+        """Let the Node be that old."""
+        self.change(
+            creationTimestamp=format_instant(datetime.now(UTC) - timedelta(seconds=seconds)), **metadata
+        )
 
     async def look(self) -> bool:
         """One pass of the reporter."""
@@ -71,8 +93,9 @@ async def scene(folder: Path, host: HostIdentity | None = HOST) -> AsyncIterator
         kubeconfig.write_text(api.kubeconfig())
         status = Status(as_json=False, stream=io.StringIO())
         client = NodeClient("desk-7", functools.partial(find_access, str(kubeconfig)))
+        clock = VirtualClock(datetime.now(UTC))
         with closing(client):
-            yield Scene(api, kubeconfig, status, Reporter(client, host, status))
+            yield Scene(api, kubeconfig, status, Reporter(client, host, status, clock.monotonic), clock)
 
 
 def run(story: Callable[[Scene], Awaitable[None]], folder: Path, **options: Any) -> None:

@@ -10,6 +10,7 @@ import sys
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from threading import Thread
 from typing import Any
 
@@ -21,7 +22,8 @@ _SECONDS = 240
 class RunningAgent:
     """The agent, and its log lines."""
 
-    def __init__(self, process: subprocess.Popen[str]) -> None:
+    def __init__(self, process: subprocess.Popen[str], socket: Path) -> None:
+        self.socket = socket
         self.process = process
         assert process.stderr is not None
         # A full pipe would stop the agent.
@@ -66,11 +68,18 @@ def agent(
         dry: whether it writes to no Node.
     """
     command = [*inside, *program, "run", "--config", config, "--log-format", "json", *options]
-    with subprocess.Popen(
-        [*command, *(["--dry-run"] if dry else [])], stderr=subprocess.PIPE, text=True, start_new_session=True
-    ) as process:
+    with (
+        TemporaryDirectory() as folder,
+        subprocess.Popen(
+            [*command, *(["--dry-run"] if dry else [])],
+            stderr=subprocess.PIPE,
+            text=True,
+            start_new_session=True,
+            env={**os.environ, "FIVESPOT_AGENT_SOCKET": f"{folder}/socket"},
+        ) as process,
+    ):
         try:
-            yield RunningAgent(process)
+            yield RunningAgent(process, Path(folder, "socket"))
         finally:
             # `unshare --fork` ignores the signal; the agent below it does not.
             with suppress(ProcessLookupError):

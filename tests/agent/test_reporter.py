@@ -7,9 +7,15 @@ import pytest
 
 from fivespot.core.agent.node import HostIdentity
 from fivespot.core.instant import parse_instant
-from fivespot.core.names import RECLAIM_REASON, RECLAIM_REQUESTED, RECLAIM_REQUESTED_AT
-from tests.agent.nodes import Scene, run
-from tests.support.faultyapi.faults import Answer, Cut
+from fivespot.core.names import (
+    AGENT_HEARTBEAT,
+    AGENT_LABEL,
+    RECLAIM_REASON,
+    RECLAIM_REQUESTED,
+    RECLAIM_REQUESTED_AT,
+)
+from tests.agent.nodes import NO_NODE, Scene, run
+from tests.support.faultyapi.faults import Answer, Cut, Silence
 
 
 def test_match_becomes_one_patch_with_three_annotations(tmp_path: Path) -> None:
@@ -94,9 +100,8 @@ def test_match_during_a_delivery_causes_no_second_request(tmp_path: Path) -> Non
 
         await scene.look()
         scene.reporter.submit("process-match: java")
-        scene.api.faults.add(Answer(503), verb="get", resource="nodes")
-        await scene.look()
         scene.status._stream = Log()
+        await scene.look()
         await scene.look()
         scene.change(annotations={})
         await scene.look()
@@ -134,6 +139,7 @@ def test_old_match_never_reaches_a_new_node(tmp_path: Path) -> None:
         await scene.look()
         scene.reporter.submit("process-match: java")
         scene.reporter.newly_armed.clear()
+        scene.clock.advance(3600)
         scene.change(uid="another")
         assert await scene.look()
         assert not scene.annotations()
@@ -146,11 +152,7 @@ def test_deleted_node_drops_the_match(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
         await scene.look()
         scene.reporter.submit("process-match: java")
-        scene.api.faults.add(
-            Answer(404, "NotFound", details={"name": "desk-7", "kind": "nodes"}),
-            verb="patch",
-            resource="nodes",
-        )
+        scene.api.faults.add(NO_NODE, verb="patch", resource="nodes")
         assert await scene.look()
         assert "there is no Node desk-7" in scene.status.readiness()[1]
         assert await scene.look()
@@ -166,3 +168,102 @@ def test_node_of_another_host_is_refused(tmp_path: Path) -> None:
         assert "status.nodeInfo.bootID is b1, and this host has b2" in scene.status.readiness()[1]
 
     run(story, tmp_path, host=HostIdentity(machine_id="m1", boot_id="b2"))
+
+
+def test_match_counts_as_soon_as_a_request_is_removed(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        for number in range(3):
+            scene.reporter.submit(f"program {number}")
+            await scene.look()
+            assert scene.annotations()[RECLAIM_REASON] == f"program {number}"
+            scene.change(annotations={})
+
+    run(story, tmp_path)
+
+
+@pytest.mark.parametrize("known", ["nothing", "no Node", "another Node"])
+@pytest.mark.parametrize(("age", "reason"), [(5000, "early"), (3000, "late"), (1000, None)])
+def test_match_in_an_outage_counts_if_the_node_is_older(
+    tmp_path: Path, known: str, age: int, reason: str | None
+) -> None:
+    async def story(scene: Scene) -> None:
+        if known == "no Node":
+            scene.api.faults.add(NO_NODE)
+        if known != "nothing":
+            await scene.look()
+        for name in ("early", "late"):
+            scene.reporter.submit(name)
+            scene.api.faults.add(Answer(503))
+            await scene.look()
+            scene.clock.advance(2000)
+        scene.set_age(age, uid="new")
+        assert await scene.look()
+        assert scene.annotations().get(RECLAIM_REASON) == reason
+
+    run(story, tmp_path)
+
+
+@pytest.mark.parametrize(("seconds", "requested"), [(60, True), (3600, False)])
+def test_match_after_a_boot_waits_for_the_kubelet(tmp_path: Path, seconds: int, requested: bool) -> None:
+    async def story(scene: Scene) -> None:
+        await scene.look()
+        scene.reporter.submit("process-match: java")
+        scene.clock.advance(seconds)
+        await scene.look()
+        assert not scene.annotations()
+        scene.stored()["status"]["nodeInfo"]["bootID"] = "b2"
+        assert await scene.look()
+        assert (RECLAIM_REQUESTED in scene.annotations()) is requested
+
+    run(story, tmp_path, host=HostIdentity(machine_id="m1", boot_id="b2"))
+
+
+@pytest.mark.parametrize("stored", [False, True])
+def test_silent_connection_is_replaced_in_the_same_pass(tmp_path: Path, stored: bool) -> None:
+    async def story(scene: Scene) -> None:
+        await scene.look()
+        scene.api.faults.add(Silence(after=stored))
+        scene.reporter.submit("process-match: java")
+        assert await scene.look()
+        assert (scene.annotations()[RECLAIM_REQUESTED], scene.status.requests) == ("true", 1)
+
+    run(story, tmp_path)
+
+
+def test_heartbeat_needs_a_recent_scan_without_a_match(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        async def writes(seconds: float, digest: str = "") -> bool:
+            before = scene.patches()
+            scene.clock.advance(seconds)
+            if digest:
+                scene.reporter.scanned(digest)
+            await scene.look()
+            return scene.patches() > before
+
+        scene.change(labels={AGENT_LABEL: "enabled"})
+        assert not await writes(0, "a"), "this scan was before the Node was known"
+        assert await writes(1, "a")
+        assert not await writes(110, "a")
+        assert await writes(10, "a")
+        assert await writes(1, "b"), "a new list"
+        assert not await writes(120), "the watcher hangs"
+        scene.reporter.submit("process-match: java")
+        await writes(1, "c")
+        assert scene.annotations()[AGENT_HEARTBEAT].startswith("b ")
+
+    run(story, tmp_path)
+
+
+def test_refused_heartbeat_does_not_stop_a_request(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        scene.change(labels={AGENT_LABEL: "enabled"})
+        await scene.look()
+        scene.reporter.scanned("a")
+        scene.api.faults.add(Answer(403), verb="patch")
+        await scene.look()
+        assert "the heartbeat was not written" in scene.status.readiness()[1]
+        scene.reporter.submit("process-match: java")
+        await scene.look()
+        assert RECLAIM_REQUESTED in scene.annotations()
+
+    run(story, tmp_path)

@@ -20,6 +20,7 @@ from fivespot.agent.access import find_access
 from fivespot.agent.client import NodeClient
 from fivespot.core.agent.proc_events import Event, Exec, decode
 from fivespot.core.agent.process import UNIT
+from fivespot.core.names import AGENT_HEARTBEAT, AGENT_LABEL
 from tests.adapters.node.started import program, running, unique
 from tests.agent import running as agents
 from tests.agent.nodes import ANNOTATIONS
@@ -187,21 +188,39 @@ def test_programs_of_a_millisecond(service: Sequence[str], tmp_path: Path) -> No
     print(f"\n{len(set(pids) - found)} of {count} programs of a millisecond missed")
 
 
-def test_resources_at_rest(control_plane: ControlPlane, tmp_path: Path) -> None:
+def test_budget_of_the_static_file(
+    control_plane: ControlPlane,
+    agent_file: Path,
+    service: Sequence[str],
+    exec_times: ExecTimes,
+    tmp_path: Path,
+) -> None:
+    """The targets: 30 MB, 0.2 % of a core at rest, 20 ms from exec to the stored request, and no lost program."""
     name = unique()
     register(control_plane, name)
+    control_plane.kubectl("label", "node", name, f"{AGENT_LABEL}=enabled")
+    path = program(tmp_path, name)
     config = tmp_path / "reclaim.toml"
     config.write_text(f'match_commands = ["{name}"]\n')
-    begun = time.time()
-    with agents.agent(
-        config, "--kubeconfig", kubelet(control_plane, name), "--node-name", name, dry=False
-    ) as watching:
+    admin = NodeClient(name, functools.partial(find_access, str(control_plane.admin_kubeconfig)))
+    options = ("--kubeconfig", kubelet(control_plane, name), "--node-name", name)
+    stored, begun = [], time.time()
+    agent = agents.agent(config, *options, inside=service, program=(agent_file,), dry=False)
+    with closing(admin), agent as watching:
         start = at(watching.expect("detector")) - begun
-        time.sleep(5)
+        watching.expect("node: ok")
+        # The slow case: the agent does not know that the last request is gone, so it reads the Node first.
+        for _ in range(100):
+            begun = exec_times.of(run(path, b"0.05"))
+            stored.append(at(watching.expect("requested the machine back")) - begun)
+            admin.patch({"metadata": {"annotations": dict.fromkeys(ANNOTATIONS)}})
+            time.sleep(0.15)
         process = psutil.Process(watching.process.pid)
-        before = process.cpu_times()
-        time.sleep(30)
-        after = process.cpu_times()
-        busy = after.user + after.system - before.user - before.system
-        memory = process.memory_info().rss / 2**20
-    print(f"\nstart {start * 1000:.0f} ms, {memory:.0f} MB resident, {busy / 30:.2%} of a core at rest")
+        # The minute includes a heartbeat.
+        admin.patch({"metadata": {"annotations": {AGENT_HEARTBEAT: None}}})
+        before = sum(process.cpu_times()[:2])
+        time.sleep(60)
+        busy, memory = sum(process.cpu_times()[:2]) - before, process.memory_info().rss / 1e6
+        assert admin.read().heartbeat
+    print(f"\nstart {start * 1000:.0f} ms, {memory:.0f} MB resident, {busy / 60:.2%} of a core at rest")
+    print(f"{len(stored)} programs of 50 ms, none lost; exec to stored  {shown(stored)}")

@@ -20,6 +20,7 @@ import attrs
 import psutil
 
 from fivespot.core.instant import parse_instant
+from fivespot.core.names import AGENT_TAINT
 from tests.adapters.node.started import program, running
 from tests.live import managed, product
 from tests.live.product import CONTROLLER, IN_CHILD, World
@@ -67,11 +68,13 @@ class Desk:
             },
             *(_busy_pod(f"busy-{number}", self.program.parent) for number in range(pods)),
         )
-        # The API server may still have the agent's pod of the machine's previous stay.
+        self.world.plane.kubectl(
+            "wait", "--for=condition=AgentReady", f"sm/{NAME}", "-n", NAMESPACE, "--timeout=300s"
+        )
         wait_until(
-            lambda: any("detector" in path.read_text() for path in self._agent_logs()),
+            lambda: AGENT_TAINT not in child.plane.kubectl("get", "nodes", "-o=jsonpath={..spec.taints}"),
             seconds=120,
-            what="the agent watches",
+            what="the start-up taints are gone",
             every=0.2,
         )
         if pods:
@@ -235,13 +238,13 @@ def desk(
         managed.install(management, child)
         product.install_node_agent(child, "node-agent-pod", IMAGE)
         enter(Scheduler(child, node_programs))
-        hosts = enter(RealHosts(child, node_programs, images=[image]))
+        hosts = enter(RealHosts(child, node_programs, images=[image], taints=[f"{AGENT_TAINT}:NoSchedule"]))
         world = enter(managed.world(management, folder, child, hosts))
         managed.namespaces_with_clusters(world, NAMESPACE)
         child.kubectl("create", "namespace", NAMESPACE)
         world.apply(
             product.open_now(NAMESPACE),
-            managed.machine(NAMESPACE, NAME, killIfCommands=[name]),
+            managed.machine(NAMESPACE, NAME, killIfCommands=[name], reclaim={"requireAgent": True}),
             managed.machine(NAMESPACE, NEIGHBOUR),
         )
         program(folder, name)

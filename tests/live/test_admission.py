@@ -11,7 +11,13 @@ from typing import Any
 import pytest
 import yaml
 
-from fivespot.core.names import MACHINE_API_VERSION, MACHINE_KIND, RECLAIM_REASON, RECLAIM_REQUESTED
+from fivespot.core.names import (
+    AGENT_HEARTBEAT,
+    MACHINE_API_VERSION,
+    MACHINE_KIND,
+    RECLAIM_REASON,
+    RECLAIM_REQUESTED,
+)
 from tests.live import product
 from tests.live.product import ROOT
 from tests.support import builders
@@ -126,6 +132,17 @@ def test_only_owners_and_reclaimers_may_request_a_node_back(plane: ControlPlane,
             "it may stay"
         )
         assert refused(plane, "desk-7", CLEAR, tenant) == "", "it may be removed"
+
+
+def test_only_the_host_of_a_node_may_write_its_heartbeat(plane: ControlPlane, tmp_path: Path) -> None:
+    for user, allowed in (
+        (plane.kubeconfig("system:node:desk-7", ["system:nodes"]), True),
+        (agent_on(plane, "desk-7", tmp_path), True),
+        (agent_on(plane, "desk-8", tmp_path), False),
+        (plane.kubeconfig("operator", ["tenants", "5spot:reclaimers"]), False),
+    ):
+        said = refused(plane, "desk-7", {"metadata": {"annotations": {AGENT_HEARTBEAT: str(user)}}}, user)
+        assert said == "" if allowed else "heartbeat" in said
 
 
 def test_node_agent_may_change_nothing_else(plane: ControlPlane, tmp_path: Path) -> None:

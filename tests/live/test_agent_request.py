@@ -134,7 +134,9 @@ def test_shell_script_writes_the_same_annotations(
     assert stored(control_plane, name)["annotations"].keys() >= set(ANNOTATIONS)
 
 
-def test_match_is_delivered_after_an_outage(control_plane: ControlPlane, tmp_path: Path) -> None:
+def test_match_is_delivered_after_an_outage(
+    control_plane: ControlPlane, agent_file: Path, tmp_path: Path
+) -> None:
     """The program starts and ends while the API server is down, so only the kept match can cause the request."""
     name = unique()
     register(control_plane, name)
@@ -148,7 +150,7 @@ def test_match_is_delivered_after_an_outage(control_plane: ControlPlane, tmp_pat
             return b"\nfivespot_agent_ready 1\n" in answer.read()
         return False
 
-    with agent(config, *options, "--metrics-port", str(port), dry=False) as watching:
+    with agent(config, *options, "--metrics-port", str(port), program=(agent_file,), dry=False) as watching:
         wait_until(ready, seconds=10, what="the agent has read its Node")
         control_plane.kill("kube-apiserver")
         try:

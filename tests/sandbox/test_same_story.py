@@ -10,6 +10,7 @@ from fivespot.adapters.sandbox.virtual_time import IdleSelector, VirtualClock, r
 from fivespot.cli.sandbox.controllers import Manifests, sandbox
 from fivespot.cli.sandbox.phases import Phases
 from fivespot.core.api.allowed import DEFAULT_GROUPS
+from fivespot.core.decision.agent_readiness import AGENT_PROBLEMS
 from fivespot.core.fleet import Document, Fleet
 from fivespot.core.simulation.delays import Delays
 from fivespot.core.simulation.deviations import deviations
@@ -82,13 +83,19 @@ def check(documents: list[Document]) -> None:
     phases = Phases(clock.now, lambda _: None)
     manifests = Manifests(fleet=fleet, documents=[found.body for found in documents], allowed=DEFAULT_GROUPS)
 
+    reasons: set[str | None] = set()
+
     async def day() -> None:
         async with sandbox(clock, manifests, None, DELAYS) as here:
             phases.follow(here.cluster.server.world.store)
+            here.cluster.server.world.store.listen(
+                lambda change: reasons.add((change.new or {}).get("reason"))
+            )
             await clock.sleep_until(end)
             assert not here.failed.done()
 
     run(day, IdleSelector(clock, None))
+    assert not reasons & AGENT_PROBLEMS
     simulated = simulate(fleet, start=START, end=end, delays=DELAYS)
     settled = START + DELAYS.provision + DELAYS.join + TOLERANCE
     assert deviations(simulated, phases.seen, settled=settled, tolerance=TOLERANCE) == ()

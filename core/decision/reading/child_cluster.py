@@ -14,6 +14,7 @@ from fivespot.core.decision.observation import (
 )
 from fivespot.core.decision.reading.fields import condition_status, entries, part, text_of
 from fivespot.core.names import (
+    AGENT_HEARTBEAT,
     AGENT_LABEL,
     APPLIED_TAINTS,
     CORDONED_BY,
@@ -35,7 +36,7 @@ _DEFAULT_GRACE = 30
 
 _NODE_KEYS = frozenset(
     {AGENT_LABEL, K0SMOTRON_MACHINE, NODE_MACHINE, NODE_CLUSTER_NAMESPACE, APPLIED_TAINTS, CORDONED_BY}
-    | {RECLAIM_REQUESTED, RECLAIM_REASON, RECLAIM_REQUESTED_AT, LEAVES_AT}
+    | {RECLAIM_REQUESTED, RECLAIM_REASON, RECLAIM_REQUESTED_AT, LEAVES_AT, AGENT_HEARTBEAT}
 )
 """The labels and annotations of a Node that decisions use."""
 

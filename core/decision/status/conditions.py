@@ -14,6 +14,7 @@ from fivespot.core.decision import messages
 from fivespot.core.decision import reclaim as reclaims
 from fivespot.core.decision import verdict as verdicts
 from fivespot.core.decision.actions import Event, Severity
+from fivespot.core.decision.agent_readiness import AGENT_PROBLEMS
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import CHILD_OUT_OF_REACH, Absent, Present, Unknown
 from fivespot.core.decision.plan import ConditionState, Plan
@@ -44,16 +45,18 @@ def conditions_of(
     ready: bool,
     message: str,
     late: ConditionState | None,
+    agent_ready: ConditionState | None,
 ) -> tuple[tuple[Condition, ...], tuple[Event, ...]]:
     """Return the new conditions and their Events. Conditions that others set stay, if there is room."""
     stored = context.status.conditions
     taint, ignored = plan.taints.condition if plan.taints is not None else None, _ignored_request(context)
     agent = agent_condition(context)
-    # These are removed while they have no state, and cause a Warning when they become False.
+    # These are removed while they have no state, and cause a Warning when they report a problem.
     warning = {
         reasons.SPEC_ACCEPTED: spec_condition(context.spec_check if context.machine.spec else None),
         reasons.HOST_RESET: reset_condition(context, plan),
         reasons.RETURNED_ON_TIME: late,
+        reasons.AGENT_READY: agent_ready,
         reasons.PROGRESSING: progress_condition(context, plan),
     }
     wanted = (
@@ -115,9 +118,9 @@ def _set_health(context: ReconcileContext, phase: str | None, found: dict[str, C
 
 
 def _warnings(stored: Sequence[Condition], states: Mapping[str, ConditionState | None]) -> Iterator[Event]:
-    """Yield a Warning for each condition that is False with a new message."""
+    """Yield a Warning for each condition that reports a problem with a new message."""
     for of_type, state in states.items():
-        if state is not None and state[0] == "False":
+        if state is not None and (state[0] == "False" or state[1] in AGENT_PROBLEMS):
             before = condition_of(stored, of_type)
             if before is None or before.message != in_brief(state[2]):
                 yield Event(severity=Severity.WARNING, reason=state[1], message=state[2])

@@ -8,6 +8,7 @@ from typing import Final
 
 from fivespot.core.api import reasons
 from fivespot.core.api.common import Condition
+from fivespot.core.decision.agent_readiness import AGENT_PROBLEMS
 from fivespot.core.decision.knowledge import CHILD_OUT_OF_REACH
 from fivespot.core.decision.phase import RESTING_VALUES
 from fivespot.core.decision.plan import ConditionState
@@ -30,6 +31,7 @@ _FAULTS: Final[Mapping[str, frozenset[str]]] = {
     }),
     reasons.PROGRESSING: frozenset({reasons.STALLED}),
     reasons.AGENT_PROJECTED: frozenset({reasons.PATCH_FAILED}),
+    reasons.AGENT_READY: AGENT_PROBLEMS,
     reasons.NODE_TAINTED: frozenset({reasons.TAINT_OWNERSHIP_CONFLICT}),
 }  # fmt: skip
 """For each type of condition, the reasons that need a person. AsWanted names the first fault in this order."""

@@ -17,6 +17,7 @@ from fivespot.core.api.scheduled_machine import (
 from fivespot.core.decision import messages
 from fivespot.core.decision import verdict as verdicts
 from fivespot.core.decision.actions import Event, Severity
+from fivespot.core.decision.agent_readiness import agent_readiness
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Present, Unknown, value_of
 from fivespot.core.decision.observation import CapiMachineView, DependentView, Failure, StepKind
@@ -74,9 +75,15 @@ def report(context: ReconcileContext, plan: Plan) -> Report:
         message = f"{plan.message}; {context.target.why}"
     if plan.clear and plan.message and (missed := reset_condition(context, plan)) is not None:
         message = f"{missed[2]}; {message}"
-    due_back = return_of(context)
+    due_back, agent = return_of(context), agent_readiness(context)
     conditions, told = conditions_of(
-        context, plan, phase=phase, ready=ready, message=message or "", late=due_back.condition
+        context,
+        plan,
+        phase=phase,
+        ready=ready,
+        message=message or "",
+        late=due_back.condition,
+        agent_ready=agent.condition,
     )
     created = capi.metadata.created_at if capi is not None else None
     last_join, failed_joins = _join_history(context, created, ready=ready)
@@ -118,6 +125,7 @@ def report(context: ReconcileContext, plan: Plan) -> Report:
         late_at=due_back.late_at,
         wakes=(
             due_back.late_at,
+            agent.until,
             failed_until,
             throttled_until,
             stalls_at(context, plan),

@@ -27,7 +27,7 @@ def set_up_agent(context: ReconcileContext, node: NodeView) -> tuple[Action, ...
         return ()
     config = value_of(found)
     if spec.kill_if_commands:
-        text = _configuration(spec.kill_if_commands)
+        text = agent_file(spec.kill_if_commands)
         first = bool(spec.reclaim and spec.reclaim.owner_first)
         if (
             config is None
@@ -56,10 +56,11 @@ def agent_condition(context: ReconcileContext) -> ConditionState | None:
         what = "label" if isinstance(step, LabelNode) else "ConfigMap"
         text = messages.setting_up_agent(what, wanted=bool(spec.kill_if_commands))
         return ("False", reasons.PROVISIONING, text)
-    return ("True", reasons.APPLIED, messages.agent_set_up(len(spec.kill_if_commands or ())))
+    return ("True", reasons.APPLIED, messages.AGENT_SET_UP)
 
 
 @functools.lru_cache(maxsize=256)
-def _configuration(commands: tuple[str, ...]) -> str:
+def agent_file(commands: tuple[str, ...]) -> str:
+    """Return the text of `reclaim.toml` for `spec.killIfCommands`."""
     found = origins(commands)
     return render(config_from(found), found)

@@ -22,6 +22,7 @@ from fivespot.core.decision.actions import (
     SetTaints,
     Uncordon,
 )
+from fivespot.core.decision.agent_readiness import agent_taints, with_startup_taint
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Unknown
 from fivespot.core.decision.leftovers.stale_request import clear_stale
@@ -121,10 +122,11 @@ def _taint_plan(
     spec = context.machine.spec
     if spec is None:
         return None
-    wanted = spec.node_taints + notice_taints(notice, context.now)
-    if not wanted and APPLIED_TAINTS not in node.annotations:
+    wanted = spec.node_taints + notice_taints(notice, context.now) + agent_taints(context)
+    ours = with_startup_taint(recorded, node)
+    if not wanted and not ours and APPLIED_TAINTS not in node.annotations:
         return None
-    return plan_taints(wanted, node.taints, recorded)
+    return plan_taints(wanted, node.taints, ours)
 
 
 def _taints_without_node(context: ReconcileContext) -> Taints | None:

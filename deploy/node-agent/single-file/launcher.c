@@ -14,6 +14,7 @@ int main(int argc, char **argv)
     /* Another lookup would load libraries of the host, which belong to another libc. */
     __nss_configure_lookup("hosts", "files dns");
     __nss_configure_lookup("passwd", "files");
+    __nss_configure_lookup("group", "files");
     PyImport_AppendInittab("_json", PyInit__json);
     PyImport_AppendInittab("_ssl", PyInit__ssl);
     PyPreConfig_InitIsolatedConfig(&before);
@@ -23,6 +24,8 @@ int main(int argc, char **argv)
         Py_ExitStatusException(status);
     PyConfig_InitIsolatedConfig(&config);
     config.site_import = 0;
+    /* Python then ignores SIGPIPE. Otherwise a write to a closed connection would end the agent. */
+    config.install_signal_handlers = 1;
     config.module_search_paths_set = 1;
     /* This path stays valid when an upgrade replaces the file. */
     PyWideStringList_Append(&config.module_search_paths, L"/proc/self/exe");

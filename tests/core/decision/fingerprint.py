@@ -12,7 +12,7 @@ import attrs
 from fivespot.core.decision.knowledge import Known, Present
 from fivespot.core.decision.observation import CapiMachineView, DependentView, NodeView
 from fivespot.core.instant import format_instant
-from fivespot.core.names import PAUSED, RECLAIM_HOLD, RECLAIM_RELEASE
+from fivespot.core.names import AGENT_HEARTBEAT, PAUSED, RECLAIM_HOLD, RECLAIM_RELEASE
 from tests.core.decision import model
 from tests.core.decision.life import Life
 
@@ -89,7 +89,7 @@ def _node_mark(node: NodeView | None, capi: CapiMachineView | None) -> Any:
     if node is None:
         return None
     return (
-        node.ready, node.reachable, node.unschedulable, frozenset(node.annotations), len(node.taints),
+        node.ready, node.reachable, node.unschedulable, frozenset(node.annotations) - {AGENT_HEARTBEAT}, len(node.taints),
         capi is not None and capi.provider_id == node.provider_id,
     )  # fmt: skip
 

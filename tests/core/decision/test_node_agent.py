@@ -1,15 +1,24 @@
-"""Failures of the node agent's setup in the child cluster. `tests/crashes/stories.py` tests its life."""
+"""The node agent's setup in the child cluster, and its taint. `tests/crashes/stories.py` tests its life."""
 
+import pytest
+
+from fivespot.core.agent.heartbeat import file_digest
+from fivespot.core.decision.actions import SetTaints
 from fivespot.core.decision.knowledge import Unknown
+from fivespot.core.decision.notice import withdraw_notice
 from fivespot.core.decision.observation import AGENT_STEP, Failure
+from fivespot.core.names import AGENT_HEARTBEAT, AGENT_TAINT
 from tests.core.decision.observations import (
     MARK,
     NOW,
     SECOND,
+    actions,
     condition,
     kinds,
     look,
     machine,
+    node,
+    taint,
     up,
 )
 
@@ -26,3 +35,28 @@ def test_missing_agent_namespace_is_reported() -> None:
 def test_unreadable_agent_config_is_not_written() -> None:
     obs = up(machine(killIfCommands=["java"]), agent_config=Unknown("PermissionDenied", "403"))
     assert kinds(look(obs)) == []
+
+
+@pytest.mark.parametrize("value", [None, "true"])
+@pytest.mark.parametrize(
+    ("required", "watched", "stays"), [(True, "steam", True), (True, "java", False), (False, "steam", False)]
+)
+def test_startup_taint_stays_until_the_agent_watches(
+    value: str | None, required: bool, watched: str, stays: bool
+) -> None:
+    beat = {AGENT_HEARTBEAT: file_digest(f'match_commands = ["{watched}"]')}
+    found = node(taints=(taint(), taint(AGENT_TAINT, value)), annotations=beat)
+    made = look(up(machine(killIfCommands=["java"], reclaim={"requireAgent": required}), node=found))
+    after = next((it.taints for it in actions(made) if isinstance(it, SetTaints)), found.value.taints)
+    assert after == ((taint(), taint(AGENT_TAINT)) if stays else (taint(),))
+    assert condition(made.status, "NodeTainted").reason != "TaintOwnershipConflict"
+
+
+def test_node_that_stays_without_5spot_loses_the_taint() -> None:
+    (action,) = withdraw_notice(node(taints=(taint(), taint(AGENT_TAINT))).value)
+    assert isinstance(action, SetTaints)
+    assert action.taints == (taint(),)
+
+
+def test_digest_is_the_one_that_installed_agents_report() -> None:
+    assert file_digest('match_commands = ["steam", "java"]\nprograms = ["nocase:matlab"]') == "bd14926c"

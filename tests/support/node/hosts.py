@@ -23,6 +23,7 @@ class RealHosts:
         programs: the programs of a node.
         static_pods: returns the manifests of a host's static pods for its name.
         images: image archives to import on every host.
+        taints: with which every kubelet registers.
     """
 
     def __init__(
@@ -31,11 +32,13 @@ class RealHosts:
         programs: NodePrograms,
         static_pods: Callable[[str], Sequence[Mapping[str, Any]]] = lambda _name: (),
         images: Sequence[Path] = (),
+        taints: Sequence[str] = (),
     ) -> None:
         self._plane = plane
         self._programs = programs
         self._static_pods = static_pods
         self._images = images
+        self._taints = taints
         self.nodes: dict[str, Node] = {}
 
     def __enter__(self) -> Self:
@@ -64,6 +67,7 @@ class RealHosts:
                 name=name,
                 provider_id=provider_id,
                 static_pods=self._static_pods(name),
+                taints=self._taints,
             )
         except ControlPlaneFailed as error:
             # The stand-in ends with this error, and its tests with a time-out that does not show it. So print it here.

@@ -35,6 +35,7 @@ class Node(StoppedAtTheEnd):
         name: the Node's name. The kubelet's certificate is for `system:node:NAME`.
         provider_id: the kubelet's `spec.providerID`.
         static_pods: manifests of static pods.
+        taints: with which the kubelet registers, as `key:effect`.
         inside: a command prefix such as `nsenter ...`, with which all processes are started.
 
     Raises:
@@ -49,9 +50,11 @@ class Node(StoppedAtTheEnd):
         name: str,
         provider_id: str,
         static_pods: Sequence[Mapping[str, Any]] = (),
+        taints: Sequence[str] = (),
         inside: Sequence[str] = (),
     ) -> None:
         self.name = name
+        self._taints = taints
         self._plane = plane
         self._programs = programs
         self._processes = SupervisedProcesses(("-I", "-c", HOST), inside)
@@ -122,6 +125,7 @@ class Node(StoppedAtTheEnd):
             f"--cert-dir={folder / 'kubelet-certs'}",
             f"--hostname-override={self.name}",
             f"--provider-id={provider_id}",
+            *([f"--register-with-taints={','.join(self._taints)}"] if self._taints else []),
         ]
         self._processes.start("kubelet", command)
         self._await("kubelet", self._registered)

@@ -332,6 +332,12 @@ _refuses(
     at="spec.reclaim.rejoin",
 )
 
+for _field in ("spec.reclaim.ownerFirst", "spec.reclaim.requireAgent"):
+    _accepts(_field, _field, True, also={"spec.killIfCommands": ["java"]})
+    _accepts(f"{_field} turned off", _field, False)
+    _refuses(f"{_field} without programs", _field, True)
+    _refuses(f"{_field} with an empty list", _field, True, also={"spec.killIfCommands": []})
+
 # Durations
 for _field in (
     "spec.gracefulShutdownTimeout",

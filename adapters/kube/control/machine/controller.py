@@ -28,6 +28,7 @@ from fivespot.adapters.telemetry.fleet import FleetGauges
 from fivespot.adapters.telemetry.health import Check
 from fivespot.adapters.telemetry.metrics import ERROR, OK, OUTDATED, Metrics, Sample, State
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
+from fivespot.core.decision.agent_readiness import lacks_agent
 from fivespot.core.decision.caps import Caps, Stage
 from fivespot.core.decision.memory import Memory
 from fivespot.core.decision.needs import owner_waits
@@ -121,6 +122,12 @@ class MachineController:
             State("machines_active", "Number of machines that are ready.", (), self._active),
             State(
                 "machines_lent_too_long", "Number of hosts that should be back, and are not.", (), self._late
+            ),
+            State(
+                "machines_agent_not_ready",
+                "Number of lent hosts whose node agent is missing, silent, or has an old list.",
+                (),
+                self._without_agent,
             ),
             State("held_verdicts", "Number of machines whose provider cannot be read now.", (), self._held),
         )
@@ -241,6 +248,9 @@ class MachineController:
             for key, view in self._views.items()
         )
         return [Sample((), sum(at is not None and at <= now for at in deadlines))]
+
+    def _without_agent(self) -> Iterable[Sample]:
+        return [Sample((), sum(lacks_agent(view.status) for view in self._views.values()))]
 
     def _held(self) -> Iterable[Sample]:
         answers = (view.status.spot_schedule for view in self._views.values())

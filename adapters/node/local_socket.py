@@ -1,0 +1,87 @@
+"""A Unix socket on which programs of the host ask the agent: one message in each direction. The kernel says who asks."""
+
+import grp
+import socket
+import struct
+import time
+from collections.abc import Callable
+from contextlib import suppress
+from pathlib import Path
+from typing import Final, NoReturn
+
+import attrs
+
+_SO_PEERGROUPS: Final = 59
+"""From asm-generic/socket.h, since Linux 4.13."""
+_MOST_OPTION_BYTES: Final = 1024
+"""Python's limit for getsockopt: 256 groups."""
+_MOST_BYTES: Final = 2**17
+_PAUSE: Final = 0.1
+"""Seconds after each caller. The agent has a real-time priority, and every user may call."""
+
+
+@attrs.frozen(kw_only=True)
+class Caller:
+    """The process at the other end. `pid` is 0 if it is not in our pid namespace."""
+
+    pid: int
+    uid: int
+    groups: frozenset[int]
+
+    def is_in(self, group: str) -> bool:
+        """Whether it is a member of the group with this name or number."""
+        try:
+            return (int(group) if group.isdecimal() else grp.getgrnam(group).gr_gid) in self.groups
+        except (KeyError, ValueError):
+            return False
+
+
+def listen(path: Path) -> socket.socket:
+    """Return a socket to which every user can connect. It replaces the file of an agent that was killed.
+
+    Raises:
+        OSError: the folder is read-only, or another agent listens there.
+    """
+    path.parent.mkdir(mode=0o755, exist_ok=True)
+    with _socket() as probe:
+        if path.is_socket() and probe.connect_ex(str(path)) != 0:
+            path.unlink()
+    with _socket() as server:
+        server.bind(str(path))
+        path.chmod(0o666)
+        server.listen()
+        return server.dup()
+
+
+def serve(server: socket.socket, answer: Callable[[bytes, Caller], bytes]) -> NoReturn:
+    """Answer one caller after the other."""
+    while True:
+        with suppress(OSError), server.accept()[0] as connection:
+            connection.settimeout(2)
+            connection.send(answer(connection.recv(64), _caller(connection)))
+        time.sleep(_PAUSE)
+
+
+def ask(path: Path, question: bytes) -> bytes:
+    """Return the agent's answer.
+
+    Raises:
+        OSError: no agent answers.
+    """
+    with _socket() as connection:
+        connection.settimeout(20)
+        connection.connect(str(path))
+        connection.send(question)
+        return connection.recv(_MOST_BYTES)
+
+
+def _socket() -> socket.socket:
+    return socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+
+
+def _caller(connection: socket.socket) -> Caller:
+    pid, uid, gid = struct.unpack("iII", connection.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))
+    others = b""
+    with suppress(OSError):
+        others = connection.getsockopt(socket.SOL_SOCKET, _SO_PEERGROUPS, _MOST_OPTION_BYTES)
+    return Caller(pid=pid, uid=uid, groups=frozenset({gid, *memoryview(others).cast("I")}))

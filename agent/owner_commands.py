@@ -1,0 +1,101 @@
+"""`5spot-agent status` and `request`, and the answers of the running agent. Only that agent has credentials."""
+
+import atexit
+import functools
+import json
+import sys
+from pathlib import Path
+from threading import Thread
+from typing import Final
+
+import click
+
+from fivespot.adapters.node import local_socket
+from fivespot.adapters.node.local_socket import Caller
+from fivespot.adapters.node.procfs import Procfs
+from fivespot.agent.reporter import Reporter
+from fivespot.agent.status import Status
+from fivespot.agent.watcher import Watcher
+from fivespot.core.agent.owner import LAST_RESORT, refusal, request_lines, status_lines
+
+_STATUS: Final = b"status"
+_REQUEST: Final = b"request"
+_PATIENCE: Final = 3.0
+"""Seconds for which an answer waits for the API server."""
+_KUBELETS: Final = (b"kubelet", b"k3s-agent")
+
+socket_option = click.option(
+    "--socket",
+    type=click.Path(path_type=Path),
+    default="/run/5spot/agent.sock",
+    show_default=True,
+    envvar="FIVESPOT_AGENT_SOCKET",
+    show_envvar=True,
+    metavar="FILE",
+    help="Socket on which the running agent answers `status` and `request`.",
+)
+
+
+@click.command("status")
+@socket_option
+def status_command(socket: Path) -> None:
+    """Say whether this machine is lent, and what gives it back.
+
+    Every user may ask. The exit status is 1 if no agent answers.
+    """
+    _ask(socket, _STATUS)
+
+
+@click.command("request")
+@socket_option
+def request_command(socket: Path) -> None:
+    """Ask for this machine back now.
+
+    This needs root, or the group that `request_group` in the configuration names (by default fivespot). The exit status is 0 if the
+    cluster has the request, or the machine is not lent.
+    """
+    _ask(socket, _REQUEST)
+
+
+def answer_owner(path: Path, reporter: Reporter, watcher: Watcher, status: Status) -> None:
+    """Answer both commands in a thread. Without its socket, as in a pod, the agent still does all else."""
+    try:
+        server = local_socket.listen(path)
+    except OSError as error:
+        status.log("info", f"`status` and `request` are not available: {path}: {error.strerror or error}")
+        return
+    atexit.register(path.unlink, missing_ok=True)
+    answer = functools.partial(_answer, reporter, watcher)
+    Thread(target=local_socket.serve, args=(server, answer), name="owner", daemon=True).start()
+
+
+def _answer(reporter: Reporter, watcher: Watcher, question: bytes, caller: Caller) -> bytes:
+    if question == _STATUS:
+        ok, lines = True, list(status_lines(reporter.loan(_PATIENCE), watcher.config))
+    elif question == _REQUEST:
+        ok, lines = _request(reporter, caller, watcher.config.request_group)
+    else:
+        ok, lines = False, ["The running agent does not know this command."]
+    return json.dumps([ok, lines]).encode()
+
+
+def _request(reporter: Reporter, caller: Caller, group: str) -> tuple[bool, list[str]]:
+    facts = Procfs().read(caller.pid)
+    if refused := refusal(facts, is_root=caller.uid == 0, is_member=caller.is_in(group), group=group):
+        return False, [refused]
+    reporter.submit(f"owner-request: uid {caller.uid}")
+    loan = reporter.loan(_PATIENCE)
+    return not loan.problem and (loan.node is None or loan.node.requested), request_lines(loan)
+
+
+def _ask(path: Path, question: bytes) -> None:
+    try:
+        ok, lines = json.loads(local_socket.ask(path, question))
+    except (OSError, ValueError):
+        ok, lines = False, [f"No agent answers at {path}, so your programs may not give this machine back."]
+        if any(facts.comm in _KUBELETS for facts in Procfs().read_all()):
+            lines += ["It is probably lent: Kubernetes runs on it.", LAST_RESORT]
+        else:
+            lines += ["It is probably not lent: Kubernetes was not found among its programs."]
+    click.echo("\n".join(lines), err=not ok and question == _REQUEST)
+    sys.exit(0 if ok else 1)

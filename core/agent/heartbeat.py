@@ -1,0 +1,51 @@
+"""The heartbeat of a node agent: an annotation of its Node with a digest of its list, and the time of its host.
+
+The time only makes each value a new one. No program compares it with another clock (ADR/0048).
+"""
+
+import functools
+import json
+import zlib
+from datetime import datetime
+from typing import Any, Final
+
+from fivespot.core.agent.config import AgentConfig, parse
+from fivespot.core.instant import format_instant
+from fivespot.core.names import AGENT_HEARTBEAT
+
+RENEW_AFTER: Final = 120.0
+"""Seconds between two heartbeats."""
+
+
+def list_digest(config: AgentConfig) -> str:
+    """Return a digest of the patterns. Their order, comments and other keys do not count: the file may be written by hand.
+
+    Agents and controllers of different releases have to agree on it.
+    """
+    entries = sorted({pattern.entry for pattern in config.patterns})
+    return f"{zlib.crc32(json.dumps(entries).encode()):08x}"
+
+
+@functools.lru_cache(maxsize=256)
+def file_digest(text: str) -> str:
+    """Return the digest that an agent with this `reclaim.toml` reports.
+
+    Raises:
+        InvalidConfig: an agent refuses the file.
+    """
+    return list_digest(parse(text.encode()))
+
+
+def heartbeat(digest: str, at: datetime) -> str:
+    """Return the value of the annotation."""
+    return f"{digest} {format_instant(at.replace(microsecond=0))}"
+
+
+def digest_in(value: str) -> str:
+    """Return the digest in a value of the annotation."""
+    return value.partition(" ")[0]
+
+
+def heartbeat_patch(uid: str, digest: str, at: datetime) -> dict[str, Any]:
+    """Return the merge patch that renews the heartbeat. The API server refuses it for a Node with another uid."""
+    return {"metadata": {"uid": uid, "annotations": {AGENT_HEARTBEAT: heartbeat(digest, at)}}}

@@ -1,0 +1,97 @@
+"""What the agent tells the owner of its host, and who may request the machine back by hand."""
+
+from collections.abc import Iterator
+from datetime import tzinfo
+from typing import Final
+
+import attrs
+
+from fivespot.core.agent.config import AgentConfig
+from fivespot.core.agent.delivery import Match
+from fivespot.core.agent.node import NodeState
+from fivespot.core.agent.process import ProcessFacts
+from fivespot.core.text import one_line
+
+LAST_RESORT: Final = (
+    'If you cannot wait, call your IT department, or see "If nobody answers" in docs/owners.md of 5-Spot.'
+)
+
+
+@attrs.frozen(kw_only=True)
+class Loan:
+    """What an agent knows about the loan of its host.
+
+    Attributes:
+        name: of the Node.
+        node: as it was last read; None if there was none.
+        problem: why `node` may be wrong now; empty if it was just read.
+        match: the cause of the request, else the last match.
+        undelivered: whether a match has yet to reach the Node.
+    """
+
+    name: str
+    node: NodeState | None = None
+    problem: str = ""
+    match: Match | None = None
+    undelivered: bool = False
+
+
+def status_lines(loan: Loan, config: AgentConfig, zone: tzinfo | None = None) -> Iterator[str]:
+    """Yield the lines of `5spot-agent status`. Times are in `zone`, by default that of the host."""
+    yield _lent(loan)
+    yield f"These programs give it back: {', '.join(config.looks_for) or 'none'}."
+    if config.exceptions:
+        yield f"These do not count: {', '.join(config.exceptions)}."
+    if loan.match is not None and loan.match.executable:
+        yield f"The program that matched: {loan.match.executable}, on {loan.match.at.astimezone(zone):%Y-%m-%d at %H:%M:%S}."
+    yield from _request(loan)
+
+
+def request_lines(loan: Loan) -> list[str]:
+    """Return the lines of `5spot-agent request`."""
+    if loan.problem:
+        return [_lent(loan), *_request(loan)]
+    if loan.node is None:
+        return [_lent(loan)]
+    if not loan.node.requested:
+        return list(_request(loan))
+    return [
+        "The cluster has your request. Its work should stop within seconds; check with `5spot-agent status`."
+    ]
+
+
+def refusal(caller: ProcessFacts | None, *, is_root: bool, is_member: bool, group: str) -> str:
+    """Return why a process may not request the machine back; empty if it may. An ending process does not show its pod."""
+    if caller is None or caller.cgroup is None or caller.is_dead or caller.in_pod:
+        return "Only a program of the host may request this machine back, not one in a pod."
+    if not (is_root or is_member):
+        return f"Only root and members of the group {group} may request this machine back. Use sudo, or ask your IT department."
+    return ""
+
+
+def _lent(loan: Loan) -> str:
+    if loan.problem:
+        state = (
+            "It is not known whether this machine is lent"
+            if loan.node is None
+            else "This machine is probably lent"
+        )
+        return f"{state}. The agent cannot check it now: {one_line(loan.problem)}."
+    if loan.node is None:
+        return "This machine is not lent. It is yours alone."
+    return f"This machine is lent to a cluster, as {loan.name}."
+
+
+def _request(loan: Loan) -> Iterator[str]:
+    if loan.node is not None and loan.node.requested:
+        asked = f"The request to give it back ({one_line(loan.node.reason, 100) or 'no reason'})"
+        if loan.node.cordoned:
+            yield f"{asked} is under way: the cluster starts no more work here, but the machine has not left yet."
+        else:
+            yield f"{asked} is unanswered. An answer should take only seconds."
+        yield LAST_RESORT
+    elif loan.undelivered:
+        yield "The request to give it back is unanswered: it has not reached the cluster. The agent keeps trying."
+        yield LAST_RESORT
+    else:
+        yield "No request is waiting."

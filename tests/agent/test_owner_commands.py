@@ -1,0 +1,69 @@
+"""`5spot-agent status` and `request`, with a running agent."""
+
+import asyncio
+from pathlib import Path
+from uuid import uuid4
+
+import attrs
+import pytest
+from click.testing import CliRunner
+
+from fivespot.adapters.node.local_socket import listen
+from fivespot.agent.main import cli
+from fivespot.core.agent.owner import refusal
+from fivespot.core.agent.process import ProcessFacts
+from tests.adapters.node.started import program, running, unique
+from tests.agent.nodes import NO_NODE, Scene, run
+from tests.support.faultyapi.faults import Answer
+
+
+def ask(command: str, socket: Path) -> tuple[int, str]:
+    done = CliRunner().invoke(cli, [command, "--socket", str(socket)], catch_exceptions=False)
+    return done.exit_code, done.output
+
+
+def test_status_follows_the_loan_and_its_request(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        name = unique()
+        with scene.agent(f'match_commands = ["{name}"]', "--poll") as watching:
+
+            async def says(text: str) -> None:
+                async with asyncio.timeout(240):
+                    while text not in (said := await asyncio.to_thread(ask, "status", watching.socket))[1]:
+                        print(said)
+                assert said[0] == 0
+
+            await asyncio.to_thread(watching.expect, "node: ok")
+            await says(
+                f"is lent to a cluster, as desk-7.\nThese programs give it back: {name}.\nNo request is waiting.\n"
+            )
+            outage = scene.api.faults.add(Answer(503), times=None)
+            with running([program(tmp_path, name), "600"]):
+                await says("unanswered: it has not reached the cluster")
+            outage.remove()
+            await says(f"(process-match: {name}) is unanswered")
+            await says(f"The program that matched: {tmp_path / name}, on ")
+            scene.api.faults.add(NO_NODE, times=None)
+            await says("This machine is not lent.")
+
+    run(story, tmp_path)
+
+
+def test_commands_fail_without_an_agent(tmp_path: Path) -> None:
+    for command in ("status", "request"):
+        status, text = ask(command, tmp_path / "socket")
+        assert (status, text.startswith("No agent answers")) == (1, True)
+
+
+def test_only_the_socket_of_a_dead_agent_is_replaced(tmp_path: Path) -> None:
+    listen(tmp_path / "s").close()
+    with listen(tmp_path / "s"), pytest.raises(OSError, match="in use"):
+        listen(tmp_path / "s")
+
+
+def test_root_in_a_pod_may_not_request_the_machine() -> None:
+    shell = ProcessFacts(pid=7, ppid=1, comm=b"sh", exe=b"/bin/sh", argv=(b"sh",), cgroup=b"0::/user.slice\n")
+    assert not refusal(shell, is_root=True, is_member=False, group="")
+    in_pod = attrs.evolve(shell, cgroup=f"0::/kubepods/pod{uuid4()}/c\n".encode())
+    for caller in (in_pod, attrs.evolve(shell, state="Z"), None):
+        assert "not one in a pod" in refusal(caller, is_root=True, is_member=True, group="")

@@ -1,0 +1,133 @@
+"""AgentReady and `requireAgent` with the whole controller. The test writes the heartbeats, by a clock that is wrong and runs backwards."""
+
+from collections.abc import Awaitable, Callable
+from datetime import UTC, datetime, timedelta
+
+from fivespot.adapters.kube.control.machine.controller import MachineController
+from fivespot.adapters.telemetry.metrics import Metrics
+from fivespot.core.agent.config import AgentConfig
+from fivespot.core.agent.heartbeat import heartbeat, list_digest
+from fivespot.core.decision.reading import read_machine
+from fivespot.core.doctor.fleet_health import problems
+from fivespot.core.names import AGENT_HEARTBEAT, AGENT_TAINT, SYSTEM_NAMESPACE
+from tests.support.faultyapi.faults import Answer, CutStream
+from tests.support.site.lab import Lab, lab
+from tests.support.site.virtual_time import VirtualClock, run_virtually
+
+WATCHING = ("True", "AgentWatching", [])
+STARTING = ("Unknown", "AgentStarting", [AGENT_TAINT])
+SILENT = ("False", "AgentSilent", [AGENT_TAINT])
+
+
+def run(story: Callable[[Lab], Awaitable[None]], metrics: Metrics | None = None) -> None:
+    async def whole(clock: VirtualClock) -> None:
+        async with lab(clock) as here:
+            here.controller = MachineController(
+                here.gateway, clock, allow_local_child=True, metrics=metrics, resync=None
+            )
+            here.child.create("v1", "namespaces", {"metadata": {"name": SYSTEM_NAMESPACE}})
+            await here.live()
+            here.add_machine(killIfCommands=["java"], reclaim={"requireAgent": True})
+            await here.until_phase("Active")
+            await story(here)
+            await here.end()
+
+    run_virtually(whole)
+
+
+async def beat(here: Lab, then: float, program: str = "java") -> None:
+    at = datetime(1999, 1, 1, tzinfo=UTC) - timedelta(seconds=here.clock.monotonic())
+    digest = list_digest(AgentConfig(match_commands=(program,)))
+    here.change_node(annotations={AGENT_HEARTBEAT: heartbeat(digest, at)})
+    await here.rest(then)
+
+
+def state(here: Lab) -> tuple[str, str, list[str]]:
+    found = here.condition("AgentReady")
+    return (
+        found["status"],
+        found["reason"],
+        [taint["key"] for taint in here.node()["spec"].get("taints") or () if taint["key"] == AGENT_TAINT],
+    )
+
+
+def warned(here: Lab) -> list[str]:
+    events = [change.new for change in here.changes if change.resource.startswith("events") and change.new]
+    return [event["reason"] for event in events if event["type"] == "Warning"]
+
+
+def test_each_problem_shows_within_five_minutes() -> None:
+    metrics = Metrics()
+
+    async def story(here: Lab) -> None:
+        def reported() -> list[str]:
+            found = [
+                it.subject
+                for it in problems([read_machine(here.machine())])
+                if it.subject.startswith("Agent")
+            ]
+            assert metrics.registry.get_sample_value("fivespot_machines_agent_not_ready") == len(found)
+            return found
+
+        await here.rest(200)
+        assert (state(here), reported()) == (STARTING, [])
+        await here.rest(90)
+        assert (state(here), reported()) == (("Unknown", "AgentNotSeen", [AGENT_TAINT]), ["AgentNotSeen"])
+        await beat(here, 130)
+        assert (state(here), reported()) == (WATCHING, [])
+        await here.rest(160)
+        assert (state(here), reported()) == (SILENT, ["AgentSilent"])
+        await beat(here, 10)
+        here.edit(killIfCommands=["steam"])
+        await beat(here, 130)
+        assert (state(here), reported()) == (STARTING, [])
+        await beat(here, 130)
+        assert (state(here), reported()) == (("False", "AgentOutdated", [AGENT_TAINT]), ["AgentOutdated"])
+        await beat(here, 10, "steam")
+        assert (state(here), reported()) == (WATCHING, [])
+        here.schedule(active=False)
+        await here.until_phase("Inactive")
+        assert not here.condition("AgentReady")
+        assert warned(here) == ["AgentNotSeen", "AgentSilent", "AgentOutdated"]
+
+    run(story, metrics)
+
+
+def test_heartbeats_and_restarts_cause_no_write() -> None:
+    async def story(here: Lab) -> None:
+        def writes() -> int:
+            return len(here.management.writes) + len(here.child.writes)
+
+        async def restart() -> None:
+            await here.die()
+            await here.live()
+            await here.rest(100)
+
+        await beat(here, 30)
+        before = writes()
+        await restart()
+        for _ in range(3):
+            await beat(here, 130)
+        assert (state(here), writes()) == (WATCHING, before)
+        await here.rest(100)
+        before = writes()
+        await restart()
+        assert (state(here), writes()) == (SILENT, before)
+
+    run(story)
+
+
+def test_outage_of_the_child_cluster_blames_no_agent() -> None:
+    async def story(here: Lab) -> None:
+        await beat(here, 30)
+        outage = here.child.faults.add(Answer(503), times=None)
+        here.child.faults.on_streams(CutStream(), resource="nodes")
+        await here.rest(290)
+        assert state(here) == ("Unknown", "ChildClusterUnreachable", [])
+        outage.remove()
+        await here.rest(60)
+        await beat(here, 10)
+        assert state(here) == WATCHING
+        assert "AgentSilent" not in warned(here)
+
+    run(story)
