@@ -120,10 +120,11 @@ def load_fleet(paths: Sequence[str], allowed: "AllowedGroups | None" = None) -> 
         paths: files, folders, or `-` for standard input.
         allowed: the API groups whose kinds machines may use; None for the defaults.
     """
+    from fivespot.adapters.files.collector import without_garbage_collection  # noqa: PLC0415
     from fivespot.core.api.allowed import DEFAULT_GROUPS  # noqa: PLC0415 - not for --help
     from fivespot.core.fleet import Fleet  # noqa: PLC0415 - likewise
 
-    with progress("reading manifests"):
+    with progress("reading manifests"), without_garbage_collection():
         fleet = Fleet.from_documents(*load_documents(paths), allowed or DEFAULT_GROUPS)
     if fleet.skipped:
         counts = ", ".join(f"{count} {kind}" for kind, count in fleet.skipped.items())

@@ -7,6 +7,7 @@ from typing import Any
 
 import attrs
 
+from fivespot.adapters.files.collector import without_garbage_collection
 from fivespot.adapters.files.foreign import is_in_chart, is_meant_as_ours, is_object, names_our_kind
 from fivespot.adapters.files.kustomize import KUSTOMIZATIONS
 from fivespot.adapters.files.paths import Text, problem, read_files
@@ -25,6 +26,7 @@ class Contents:
     ignored_kustomizations: list[str] = attrs.field(factory=list)
 
 
+@without_garbage_collection()
 def load(
     paths: Sequence[str | Path] | str | Path,
     *,

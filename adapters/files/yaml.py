@@ -246,7 +246,9 @@ class _Document:
         layout: dict[str, tuple[str, int, Layout]] = {}
         while (event := self._next()).__class__ is not MappingEndEvent:
             row = event.start_mark.line
-            key = self._key(event)
+            key, _ = self._value(event, row)
+            if key.__class__ is not str:
+                key = self._key_text(event, key)
             self._path.append(key)
             if key in layout:
                 remedy = f"the same key is on line {self._line + top + layout[key][1]} already; keep one of the two"
@@ -266,10 +268,7 @@ class _Document:
                 found[key], layout[key] = value, (key, row - top, inner)
         return found, tuple(layout.values())
 
-    def _key(self, event: Any) -> str:
-        key = self._value(event, 0)[0] if event.__class__ in (ScalarEvent, AliasEvent) else None
-        if isinstance(key, str):
-            return key
+    def _key_text(self, event: Any, key: Any) -> str:
         if not isinstance(key, int | float):
             raise self._malformed(event, "found a key that is not text")
         return json.dumps(key)

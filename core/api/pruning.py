@@ -21,7 +21,7 @@ def pruned(schema: Schema, value: Any) -> Any:
 
 
 def _pruned(schema: Schema, value: Any, *, unknown: bool) -> Any:
-    if schema.type is Type.OBJECT and isinstance(value, Mapping):
+    if schema.type is Type.OBJECT and isinstance(value, (dict, Mapping)):
         known = schema.properties
         return {
             name: _pruned(known[name], item, unknown=unknown)

@@ -71,8 +71,11 @@ def _content(embedded: EmbeddedTemplate) -> list[Any]:
     return [embedded.api_version, embedded.kind, meta.labels, meta.annotations, unpacked(embedded.spec)]
 
 
+_canonical_json: Final = json.JSONEncoder(sort_keys=True, separators=(",", ":"), default=str).encode
+
+
 def _digest(value: Any) -> str:
-    text = json.dumps(value, sort_keys=True, separators=(",", ":"), default=str)
+    text = _canonical_json(value)
     return hashlib.blake2b(text.encode("utf-8", "backslashreplace"), digest_size=6).hexdigest()
 
 
