@@ -142,3 +142,9 @@ def test_skipped_kinds_are_counted(tmp_path: Path) -> None:
     other = {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "a"}}
     done = run("lint", written(tmp_path, builders.scheduled_machine(), builders.time_based(), other))
     assert lines(done.err, "skipped objects of other kinds: 1 Deployment")
+
+
+def test_namespace_selects_the_findings(tmp_path: Path) -> None:
+    broken = builders.changed(builders.scheduled_machine(priority="high"), {"metadata.namespace": "lab"})
+    path = written(tmp_path, builders.time_based(), builders.scheduled_machine(), broken)
+    assert [run("lint", path, "-n", name).status for name in ("default", "lab")] == [0, 1]

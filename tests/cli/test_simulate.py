@@ -276,3 +276,26 @@ def test_run_without_from_begins_now() -> None:
     done: Ended = process("simulate", "--to", "1d", str(EXAMPLES))
     assert done.status == 0
     assert done.out.splitlines()[-1].startswith("4 machines, 3 providers, 2")
+
+
+def test_grouped_machines_keep_their_names_in_yaml(tmp_path: Path) -> None:
+    names = ["007", "desk", "no"]
+    path = written(tmp_path, builders.time_based(), *map(builders.scheduled_machine, names))
+    found = yaml.safe_load(run("simulate", *WEEK, "-o", "yaml", path).out)
+    assert found["machines"] == [as_json(*WEEK, "--only", name, path)["machines"][0] for name in names]
+
+
+def test_script_of_the_manual_runs_for_one_machine(tmp_path: Path) -> None:
+    script = tmp_path / "week.yaml"
+    script.write_text((ROOT / "docs/simulating.md").read_text().split("```yaml")[1].split("```")[0])
+    found = as_json(*WEEK, "--script", script, "--only", "sm/desk-9", EXAMPLES)
+    assert found["machines"][0]["hoursActive"] == pytest.approx(50.4, abs=0.01)
+    assert found["script"][-1]["event"] == "edit: floor-2/desk-9 (killSwitch)"
+
+
+def test_refused_script_is_reported_with_its_line(tmp_path: Path) -> None:
+    script = tmp_path / "week.yaml"
+    script.write_text("- at: 1h\n  edit: desk-7\n  spec:\n    priority: high\n")
+    done = run("simulate", "--script", script, EXAMPLES)
+    assert (done.status, done.out) == (1, "")
+    assert f"{script}:4: script[0].spec.priority: 'high' is refused" in done.err

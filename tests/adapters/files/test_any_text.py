@@ -9,7 +9,9 @@ from hypothesis import strategies as st
 
 from fivespot.adapters.files import read_documents
 
-IN_A_FOLDER = settings(suppress_health_check=[HealthCheck.function_scoped_fixture], deadline=None)
+IN_A_FOLDER = settings(
+    suppress_health_check=[HealthCheck.function_scoped_fixture], deadline=None, derandomize=True
+)
 
 # fmt: off
 WORDS = st.sampled_from([

@@ -110,7 +110,7 @@ def test_parser_without_libyaml_reads_the_same() -> None:
 
 @pytest.mark.parametrize(("opening", "closing"), [("[", "]"), ("{a: ", "}"), ("- ", ""), ('{"a": ', "}")])
 def test_nesting_is_bounded(opening: str, closing: str) -> None:
-    """JSON is bounded by the interpreter's stack, YAML by `MAX_DEPTH`."""
+    assert read(opening * (MAX_DEPTH + 1) + "1" + closing * (MAX_DEPTH + 1)) == REFUSED
     assert read(opening * MAX_DEPTH + "1" + closing * MAX_DEPTH) != REFUSED
     assert read(opening * 100_000 + "1" + closing * 100_000) == REFUSED
 
@@ -121,3 +121,17 @@ def test_aliases_are_bounded() -> None:
     assert read(f"{shared}b: [{'*a, ' * 2000}]\n") == REFUSED
     laughs = "".join(f"a{n}: &a{n} [{', '.join([f'*a{n - 1}'] * 9)}]\n" for n in range(1, 10))
     assert read(f"a0: &a0 lol\n{laughs}") == REFUSED
+
+
+def test_aliases_of_long_texts_are_bounded_for_the_file() -> None:
+    long = "x" * 100_000
+    for anchored, alias in ((long, "*a"), (long, "{*a : 1}"), (f"{{? {long} : 1}}", "{<<: *a}")):
+        document = f"---\na: &a {anchored}\nb: [{f'{alias}, ' * 100}]\n"
+        assert read(document) != REFUSED
+        assert read(document * 2) == REFUSED
+
+
+def test_nesting_through_aliases_is_bounded() -> None:
+    assert (
+        read("a0: &a0 1\n" + "".join(f"a{n + 1}: &a{n + 1} [*a{n}]\n" for n in range(MAX_DEPTH))) == REFUSED
+    )
