@@ -13,7 +13,12 @@ import attrs
 from fivespot.core.api.admission import problems_of_document
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
 from fivespot.core.api.kinds import SCHEDULED_MACHINE, kind_of, scheduled_machine
+from fivespot.core.api.manifest import ManifestMetadata
+from fivespot.core.api.pruning import without_nulls
+from fivespot.core.api.schema import schema_of
+from fivespot.core.api.validate import problems_of
 from fivespot.core.decision.observation import MachineView
+from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.errors import InvalidSpec, shown
 from fivespot.core.names import MACHINE_GROUP, PROVIDER_GROUP, group_of
@@ -21,6 +26,7 @@ from fivespot.core.text import listed
 
 DEFAULT_NAMESPACE = "default"
 _OURS: Final = (MACHINE_GROUP, PROVIDER_GROUP)
+_PHASES: Final = tuple(phase.value for phase in Phase)
 _NAMED: Final = 10
 """Machines that a message names at most."""
 
@@ -236,6 +242,9 @@ class _Reader:
             return
         if kind == SCHEDULED_MACHINE.name:
             placed = {**body, "metadata": {**meta, "namespace": namespace}}
+            if (status := body.get("status")) and status.get("phase") not in _PHASES:
+                # Like every other invalid field of status, it counts as absent.
+                placed["status"] = {**status, "phase": None}
             known = scheduled_machine(self.allowed)
             try:
                 self.machines.append(
@@ -266,11 +275,9 @@ class _Reader:
 
 
 def problems_of_stranger(body: Mapping[str, Any]) -> tuple[InvalidSpec, ...]:
-    """Return the problems of a provider whose kind 5-Spot does not define. Only its name can be checked."""
-    name = (body.get("metadata") or {}).get("name") if isinstance(body.get("metadata"), Mapping) else None
-    if isinstance(name, str) and name:
-        return ()
-    return (InvalidSpec("metadata.name", name, "required: the name of the provider"),)
+    """Return the problems of a provider whose kind 5-Spot does not define. Only its metadata can be checked."""
+    schema = schema_of(ManifestMetadata)
+    return problems_of(schema, without_nulls(schema, body.get("metadata") or {}), "metadata")
 
 
 def object_label(body: Mapping[str, Any]) -> str:

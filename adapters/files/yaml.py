@@ -95,13 +95,14 @@ class _File:
 
 def read_text(text: str) -> Iterator[tuple[Any, Source] | Unreadable]:
     """Return the value of each document in `text`, or why it is refused. Empty documents are left out."""
-    # kubectl adds the last line end, too, which then belongs to a block scalar that ends there.
-    text = text.removeprefix("\ufeff").replace("\r\n", "\n") + ("" if text.endswith("\n") else "\n")
+    text = text.removeprefix("\ufeff").replace("\r\n", "\n")
     line, file = 1, _File()
     cuts = (found.end() for found in _BETWEEN_DOCUMENTS.finditer(text))
     for start, end in pairwise(chain([0], cuts, [len(text)])):
+        # kubectl adds the last line end, too, which then belongs to a block scalar that ends there.
+        document = text[start:end] + ("" if text.endswith("\n", start, end) else "\n")
         try:
-            value, source = _read(text[start:end], line, file)
+            value, source = _read(document, line, file)
             if value is not None:
                 yield value, source
         except Unreadable as refused:
@@ -155,6 +156,8 @@ def _not_yaml(error: yaml.MarkedYAMLError, text: str, line: int) -> Unreadable:
     at = error.problem_mark.line if error.problem_mark is not None else opened
     if unclosed_quote or "simple key" in context:
         at = opened
+    if error.problem_mark is not None:
+        text = text[: error.problem_mark.index + 1000]  # The rest may be megabytes.
     # A missing bracket is noticed at the end of the text, behind empty lines.
     before = "\n".join(text.split("\n", at + 1)[: at + 1]).rstrip()
     row, written = before.count("\n"), before.rpartition("\n")[2].strip(" ")

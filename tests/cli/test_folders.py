@@ -1,7 +1,5 @@
 """Folders as they are in Git: other tools' files, and kustomizations."""
 
-import os
-import shutil
 from pathlib import Path
 
 import pytest
@@ -66,9 +64,11 @@ def test_kustomization_without_k_gives_a_warning(repo: Path) -> None:
     assert f"warning: {repo}/kustomization.yaml is not applied" in run("simulate", repo).err
 
 
-def test_k_builds_the_folder_or_shows_why_not(repo: Path) -> None:
-    if not (shutil.which("kustomize") or shutil.which("kubectl") or os.environ.get("FIVESPOT_REQUIRE_LIVE")):
-        pytest.skip("neither kustomize nor kubectl is on the PATH")
+@pytest.mark.slow
+def test_k_builds_the_folder_or_shows_why_not(
+    repo: Path, control_plane_programs: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("PATH", str(control_plane_programs))
     for command in (["simulate"], ["migrate"], ["explain", "desk-042"]):
         done = run(*command, "-k", repo)
         assert (done.status, done.err, "Asia/Tokyo" in done.out) == (0, "", True)

@@ -79,3 +79,17 @@ def test_damaged_script_is_run_or_refused(tmp_path: Path) -> None:
     assert not any(event.ignored for event in simulate(FLEET, start=START, end=END, script=SCRIPT).script)
     for seed in range(150):
         check_script(tmp_path / "a.yaml", seed)
+
+
+def test_odd_phase_and_odd_third_party_do_not_crash() -> None:
+    lock, machine = DOCUMENTS[-2:]
+    odd: tuple[dict[str, Any], ...] = (
+        {"spec": "x"},
+        {"spec": {"allOf": [1]}},
+        {"metadata.generation": "x"},
+        {"metadata.namespace": [1]},
+    )
+    for change in odd:
+        fleet = Fleet.from_documents([builders.changed(lock, change), machine | {"status": {"phase": "Odd"}}])
+        assert lint(fleet)
+        assert simulate(fleet, start=START, end=END).changes
