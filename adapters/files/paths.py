@@ -47,7 +47,7 @@ def read_files(paths: Sequence[str | Path], *, kustomize: bool = False) -> Itera
     With `kustomize`, a folder with a kustomization gives one text: what kustomize builds.
     """
     seen: set[str] = set()
-    for named in dict.fromkeys(map(os.fspath, paths)):
+    for named in dict.fromkeys(os.fspath(path) for path in paths):
         if kustomize and (folder := kustomized_folder(named)):
             yield _built(folder)
             continue

@@ -24,7 +24,7 @@ def open_script(path: str) -> Iterator[Any]:
     def refused(line: int, error: InvalidSpec) -> FivespotError:
         return FivespotError(str(problem(text.file, line, error.value, error.remedy, error.field)))
 
-    script, source = [], None
+    script, source = None, None
     for found in read_text(text.content):
         if isinstance(found, Unreadable):
             raise refused(found.line, found)
@@ -33,9 +33,11 @@ def open_script(path: str) -> Iterator[Any]:
                 found[1].line, InvalidSpec("", None, "a script is one list of events; remove the line ---")
             )
         script, source = found
+    if source is None:
+        raise refused(1, InvalidSpec("", None, "the script is empty; write a list of events"))
     try:
         yield script
     except InvalidSpec as error:
-        if source is None or not error.field.startswith("script"):
+        if not error.field.startswith("script"):
             raise
         raise refused(source.line_of(error.field.removeprefix("script")), error) from error

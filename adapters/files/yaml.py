@@ -165,6 +165,9 @@ def _not_yaml(error: yaml.MarkedYAMLError, text: str, line: int) -> Unreadable:
         remedy = "this is a template; render it first, for example with helm template"
     elif written.startswith("\t"):
         remedy = "indent with spaces; YAML does not allow tabs there"
+    elif space := re.search("(?m)(?:^ *-?|:)\xa0", before):
+        row, written = before.count("\n", 0, space.start()), space[0]
+        remedy = "replace this no-break space with a plain space"
     elif unclosed_quote:
         remedy = "close the quote that opens here"
     elif "nesting depth" in problem:
@@ -249,7 +252,7 @@ class _Document:
         layout: dict[str, tuple[str, int, Layout]] = {}
         while (event := self._next()).__class__ is not MappingEndEvent:
             row = event.start_mark.line
-            key, _ = self._value(event, row)
+            key = self._value(event, row)[0] if event.__class__ in (ScalarEvent, AliasEvent) else None
             if key.__class__ is not str:
                 key = self._key_text(event, key)
             self._path.append(key)

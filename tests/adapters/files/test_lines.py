@@ -112,6 +112,7 @@ def test_items_of_json_lists_keep_their_lines(read: Read) -> None:
         ("a: 1\n...\nb: 2\n", "a:3: 'b: 2' is refused: write --- on a line between two documents"),
         ("a: 1\nb\nc: 1\n", "a:2: 'b' is refused: this is not YAML: while scanning a simple key could not find"),
         ('{"a": 1,\n"b" 2}', "a:2: '\"b\" 2}' is refused: close the bracket of line 1, or add the missing comma"),
+        ("a:\xa01\nb: 2\n", "a:1: ':\\xa0' is refused: replace this no-break space"),
         ("text\n", "a:1: 'text' is refused: an object is a mapping with apiVersion, kind and metadata"),
         ("kind: List\nitems:\n- 5\n", "a:3: items[0]: 5 is refused: an object is a mapping with apiVersion"),
     ],
