@@ -14,6 +14,7 @@ from fivespot.cli.calendars.check import (
     compare_manifest,
 )
 from fivespot.cli.calendars.sources import DURING, FIRST_YEAR, LAST_YEAR, Days, read_events, read_sessions
+from fivespot.cli.fleets import kustomize_option
 from fivespot.cli.options.instants import SPAN, ZONE
 from fivespot.cli.options.objects import NAMESPACE, OBJECT
 from fivespot.cli.output import echo_yaml, span
@@ -99,6 +100,7 @@ def _years(_ctx: click.Context, _param: click.Parameter, value: str | None) -> D
     help="Compare the schedules in this manifest with their exchange. With --ics, compare them with that file.  [default: print a schedule]",
 )
 @click.pass_context
+@kustomize_option
 def command(
     ctx: click.Context,
     exchange: str | None,

@@ -8,7 +8,7 @@ from typing import BinaryIO, Final
 import attrs
 import click
 
-from fivespot.cli.fleets import PATH, load_documents, require_sound
+from fivespot.cli.fleets import PATH, kustomize_option, load_documents, require_sound
 from fivespot.cli.options.groups import group_options
 from fivespot.cli.options.instants import ZONE
 from fivespot.cli.options.objects import NAMESPACE, OBJECT
@@ -62,6 +62,7 @@ _K0S_VERSION: Final = re.compile(r"v[0-9]+\.[0-9]+\.[0-9]+(-[a-z]+\.[0-9]+)?\+k0
 )
 @group_options
 @output_option("yaml", "json")
+@kustomize_option
 def command(
     sheet: BinaryIO,
     cluster: str | None,
