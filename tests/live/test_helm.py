@@ -10,13 +10,13 @@ from pathlib import Path
 import pytest
 import yaml
 
+from tests.docs.sections import blocks, environment_with, script
 from tests.live import managed, product
 from tests.live.installed import ACCOUNTS
 from tests.live.product import ROOT, World, machine
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.controlplane.waiting import wait_until
-from tests.support.pages import blocks, environment_with, script
 from tests.support.shipped import output_of
 from tests.support.standins import crds
 

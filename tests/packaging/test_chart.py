@@ -14,7 +14,7 @@ from fivespot._version import VERSION
 from fivespot.cli.commands import controller, provider
 from fivespot.core.api.allowed import _GUARDED
 from tests.cli.running import ROOT, run
-from tests.support.pages import blocks
+from tests.docs.sections import blocks
 from tests.support.shipped import output_of
 
 CHART = ROOT / "deploy" / "chart"

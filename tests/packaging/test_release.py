@@ -13,7 +13,7 @@ import pytest
 from deploy.release.vex import VULNERABLE_MODULES
 from fivespot._version import VERSION
 from tests.cli.running import ROOT
-from tests.support.pages import environment_with, script
+from tests.docs.sections import environment_with, script
 from tests.support.shipped import output_of
 
 pytestmark = pytest.mark.xdist_group("release")

@@ -3,23 +3,26 @@
 import os
 import re
 import sys
-import textwrap
 from pathlib import Path
 
 from tests.cli.running import ROOT
+from tests.docs import pages
+
+
+def _section(page: str, heading: str) -> str:
+    sections = re.split(r"^##+ (.*)\n", (ROOT / "docs" / page).read_text(), flags=re.MULTILINE)
+    return sections[sections.index(heading) + 1]
 
 
 def blocks(page: str, heading: str, language: str) -> list[str]:
     """Return the code blocks of a language between a heading and the next one."""
-    sections = re.split(r"^##+ (.*)\n", (ROOT / "docs" / page).read_text(), flags=re.MULTILINE)
-    found = re.findall(rf"```{language}\n(.*?) *```", sections[sections.index(heading) + 1], re.DOTALL)
-    assert found, f"{page} has no {language} below {heading}"
-    return [textwrap.dedent(block) for block in found]
+    return pages.blocks(_section(page, heading), language)
 
 
 def script(page: str, heading: str) -> tuple[str, ...]:
     """Return a shell command that runs the commands below a heading, and stops at the first failure."""
-    commands = re.findall(r"^\$ ((?:.*\\\n)*.*)", "".join(blocks(page, heading, "console")), re.MULTILINE)
+    commands = pages.commands(_section(page, heading))
+    assert commands, f"{page} has no commands below {heading}"
     return ("bash", "-euo", "pipefail", "-c", "\n".join(commands))
 
 
