@@ -95,7 +95,11 @@ def command(
             old, new = _selected(old, new, selection)
             begin, until = time_range(start, end, new if new.machines else old, display_tz)
             found = compare(old, new, begin, until, display_tz)
-        _print(found, output)
+        try:
+            _print(found, output)
+        except BrokenPipeError:
+            # `5spot diff | head` keeps its exit status.
+            drop_output()
     if found.differs:
         raise click.exceptions.Exit(_DIFFERS)
 
@@ -105,8 +109,6 @@ def _errors_above_one() -> Iterator[None]:
     """End with status 2 after any error, even a bug: a pipeline takes status 1 for a difference."""
     try:
         yield
-    except BrokenPipeError:
-        drop_output()
     except Exception as error:
         if isinstance(error, click.ClickException):
             error.show()

@@ -2,7 +2,6 @@
 
 from collections.abc import Callable, Iterator
 from datetime import datetime, timedelta
-from typing import TYPE_CHECKING
 
 import attrs
 import click
@@ -14,15 +13,12 @@ from fivespot.cli.output import (
     span,
 )
 from fivespot.cli.simulation.streaming import echo_with_machines, entry_text
-from fivespot.core.decision.phase import Phase
 from fivespot.core.instant import format_instant
 from fivespot.core.simulation.as_json import as_json, story_as_json
 from fivespot.core.simulation.run import MachineStory, ProviderStory, Run
 from fivespot.core.text import counted
+from fivespot.core.views.causes import short_cause
 from fivespot.core.zones import zone
-
-if TYPE_CHECKING:
-    from fivespot.core.simulation.history import Change
 
 
 def print_run(run: Run, output: str, display_tz: str | None) -> None:
@@ -93,7 +89,7 @@ def _story_as_lines(
             change.at,
             change.after.value if change.after is not None else "gone",
             span(until - change.at) + ("+" if until is end else ""),
-            _why(change, named),
+            short_cause(change, named),
         )
         for change, until in zip(story.changes, ends, strict=True)
     ]
@@ -114,16 +110,6 @@ def _story_as_lines(
         *columns([("UTC", f"LOCAL ({local.key})", "PHASE", "FOR", "WHY"), *table], indent="  "),
         "",
     ]
-
-
-def _why(change: "Change", provider: str) -> str:
-    """Return the cause of a change, without words that its line or heading has already."""
-    reason, _, sentence = change.cause.partition(": ")
-    text = sentence if reason.isalnum() and change.after is not Phase.ERROR else change.cause
-    if change.after is Phase.SHUTTING_DOWN:
-        text = text.removeprefix("leaving the cluster: ")
-    text = text.replace(provider, "its schedule")
-    return f"{text} [{change.verdict}]" if change.verdict.startswith("Unresolved") else text
 
 
 def _answers_as_lines(story: ProviderStory, display_tz: str | None) -> list[str]:

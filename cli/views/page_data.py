@@ -20,9 +20,7 @@ def style_of(activity: Activity) -> str:
 
 
 UNANSWERED: Final = "unanswered"
-NAMES_OF_STYLES: Final = {style_of(each): each.value for each in Activity} | {
-    UNANSWERED: "schedule has no answer"
-}
+NAMES_OF_STYLES: Final = {style_of(each): each.value for each in Activity} | {UNANSWERED: "no answer"}
 _TICKS: Final = 8
 """The labels of the axis that fit on a phone."""
 _LONGEST_TEXT: Final = 400
@@ -69,6 +67,7 @@ class PageData:
             "title": name_ranges(group.names, 2) or group.schedule,
             "namespace": group.namespace,
             "names": group.names,
+            "ranges": name_ranges(group.names, len(group.names)),
             "schedule": group.schedule,
             "hours": amount(group.hours),
             "periods": [self._period(period, indexes[period.cause]) for period in group.periods],

@@ -11,6 +11,7 @@ from fivespot.core.decision.phase import Phase
 from fivespot.core.simulation.run import MachineStory, ProviderStory, Run
 from fivespot.core.simulation.schedules import ProviderKey
 from fivespot.core.views.activity import WANTED, Activity, activity_of
+from fivespot.core.views.causes import short_cause
 from fivespot.core.views.spans import Span, hours_of, union
 
 _OWN_CAUSE: Final = (Phase.EMERGENCY_REMOVE, Phase.DISABLED, Phase.ERROR)
@@ -116,14 +117,15 @@ def _course(story: MachineStory) -> Hashable:
 
 def _periods(story: MachineStory) -> Iterator[Period]:
     changes = story.changes
+    provider = f"{story.provider[0]}/{story.provider[2]}" if story.provider else "no provider"
     ends = [*(change.at for change in changes[1:]), story.end]
     for change, end in zip(changes, ends, strict=False):
         if change.after is not None and end > change.at:
             activity = activity_of(change.after.value, change.decided_by)
-            reason, _, sentence = change.cause.partition(": ")
-            cause = sentence if reason.isalnum() and reason[0].isupper() else change.cause
             # The message of a wanted machine only names its Node.
-            yield Period(change.at, end, activity, "" if activity in WANTED else cause)
+            yield Period(
+                change.at, end, activity, "" if activity in WANTED else short_cause(change, provider)
+            )
 
 
 def _unanswered(story: ProviderStory) -> tuple[Span, ...]:

@@ -35,8 +35,8 @@ function periodsOf(group) {
     end += length;
     return { start: end - length, end, style, cause: data.shared[cause] };
   });
-  const cause = "the machines stay as they are";
-  return periods.concat(group.unanswered.map(([start, end]) => ({ start, end, style: "unanswered", cause })));
+  const cause = (end) => `its schedule cannot be read until ${moment(end)}, so the machines stay as they are`;
+  return periods.concat(group.unanswered.map(([start, end]) => ({ start, end, style: "unanswered", cause: cause(end) })));
 }
 
 function drawAxis() {
@@ -73,7 +73,7 @@ function explain(row) {
   const group = groups.get(row);
   const panel = fromTemplate("explanation");
   panel.querySelector(".why").textContent = group.why;
-  panel.querySelector(".names").textContent = group.names.join(", ") || "none";
+  panel.querySelector(".names").textContent = group.ranges || "none";
   for (const [rule, text, decides] of group.steps.map((index) => data.shared[index])) {
     const step = element("li", "", element("span", "", rule), element("span", "", text));
     if (decides) step.setAttribute("aria-current", "step");

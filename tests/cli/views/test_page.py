@@ -36,7 +36,7 @@ def week(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 @pytest.mark.parametrize("scheme", ["light", "dark"])
-@pytest.mark.parametrize("size", [(1440, 900), (375, 700)], ids=["desktop", "phone"])
+@pytest.mark.parametrize("size", [(1440, 900), (920, 700), (375, 700)], ids=["desktop", "tablet", "phone"])
 def test_page_fits_each_size_and_scheme(
     browser: Browser, week: Path, size: tuple[int, int], scheme: str
 ) -> None:
@@ -44,6 +44,9 @@ def test_page_fits_each_size_and_scheme(
     browser.click(".row summary")
     assert browser.value(
         "[...document.querySelectorAll('body *')].every(e => e.getBoundingClientRect().right <= innerWidth)"
+    )
+    assert browser.value(
+        "[...document.querySelectorAll('#days span')].every(e => e.scrollWidth <= e.clientWidth)"
     )
     red = browser.value("parseInt(getComputedStyle(document.body).backgroundColor.slice(4))")
     assert (red < 128) == (scheme == "dark")
