@@ -55,7 +55,9 @@ def exchange_calendar(name: str, first: date, last: date) -> ExchangeCalendar:
     return ExchangeCalendar(
         name=found.name,
         source=f"exchange_calendars {exchange_calendars.__version__}",
-        calendar=SessionCalendar(zone=zones.zone(str(found.tz)), first=first, last=last, sessions=sessions),
+        calendar=SessionCalendar(
+            zone=zones.zone(_zone_name(str(found.tz))), first=first, last=last, sessions=sessions
+        ),
     )
 
 
@@ -69,3 +71,8 @@ def _intervals(row: Any) -> list[Interval]:
 
 def _instant(value: Any) -> Any:
     return value.to_pydatetime().astimezone(UTC)
+
+
+def _zone_name(name: str) -> str:
+    """Return the name that `lint` accepts: the package has old ones, such as Asia/Tel_Aviv."""
+    return name if name == zones.DEFAULT else zones.canonical(name)

@@ -2,7 +2,7 @@
 
 from collections import Counter
 from collections.abc import Mapping
-from datetime import date, timedelta
+from datetime import date, datetime, timedelta
 from typing import Any, Final
 from zoneinfo import ZoneInfo
 
@@ -85,7 +85,13 @@ def hours_of(day: date, interval: Interval, zone: ZoneInfo) -> Hours:
     """
     local = [edge.astimezone(zone) for edge in interval]
     shown = "/".join(edge.isoformat() for edge in local)
-    start, end = ((edge.date() - day).days * DAY_MINUTES + minute_of(day, edge, shown) for edge in local)
+
+    def minute(edge: datetime) -> int:
+        # In some zones the clock skips midnight, so the day begins at 01:00.
+        begins, _ = span(edge.date(), edge.date(), zone)
+        return 0 if edge == begins else minute_of(day, edge, shown)
+
+    start, end = ((edge.date() - day).days * DAY_MINUTES + minute(edge) for edge in local)
     # A window whose end is not later than its start ends on the next day. One from the evening before ends on its day.
     latest = DAY_MINUTES if start < 0 else start + DAY_MINUTES
     if not -DAY_MINUTES <= start < DAY_MINUTES or not max(start + 1, 0) <= end <= latest:

@@ -61,6 +61,10 @@ def test_published_opening_seconds_are_reproduced(row: dict[str, Any]) -> None:
     assert found[1:-1] == row["open"][1:-1]
 
 
+def test_old_name_of_a_zone_is_replaced() -> None:
+    assert exchange_calendar("XTAE", FIRST, LAST).calendar.zone.key == "Asia/Jerusalem"
+
+
 def test_alias_is_replaced_by_the_name_of_the_exchange() -> None:
     assert exchange_calendar("NYSE", FIRST, LAST).name == "XNYS"
 

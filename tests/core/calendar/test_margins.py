@@ -37,6 +37,16 @@ def test_closed_schedule_lends_nights_weekends_and_holidays():
     }
 
 
+@pytest.mark.parametrize("name", ["America/Santiago", "Africa/Cairo"])
+def test_clock_that_skips_midnight_needs_no_override(name):
+    place, first, last = zone(name), date(2026, 4, 1), date(2026, 9, 30)
+    closed = SessionCalendar(zone=place, first=first, last=last, sessions={})
+    assert spec_of_sessions(around_sessions(closed, Margins(), active=False)) == {
+        "timezone": name,
+        "windows": [{"days": ["mon-sun"], "start": "00:00", "end": "24:00"}],
+    }
+
+
 def test_margins_of_the_days_beside_the_range_count():
     after = around_sessions(EXCHANGE, Margins(after=timedelta(hours=9)), active=False)
     assert after.open()[0][0] == datetime.combine(FIRST, time(1, 30), LONDON)
