@@ -61,7 +61,8 @@ def _refuse_two_zones(calendars: Sequence[Any]) -> None:
     for calendar in calendars:
         for zone in calendar.walk("VTIMEZONE"):
             name, text = str(zone.get("TZID")), zone.to_ical()
-            if name in used and described.setdefault(name, text) != text:
+            # For a name of IANA, the packages ignore the definition.
+            if name in used and name not in zones.names() and described.setdefault(name, text) != text:
                 message = f"two different time zones have the name {name!r}; split the calendars into separate files"
                 raise ValueError(message)
 
@@ -99,7 +100,8 @@ def _length(event: Any) -> Iterator[str]:
     """
     start, lasts = event["DTSTART"].dt, timedelta()
     timed = isinstance(start, datetime)
-    if "DURATION" in event:
+    # Thunderbird adds DURATION:PT0S to the DTEND of a moved occurrence.
+    if "DURATION" in event and (event["DURATION"].dt or "DTEND" not in event):
         lasts = event["DURATION"].dt
         if "DTEND" in event:
             yield "it has both DTEND and DURATION"

@@ -12,6 +12,8 @@ _FOLD: Final = re.compile(rb"(?:\r*\n|\r)[ \t]")
 _LINE: Final = re.compile(r'([A-Za-z-]++)((?:"[^"]*+"|[^":])*+):(.*)')
 _ZONE_OR_TYPE: Final = re.compile(r';(?:TZID|VALUE)=(?:"[^"]*"|[^;]*)', re.IGNORECASE)
 _DATES: Final = re.compile(r"[0-9]{8}Z?(,[0-9]{8}Z?)*")
+_SURPLUS_IN_RULE: Final = re.compile(r"(?:^|;)[A-Z]++=(?=;|$)|(?<=UNTIL=[0-9]{8})Z")
+"""A part without a value, and the zone of a date."""
 _DAY: Final = re.compile(r"([0-9]{4})([0-9]{2})([0-9]{2})")
 _LENGTH: Final = re.compile(r"(?<![0-9])([0-9]{1,20})([WDHMS])")
 _UNIT_DAYS: Final = {"W": 7, "D": 1, "H": 1 / 24, "M": 1 / 1440, "S": 1 / 86_400}
@@ -49,7 +51,9 @@ def _tidy(line: str) -> str:
     if name in ("BEGIN", "END"):
         value = value.upper()
     elif name in (*_TIMES, "RRULE", "EXRULE"):
-        value = "".join(value.split()).strip(";,")
+        value = _SURPLUS_IN_RULE.sub("", "".join(value.split())).strip(";,")
+        if "VALUE=DATE" in parameters.upper().split(";") and not re.search("T(?!000000)", value):
+            value = value.replace("T000000", "")
         if not value:
             return ""
         if _DATES.fullmatch(value):

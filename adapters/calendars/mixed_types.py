@@ -5,7 +5,7 @@ from typing import Any
 
 from fivespot.adapters.calendars.guesses import lines_of
 from fivespot.core import zones
-from fivespot.core.calendar.dialects import day_meant, instant_meant
+from fivespot.core.calendar.dialects import day_meant, end_meant, instant_meant
 
 
 def unify_types(calendar: Any, zone: tzinfo) -> None:
@@ -26,11 +26,13 @@ def unify_types(calendar: Any, zone: tzinfo) -> None:
 
 def _unify_edges(event: Any, home: tzinfo) -> None:
     edges = [event[name] for name in ("DTSTART", "DTEND") if name in event]
+    if "DTEND" in event:
+        event.pop("DURATION", None)
     # Exchange writes an all-day event from midnight to midnight of its author.
     all_day = str(event.get("X-MICROSOFT-CDO-ALLDAYEVENT")).upper() == "TRUE"
-    for edge in edges:
-        if all_day and not (isinstance(edges[-1].dt, datetime) and edges[-1].dt.minute % 15):
-            edge.dt = day_meant(edge.dt, home)
+    for edge, meant in zip(edges, (day_meant, end_meant), strict=False):
+        if all_day:
+            edge.dt = meant(edge.dt, home)
         elif isinstance(edge.dt, datetime):
             edge.dt = instant_meant(edge.dt, home, time())
 
@@ -42,10 +44,11 @@ def _unify_series(event: Any, start: date, home: tzinfo) -> None:
         return day_meant(at, home)
 
     for name in ("EXDATE", "RDATE", "RECURRENCE-ID"):
+        # For a date, the packages exclude all occurrences of that day, but also one at its midnight in UTC.
+        keeps_dates = name == "EXDATE" and _has_other_times(event)
         for line in lines_of(event, name):
             for value in getattr(line, "dts", [line]):
-                # A date in EXDATE excludes every occurrence of that day, as it is.
-                if isinstance(value.dt, datetime if name == "EXDATE" else date):
+                if isinstance(value.dt, datetime if keeps_dates else date):
                     value.dt = like_start(value.dt)
     for rule in lines_of(event, "RRULE"):
         for until in rule.pop("UNTIL", []):
@@ -53,3 +56,9 @@ def _unify_series(event: Any, start: date, home: tzinfo) -> None:
             if until.year < date.max.year:
                 last = like_start(until, time(23, 59, 59))
                 rule["UNTIL"] = [last.astimezone(UTC) if isinstance(last, datetime) else last]
+
+
+def _has_other_times(event: Any) -> bool:
+    """Return whether an occurrence may begin at another time of day than the first one."""
+    rules = (rule.to_ical() for rule in lines_of(event, "RRULE"))
+    return "RDATE" in event or any(unit in rule for rule in rules for unit in (b"HOUR", b"MINUTE", b"SECOND"))

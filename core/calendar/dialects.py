@@ -13,17 +13,26 @@ def day_meant(at: date, home: tzinfo) -> date:
     """Return the day of an all-day series that an UNTIL, an EXDATE or a RECURRENCE-ID names.
 
     Exchange writes the day's first instant in UTC, and Google its last second. The author's zone may be another than `home`,
-    so the nearest midnight counts.
+    so the nearest midnight counts. A time that is midnight in no zone, or in two, counts at `home`.
     """
     if not isinstance(at, datetime):
         return at
     if at.tzname() != "UTC":
         return at.date()
-    ends_day = at.minute % 15 == 14  # noqa: PLR2004 - zones differ by quarters of an hour
+    ends_day = _ends_day(at)
     midnight = at.replace(second=0) + _MINUTE * ends_day
-    if _DATE_LINE[0] <= midnight.time() <= _DATE_LINE[1]:
+    if midnight.minute % 15 or _DATE_LINE[0] <= midnight.time() <= _DATE_LINE[1]:
         return at.astimezone(home).date()
     return (midnight + timedelta(hours=12, days=-ends_day)).date()
+
+
+def end_meant(at: date, home: tzinfo) -> date:
+    """Return the day after an all-day event that ends at midnight, or in the minute before."""
+    return day_meant(at, home) + timedelta(days=_ends_day(at))
+
+
+def _ends_day(at: date) -> bool:
+    return isinstance(at, datetime) and at.minute % 15 == 14  # noqa: PLR2004 - zones differ by quarters of an hour
 
 
 def instant_meant(at: date, zone: tzinfo, clock: time) -> datetime:

@@ -457,6 +457,12 @@ def test_zone_definition_of_a_file_does_not_affect_others(tmp_path: Path) -> Non
         found(tmp_path, OURS)
 
 
+def test_definitions_of_an_iana_zone_do_not_count(tmp_path: Path) -> None:
+    event = OURS.replace("Ours", "Asia/Tokyo")
+    defined = _zone("Asia/Tokyo", "+0300") + _zone("Asia/Tokyo", "+0500")
+    assert found(tmp_path, defined + event) == found(tmp_path, event)
+
+
 def test_two_definitions_of_one_zone_are_refused(tmp_path: Path) -> None:
     """This happens if a user merges two calendars into one file."""
     other = "END:VCALENDAR\nBEGIN:VCALENDAR\nVERSION:2.0\n"

@@ -27,14 +27,31 @@ def days(found):
         # The first instant of 3 June in Paris, Chicago, Sydney and Delhi; then its last second.
         *(f"{DAYS}UNTIL=202606{at}Z" for at in ("02T220000", "03T050000", "02T140000", "02T183000")),
         *(f"{DAYS}UNTIL=202606{at}Z" for at in ("03T215959", "04T045959", "03T135959", "03T182959")),
-        *(f"{DAYS}UNTIL=202606{at}" for at in ("03T235959Z", "03T235959", "03T120000Z")),
+        *(f"{DAYS}UNTIL=202606{at}" for at in ("03T235959Z", "03T235959", "03T120000Z", "03T142311Z", "03Z")),
         *(f"{NIGHTS}UNTIL=202606{at}" for at in ("03", "03T230000", "04T225959")),
         *(f"{FLOATING}UNTIL=202606{at}" for at in ("03", "03T210000Z")),
         f"{DAYS}COUNT=3;BYDAY=MO, TU, WE;",
+        f"{DAYS}UNTIL=;COUNT=3;BYDAY=",
     ],
 )
 def test_series_ends_on_the_day_that_until_means(tmp_path, body):
     assert days(events(tmp_path, body)) == [1, 2, 3]
+
+
+def test_excluded_date_leaves_the_evening_before(tmp_path):
+    """20:00 in New York is midnight in UTC, and the next day in Berlin."""
+    body = "DTSTART;TZID=America/New_York:20260601T200000\nDURATION:PT1H\nRRULE:FREQ=DAILY;COUNT=3"
+    assert days(events(tmp_path, f"{body}\nEXDATE;VALUE=DATE:20260602")) == [2, 4]
+
+
+def test_excluded_date_takes_all_occurrences_of_its_day(tmp_path):
+    assert days(events(tmp_path, f"{NIGHTS}BYHOUR=9,23;COUNT=4\nEXDATE:20260602")) == [1, 3]
+
+
+def test_all_day_event_until_2359_has_its_last_day(tmp_path):
+    body = "DTSTART;TZID=Asia/Tokyo:20260601T000000\nDTEND;TZID=Asia/Tokyo:20260602T235900"
+    wanted = events(tmp_path, "DTSTART:20260601\nDTEND:20260603")
+    assert events(tmp_path, f"{body}\nX-MICROSOFT-CDO-ALLDAYEVENT:TRUE") == wanted
 
 
 def test_until_of_a_series_in_utc_is_in_the_files_zone(tmp_path):
@@ -52,6 +69,7 @@ def test_until_of_a_series_in_utc_is_in_the_files_zone(tmp_path):
         (NIGHTS, ";VALUE=DATE:20260602"),
         (NIGHTS, ";TZID=Europe/Berlin;VALUE=DATE:20260602"),
         (NIGHTS, ":20260602T230000"),
+        (NIGHTS, ";VALUE=DATE:20260602T000000"),
         (FLOATING, ":20260602T210000Z"),
     ],
 )
@@ -71,6 +89,9 @@ def test_exclusion_and_change_find_their_occurrence(tmp_path, series, line):
         "DTSTART;TZID=America/Chicago;VALUE=DATE:20260601\nDTEND;TZID=America/Chicago;VALUE=DATE:20260602",
         'DTSTART;TZID="(UTC-06:00) Nowhere":20260601',
         "DTSTART;TZID=Asia/Tokyo:20260601T000000\nDTEND;TZID=Asia/Tokyo:20260602T000000\nX-MICROSOFT-CDO-ALLDAYEVENT:TRUE",
+        "DTSTART:20260601T000000Z\nDTEND:20260601T235959Z\nX-MICROSOFT-CDO-ALLDAYEVENT:TRUE",
+        "DTSTART;VALUE=DATE:20260601T000000Z",
+        "DTSTART:20260601T000000\nDTEND:20260602T000000\nDURATION:PT0S",
         "DTSTART;VALUE=DATE:20200601\nRRULE:FREQ=YEARLY;UNTIL=99991231T235959Z",
     ],
 )
