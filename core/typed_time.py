@@ -19,12 +19,13 @@ from fivespot.core.zones import DEFAULT, zone
 _WRITE_SPAN: Final = "write a duration in w, d, h, m and s, such as 90s, 1h30m or 7d"
 _WRITE_TIME: Final = "write a time such as now, 08:00, friday, 2026-03-02, 2026-03-04T19:00+01:00 or 1h30m"
 _UNITS: Final = {"w": 604_800, "d": 86_400, "h": 3600, "m": 60, "s": 1}
+_UNIT_WORD: Final = re.compile(r"(?<=[0-9]) ?(week|day|hour|hr|minute|min|second|sec)s?(?![a-z])")
 # A capital M could mean months, so units are lower case.
 _SPAN: Final = re.compile(
     r"\+?" + "".join(rf"(?:([0-9]{{1,6}}(?:\.[0-9]{{1,6}})?){unit} ?)?" for unit in _UNITS)
 )
 _NAMES: Final = ("monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday")
-_WEEKDAYS: Final = {form: number for number, name in enumerate(_NAMES) for form in (name, name[:3])}
+_WEEKDAYS: Final = {name[:end]: number for number, name in enumerate(_NAMES) for end in (None, 5, 4, 3)}
 _NEAR_DAYS: Final = {"yesterday": -1, "today": 0, "tomorrow": 1}
 _TIME: Final = re.compile(
     rf"""(?: (?P<word>{"|".join([*_WEEKDAYS, *_NEAR_DAYS])}) (?:,?[ ]|$) )?
@@ -33,6 +34,7 @@ _TIME: Final = re.compile(
     [ ]? (?P<zone> Z | UTC | [+-](?:[01]\d|2[0-3])(?::?[0-5]\d)? | (?<=[ ])[a-z]+/[\w/+-]+ )?""",
     re.ASCII | re.IGNORECASE | re.VERBOSE,
 )
+_TWELVE_HOURS: Final = re.compile(r"(?<![^ ])(0?[1-9]|1[0-2])(:[0-9:]+)? ?([ap])m\b", re.IGNORECASE)
 _DAY: Final = timedelta(days=1)
 
 
@@ -142,7 +144,7 @@ def parse_seconds(text: str) -> float:
 
 
 def _span(text: str) -> timedelta | None:
-    match = _SPAN.fullmatch("0s" if text == "0" else text)
+    match = _SPAN.fullmatch("0s" if text == "0" else _UNIT_WORD.sub(lambda word: word[1][0], text))
     if match is None or not any(match.groups()):
         return None
     parts = zip(match.groups("0"), _UNITS.values(), strict=True)
@@ -159,7 +161,7 @@ def parse_time(text: str) -> TypedTime:
     span = timedelta() if text.lower() == "now" else _span(text.removeprefix("-"))
     if span is not None:
         return TypedTime(text=text, span=-span if text.startswith("-") else span)
-    match = _TIME.fullmatch(text)
+    match = _TIME.fullmatch(_TWELVE_HOURS.sub(_in_24_hours, text))
     if match is None or not any(match.group("word", "date", "hour")):
         raise InvalidSpec("", text, _WRITE_TIME)
     word = (match["word"] or "").lower()
@@ -170,6 +172,11 @@ def parse_time(text: str) -> TypedTime:
         clock=_clock(match) if match["hour"] else None,
         zone=_zone(match) if match["zone"] else None,
     )
+
+
+def _in_24_hours(match: re.Match[str]) -> str:
+    hour = int(match[1]) % 12 + 12 * (match[3].lower() == "p")
+    return f"{hour}{match[2] or ':00'}"
 
 
 def _date(match: re.Match[str], word: str) -> date:
