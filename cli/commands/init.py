@@ -19,7 +19,7 @@ from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.fleet import Fleet
 from fivespot.core.inventory.columns import COLUMNS, REQUIRED
 from fivespot.core.inventory.manifests import manifests_of
-from fivespot.core.inventory.pattern import Pattern, default_pattern, pattern_in, with_value
+from fivespot.core.inventory.pattern import Pattern, default_pattern, for_cluster, pattern_in, with_value
 from fivespot.core.inventory.sheet import MAX_BYTES, Row, column_name, read_sheet
 from fivespot.core.text import counted, listed
 
@@ -94,12 +94,15 @@ def command(
             "--like takes the schedule and the version from its file; remove --timezone and --k0s-version"
         )
     pattern, notes = _default(cluster, timezone, k0s_version) if like is None else _like(like, allowed)
-    for field, value in (("spec.clusterName", cluster), ("metadata.namespace", namespace)):
-        if value is not None:
-            pattern = attrs.evolve(pattern, machine=with_value(pattern.machine, field, value))
+    if cluster is not None:
+        pattern = for_cluster(pattern, cluster)
+    if namespace is not None:
+        pattern = attrs.evolve(pattern, machine=with_value(pattern.machine, "metadata.namespace", namespace))
     used = [*COLUMNS, *map(column_name, label_columns)]
     rows = read_sheet(sheet.read(MAX_BYTES + 1), sheet.name, REQUIRED, used)
     notes += _unused_columns(rows, used, label_columns)
+    if like is None and any("programs" in row.cells for row in rows):
+        notes.append("programs give a host back only if it runs the node agent; see docs/agent.md")
     with progress(f"writing {counted(len(rows), 'machine')}"):
         found, problems = manifests_of(
             rows, pattern, file=sheet.name, label_columns=label_columns, allowed=allowed

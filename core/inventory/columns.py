@@ -11,7 +11,9 @@ from fivespot.core.api.common import OBJECT_NAME
 
 HOST: Final = "spec.infrastructureSpec.spec"
 REQUIRED: Final = ("name", "address")
-_HOST_NAME: Final = re.compile(r"(?=.{1,253}$)([a-z0-9_][a-z0-9_-]{0,62}\.)*[a-z][a-z0-9_-]{0,62}")
+_HOST_NAME: Final = re.compile(
+    r"(?=.{1,253}$)([a-z0-9_][a-z0-9_-]{0,62}\.)*[a-z][a-z0-9_-]{0,62}|(?=.*[a-z])[0-9][a-z0-9_-]{1,62}"
+)
 _LAST_PORT: Final = 65_535
 
 

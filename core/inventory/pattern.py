@@ -86,6 +86,14 @@ def pattern_in(documents: Sequence[Mapping[str, Any]], fleet: Fleet, file: str) 
     return Pattern(_manifest(machine), tuple(providers))
 
 
+def for_cluster(pattern: Pattern, cluster: str) -> Pattern:
+    """Return the pattern for a cluster. With the kubeconfig of another one, the controller would look for the Nodes there."""
+    spec = {**pattern.machine["spec"], "clusterName": cluster}
+    if cluster != pattern.machine["spec"]["clusterName"]:
+        spec.pop("kubeconfigSecretRef", None)
+    return attrs.evolve(pattern, machine={**pattern.machine, "spec": spec})
+
+
 def _manifest(body: Mapping[str, Any]) -> dict[str, Any]:
     """Return an object without its state in a cluster, such as a status, an override or a hold."""
     metadata = {

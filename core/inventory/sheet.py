@@ -1,5 +1,6 @@
 """Read a sheet as spreadsheet programs save it."""
 
+import contextlib
 import csv
 import io
 import re
@@ -61,10 +62,11 @@ def read_sheet(data: bytes, file: str, required: Collection[str], used: Collecti
     header = [column_name(cell) for cell in next(records)[1]]
     if twice := [name for name in used if header.count(name) > 1]:
         raise BadSheet(located(file, skipped + 1, f"two columns are called {twice[0]}; rename one"))
+    names = [name or f"column_{number}" for number, name in enumerate(header, 1)]
     rows = [
         Row(
             line,
-            {name: cell for name, cell in zip(header, cells, strict=False) if name and cell},
+            {name: cell for name, cell in zip(names, cells, strict=False) if cell},
             tuple(filter(None, cells[len(header) :])),
         )
         for line, cells in islice(records, MAX_ROWS + 1)
@@ -79,18 +81,24 @@ def read_sheet(data: bytes, file: str, required: Collection[str], used: Collecti
 
 def _find_header(lines: list[str], file: str, required: Collection[str]) -> tuple[int, str]:
     """Return the number of lines above the header, and its delimiter."""
-    for number, line in enumerate(lines[:_HEADER_WITHIN]):
+    top = lines[:_HEADER_WITHIN]
+    for number in range(len(top)):
         for delimiter in _DELIMITERS:
-            if {column_name(cell.strip().strip('"')) for cell in line.split(delimiter)} >= set(required):
-                return number, delimiter
+            # A title may have a quote that is not closed.
+            with contextlib.suppress(BadSheet):
+                line, cells = next(_records(top, number, delimiter, file), (0, []))
+                if set(map(column_name, cells)) >= set(required):
+                    return line - 1, delimiter
     remedy = f"no row has the headings {' and '.join(required)}; begin the sheet with the line {','.join(required)}"
     raise BadSheet(located(file, 0, remedy))
 
 
 def _records(lines: list[str], skipped: int, delimiter: str, file: str) -> Iterator[tuple[int, list[str]]]:
     """Yield the first line and the cells of each row with a value."""
+    padding = re.compile(f'" ++(?=[{delimiter}]|$)')
+    unpadded = (padding.sub('"', text) for text in lines[skipped:])
     # Without `strict`, a quote that is not closed would swallow all later rows.
-    reader = csv.reader(lines[skipped:], delimiter=delimiter, skipinitialspace=True, strict=True)
+    reader = csv.reader(unpadded, delimiter=delimiter, skipinitialspace=True, strict=True)
     line = skipped + 1
     try:
         for record in reader:

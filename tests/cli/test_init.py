@@ -30,6 +30,7 @@ def assert_passes_lint(folder, done):
     [
         (PLAIN.replace(",", ";").replace("\n", "\r\n"), "utf-8-sig"),
         (PLAIN.replace(",", "\t").upper(), "utf-16"),
+        ('name,"Owner\n(team)",address\n"desk-1" ,x,"10.0.0.1" \ndesk-2,y,desk-2.example.com', "utf-8"),
         (f'Büro, "Etage 2\n\n{PLAIN},\n\n'.replace("\n", "\r"), "cp1252"),
         (
             'sep=;\n;"Address"; Name ;Owner\n;10.0.0.1;Desk-1;"a;\nb"\n;;;\n;desk-2.example.com ;desk-2',
@@ -107,6 +108,20 @@ def test_like_copies_the_machine_and_its_schedule(tmp_path):
         "spec.infrastructureSpec.spec.address": "10.0.0.1",
     }
     assert list(yaml.safe_load_all(done.out))[:2] == [schedule, builders.changed(pattern, changes)]
+
+
+def test_like_leaves_out_the_kubeconfig_of_another_cluster(tmp_path):
+    for cluster in ("night", "day"):
+        fields = {"spec.clusterName": cluster, "spec.kubeconfigSecretRef": {"name": "way-in"}}
+        pattern = written(tmp_path, builders.changed(builders.scheduled_machine(), fields))
+        done = init(tmp_path, PLAIN, "--like", pattern)
+        assert (done.status, "way-in" in done.out) == (0, cluster == "night")
+
+
+def test_notes_name_the_agent_and_cells_without_a_heading(tmp_path):
+    done = init(tmp_path, "name;address;programs;;\na;3d-box;java;blender;\n")
+    assert "ignored columns: column_4;" in done.err
+    assert "node agent" in done.err
 
 
 def test_like_copies_no_state_of_an_export(tmp_path):
