@@ -11,6 +11,7 @@ from fivespot.core.agent.toml_lines import quoted
 _PREFIXES: Final = (EXACT, NOCASE, EXCEPT, ARGV_PREFIX)
 _OTHER_PREFIX: Final = re.compile(r"[A-Za-z_-]{2,}:(?!/)|!")
 _WILDCARD: Final = re.compile(r"\.[*+?]|[*?]|\[[^\]]*\]\+?|\\[bdsw]\+?(?![A-Za-z])|^\^|\$$")
+_END_OF_NAME: Final = re.compile(r"[?\]][A-Za-z]|^\.?\*\\?\.")
 _SEPARATOR: Final = re.compile(r"\s*[,;|\n]\s*| (?:or|and) ")
 _OPTION: Final = re.compile(r"(?:^|\s)-|=")
 _VARIABLE: Final = re.compile(r"(?:^|(?<=\s))(?:~\w*(?=/)|\$\w+|\$\{\w+\})")
@@ -71,7 +72,9 @@ def _mistake(pattern: Pattern) -> tuple[str, list[str]]:
         return "the node agent does not expand ~ or variables", [_VARIABLE.split(text)[-1]]
     if _WILDCARD.search(text):
         longest = max(_WILDCARD.split(text), key=len).rstrip("-_.")
-        return "the node agent knows no wildcards or regular expressions", [longest]
+        # The rest of `[Jj]ava` or `*.exe` would pass this check, but match nothing.
+        texts = [] if _END_OF_NAME.search(text) else [longest]
+        return "the node agent knows no wildcards or regular expressions", texts
     if (plain := " ".join(_QUOTE.sub("", text).split())) != text:
         return "a command line has no quotes or escapes, and one blank between its arguments", [plain]
     return "", []

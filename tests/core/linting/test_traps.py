@@ -84,6 +84,8 @@ def test_doubtful_program_gets_entries_that_work(subtests: pytest.Subtests) -> N
         "ignorecase:matlab": ["nocase:matlab"],
         "!gradle": ["except:gradle"],
         "*": [],
+        "[Jj]ava": [],
+        "*.exe": [],
         "-b": [],
     }.items():
         with subtests.test(entry):
