@@ -63,6 +63,7 @@ format: $(VENV)/.ready ## rewrite the sources as lint wants them
 generate: $(VENV)/.installed ## the committed files that are made from the models
 	$(BIN)/5spot crds --output deploy/crds
 	$(BIN)/5spot docs api --output docs/api.md
+	$(BIN)/python -m tests.docs.command_reference > docs/commands.md
 
 install: $(VENV)/.installed ## the commands 5spot and 5spot-agent, in .venv/bin
 

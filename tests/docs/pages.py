@@ -7,6 +7,7 @@ from tests.cli.running import ROOT
 PAGES = sorted(
     [*ROOT.glob("*.md"), *ROOT.glob("docs/*.md"), *ROOT.glob("ADR/*.md"), *ROOT.glob("deploy/*/*.md")]
 )
+_CONTINUED = re.compile(r"\\\n|(?<=\|)\n|\n(?= +\| )")
 _BLOCK = re.compile(r"^( *)```(\w*)\n(.*?)^ *```$", re.MULTILINE | re.DOTALL)
 
 
@@ -22,5 +23,5 @@ def prose(text):
 
 def commands(text):
     """Return what a reader types in the console blocks."""
-    lines = (line for block in blocks(text, "console") for line in block.replace("\\\n", "").splitlines())
+    lines = (line for block in blocks(text, "console") for line in _CONTINUED.sub(" ", block).splitlines())
     return [line[2:] for line in lines if line.startswith("$ ")]

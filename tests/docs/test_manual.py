@@ -1,0 +1,126 @@
+"""The links, manifests and commands of all pages."""
+
+import re
+import shlex
+import shutil
+from pathlib import Path
+
+import click
+import pytest
+import yaml
+
+from fivespot.agent.main import cli as agent
+from fivespot.cli.main import cli
+from fivespot.core import Fleet
+from tests.cli.running import EXAMPLES, ROOT, run
+from tests.docs.command_reference import command_reference
+from tests.docs.pages import PAGES, blocks, commands, prose
+
+PROGRAMS = {"5spot": cli, "5spot-agent": agent}
+OFFLINE = {"init", "lint", "simulate", "explain", "diff", "calendar", "crds", "manifests", "migrate"}
+
+
+def links(page):
+    for target in re.findall(r"\]\(([^)\s]+)\)", prose(page.read_text())):
+        if "://" not in target:
+            path, _, anchor = target.partition("#")
+            yield (page.parent / path).resolve() if path else page, anchor
+
+
+def anchors(page):
+    headings = re.findall(r"^#+ (.*)", prose(page.read_text()), re.MULTILINE)
+    return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
+
+
+def simple_commands(page):
+    """Yield the words of each command of each pipeline, and the file that its output goes to."""
+    for line in commands(page.read_text()):
+        line = re.sub(r"\s2>\S+|<<.*", "", line)  # noqa: PLW2901
+        lexer, words = shlex.shlex(line, posix=True, punctuation_chars=True), []
+        lexer.whitespace_split = True
+        for word in (tokens := iter([*lexer, ";"])):
+            if word.strip("|&;<>()"):
+                words += [word] if words or not re.match(r"sudo$|\w+=", word) else []
+            elif words:
+                yield words, next(tokens) if word == ">" else None
+                words = []
+
+
+def parse(command, words):
+    """Check flags and values, and return the files that the command reads."""
+    ctx = click.Context(command, help_option_names=["-h", "--help"])
+    if isinstance(command, click.Group) and not words[0].startswith("-"):
+        return parse(command.resolve_command(ctx, words)[1], words[1:])
+    values, surplus, _ = command.make_parser(ctx).parse_args(list(words))
+    assert not surplus
+    found = []
+    for param in command.params:
+        given = values.get(param.name)
+        for text in given if isinstance(given, list | tuple) else [given]:
+            if isinstance(text, str) and isinstance(param.type, click.Path | click.File):
+                found += [text] * (param.name != "output")
+            elif isinstance(text, str) and not re.search(r"\$|\b[A-Z]{4,}\b", text):
+                param.type.convert(text, param, ctx)
+    return found
+
+
+def test_links_and_paths_lead_somewhere():
+    broken = []
+    for page in PAGES:
+        broken += [
+            (page.name, to.name, anchor)
+            for to, anchor in links(page)
+            if not to.exists() or (anchor and anchor not in anchors(to))
+        ]
+        paths = re.findall(
+            r"(?<![\w/.-])(?:core|adapters|cli|agent|deploy|tests|docs|ADR)/[\w./-]*\w", page.read_text()
+        )
+        broken += [(page.name, path) for path in paths if not any(ROOT.glob(f"{path}*"))]
+    assert broken == []
+
+
+def test_readme_leads_to_every_page():
+    assert set(ROOT.glob("docs/*.md")) <= {to for to, _ in links(ROOT / "README.md")}
+
+
+def test_reference_of_commands_is_up_to_date():
+    assert (ROOT / "docs" / "commands.md").read_text() == command_reference(), "run `make generate`"
+
+
+def test_cluster_would_accept_the_manifests():
+    for page in PAGES:
+        for block in blocks(page.read_text(), "yaml"):
+            whole = [
+                one
+                for one in yaml.safe_load_all(block)
+                if isinstance(one, dict) and {"kind", "metadata"} <= set(one)
+            ]
+            assert Fleet.from_documents(whole).problems == (), page.name
+
+
+@pytest.mark.parametrize(
+    "page", [page for page in PAGES if commands(page.read_text())], ids=lambda page: page.name
+)
+def test_commands_run_or_at_least_parse(page, tmp_path, monkeypatch):
+    """A command runs if it needs no cluster, and if its files are the examples or come from the manual."""
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("KUBECONFIG", str(tmp_path / "none"))
+    # A copy, because some commands write there.
+    shutil.copytree(ROOT / "deploy", "deploy", symlinks=True)
+    Path("fleet.yaml").write_text((EXAMPLES / "trading-floor.yaml").read_text())
+    Path("fleet").mkdir()
+    Path("fleet/fleet.yaml").symlink_to(tmp_path / "fleet.yaml")
+    Path("hosts.csv").write_text(*blocks((ROOT / "docs" / "fleet.md").read_text(), "csv"))
+    targets = re.findall(r"^([\w-]+):", (ROOT / "Makefile").read_text(), re.MULTILINE)
+    for (program, *words), output in simple_commands(page):
+        if program == "make":
+            assert {word for word in words if "=" not in word} <= set(targets)
+        if program not in PROGRAMS or not words:
+            continue
+        files = parse(PROGRAMS[program], words)
+        needs_cluster = len(files) < {"explain": 1, "diff": 2}.get(words[0], 0)
+        if words[0] in OFFLINE and not needs_cluster and all(Path(file).exists() for file in files):
+            done = run(*words)
+            assert done.status == 0 or (words[0], done.status) == ("diff", 1), (words, done.out, done.err)
+            if output:
+                Path(Path(output).name).write_text(done.out)
