@@ -23,7 +23,7 @@ _PATIENCE = 60
 
 _LEFT = """\
 To delete the rest of 5-Spot, with all schedules:
-  kubectl delete -k deploy/"""
+  kubectl delete -k deploy/    # after Helm, see docs/uninstalling.md"""
 _KEEP = "Keep 5-Spot and its CRDs: deleting them removes all remaining machines from their clusters."
 
 
