@@ -5,7 +5,7 @@ image:
   repository: localhost/5spot
   # Empty: the version of the chart.
   tag: ""
-  # Such as sha256:4f53...
+  # Such as sha256:4f53... It has precedence over the tag.
   digest: ""
   # Empty: the default of Kubernetes.
   pullPolicy: ""
@@ -33,7 +33,7 @@ prometheus:
   url: ""
   # The header X-Scope-OrgID.
   tenant: ""
-  # Secrets in 5spot-system with the bearer token, and with the certificate authority.
+  # Secrets in 5spot-system with the bearer token, and with the certificate authority. Both need https.
   tokenSecret: {name: "", key: token}
   caSecret: {name: "", key: ca.crt}
   # The NetworkPolicy allows the port of the URL. If a Service maps it to another port, name that one here.
@@ -77,7 +77,7 @@ nodeAgent:
   enabled: false
   # service: a pod installs a systemd service on the host. pod: the agent runs in the pod, without root.
   mode: service
-  # Empty: the requests and limits of the mode.
+  # Empty: the requests and limits of the mode. A value replaces all of them.
   resources: {}
   extraArgs: []
   extraEnv: []
@@ -86,7 +86,11 @@ nodeAgent:
 
 networkPolicies:
   enabled: true
+  # The providers may connect to the TCP ports 443, 6443 and 9090, and to Prometheus. If your API server has another port, add it.
+  # `kubectl get endpointslice kubernetes -n default` shows the port.
+  providerPorts: []
 
+# Installed only with the controller. The other values of this section need `enabled: true`.
 monitoring:
   enabled: false
   # These two need the CRDs of the Prometheus Operator.

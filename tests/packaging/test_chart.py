@@ -163,6 +163,11 @@ def test_network_policy_allows_prometheus(helm: Render, url: str, target: int, p
     assert {"ports": [{"port": port}]} in policy["spec"]["egress"]
 
 
+def test_network_policy_allows_further_ports(helm: Render) -> None:
+    policy = helm(networkPolicies={"providerPorts": [8443]})["NetworkPolicy/5spot-provider"]
+    assert policy["spec"]["egress"][1:] == [{"ports": [{"port": 8443}]}]
+
+
 def test_monitoring_has_labels_and_relabelings(helm: Render) -> None:
     found = helm(monitoring=ON | {"labels": {"release": "a"}, "finosRelabelings": True})
     assert "metricRelabelings" in found["ServiceMonitor/5spot-controller"]["spec"]["endpoints"][0]
@@ -192,6 +197,9 @@ def test_parts_can_be_left_out(helm: Render) -> None:
         ({"providers": {"resources": {"limits": {"memory": "1GB"}}}}, "memory"),
         ({"nodeAgent": {"mode": "systemd"}}, "mode"),
         ({"prometheus": {"url": "http://a", "tokenSecret": {"name": "a"}}}, "https"),
+        ({"prometheus": {"url": "http://a", "caSecret": {"name": "a"}}}, "https"),
+        ({"prometheus": {"url": "http://a", "tenant": "a b"}}, "tenant"),
+        ({"prometheus": {"url": "http://a/b@c"}}, "url"),
         ({"prometheus": {"tenant": "a"}}, "prometheus.url"),
         *(({"apiGroups": {"bootstrap": [group]}}, "bootstrap") for group in ("*", "apps", *_GUARDED)),
     ],

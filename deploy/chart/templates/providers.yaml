@@ -1,10 +1,10 @@
 {{- if .Values.providers.enabled -}}
   {{- $prometheus := .Values.prometheus -}}
-  {{- if and $prometheus.tokenSecret.name (not (hasPrefix "https://" $prometheus.url)) -}}
-    {{- fail (printf "prometheus.url %q is refused: with prometheus.tokenSecret, write an https:// URL" $prometheus.url) -}}
+  {{- if and (or $prometheus.tokenSecret.name $prometheus.caSecret.name) (not (hasPrefix "https://" $prometheus.url)) -}}
+    {{- fail (printf "prometheus.url %q is refused: with prometheus.tokenSecret or prometheus.caSecret, write an https:// URL" $prometheus.url) -}}
   {{- end -}}
-  {{- if and (or $prometheus.tenant $prometheus.caSecret.name) (not $prometheus.url) -}}
-    {{- fail "prometheus.url is empty: set it, or remove prometheus.tenant and prometheus.caSecret" -}}
+  {{- if and $prometheus.tenant (not $prometheus.url) -}}
+    {{- fail "prometheus.url is empty: set it, or remove prometheus.tenant" -}}
   {{- end -}}
 
   {{- $flags := list -}}
@@ -31,8 +31,11 @@
         {{- $_ := set $pod "volumes" (list (dict "name" "prometheus" "projected" (dict "sources" $secrets))) -}}
         {{- $_ := set (first $pod.containers) "volumeMounts" (list (dict "name" "prometheus" "mountPath" "/var/run/prometheus")) -}}
       {{- end -}}
-    {{- else if and (eq .kind "NetworkPolicy") $port -}}
-      {{- $_ := set .spec "egress" (append .spec.egress (dict "ports" (list (dict "port" $port)))) -}}
+    {{- else if eq .kind "NetworkPolicy" -}}
+      {{- $policy := .spec -}}
+      {{- range append ($.Values.networkPolicies.providerPorts | default list) $port | compact -}}
+        {{- $_ := set $policy "egress" (append $policy.egress (dict "ports" (list (dict "port" (int .))))) -}}
+      {{- end -}}
     {{- end -}}
     {{- include "5spot.print" (list $ .) -}}
   {{- end -}}
