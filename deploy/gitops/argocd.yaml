@@ -12,7 +12,7 @@ data:
       for _, condition in ipairs(status.conditions or {}) do
         if condition.type == deciding then
           local health = "Progressing"
-          -- Expired: a ManualSpotSchedule abstains on purpose.
+          -- Expired: a manual or composite schedule abstains on purpose.
           if condition.status == "True" or condition.reason == "Expired" then
             health = "Healthy"
           elseif condition.status == "False" then

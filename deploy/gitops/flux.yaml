@@ -32,8 +32,8 @@ spec:
     kind: CompositeSpotSchedule
     # A member of the same commit may not have answered yet.
     inProgress: status.conditions.exists(c, c.type == 'Ready' && c.reason == 'MemberUnresolved') && !has(status.active)
-    failed: status.conditions.exists(c, c.type == 'Ready' && c.status == 'False')
-    current: status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')
+    failed: status.conditions.exists(c, c.type == 'Ready' && c.status == 'False' && c.reason != 'Expired')
+    current: status.conditions.exists(c, c.type == 'Ready' && (c.status == 'True' || c.reason == 'Expired'))
   - apiVersion: spotschedules.5spot.finos.org/v1alpha1
     kind: PrometheusSpotSchedule
     failed: status.conditions.exists(c, c.type == 'Ready' && c.status == 'False')

@@ -23,7 +23,7 @@ from fivespot.core.provider.publish import publish
 from tests.cli.running import ROOT
 from tests.core.decision.model import NOW
 from tests.core.decision.situations import SITUATIONS, machine_in
-from tests.core.provider.neighbours import Neighbours
+from tests.core.provider.neighbours import Neighbours, abstains, spec_ref
 from tests.support import builders
 from tests.support.controlplane import binaries
 from tests.support.gobuild.programs import skip_or_fail
@@ -44,7 +44,8 @@ def _stored(manifest: Object, status: Any) -> Object:
 
 def _published(manifest: Object, refusal: InvalidSpec | None = None, *, was: bool | None = None) -> Object:
     (read,) = (entry.read for entry in PROVIDER_KINDS if entry.kind.name == manifest["kind"])
-    made = publish(refusal or read(manifest["spec"]), Neighbours(), 1, ProviderStatus(active=was), NOW)
+    members = Neighbours({"expired": abstains()})
+    made = publish(refusal or read(manifest["spec"]), members, 1, ProviderStatus(active=was), NOW)
     return _stored(manifest, made.status)
 
 
@@ -68,6 +69,7 @@ def _cases() -> Iterator[tuple[str, Object, tuple[str, str]]]:
         yield f"{entry.name} refused", _published(provider, InvalidSpec("spec", 1, "no")), BAD
     yield "switched off", _published(builders.manual(active=False)), GOOD
     yield "abstains", _published(builders.manual(until="2020-01-01T00:00:00Z", then="Abstain")), GOOD
+    yield "all members abstain", _published(builders.composite(firstOf=[spec_ref("expired")])), GOOD
     yield "before its members", _published(builders.composite()), EARLY
     yield "members lost", _published(builders.composite(), was=True), BAD
 
