@@ -90,7 +90,12 @@ spec:
         summary: "The calendar of {{ $labels.kind }} {{ $labels.namespace }}/{{ $labels.name }} ends within 30 days, or has ended."
         runbook: docs/runbook.md#fivespotcalendarends
     - alert: FiveSpotMachineFault
-      expr: max by (namespace, reason) (fivespot_machine_faults{condition!~"ReturnedOnTime|SpotScheduleResolved|AgentReady|Ready"}) > 0
+      # The other faults of Ready belong to a join or a removal, which have their own alerts.
+      expr: |
+        max by (namespace, reason) (
+          fivespot_machine_faults{condition!~"ReturnedOnTime|SpotScheduleResolved|AgentReady|Ready"}
+            or fivespot_machine_faults{condition="Ready", reason=~"NodeNotReady|PatchFailed|PermissionDenied"}
+        ) > 0
       for: 15m
       labels:
         severity: warning

@@ -54,6 +54,8 @@ tests:
     values: 3x20 stale
   - series: fivespot_machine_faults{namespace="lab", condition="SpotScheduleResolved", reason="ProviderStale"}
     values: 1x20 stale
+  - series: fivespot_machine_faults{namespace="lab", condition="Ready", reason="NodeNotReady"}
+    values: 1x20 stale
   alert_rule_test:
   - {alertname: FiveSpotProviderSilent, eval_time: 4m, exp_alerts: []}
   - {alertname: FiveSpotProviderSilent, eval_time: 21m, exp_alerts: []}
@@ -81,6 +83,10 @@ tests:
     - exp_labels: {severity: warning, namespace: floor-2, reason: KubeconfigMissing}
       exp_annotations:
         summary: "Machines in floor-2 report KubeconfigMissing."
+        runbook: docs/runbook.md#fivespotmachinefault
+    - exp_labels: {severity: warning, namespace: lab, reason: NodeNotReady}
+      exp_annotations:
+        summary: "Machines in lab report NodeNotReady."
         runbook: docs/runbook.md#fivespotmachinefault
 - name: the restart of an agent is quiet
   interval: 1m
