@@ -44,6 +44,7 @@ async def beat(here: Lab, then: float, program: str = "java") -> None:
 
 def state(here: Lab) -> tuple[str, str, list[str]]:
     found = here.condition("AgentReady")
+    assert (here.condition("AsWanted")["status"] == "True") == (found["status"] == "True")
     return (
         found["status"],
         found["reason"],

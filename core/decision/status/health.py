@@ -43,7 +43,7 @@ def is_fault(condition: Condition) -> bool:
 
 
 def health_condition(phase: str | None, conditions: Mapping[str, Condition]) -> ConditionState:
-    """Return AsWanted, with the reason and the message of the first fault, else with those of Ready.
+    """Return AsWanted, with the reason and the message of the first fault, else with those of the step that it waits for.
 
     `conditions` has the machine's new conditions by type.
     """
@@ -53,6 +53,10 @@ def health_condition(phase: str | None, conditions: Mapping[str, Condition]) -> 
     ready = conditions[reasons.READY]
     wanted = conditions[reasons.SCHEDULED].status == "True"
     arrived = ready.status == "True" if wanted else phase in RESTING_VALUES
+    agent = conditions.get(reasons.AGENT_READY)
+    if wanted and arrived and agent is not None and agent.status != "True":
+        # Otherwise a commit that adds killIfCommands would pass although no agent is installed.
+        return "Unknown", agent.reason, agent.message
     # During a wait, the phase may be the stored one.
     return (
         "True" if arrived and reasons.PROGRESSING not in conditions else "Unknown",
