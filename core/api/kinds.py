@@ -22,11 +22,12 @@ from fivespot.core.names import (
 
 @attrs.frozen(kw_only=True)
 class Column:
-    """A column of `kubectl get`."""
+    """A column of `kubectl get`. Only `-o wide` shows one that is `wide`."""
 
     name: str
     path: str
     type: str = "string"
+    wide: bool = False
 
 
 @attrs.frozen(kw_only=True)
@@ -113,6 +114,8 @@ SCHEDULED_MACHINE: Final = Kind(
         Column(name="Next", path=".status.nextTransition"),
         Column(name="KillSwitch", path=".spec.killSwitch", type="boolean"),
         _AGE,
+        Column(name="ScheduleName", path=".spec.schedule.name", wide=True),
+        Column(name="Node", path=".status.nodeRef.name", wide=True),
     ),
 )
 TIME_BASED: Final = _provider(
@@ -215,4 +218,5 @@ def crd(kind: Kind) -> dict[str, Any]:
 
 
 def _column(column: Column) -> dict[str, Any]:
-    return {"name": column.name, "type": column.type, "jsonPath": column.path}
+    priority = {"priority": 1} if column.wide else {}
+    return {"name": column.name, "type": column.type, "jsonPath": column.path, **priority}

@@ -122,7 +122,8 @@ def _kinds() -> str:
 def _kind(kind: Kind) -> str:
     schema = kind.schema
     parts = [f"## {kind.name}", schema.description]
-    parts.append(f"`kubectl get {kind.short}` shows {', '.join(column.name for column in kind.columns)}.")
+    columns = (f"{column.name} (with `-o wide`)" if column.wide else column.name for column in kind.columns)
+    parts.append(f"`kubectl get {kind.short}` shows {', '.join(columns)}.")
     name_rules = [_stated(rule) for rule in schema.bounds.rules if rule.field == "metadata.name"]
     if name_rules:
         parts.append(f"The name of the object: {'; '.join(name_rules)}.")

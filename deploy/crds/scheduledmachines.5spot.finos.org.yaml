@@ -56,6 +56,14 @@ spec:
     - name: Age
       type: date
       jsonPath: .metadata.creationTimestamp
+    - name: ScheduleName
+      type: string
+      jsonPath: .spec.schedule.name
+      priority: 1
+    - name: Node
+      type: string
+      jsonPath: .status.nodeRef.name
+      priority: 1
     schema:
       openAPIV3Schema:
         description: A physical machine that joins a cluster while its schedule is active, and leaves it afterwards.

@@ -176,9 +176,9 @@ def test_server_defaults_match_the_models(server: Server, machine: Manifest) -> 
     )
 
 
-def table(control_plane: ControlPlane, kind: Kind, name: str) -> dict[str, str]:
+def table(control_plane: ControlPlane, kind: Kind, name: str, *flags: str) -> dict[str, str]:
     """Return the row that `kubectl get` prints for an object, as values by column."""
-    lines = control_plane.kubectl("get", kind.short, name, "-n", NAMESPACE).splitlines()
+    lines = control_plane.kubectl("get", kind.short, name, "-n", NAMESPACE, *flags).splitlines()
     header, row = lines
     starts = [word.start() for word in re.finditer(r"\S+", header)]
     ends = [*starts[1:], None]
@@ -203,6 +203,9 @@ def test_kubectl_shows_a_machine(control_plane: ControlPlane, server: Server, ma
         "NEXT": INSTANT,
         "KILLSWITCH": "false",
     }
+    wide = table(control_plane, KINDS[0], row["NAME"], "-o", "wide")
+    assert wide["SCHEDULENAME"] == machine["spec"]["schedule"]["name"]
+    assert wide["NODE"] == FULL_STATUS["nodeRef"]["name"]
 
 
 @pytest.mark.parametrize("kind", KINDS[1:], ids=lambda kind: kind.name)
