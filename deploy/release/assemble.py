@@ -23,7 +23,7 @@ from fivespot._version import VERSION
 @click.option("--key", required=True, help="The private key, as cosign names it.")
 @click.option("--output", required=True, type=click.Path(file_okay=False, path_type=Path))
 def main(archive: Path, key: str, output: Path) -> None:
-    """Write a signed release to a folder. If a step fails, the folder stays as it is."""
+    """Write a signed release to a folder. If a step fails, the folder is not changed."""
     with TemporaryDirectory() as release, TemporaryDirectory() as scratch:
         _build(archive, Path(release), Path(scratch))
         _sign(Path(release), key)
