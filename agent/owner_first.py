@@ -63,7 +63,8 @@ def command(pods_cgroup: Sequence[str], owner_cgroup: str, state_dir: Path, *, r
         weights = Weights(groups, state_dir)
         while not restore:
             _hold(weights, state_dir, pods_cgroup, status)
-            restore = signal.sigtimedwait(_STOP, _INTERVAL) is not None
+            received = signal.sigtimedwait(_STOP, _INTERVAL)
+            restore = received is not None and received.si_signo in _STOP
         _log(weights.restore(), status)
     except OSError as error:
         raise FivespotError(f"{error.filename}: {error.strerror}; run this as root, on the host") from None

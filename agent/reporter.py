@@ -10,10 +10,11 @@ from typing import TYPE_CHECKING, Final
 
 from fivespot.adapters.kube.client.backoff import URGENT, Backoff
 from fivespot.adapters.kube.client.errors import ApiError, Conflict, NotFound
+from fivespot.adapters.node.weights import in_force
 from fivespot.agent.access import NoAccess, NotJoined
 from fivespot.agent.status import Status
 from fivespot.core.agent.delivery import Match, awaits_kubelet, was_lent
-from fivespot.core.agent.heartbeat import RENEW_AFTER, digest_in
+from fivespot.core.agent.heartbeat import RENEW_AFTER, marked, marked_digest_in
 from fivespot.core.agent.node import HostIdentity, NodeState, identity_problem
 from fivespot.core.agent.owner import Loan
 
@@ -100,7 +101,7 @@ class Reporter:
 
     def scanned(self, digest: str) -> None:
         """Record that all processes were compared with the list of this digest."""
-        self._scan = (digest, self._uptime())
+        self._scan = (marked(digest, owner_first=in_force()), self._uptime())
         if self._due_heartbeat():
             self._wake.set()
 
@@ -214,7 +215,7 @@ class Reporter:
         ):
             return ""
         digest, scanned_at = scan
-        due = now >= self._renew_at or digest_in(node.heartbeat) != digest
+        due = now >= self._renew_at or marked_digest_in(node.heartbeat) != digest
         return digest if due and now - scanned_at < _SCAN_COUNTS else ""
 
     def _renew_heartbeat(self) -> None:

@@ -15,6 +15,7 @@ from fivespot.core.names import AGENT_HEARTBEAT
 
 RENEW_AFTER: Final = 120.0
 """Seconds between two heartbeats."""
+_OWNER_FIRST: Final = "owner-first"
 
 
 def list_digest(config: AgentConfig) -> str:
@@ -44,6 +45,21 @@ def heartbeat(digest: str, at: datetime) -> str:
 def digest_in(value: str) -> str:
     """Return the digest in a value of the annotation."""
     return value.partition(" ")[0]
+
+
+def marked(digest: str, *, owner_first: bool) -> str:
+    """Return the digest for a heartbeat, and a word after it if the owner has precedence over the pods of the host."""
+    return f"{digest} {_OWNER_FIRST}" if owner_first else digest
+
+
+def marked_digest_in(value: str) -> str:
+    """Return a value of the annotation without its time."""
+    return value.rpartition(" ")[0]
+
+
+def is_owner_first(value: str) -> bool:
+    """Whether a value of the annotation says that the owner has precedence over the pods."""
+    return _OWNER_FIRST in value.split()
 
 
 def heartbeat_patch(uid: str, digest: str, at: datetime) -> dict[str, Any]:

@@ -6,7 +6,7 @@ from typing import Final
 
 import attrs
 
-from fivespot.core.agent.heartbeat import digest_in, file_digest
+from fivespot.core.agent.heartbeat import digest_in, file_digest, is_owner_first
 from fivespot.core.api import reasons
 from fivespot.core.api.common import Condition, condition
 from fivespot.core.api.scheduled_machine import Manner, NodeTaint, ScheduledMachineStatus, Taint, TaintEffect
@@ -106,7 +106,7 @@ def _by_heartbeat(
         found = _after_start(context, node, before, problem)
         return Readiness(found.condition, min(filter(None, (found.until, until)), default=None))
     if renewed or stored == reasons.AGENT_WATCHING:
-        return Readiness(("True", reasons.AGENT_WATCHING, messages.agent_watching(node.name)), until)
+        return Readiness(("True", reasons.AGENT_WATCHING, _watching(context, node, value)), until)
     return Readiness(_starting(node), until)
 
 
@@ -119,6 +119,13 @@ def _after_start(
     if context.now >= until or (before is not None and before.reason in AGENT_PROBLEMS):
         return Readiness(problem)
     return Readiness(_starting(node), until)
+
+
+def _watching(context: ReconcileContext, node: NodeView, heartbeat: str) -> str:
+    spec = context.machine.spec
+    if spec and spec.reclaim and spec.reclaim.owner_first and not is_owner_first(heartbeat):
+        return messages.owner_not_first(node.name)
+    return messages.agent_watching(node.name)
 
 
 def _starting(node: NodeView) -> ConditionState:

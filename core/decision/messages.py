@@ -224,6 +224,13 @@ AGENT_SET_UP: Final = "the ConfigMap and the label for the node agent are in pla
 _AGENT_PODS: Final = "in the child cluster, run: kubectl describe pods -n 5spot-node-agent"
 
 
+def owner_not_first(node: str) -> str:
+    return (
+        f"{agent_watching(node)}, but spec.reclaim.ownerFirst is not in force there; deploy/node-agent-pod cannot do this: "
+        "use deploy/node-agent, and check 5spot-owner-first.service on the host"
+    )
+
+
 def agent_watching(node: str) -> str:
     return f"the node agent on Node {node} watches for the programs of spec.killIfCommands"
 

@@ -6,7 +6,7 @@ from datetime import UTC, datetime, timedelta
 from fivespot.adapters.kube.control.machine.controller import MachineController
 from fivespot.adapters.telemetry.metrics import Metrics
 from fivespot.core.agent.config import AgentConfig
-from fivespot.core.agent.heartbeat import heartbeat, list_digest
+from fivespot.core.agent.heartbeat import heartbeat, list_digest, marked
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.doctor.fleet_health import problems
 from fivespot.core.names import AGENT_HEARTBEAT, AGENT_TAINT, SYSTEM_NAMESPACE
@@ -35,9 +35,9 @@ def run(story: Callable[[Lab], Awaitable[None]], metrics: Metrics | None = None)
     run_virtually(whole)
 
 
-async def beat(here: Lab, then: float, program: str = "java") -> None:
+async def beat(here: Lab, then: float, program: str = "java", *, owner_first: bool = False) -> None:
     at = datetime(1999, 1, 1, tzinfo=UTC) - timedelta(seconds=here.clock.monotonic())
-    digest = list_digest(AgentConfig(match_commands=(program,)))
+    digest = marked(list_digest(AgentConfig(match_commands=(program,))), owner_first=owner_first)
     here.change_node(annotations={AGENT_HEARTBEAT: heartbeat(digest, at)})
     await here.rest(then)
 
@@ -55,6 +55,17 @@ def state(here: Lab) -> tuple[str, str, list[str]]:
 def warned(here: Lab) -> list[str]:
     events = [change.new for change in here.changes if change.resource.startswith("events") and change.new]
     return [event["reason"] for event in events if event["type"] == "Warning"]
+
+
+def test_owner_first_is_reported_until_it_is_in_force() -> None:
+    async def story(here: Lab) -> None:
+        here.edit(reclaim={"ownerFirst": True})
+        for in_force in (False, True):
+            await beat(here, 10, owner_first=in_force)
+            reported = "ownerFirst is not in force" in here.condition("AgentReady")["message"]
+            assert (state(here), reported) == (WATCHING, not in_force)
+
+    run(story)
 
 
 def test_each_problem_shows_within_five_minutes() -> None:
