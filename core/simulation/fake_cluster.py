@@ -189,7 +189,8 @@ class FakeCluster:
                     owner_first=action.owner_first,
                 )
                 # A healthy agent confirms the list. `observe` gives its heartbeat no age, so it needs no renewal.
-                confirmed = {**annotations, AGENT_HEARTBEAT: file_digest(action.text)}
+                digest = marked(file_digest(action.text), owner_first=action.owner_first)
+                confirmed = {**annotations, AGENT_HEARTBEAT: digest}
                 self.node = attrs.evolve(self.node, annotations=confirmed)
             case act.DeleteAgentConfig():
                 self.agent_config = None

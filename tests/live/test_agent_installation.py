@@ -4,6 +4,7 @@ import itertools
 import json
 import shutil
 import subprocess
+import sys
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -120,6 +121,19 @@ def test_interrupted_installation_is_completed(installer: Installer) -> None:
         if installer.uninstall(killed_at=f"unlink,vfork:signal=KILL:when={number}") == 0:
             break
     assert installer.host.left_of_agent() == []
+
+
+def test_only_a_damaged_service_needs_a_repair(installer: Installer) -> None:
+    def is_running() -> bytes:
+        code = f"from fivespot.adapters.node.service import *; print(is_running('{installer.host.root}', owner_first=True))"
+        return subprocess.check_output([*installer.host.beside, sys.executable, "-c", code])
+
+    assert installer.install("java", "--owner-first") == 0
+    assert is_running() == b"True\n"
+    installer.host.run("systemctl", "disable", OWNER_FIRST_UNIT.name)
+    assert is_running() == b"False\n"
+    assert installer.install("java") == 0
+    assert [left for left in installer.host.left_of_agent() if "owner-first" in left] == []
 
 
 def test_host_that_left_its_cluster_removes_the_agent(installer: Installer) -> None:
