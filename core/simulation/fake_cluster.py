@@ -11,7 +11,7 @@ from typing import Any, Final, TypeVar
 
 import attrs
 
-from fivespot.core.agent.heartbeat import file_digest
+from fivespot.core.agent.heartbeat import file_digest, marked
 from fivespot.core.api.common import OwnerReference
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.knowledge import Absent, Known, Present
@@ -166,15 +166,15 @@ class FakeCluster:
         annotations = self.node.annotations
         match action:
             case act.Cordon():
-                marked = {**annotations, CORDONED_BY: action.mark}
-                self.node = attrs.evolve(self.node, unschedulable=True, annotations=marked)
+                annotated = {**annotations, CORDONED_BY: action.mark}
+                self.node = attrs.evolve(self.node, unschedulable=True, annotations=annotated)
             case act.Uncordon():
                 unmarked = _merged(annotations, {CORDONED_BY: None})
                 self.node = attrs.evolve(self.node, unschedulable=False, annotations=unmarked)
             case act.SetTaints():
                 applied = taints_annotation(action.applied)
-                marked = {**annotations, APPLIED_TAINTS: applied}
-                self.node = attrs.evolve(self.node, taints=action.taints, annotations=marked)
+                annotated = {**annotations, APPLIED_TAINTS: applied}
+                self.node = attrs.evolve(self.node, taints=action.taints, annotations=annotated)
             case act.SetLeavesAt():
                 labels = _merged(self.node.labels, {LEAVES_AT: action.value})
                 self.node = attrs.evolve(self.node, labels=labels)
