@@ -11,7 +11,8 @@ from fivespot.adapters.files.collector import without_garbage_collection
 from fivespot.adapters.files.foreign import is_in_chart, is_meant_as_ours, is_object, names_our_kind
 from fivespot.adapters.files.kustomize import KUSTOMIZATIONS
 from fivespot.adapters.files.paths import Text, problem, read_files
-from fivespot.adapters.files.yaml import Source, Unreadable, read_text
+from fivespot.adapters.files.unreadable import Unreadable
+from fivespot.adapters.files.yaml import Source, read_text
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
 from fivespot.core.fleet import Document, Fleet, Origin, Problem
 
@@ -90,9 +91,9 @@ def _add(found: Contents, text: Text) -> None:
 def _is_foreign(text: Text, values: list[Any], *, broken: bool) -> bool:
     """Return whether a file without a readable object of ours is no manifest."""
     chart = is_in_chart(text.file)
-    return (
-        not names_our_kind(text.content, chart=chart) if broken else chart or not all(map(is_object, values))
-    )
+    if broken:
+        return not names_our_kind(text.content.decode("latin-1"), chart=chart)
+    return chart or not all(map(is_object, values))
 
 
 def _parts(text: Text) -> Iterator[tuple[Any, Source, str] | Problem]:

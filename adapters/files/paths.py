@@ -11,6 +11,7 @@ from typing import Any, Final
 
 import attrs
 
+from fivespot.adapters.files.encoding import as_utf8
 from fivespot.adapters.files.kustomize import KUSTOMIZATIONS, build, kustomized_folder
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.fleet import Problem
@@ -27,11 +28,11 @@ class Text:
 
     Attributes:
         in_folder: the user named its folder, not the file. So it may be another tool's file.
-        fault: why `content` is only a guess, with one character for each byte.
+        fault: why the file is refused. Without a fault, `content` is UTF-8.
     """
 
     file: str
-    content: str
+    content: bytes
     in_folder: bool = False
     fault: Problem | None = None
 
@@ -114,12 +115,12 @@ def _decoded(name: str, data: bytes) -> Text:
         fault = problem(name, 0, None, f"it holds more than {MAX_BYTES // 2**20} MiB; split it")
     else:
         try:
-            return Text(name, data.decode(encoding))
+            return Text(name, as_utf8(data, encoding))
         except UnicodeDecodeError as error:
-            line = data.count(b"\n", 0, error.start) + 1
-            wrong = data[error.start : error.end].hex(" ")
+            line = error.object.count(b"\n", 0, error.start) + 1
+            wrong = error.object[error.start : error.end].hex(" ")
             fault = problem(name, line, f"byte {wrong}", f"it is not {encoding} text; save it as UTF-8")
-    return Text(name, data.decode("latin-1"), fault=fault)
+    return Text(name, data, fault=fault)
 
 
 def _name(path: str) -> str:

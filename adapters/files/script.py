@@ -5,7 +5,8 @@ from contextlib import contextmanager
 from typing import Any
 
 from fivespot.adapters.files.paths import problem, read_file
-from fivespot.adapters.files.yaml import Unreadable, read_text
+from fivespot.adapters.files.unreadable import Unreadable
+from fivespot.adapters.files.yaml import read_text
 from fivespot.core.errors import FivespotError, InvalidSpec
 from fivespot.core.fleet import Problem
 

@@ -22,38 +22,20 @@ from yaml.events import (
     StreamEndEvent,
 )
 
+from fivespot.adapters.files.encoding import PIECE
 from fivespot.adapters.files.lines import Layout, row_of
 from fivespot.adapters.files.scalars import MERGE, Loader, read_float, scalar
+from fivespot.adapters.files.unreadable import MAX_DEPTH, TOO_DEEP, Unreadable, not_yaml, require_visible
 from fivespot.core.api.schema import json_path
-from fivespot.core.errors import InvalidSpec
 
-MAX_DEPTH: Final = 200
-"""Levels of nesting. Kubernetes objects stay below 50, and code that uses the values may recurse."""
 MAX_REPEATED: Final = 500_000
 """Values that aliases may add to a file. kubectl allows about 400,000 in a document."""
 MAX_REPEATED_TEXT: Final = 16_000_000
 """Characters that aliases may add to a file."""
 
-_TOO_DEEP: Final = f"nest at most {MAX_DEPTH} levels"
-_JSON: Final = re.compile(r"\s*\{")
-# What YAML forbids, byte order marks inside the text, and line ends that editors do not count.
-_INVISIBLE: Final = re.compile(
-    "[^\t\n -~\xa0-\u2027\u202a-\ud7ff\ue000-\ufefe\uff00-\ufffd\U00010000-\U0010ffff]"
-)
-_BETWEEN_DOCUMENTS: Final = re.compile(r"\n(?:(?=---)|(?<=\}\n)(?=\{\s*\"))")
+_JSON: Final = re.compile(rb"\s*\{")
+_BETWEEN_DOCUMENTS: Final = re.compile(rb"\n(?:(?=---)|(?<=\}\n)(?=\{\s*\"))")
 """Ends before a line `---`, and between JSON texts that follow one another, as several `kubectl get -o json` print them."""
-
-
-class Unreadable(InvalidSpec):
-    """A text that is refused.
-
-    Attributes:
-        line: the line at fault, from 1.
-    """
-
-    def __init__(self, line: int, field: str, value: Any, remedy: str) -> None:
-        super().__init__(field, value, remedy)
-        self.line = line
 
 
 @attrs.define
@@ -68,12 +50,12 @@ class Source:
 
     line: int
     layout: Layout = ()
-    json_text: str = ""
+    json_text: bytes = b""
 
     def line_of(self, field: str) -> int:
         """Return the line of a field such as `spec.windows[0].start`, or of its nearest parent in the text."""
         if text := self.json_text:
-            self.json_text = ""
+            self.json_text = b""
             with suppress(Unreadable):  # JSON that is not YAML, for example with escaped surrogate pairs
                 _, found = _Document(text, self.line, _File()).read()
                 self.line, self.layout = found.line, found.layout
@@ -93,31 +75,30 @@ class _File:
         return self.values_left < 0 or self.text_left < 0
 
 
-def read_text(text: str) -> Iterator[tuple[Any, Source] | Unreadable]:
-    """Return the value of each document in `text`, or why it is refused. Empty documents are left out."""
-    text = text.removeprefix("\ufeff").replace("\r\n", "\n")
+def read_text(text: bytes) -> Iterator[tuple[Any, Source] | Unreadable]:
+    """Return the value of each document in a text from `as_utf8`, or why it is refused. Empty ones are left out."""
     line, file = 1, _File()
     cuts = (found.end() for found in _BETWEEN_DOCUMENTS.finditer(text))
     for start, end in pairwise(chain([0], cuts, [len(text)])):
-        # kubectl adds the last line end, too, which then belongs to a block scalar that ends there.
-        document = text[start:end] + ("" if text.endswith("\n", start, end) else "\n")
         try:
-            value, source = _read(document, line, file)
+            value, source = _read(text[start:end], line, file)
             if value is not None:
                 yield value, source
         except Unreadable as refused:
             yield refused
             if file.too_large:
                 return
-        line += text.count("\n", start, end)
+        line += text.count(b"\n", start, end)
 
 
-def _read(text: str, line: int, file: _File) -> tuple[Any, Source]:
+def _read(text: bytes, line: int, file: _File) -> tuple[Any, Source]:
     """Return the value of one document, None for an empty one, and its lines."""
     if _JSON.match(text):
         # PyYAML reads JSON, too: it knows the line of what `json` refuses.
         with suppress(ValueError, RecursionError):
-            return _read_json(text), Source(line, json_text=text)
+            if len(text) > PIECE and not text.isascii():
+                _read_json(text.decode("latin-1"))  # It finds the same faults with a quarter of the memory.
+            return _read_json(text.decode()), Source(line, json_text=text)
     return _Document(text, line, file).read()
 
 
@@ -134,7 +115,7 @@ def _read_json(text: str) -> Any:
         if not (level := [it for it in below if isinstance(it, (dict, list))]):
             break
     else:
-        raise ValueError(_TOO_DEEP)
+        raise ValueError(TOO_DEEP)
     if re.search(r"\\u[dD]", text):
         json.dumps(value, ensure_ascii=False).encode()
     return value
@@ -148,49 +129,11 @@ def _object(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
     return found
 
 
-def _not_yaml(error: yaml.MarkedYAMLError, text: str, line: int) -> Unreadable:
-    """Return PyYAML's error with the line where the author has to look, and what to do there."""
-    context, problem = error.context or "", error.problem or ""
-    opened = error.context_mark.line if error.context_mark is not None else 0
-    unclosed_quote = "quoted scalar" in context and "end of stream" in problem
-    at = error.problem_mark.line if error.problem_mark is not None else opened
-    if unclosed_quote or "simple key" in context:
-        at = opened
-    if error.problem_mark is not None:
-        text = text[: error.problem_mark.index + 1000]  # The rest may be megabytes.
-    # A missing bracket is noticed at the end of the text, behind empty lines.
-    before = "\n".join(text.split("\n", at + 1)[: at + 1]).rstrip()
-    row, written = before.count("\n"), before.rpartition("\n")[2].strip(" ")
-    if "{{" in written:
-        remedy = "this is a template; render it first, for example with helm template"
-    elif written.startswith("\t"):
-        remedy = "indent with spaces; YAML does not allow tabs there"
-    elif space := re.search("(?m)(?:^ *-?|:)\xa0", before):
-        row, written = before.count("\n", 0, space.start()), space[0]
-        remedy = "replace this no-break space with a plain space"
-    elif unclosed_quote:
-        remedy = "close the quote that opens here"
-    elif "nesting depth" in problem:
-        remedy = _TOO_DEEP
-    elif "flow node" in context:
-        remedy = "add the missing value, and close the bracket"
-    elif "flow" in context:
-        remedy = f"close the bracket of line {line + opened}, or add the missing comma or colon"
-    elif "document start" in problem:
-        remedy = "write --- on a line between two documents, and no directives (%)"
-    else:
-        fault = f"{context} {problem}".strip()
-        remedy = f"this is not YAML: {fault}; check the indentation, or quote the text"
-    return Unreadable(line + row, "", written, remedy)
-
-
 class _Document:
     """Makes the value of one document from PyYAML's events. Its nodes would take 50 times the size of the text."""
 
-    def __init__(self, text: str, line: int, file: _File) -> None:
-        if found := _INVISIBLE.search(text):
-            remedy = "remove this invisible character, or write its escape in double quotes"
-            raise Unreadable(line + text.count("\n", 0, found.start()), "", found[0], remedy)
+    def __init__(self, text: bytes, line: int, file: _File) -> None:
+        require_visible(text, line)
         self._text, self._line, self._file = text, line, file
         self._next: Callable[[], Any] = Loader(text).get_event
         self._path: list[str | int] = []
@@ -208,7 +151,7 @@ class _Document:
             if not isinstance(last := self._next(), StreamEndEvent):
                 raise self._malformed(last, "found a document start")
         except yaml.MarkedYAMLError as error:
-            raise _not_yaml(error, self._text, self._line) from error
+            raise not_yaml(error, self._text, self._line) from error
         return value, Source(self._line + first.start_mark.line, layout)
 
     def _value(self, event: Any, row: int) -> tuple[Any, Layout]:
@@ -301,10 +244,10 @@ class _Document:
 
     def _too_deep(self, event: Any) -> Unreadable:
         self._path.clear()  # It would fill the screen.
-        return self._refused(event, "...", f"{_TOO_DEEP}; no value contains itself")
+        return self._refused(event, "...", f"{TOO_DEEP}; no value contains itself")
 
     def _malformed(self, event: Any, problem: str) -> Unreadable:
-        return _not_yaml(
+        return not_yaml(
             yaml.MarkedYAMLError(problem=problem, problem_mark=event.start_mark), self._text, self._line
         )
 

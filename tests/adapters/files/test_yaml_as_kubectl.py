@@ -8,6 +8,7 @@ of k8s.io/apimachinery v0.37.2 over sigs.k8s.io/yaml v1.6.0 and go.yaml.in/yaml/
 import json
 import subprocess
 import sys
+import tracemalloc
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -15,7 +16,9 @@ from typing import Any
 import pytest
 import yaml
 
-from fivespot.adapters.files.yaml import MAX_DEPTH, Unreadable, read_text
+from fivespot.adapters.files.encoding import as_utf8
+from fivespot.adapters.files.unreadable import MAX_DEPTH, Unreadable
+from fivespot.adapters.files.yaml import read_text
 
 HERE = Path(__file__).parent
 REFUSED = "refused"
@@ -52,7 +55,7 @@ def comparable(value: Any) -> Any:
 
 
 def read(text: str) -> Any:
-    found = list(read_text(text))
+    found = list(read_text(as_utf8(text.encode())))
     return REFUSED if any(isinstance(it, Unreadable) for it in found) else [it[0] for it in found]  # type: ignore[index]
 
 
@@ -113,6 +116,17 @@ def test_nesting_is_bounded(opening: str, closing: str) -> None:
     assert read(opening * (MAX_DEPTH + 1) + "1" + closing * (MAX_DEPTH + 1)) == REFUSED
     assert read(opening * MAX_DEPTH + "1" + closing * MAX_DEPTH) != REFUSED
     assert read(opening * 100_000 + "1" + closing * 100_000) == REFUSED
+
+
+@pytest.mark.parametrize("start", ["a: 😀\r\nb: ", '{"a": "😀", "b": '], ids=["yaml", "json"])
+def test_emoji_does_not_multiply_the_memory_of_a_refusal(start: str) -> None:
+    data = start.encode() + b"[" * 2**22
+    tracemalloc.start()
+    (found,) = read_text(as_utf8(data))
+    peak = tracemalloc.get_traced_memory()[1]
+    tracemalloc.stop()
+    assert "nest at most" in str(found)
+    assert peak < 3 * len(data)
 
 
 def test_aliases_are_bounded() -> None:
