@@ -8,25 +8,23 @@ phases change only as `may_follow` permits.
 import heapq
 from collections import Counter
 from collections.abc import Iterable, Sequence
-from datetime import UTC, datetime, timedelta
+from datetime import datetime, timedelta
 from typing import Any, Final
 
 import attrs
 
-from fivespot.core.api import reasons
-from fivespot.core.decision.actions import Create, Decision, Delete, Role
+from fivespot.core.decision.actions import Create, Delete, Role
 from fivespot.core.decision.decide import decide
 from fivespot.core.decision.knowledge import Absent, Known
 from fivespot.core.decision.observation import ProviderView
-from fivespot.core.decision.phase import Phase, may_follow
 from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
-from fivespot.core.errors import FivespotError, InvalidSpec
+from fivespot.core.errors import InvalidSpec
 from fivespot.core.fleet import Fleet, Machine
 from fivespot.core.instant import later
-from fivespot.core.names import LEAVES_AT, OVERRIDE
 from fivespot.core.simulation.delays import Delays
-from fivespot.core.simulation.fake_cluster import FakeCluster, cluster_from_status
-from fivespot.core.simulation.history import GivenNotice, History
+from fivespot.core.simulation.fake_cluster import cluster_from_status
+from fivespot.core.simulation.history import History
+from fivespot.core.simulation.place import InvariantBroken, Place
 from fivespot.core.simulation.schedules import ProviderKey, Providers
 from fivespot.core.simulation.script.effects import change_machine, change_provider
 from fivespot.core.simulation.script.events import ScriptEvent, Verb
@@ -34,25 +32,6 @@ from fivespot.core.simulation.script.events import ScriptEvent, Verb
 _AT_ONCE: Final = Delays(provision=timedelta(), join=timedelta(), remove=timedelta())
 _PASSES: Final = 64
 """Reconciles of one machine at one instant. A machine that still changes after so many would never stop."""
-
-
-class InvariantBroken(FivespotError):  # noqa: N818 - a fact about a run
-    """The decision code broke one of its own rules. This is a bug, never a user's mistake."""
-
-
-@attrs.define(kw_only=True)
-class _Place:
-    """A machine in the simulation: its cluster, its provider, its history, and when to reconcile it next.
-
-    `under_way` counts the pending events of Cluster API for it.
-    """
-
-    key: str
-    fake: FakeCluster
-    provider: ProviderKey | None
-    history: History
-    wake: datetime | None = None
-    under_way: int = 0
 
 
 @attrs.define(kw_only=True)
@@ -63,7 +42,7 @@ class World:
     policy: Policy
     delays: Delays
     providers: Providers
-    places: dict[str, _Place]
+    places: dict[str, Place]
     references: dict[ProviderKey, list[str]]
     _queue: list[tuple[datetime, int, str, Any, str]] = attrs.field(factory=list)
     _count: int = 0
@@ -77,7 +56,7 @@ class World:
     ) -> "World":
         """Return the fleet at `start`, before the first reconcile."""
         providers = Providers(fleet.providers)
-        places: dict[str, _Place] = {}
+        places: dict[str, Place] = {}
         references: dict[ProviderKey, list[str]] = {}
         for machine in fleet.machines:
             key = machine.provider_key
@@ -87,7 +66,7 @@ class World:
                     machine.view.metadata, uid=machine.view.metadata.uid or f"uid-{machine.key}"
                 ),
             )
-            places[machine.key] = _Place(
+            places[machine.key] = Place(
                 key=machine.key,
                 fake=cluster_from_status(view, start),
                 provider=key,
@@ -135,7 +114,7 @@ class World:
         for key in keys:
             self.places[key].history.begin_with_last()
 
-    def _has_been_open(self, place: _Place, settled: datetime) -> bool:
+    def _has_been_open(self, place: Place, settled: datetime) -> bool:
         """Return whether the machine has no stored status, and its provider has had the same answer since `settled`."""
         if (
             place.fake.machine.status.phase is not None
@@ -215,30 +194,12 @@ class World:
             machine
             for provider in changed
             for machine in self.references.get(provider, ())
-            if not self._repeats(self.places[machine], provider)
+            if not self.places[machine].repeats(
+                self.now,
+                self.providers[provider],
+                scripted=bool(self._unplayed[provider] or self._unplayed[machine]),
+            )
         ]
-
-    def _repeats(self, place: _Place, provider: ProviderKey) -> bool:
-        """Return whether the machine reacts to this answer as before. Then it is not reconciled until the next answer."""
-        answering, machine = self.providers[provider], place.fake.machine
-        # An override, or a hold after a reclaim, ends independently of the provider's answers.
-        settled = not (place.under_way or OVERRIDE in machine.metadata.annotations or machine.status.reclaim)
-        # A notice is timed from the end of a window, and the windows differ in length.
-        noticed = machine.spec is not None and machine.spec.notice is not None
-        scripted = answering.outages or self._unplayed[provider] or self._unplayed[place.key]
-        known = place.history.answered(
-            self.now,
-            place.fake,
-            active=answering.status.active,
-            settled=settled and not noticed and not scripted,
-            until=answering.wake_at if answering.schedule is not None else None,
-        )
-        if known is None:
-            # Copy the cluster, since the history keeps the present one.
-            place.fake = attrs.evolve(place.fake)
-            return False
-        place.fake, place.wake = known, None
-        return True
 
     def _settle(self, keys: Iterable[str]) -> None:
         for key in list(keys):
@@ -250,39 +211,31 @@ class World:
                 message = f"{key} did not come to rest at {self.now.isoformat()}"
                 raise InvariantBroken(message)
 
-    def _pass(self, place: _Place) -> bool:
+    def _pass(self, place: Place) -> bool:
         """Reconcile once: observe, decide, write the status, act. Return whether anything changed."""
         fake = place.fake
         decision = decide(fake.observe(self.seen_by(place.key)), self.now, self.policy)
         changed = decision.status != fake.machine.status
         if changed:
-            self._store(place, decision)
+            place.store(self.now, decision)
         for group in decision.groups:
             for action in group.actions:
                 if fake.perform(action, self.now):
                     changed = True
                     self._follow(place, action)
         if fake.gone:
-            self._note(
-                place, fake.machine.status.phase, None, "Deleted: nothing is left", decision.status.decided_by
+            place.note(
+                self.now,
+                fake.machine.status.phase,
+                None,
+                "Deleted: nothing is left",
+                decision.status.decided_by,
             )
         if not changed:
             self._wake(place, decision.wake_at)
         return changed
 
-    def _store(self, place: _Place, decision: Decision) -> None:
-        before = place.fake.machine.status
-        place.fake.machine = attrs.evolve(place.fake.machine, status=decision.status)
-        node = place.fake.node
-        if node is not None and any(event.reason == reasons.LEAVING_SOON for event in decision.events):
-            leaves_at = datetime.fromtimestamp(int(node.labels[LEAVES_AT]), UTC)
-            place.history.notices.append(GivenNotice(at=self.now, leaves_at=leaves_at))
-        if decision.status.phase != before.phase:
-            ready = next((c.reason for c in decision.status.conditions if c.type == "Ready"), "")
-            cause = f"{ready}: {decision.status.message}"
-            self._note(place, before.phase, decision.status.phase, cause, decision.status.decided_by)
-
-    def _follow(self, place: _Place, action: object) -> None:
+    def _follow(self, place: Place, action: object) -> None:
         """Schedule what Cluster API does after an action."""
         capi = place.fake.capi
         if capi is None:
@@ -292,46 +245,22 @@ class World:
         elif isinstance(action, Delete) and action.role is Role.MACHINE:
             self._due(later(self.now, self.delays.remove), "remove", place, capi.metadata.uid)
 
-    def _note_start(self, place: _Place) -> None:
+    def _note_start(self, place: Place) -> None:
         """Record the stored phase, and continue what Cluster API was doing when the status was stored."""
         status, capi = place.fake.machine.status, place.fake.capi
         if status.phase is not None:
-            self._note(place, None, status.phase, status.message or "", status.decided_by, check=False)
+            place.note(self.now, None, status.phase, status.message or "", status.decided_by, check=False)
         if capi is not None and place.fake.node is None:
             self._due(later(self.now, self.delays.provision), "provision", place, capi.metadata.uid)
         elif capi is not None and place.fake.node is not None and not place.fake.node.ready:
             self._due(later(self.now, self.delays.join), "join", place, capi.metadata.uid)
 
-    def _note(
-        self,
-        place: _Place,
-        before: str | None,
-        after: str | None,
-        cause: str,
-        decided_by: str | None,
-        *,
-        check: bool = True,
-    ) -> None:
-        old = Phase(before) if before is not None else None
-        new = Phase(after) if after is not None else None
-        if check and new is not None and not may_follow(old, new):
-            message = f"{place.key}: phase {before} must never become {after}"
-            raise InvariantBroken(message)
-        place.history.add(
-            self.now,
-            before=old,
-            after=new,
-            cause=cause,
-            decided_by=decided_by or "",
-            verdict=_verdict_text(place),
-        )
-
-    def _wake(self, place: _Place, at: datetime | None) -> None:
+    def _wake(self, place: Place, at: datetime | None) -> None:
         if at is not None and at != place.wake:
             place.wake = at
             self._at(at, "wake", place.key)
 
-    def _due(self, when: datetime, what: str, place: _Place, uid: str) -> None:
+    def _due(self, when: datetime, what: str, place: Place, uid: str) -> None:
         """Schedule an event of Cluster API for a machine."""
         place.under_way += 1
         self._at(when, what, place.key, uid)
@@ -339,12 +268,3 @@ class World:
     def _at(self, when: datetime, what: str, key: str | ProviderKey | ScriptEvent, uid: str = "") -> None:
         self._count += 1
         heapq.heappush(self._queue, (when, self._count, what, key, uid))
-
-
-def _verdict_text(place: _Place) -> str:
-    spot = place.fake.machine.status.spot_schedule
-    if spot is None or spot.reason is None:
-        return ""
-    if not spot.resolved:
-        return f"Unresolved({spot.reason})"
-    return "Active" if spot.active else "Inactive"

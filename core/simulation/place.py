@@ -1,0 +1,103 @@
+"""One machine of a simulation, and the recording of its history."""
+
+from datetime import UTC, datetime
+
+import attrs
+
+from fivespot.core.api import reasons
+from fivespot.core.decision.actions import Decision
+from fivespot.core.decision.phase import Phase, may_follow
+from fivespot.core.errors import FivespotError
+from fivespot.core.names import LEAVES_AT, OVERRIDE
+from fivespot.core.simulation.fake_cluster import FakeCluster
+from fivespot.core.simulation.history import GivenNotice, History
+from fivespot.core.simulation.schedules import ProviderKey, SimulatedProvider
+
+
+class InvariantBroken(FivespotError):  # noqa: N818 - a fact about a run
+    """The decision code broke one of its own rules. This is a bug, never a user's mistake."""
+
+
+@attrs.define(kw_only=True)
+class Place:
+    """A machine in the simulation: its cluster, its provider, its history, and when to reconcile it next.
+
+    `under_way` counts the pending events of Cluster API for it.
+    """
+
+    key: str
+    fake: FakeCluster
+    provider: ProviderKey | None
+    history: History
+    wake: datetime | None = None
+    under_way: int = 0
+
+    def store(self, now: datetime, decision: Decision) -> None:
+        """Write the status of a decision, and record its notice and its change of phase."""
+        before = self.fake.machine.status
+        self.fake.machine = attrs.evolve(self.fake.machine, status=decision.status)
+        node = self.fake.node
+        if node is not None and any(event.reason == reasons.LEAVING_SOON for event in decision.events):
+            leaves_at = datetime.fromtimestamp(int(node.labels[LEAVES_AT]), UTC)
+            self.history.notices.append(GivenNotice(at=now, leaves_at=leaves_at))
+        if decision.status.phase != before.phase:
+            ready = next((c.reason for c in decision.status.conditions if c.type == "Ready"), "")
+            cause = f"{ready}: {decision.status.message}"
+            self.note(now, before.phase, decision.status.phase, cause, decision.status.decided_by)
+
+    def note(
+        self,
+        now: datetime,
+        before: str | None,
+        after: str | None,
+        cause: str,
+        decided_by: str | None,
+        *,
+        check: bool = True,
+    ) -> None:
+        """Record a change of phase. With `check`, raise InvariantBroken if `may_follow` forbids it."""
+        old = Phase(before) if before is not None else None
+        new = Phase(after) if after is not None else None
+        if check and new is not None and not may_follow(old, new):
+            message = f"{self.key}: phase {before} must never become {after}"
+            raise InvariantBroken(message)
+        self.history.add(
+            now,
+            before=old,
+            after=new,
+            cause=cause,
+            decided_by=decided_by or "",
+            verdict=self._verdict_text(),
+        )
+
+    def repeats(self, now: datetime, answering: SimulatedProvider, *, scripted: bool) -> bool:
+        """Return whether the machine reacts to this answer as before. Then it is not reconciled until the next answer.
+
+        `scripted`: the script has further events for the machine or its provider.
+        """
+        machine = self.fake.machine
+        # An override, or a hold after a reclaim, ends independently of the provider's answers.
+        settled = not (self.under_way or OVERRIDE in machine.metadata.annotations or machine.status.reclaim)
+        # A notice is timed from the end of a window, and the windows differ in length.
+        noticed = machine.spec is not None and machine.spec.notice is not None
+        known = self.history.answered(
+            now,
+            self.fake,
+            active=answering.status.active,
+            settled=settled and not (noticed or scripted or answering.outages),
+            until=answering.wake_at if answering.schedule is not None else None,
+        )
+        if known is None:
+            # Copy the cluster, since the history keeps the present one.
+            self.fake = attrs.evolve(self.fake)
+            return False
+        self.fake, self.wake = known, None
+        return True
+
+    def _verdict_text(self) -> str:
+        spot = self.fake.machine.status.spot_schedule
+        if spot is None or spot.reason is None:
+            return ""
+        if not spot.resolved:
+            return f"Unresolved({spot.reason})"
+        return "Active" if spot.active else "Inactive"
