@@ -12,7 +12,7 @@ import attrs
 
 from fivespot.core.api.admission import problems_of_document
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
-from fivespot.core.api.kinds import SCHEDULED_MACHINE, kind_of, scheduled_machine
+from fivespot.core.api.kinds import KINDS, SCHEDULED_MACHINE, kind_of, scheduled_machine
 from fivespot.core.api.manifest import ManifestMetadata
 from fivespot.core.api.pruning import without_nulls
 from fivespot.core.api.schema import schema_of
@@ -26,6 +26,7 @@ from fivespot.core.text import listed
 
 DEFAULT_NAMESPACE = "default"
 _OURS: Final = (MACHINE_GROUP, PROVIDER_GROUP)
+_OUR_KINDS: Final = frozenset(kind.name for kind in KINDS)
 _PHASES: Final = tuple(phase.value for phase in Phase)
 _NAMED: Final = 10
 """Machines that a message names at most."""
@@ -37,6 +38,13 @@ class Origin:
 
     file: str = ""
     line_of: Callable[[str], int] = attrs.field(default=lambda _: 0, eq=False, repr=False)
+
+    def problem(self, label: str, error: InvalidSpec) -> "Problem":
+        """Return the error of the object `label`, with its file and line."""
+        line = self.line_of(error.field)
+        return Problem(
+            file=self.file, line=line, object=label, field=error.field, value=error.value, remedy=error.remedy
+        )
 
 
 @attrs.frozen
@@ -217,7 +225,7 @@ class _Reader:
             )
             return
         group = group_of(api_version)
-        if group not in _OURS:
+        if group not in _OURS and kind not in _OUR_KINDS:
             # CRDs of our groups are often kept beside the objects. They are not reported as skipped.
             if not _defines_ours(body, kind):
                 self.skipped[kind] += 1
@@ -260,18 +268,7 @@ class _Reader:
         )
 
     def _refuse(self, body: Mapping[str, Any], origin: Origin, found: Iterable[InvalidSpec]) -> None:
-        label = object_label(body)
-        for problem in found:
-            self.problems.append(
-                Problem(
-                    file=origin.file,
-                    line=origin.line_of(problem.field),
-                    object=label,
-                    field=problem.field,
-                    value=problem.value,
-                    remedy=problem.remedy,
-                )
-            )
+        self.problems += (origin.problem(object_label(body), error) for error in found)
 
 
 def problems_of_stranger(body: Mapping[str, Any]) -> tuple[InvalidSpec, ...]:

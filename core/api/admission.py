@@ -45,6 +45,19 @@ def problems_of_document(
     return problems_of(schema, bare) or _unreadable_schedule(kind, bare["spec"])
 
 
+def problems_of_update(kind: Kind, new: Mapping[str, Any], old: Mapping[str, Any]) -> tuple[InvalidSpec, ...]:
+    """Return the changes of spec that a cluster would refuse for the stored object `old`."""
+    return tuple(
+        InvalidSpec(
+            rule.field,
+            new["spec"].get(rule.field.removeprefix("spec.")),
+            rule.remedy.removeprefix(f"{rule.field}: "),
+        )
+        for rule in kind.schema.bounds.rules
+        if rule.transition and not rule.holds(new, old)
+    )
+
+
 def _kind(document: Mapping[str, Any], known: Sequence[Kind]) -> Kind | InvalidSpec:
     """Return the kind that the manifest names, or the problem if there is no such kind."""
     api_version, name = document.get("apiVersion"), document.get("kind")

@@ -5,16 +5,17 @@ switch, an override or a reclaim outlasts the change, as it does in a cluster.
 """
 
 import json
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, Final
 
 import attrs
 
+from fivespot.core.api.admission import problems_of_update
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
 from fivespot.core.api.codec import decode, encode
-from fivespot.core.api.kinds import kind_of
+from fivespot.core.api.kinds import SCHEDULED_MACHINE, kind_of
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.fleet import Document, Fleet, Machine, Provider, object_label
+from fivespot.core.fleet import Document, Fleet, Machine, Problem, Provider, object_label
 from fivespot.core.names import LAST_APPLIED, MACHINE_KIND
 
 _SWITCHES: Final = ("enabled", "killSwitch")
@@ -62,6 +63,7 @@ def applied(
     all_providers = (*kept.providers, *(_provider(each, providers.get(each.label)) for each in new.providers))
     return attrs.evolve(
         new,
+        problems=(*new.problems, *_refused_edits(new, machines)),
         machines=tuple({each.key: each for each in all_machines}.values()),
         providers=tuple({each.key: each for each in all_providers}.values()),
     )
@@ -74,6 +76,15 @@ def provider_spec(provider: Provider) -> object:
         return decode(spec, kind.model) if kind is not None else spec
     except InvalidSpec:
         return spec
+
+
+def _refused_edits(new: Fleet, stored: Mapping[str, Machine]) -> Iterator[Problem]:
+    for machine in new.machines:
+        old = stored.get(_label(machine))
+        if old is not None and old.view.spec not in (None, machine.view.spec):
+            before = {**_manifest(old), "status": encode(old.view.status)}
+            for error in problems_of_update(SCHEDULED_MACHINE, _manifest(machine), before):
+                yield machine.origin.problem(_label(machine), error)
 
 
 def _label(machine: Machine) -> str:

@@ -24,7 +24,9 @@ def needs_attention(fleet: Fleet, now: datetime) -> tuple[Finding, ...]:
     repeated.add(reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE)
     found = [
         *(
-            warning(each.object, f"{each.field} cannot be read".strip(), each.remedy)
+            warning(
+                each.object, f"{each.field} cannot be read, so the forecast may be wrong".strip(), each.remedy
+            )
             for each in fleet.problems
         ),
         *providers,

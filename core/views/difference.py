@@ -15,12 +15,12 @@ from fivespot.core.views.activity import Activity
 from fivespot.core.views.applying import provider_spec
 from fivespot.core.views.days import Day, local_days
 from fivespot.core.views.representatives import representatives
+from fivespot.core.views.right_now import Explained, held_answers, joining, leaving, with_answers
 from fivespot.core.views.spans import Span, hours_of, union, within, without
 from fivespot.core.views.timelines import Timeline, machine_hours, main_zone, timelines
 
 _NO_DELAYS: Final = Delays(provision=timedelta(), join=timedelta(), remove=timedelta())
 """With these, the times of a difference are the times in the schedules."""
-_REMOVED: Final = (False, "the ScheduledMachine is removed")
 
 
 @attrs.frozen(kw_only=True)
@@ -90,23 +90,21 @@ def compare(
     old: Fleet, new: Fleet, start: datetime, end: datetime, timezone: str | None = None
 ) -> Difference:
     """Simulate both fleets. The default zone is that of most machines that change."""
-    (before, was_wanted), (after, is_wanted) = _outcome(old, start, end), _outcome(new, start, end)
+    before, was = _outcome(old, start, end)
+    after, will_be = _outcome(new, start, end)
+    if held := held_answers(was, will_be):
+        after, will_be = _outcome(with_answers(new, held), start, end)
     pairs: dict[tuple[Timeline | None, Timeline | None], list[str]] = {}
-    leaving: dict[str, str] = {}
-    joining: dict[str, str] = {}
     for key in sorted(before.keys() | after.keys()):
         pairs.setdefault((before.get(key), after.get(key)), []).append(key)
-        (was_up, _), (up, why) = was_wanted.get(key, _REMOVED), is_wanted.get(key, _REMOVED)
-        if up != was_up:
-            (joining if up else leaving)[key] = why
     shifts = {pair: shift for pair, keys in pairs.items() if (shift := _shift(*pair, keys))}
     timezone = timezone or main_zone(each for pair in shifts or pairs for each in pair if each is not None)
     return Difference(
         start=start,
         end=end,
         timezone=timezone,
-        leaving=leaving,
-        joining=joining,
+        leaving=leaving(was, will_be),
+        joining=joining(was, will_be),
         added=tuple(sorted(after.keys() - before.keys())),
         removed=tuple(sorted(before.keys() - after.keys())),
         edited=_edited(old, new),
@@ -118,18 +116,16 @@ def compare(
     )
 
 
-def _outcome(
-    fleet: Fleet, start: datetime, end: datetime
-) -> tuple[dict[str, Timeline], dict[str, tuple[bool, str]]]:
+def _outcome(fleet: Fleet, start: datetime, end: datetime) -> tuple[dict[str, Timeline], Explained]:
     """Return the timeline of each machine, and whether and why it is wanted at `start`."""
     few, represented = representatives(fleet)
     groups = timelines(simulate(few, start=start, end=end, delays=_NO_DELAYS), represented)
     wanted = {
-        f"{found.machine.partition('/')[0]}/{name}": (found.target.up, found.target.why)
+        f"{found.machine.partition('/')[0]}/{name}": found
         for found in verdicts(few, start)
         for name in represented[found.machine]
     }
-    return {key: group for group in groups for key in group.machines}, wanted
+    return {key: group for group in groups for key in group.machines}, dict(sorted(wanted.items()))
 
 
 def _shift(before: Timeline | None, after: Timeline | None, machines: Sequence[str]) -> Shift | None:

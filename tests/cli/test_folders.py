@@ -45,6 +45,7 @@ def test_foreign_files_are_skipped_unless_they_are_named(repo: Path) -> None:
     [
         ("a.yaml", b"kind: ScheduledMachine\nspec: [\n"),
         ("a.yaml", b"Kind: ManualSpotSchedule\n"),
+        ("a.yaml", b"apiVersion: 5spot.finos.io/v1beta1\nkind: ScheduledMachine\n"),
         ("a.yaml", b"kind:ScheduledMachine\n"),
         ("a.yaml", b"apiVersion: spotschedules.5spot.finos.org/v1alpha1\n kind: Lock\n"),
         ("a.yaml", b"kind: ScheduledMachine # Z\xfcrich\n"),

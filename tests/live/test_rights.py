@@ -1,5 +1,6 @@
 """The product needs no more rights than the ServiceAccounts and roles in deploy/ have."""
 
+import json
 import sys
 from collections.abc import Iterator
 from pathlib import Path
@@ -8,6 +9,7 @@ import attrs
 import pytest
 import yaml
 
+from tests.cli.running import Ended, run, written
 from tests.live import product
 from tests.live.product import IN_CHILD, ROOT, Process, World, machine
 from tests.support.controlplane.controlplane import ControlPlane
@@ -122,3 +124,45 @@ def test_shipped_roles_are_sufficient_for_a_machine(world: World) -> None:
     assert refused == []
     events = ("get", "events.events.k8s.io", "-n", NAMESPACE, "-o", "name")
     wait_until(lambda: "box-1" in world.plane.kubectl(*events), seconds=20, what="an Event about box-1")
+
+
+def test_tenant_sees_and_steers_only_its_namespace(world: World, tmp_path: Path) -> None:
+    def tenant(*command: str | Path) -> Ended:
+        return run(*command, "-n", NAMESPACE, "--kubeconfig", kubeconfig)
+
+    def grant(verb: str, resource: str) -> None:
+        name = f"{verb}-{resource}"
+        world.plane.kubectl(
+            "create", "role", name, f"--verb={verb}", f"--resource={resource}", "-n", NAMESPACE
+        )
+        world.plane.kubectl("create", "rolebinding", name, f"--role={name}", "--user=tenant", "-n", NAMESPACE)
+        product.wait_until_allowed(world.plane, "tenant", verb, resource, "-n", NAMESPACE)
+
+    kubeconfig = world.plane.kubeconfig("tenant")
+    fleet = [
+        product.open_now(NAMESPACE),
+        machine(NAMESPACE, "desk-1", reclaim={}),
+        machine(NAMESPACE, "desk-2"),
+    ]
+    fleet[1]["metadata"]["labels"] = {"floor": "1"}
+    world.apply(*fleet)
+    product.grant_kubeconfigs(world.plane)
+    for verb in ("get", "list", "patch"):
+        grant(verb, "scheduledmachines")
+    world.wait_for_phases(NAMESPACE, {"desk-1": "Active", "desk-2": "Active"})
+    assert 'grant verb "list" on resource "timebasedspotschedules"' in tenant("status").out
+    grant("list", "timebasedspotschedules")
+    assert "2 lent" in tenant("status").out
+    assert "in a ClusterRole" in tenant("status", "-A").err
+
+    assert tenant("override", "-l", "floor=1", "off", "--until", "2h").status == 0
+    world.wait_for_phases(NAMESPACE, {"desk-1": "Inactive", "desk-2": "Active"})
+    assert "should be down: the override says off" in tenant("explain", "desk-1").out
+
+    # Neither the defaults of the server nor the override are an edit.
+    same = tenant("diff", written(tmp_path, *fleet), "-o", "json")
+    assert (same.status, json.loads(same.out)["edited"]) == (0, [])
+    closed = tenant("diff", written(tmp_path, product.closed_now(NAMESPACE)))
+    assert closed.out.startswith(f"1 machine would leave right now:\n  {NAMESPACE}/desk-2")
+    moved = tenant("diff", written(tmp_path, machine(NAMESPACE, "desk-2", clusterName="other")))
+    assert (moved.status, "spec.clusterName" in moved.err) == (2, True)

@@ -5,7 +5,7 @@ from typing import Any
 
 import attrs
 
-from fivespot.core.api.admission import problems_of_document
+from fivespot.core.api.admission import problems_of_document, problems_of_update
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
 from fivespot.core.api.codec import encode
 from fivespot.core.api.kinds import scheduled_machine
@@ -13,7 +13,6 @@ from fivespot.core.api.merge_patch import merged
 from fivespot.core.decision.manual_reclaim import reclaimed
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reading import read_machine
-from fivespot.core.errors import InvalidSpec
 from fivespot.core.instant import format_instant
 from fivespot.core.names import (
     RECLAIM_REASON,
@@ -83,10 +82,8 @@ def _edited(machine: MachineView, event: ScriptEvent) -> MachineView:
         "status": encode(machine.status),
     }
     new = _patched(old, event, allowed)
-    for rule in kind.schema.bounds.rules:
-        if rule.transition and not rule.holds(new, old):
-            value = event.spec.get(rule.field.removeprefix("spec."))
-            raise InvalidSpec(rule.field, value, rule.remedy.removeprefix(f"{rule.field}: "))
+    if problems := problems_of_update(kind, new, old):
+        raise problems[0]
     metadata = attrs.evolve(meta, generation=meta.generation + 1)
     return attrs.evolve(read_machine(new, kind=kind), metadata=metadata, status=machine.status)
 

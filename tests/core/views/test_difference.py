@@ -1,5 +1,7 @@
 """The difference of two fleets, and what outlasts `kubectl apply`."""
 
+from collections.abc import Callable
+
 import pytest
 
 from fivespot.core.fleet import Document, Fleet
@@ -35,8 +37,9 @@ def test_edit_without_an_effect_is_named_but_no_difference() -> None:
     assert (found.differs, found.edited) == (False, ("ScheduledMachine default/desk-01",))
 
 
-def test_machine_of_a_missing_schedule_stays_lent() -> None:
-    found = difference(stored([nights(), *desks(1)]), desks(1, schedule=reference("typo")))
+@pytest.mark.parametrize("form", [stored, list])
+def test_machine_of_a_missing_schedule_stays_lent(form: Callable[[list[Manifest]], list[Manifest]]) -> None:
+    found = difference(form([nights(), *desks(1)]), desks(1, schedule=reference("typo")))
     assert (found.leaving, found.hours_after) == ({}, 168)
     assert "default/typo is missing" in found.warnings[0]
 
@@ -63,3 +66,16 @@ def test_apply_undoes_only_what_a_manifest_has_set(subtests: pytest.Subtests) ->
             schedule, machine = stored([nights(), before])
             found = difference([schedule, changed(machine, by_hand)], [after])
             assert (bool(found.joining), found.differs) == (joins, joins)
+
+
+def test_machine_with_an_unknown_answer_may_leave() -> None:
+    idle = reference("idle", "PrometheusSpotSchedule")
+    found = difference([prometheus(), *desks(2, schedule=idle)], desks(1, schedule=idle, killSwitch=True))
+    assert found.leaving == {"default/desk-01": "if it is lent: spec.killSwitch is true"}
+
+
+def test_other_cluster_is_refused_only_while_lent() -> None:
+    moved = [in_namespace(Document(each), "default") for each in desks(1, clusterName="other")]
+    for opens, fields in (("18:30", ["spec.clusterName"]), ("19:00", [])):
+        old = Fleet.from_documents(stored([nights(opens), *desks(1)]))
+        assert [each.field for each in applied(moved, old, prune=False).problems] == fields

@@ -1,0 +1,61 @@
+"""The machines that leave or join at the instant of a change, also if manifests lack the answer of a provider."""
+
+from collections.abc import Mapping
+from typing import TypeAlias
+
+import attrs
+
+from fivespot.core.api.scheduled_machine import Decider, SpotScheduleStatus
+from fivespot.core.explanation import Explanation
+from fivespot.core.fleet import Fleet, Machine
+
+Explained: TypeAlias = Mapping[str, Explanation]
+"""By `namespace/name` of the machine."""
+
+
+def leaving(old: Explained, new: Explained) -> dict[str, str]:
+    """Return the machines that leave, each with the reason. A manifest without an answer may be lent."""
+    found = {}
+    for key, was in old.items():
+        if key in new and (new[key].target.up or (_is_unknown(was) and _is_unknown(new[key]))):
+            continue
+        why = new[key].target.why if key in new else "the ScheduledMachine is removed"
+        if was.target.up:
+            found[key] = why
+        elif _is_unknown(was):
+            found[key] = f"if it is lent: {why}"
+    return found
+
+
+def joining(old: Explained, new: Explained) -> dict[str, str]:
+    """Return the machines that join, each with the reason."""
+    return {
+        key: it.target.why
+        for key, it in new.items()
+        if it.target.up and not (key in old and old[key].target.up)
+    }
+
+
+def held_answers(old: Explained, new: Explained) -> dict[str, SpotScheduleStatus]:
+    """Return the last answers that keep machines lent after the change. Manifests lack them, but a cluster has them."""
+    return {
+        key: SpotScheduleStatus(resolved=True, active=True, held_from=was.provider)
+        for key, was in old.items()
+        if was.verdict.active and key in new and _is_unknown(new[key])
+    }
+
+
+def with_answers(fleet: Fleet, answers: Mapping[str, SpotScheduleStatus]) -> Fleet:
+    """Return the fleet with these last answers in the statuses of its machines."""
+
+    def answered(machine: Machine) -> Machine:
+        status = attrs.evolve(machine.view.status, spot_schedule=answers[machine.key])
+        return attrs.evolve(machine, view=attrs.evolve(machine.view, status=status))
+
+    return attrs.evolve(
+        fleet, machines=tuple(answered(it) if it.key in answers else it for it in fleet.machines)
+    )
+
+
+def _is_unknown(found: Explanation) -> bool:
+    return found.phase is None and found.target.decider is Decider.NEVER_RESOLVED
