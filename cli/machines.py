@@ -1,14 +1,17 @@
 """Shared by the commands that change machines: which machines they take, and how they report each result."""
 
 import asyncio
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+import sys
+from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Final, Literal
 
 import attrs
 import click
 
 from fivespot.cli.options.instants import follow_clock, present
+from fivespot.cli.options.selection import require_one_scope
 from fivespot.cli.output import echo_json
+from fivespot.cli.views.words import name_ranges
 from fivespot.core.api.scheduled_machine import Decider
 from fivespot.core.decision.context import context_of
 from fivespot.core.decision.observation import MachineView, Observation
@@ -46,6 +49,7 @@ class Outcome:
 
 def require_one_way(selection: Selection, *, everything: bool) -> None:
     """Raise a usage error unless the machines are chosen by exactly one of names, `-l` and `--all`."""
+    require_one_scope(selection)
     ways = [bool(selection.names), bool(selection.selector), everything].count(True)
     if ways != 1:
         message = f"choose the machines by their names, with -l, or with --all{', but in one way only' if ways else ''}"
@@ -88,11 +92,14 @@ def report(outcomes: Sequence[Outcome], selection: Selection, output: str, *, dr
             for one in outcomes
         ]
         echo_json({"dryRun": dry_run, "machines": entries})
+    else:
+        results = ("changed", "unchanged") if selection.names else ("changed",)
+        shown = [one for one in outcomes if one.result in results]
+        for line in merged_messages(shown) if sys.stdout.isatty() else (one.message for one in shown):
+            click.echo(line)
     for one in outcomes:
         if one.result == "failed":
             click.echo(f"Error: {one.message}", err=True)
-        elif output != "json" and (one.result == "changed" or selection.names):
-            click.echo(one.message)
     count = [one.result for one in outcomes].count
     if len(selection.names) != 1:
         click.echo(
@@ -100,6 +107,16 @@ def report(outcomes: Sequence[Outcome], selection: Selection, output: str, *, dr
             f"{count('unchanged')} with nothing to do, {count('failed')} failed",
             err=True,
         )
+
+
+def merged_messages(outcomes: Sequence[Outcome]) -> Iterator[str]:
+    """Yield one sentence for all machines with the same outcome, so that the context stays on the screen."""
+    names: dict[str, list[str]] = {}
+    for one in outcomes:
+        name, _, rest = one.message.partition(" ")
+        names.setdefault(rest, []).append(name)
+    for rest, same in names.items():
+        yield f"each of {name_ranges(same, len(same))} {rest}" if len(same) > 1 else f"{same[0]} {rest}"
 
 
 def exit_if_failed(outcomes: Sequence[Outcome]) -> None:

@@ -43,6 +43,11 @@ def echo_json(value: Any) -> None:
     click.echo(json.dumps(value, indent=2, ensure_ascii=False))
 
 
+def echo_json_list(objects: Iterable[Any]) -> None:
+    """Print Kubernetes objects as one List, as `kubectl get -o json` does."""
+    echo_json({"apiVersion": "v1", "kind": "List", "items": list(objects)})
+
+
 def echo_yaml(value: Any) -> None:
     """Print a value as YAML that kubectl reads as the same value."""
     click.echo(yaml_text(value), nl=False)

@@ -1,7 +1,9 @@
 """`5spot calendar`: print an exchange's or a file's calendar as a manifest, and compare a manifest with its source."""
 
 import re
+from collections.abc import Callable
 from datetime import date, timedelta
+from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
@@ -17,7 +19,7 @@ from fivespot.cli.calendars.sources import DURING, FIRST_YEAR, LAST_YEAR, Days, 
 from fivespot.cli.fleets import kustomize_option
 from fivespot.cli.options.instants import SPAN, ZONE
 from fivespot.cli.options.objects import NAMESPACE, OBJECT
-from fivespot.cli.output import echo_yaml, span
+from fivespot.cli.output import echo_json, echo_yaml, output_option, span
 from fivespot.core.api.kinds import CAPITAL_MARKETS, TIME_BASED, Kind
 from fivespot.core.calendar.events import EventCalendar, spec_of_events
 from fivespot.core.calendar.margins import Margins
@@ -99,6 +101,7 @@ def _years(_ctx: click.Context, _param: click.Parameter, value: str | None) -> D
     metavar="MANIFEST",
     help="Compare the schedules in this manifest with their exchange. With --ics, compare them with that file.  [default: print a schedule]",
 )
+@output_option("yaml", "json")
 @click.pass_context
 @kustomize_option
 def command(
@@ -113,6 +116,7 @@ def command(
     after: timedelta | None,
     timezone: str,
     check: str | None,
+    output: str,
 ) -> None:
     """Print an exchange's calendar as a CapitalMarketsSchedule, ready for review and Git.
 
@@ -139,15 +143,25 @@ def command(
             message = "--check reads the source from the manifest; remove all other arguments except --ics"
             raise click.UsageError(message)
         compare_manifest(check, ics)
-    elif ics is not None:
+        return
+    # JSON has no comments.
+    comment = partial(click.echo, err=output == "json")
+    if ics is not None:
         if exchange:
             raise click.UsageError("--ics and EXCHANGE exclude each other; remove one of them")
         if namespace is not None and name is None:
             raise click.UsageError("with --ics, --namespace needs --name; add --name, or remove --namespace")
         if years is None:
             raise click.UsageError("--years is missing: 5spot calendar --ics FILE --years 2026")
-        _print_events(
-            ics, years, name, namespace, timezone=timezone, during=during or "closed", margins=margins
+        document = _of_events(
+            ics,
+            years,
+            name,
+            namespace,
+            timezone=timezone,
+            during=during or "closed",
+            margins=margins,
+            comment=comment,
         )
     else:
         if "timezone" in given:
@@ -155,30 +169,40 @@ def command(
         if exchange is None or years is None:
             missing = "EXCHANGE" if exchange is None else "--years"
             raise click.UsageError(f"{missing} is missing: 5spot calendar XNYS --years 2026-2027")
-        _print_exchange(exchange, years, name, namespace, during=during or "open", margins=margins)
+        document = _of_exchange(
+            exchange, years, name, namespace, during=during or "open", margins=margins, comment=comment
+        )
+    (echo_json if output == "json" else echo_yaml)(document)
 
 
-def _print_exchange(
-    exchange: str, years: Days, name: str | None, namespace: str | None, *, during: str, margins: Margins
-) -> None:
+def _of_exchange(
+    exchange: str,
+    years: Days,
+    name: str | None,
+    namespace: str | None,
+    *,
+    during: str,
+    margins: Margins,
+    comment: Callable[[str], None],
+) -> dict[str, Any]:
     found, calendar = read_sessions(exchange, years, during, margins)
     spec = spec_of_sessions(calendar)
     sessions = sum(calendar.first <= day <= calendar.last for day in found.calendar.sessions)
-    click.echo(
+    comment(
         f"# {found.name}, {calendar.first} to {calendar.last}: {counted(sessions, 'session')}, by {found.source}.\n"
         "# After the last day the week goes on without holidays: renew it before, and look at what changed."
     )
     usual_name = re.sub("[^a-z0-9]+", "-", found.name.lower()).strip("-")
     annotations = _made_from(found, calendar, margins)
     if during == "closed":
-        click.echo(
+        comment(
             f"# It is active from {span(margins.after)} after each close until {span(margins.before)} before the next open."
         )
         usual_name, annotations[CALENDAR_DURING] = f"{usual_name}-closed", during
-    _print_schedule(CAPITAL_MARKETS, name or usual_name, namespace, annotations, spec)
+    return _schedule(CAPITAL_MARKETS, name or usual_name, namespace, annotations, spec)
 
 
-def _print_events(
+def _of_events(
     path: Path,
     years: Days,
     name: str | None,
@@ -187,28 +211,28 @@ def _print_events(
     timezone: str,
     during: str,
     margins: Margins,
-) -> None:
-    """Print a schedule, or without a name only its overrides."""
+    comment: Callable[[str], None],
+) -> dict[str, Any]:
+    """Return a schedule, or without a name only its overrides."""
     found, calendar = read_events(path, timezone, years, during, margins)
     if not found.events:
         raise click.ClickException(
             f"{path} has no event between {calendar.first} and {calendar.last}; check --years"
         )
     spec = spec_of_events(calendar, alone=name is not None)
-    click.echo(
+    comment(
         f"# {one_line(found.name)}, {calendar.first} to {calendar.last}, by the clock of {timezone}; {found.source}."
     )
     if found.cancelled:
-        click.echo(f"# Cancelled, and left out: {', '.join(found.cancelled)}.")
+        comment(f"# Cancelled, and left out: {', '.join(found.cancelled)}.")
     if found.moments:
-        click.echo(f"# Without length, and left out: {', '.join(found.moments)}.")
+        comment(f"# Without length, and left out: {', '.join(found.moments)}.")
     if name is None:
-        click.echo(f"# Put it into the spec of a schedule of the zone {timezone}.")
-        echo_yaml({"overrides": spec["overrides"]})
-        return
+        comment(f"# Put it into the spec of a schedule of the zone {timezone}.")
+        return {"overrides": spec["overrides"]}
     otherwise = "closed" if calendar.active else "open"
-    click.echo(f"# After the last day it is {otherwise} for good: renew it before, and look at what changed.")
-    _print_schedule(
+    comment(f"# After the last day it is {otherwise} for good: renew it before, and look at what changed.")
+    return _schedule(
         TIME_BASED, name, namespace, {**_made_from(found, calendar, margins), CALENDAR_DURING: during}, spec
     )
 
@@ -225,9 +249,9 @@ def _made_from(
     }
 
 
-def _print_schedule(
+def _schedule(
     kind: Kind, name: str, namespace: str | None, annotations: dict[str, str], spec: dict[str, Any]
-) -> None:
+) -> dict[str, Any]:
     place = {"namespace": namespace} if namespace is not None else {}
     metadata = {"name": name, **place, "annotations": annotations}
-    echo_yaml({"apiVersion": kind.api_version, "kind": kind.name, "metadata": metadata, "spec": spec})
+    return {"apiVersion": kind.api_version, "kind": kind.name, "metadata": metadata, "spec": spec}

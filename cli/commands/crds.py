@@ -9,6 +9,7 @@ import yaml
 
 from fivespot.cli.files import write
 from fivespot.cli.options.groups import group_options
+from fivespot.cli.output import echo_json_list
 from fivespot.core.api.json_schema import json_schema
 from fivespot.core.api.kinds import Kind, crd, kinds
 
@@ -46,9 +47,7 @@ def command(output: str | None, schemas: Path | None, allowed: "AllowedGroups") 
                 json.dumps(json_schema(kind), indent=2) + "\n",
             )
     if output == "json":
-        click.echo(
-            json.dumps({"apiVersion": "v1", "kind": "List", "items": [crd(kind) for kind in every]}, indent=2)
-        )
+        echo_json_list(map(crd, every))
     elif output == "yaml" or (output is None and schemas is None):
         click.echo("---\n".join(text_of(kind) for kind in every), nl=False)
     elif output is not None:

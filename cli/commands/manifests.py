@@ -7,6 +7,7 @@ import yaml
 
 from fivespot.adapters.files.installation import shipped_objects
 from fivespot.cli.options.groups import group_options
+from fivespot.cli.output import echo_json_list, output_option
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.api.kinds import crd, kinds
 from fivespot.core.installation import configured
@@ -34,8 +35,9 @@ _IMAGE = re.compile(
     help="Print the node agent instead, for a cluster that machines join. "
     "It runs as a systemd service of the host, or in a pod.  [default: no]",
 )
+@output_option("yaml", "json")
 @group_options
-def command(image: str, node_agent: str | None, allowed: AllowedGroups) -> None:
+def command(image: str, node_agent: str | None, output: str, allowed: AllowedGroups) -> None:
     """Print the manifests that install 5-Spot, as YAML for `kubectl apply -f -`.
 
     They are for the management cluster: the CRDs, the controller and the providers, with their permissions and
@@ -49,4 +51,7 @@ def command(image: str, node_agent: str | None, allowed: AllowedGroups) -> None:
     else:
         objects = [*map(crd, kinds(allowed)), *shipped_objects("controller"), *shipped_objects("providers")]
     documents = (configured(found, image, allowed) for found in objects)
-    click.echo(yaml.safe_dump_all(documents, sort_keys=False, allow_unicode=True, width=1000), nl=False)
+    if output == "json":
+        echo_json_list(documents)
+    else:
+        click.echo(yaml.safe_dump_all(documents, sort_keys=False, allow_unicode=True, width=1000), nl=False)

@@ -3,13 +3,14 @@
 import click
 
 from fivespot.cli.fleets import load_documents, paths_argument, require_sound
-from fivespot.cli.output import echo_yaml
+from fivespot.cli.output import echo_json_list, output_option, yaml_text
 from fivespot.core.text import one_line
 
 
 @click.command("migrate")
 @paths_argument
-def command(paths: tuple[str, ...]) -> None:
+@output_option("yaml", "json")
+def command(paths: tuple[str, ...], output: str) -> None:
     """Convert manifests of finos/5-spot v1alpha1 and of earlier releases.
 
     PATH is a file, a folder with everything below it, or - for standard input.
@@ -30,9 +31,11 @@ def command(paths: tuple[str, ...]) -> None:
     documents, problems = load_documents(paths)
     migrated = list(migrate(documents))
     require_sound(Fleet.from_documents(migrated, problems), paths, "migrated")
-    for number, document in enumerate(migrated):
-        click.echo("---\n" if number else "", nl=False)
-        body, note = without_credentials(document.body)
-        echo_yaml(body)
+    converted = [without_credentials(document.body) for document in migrated]
+    if output == "json":
+        echo_json_list(body for body, _ in converted)
+    else:
+        click.echo("---\n".join(yaml_text(body) for body, _ in converted), nl=False)
+    for _, note in converted:
         if note:
             click.echo(one_line(note), err=True)

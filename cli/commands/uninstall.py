@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from fivespot.cli.options.cluster import ClusterAccess, acting_as_option, cluster_options
-from fivespot.cli.options.selection import selection_options
+from fivespot.cli.options.selection import require_one_scope, selection_options
 from fivespot.cli.output import columns, echo_json, output_option
 from fivespot.cli.terminal import progress
 from fivespot.core.api.kinds import SCHEDULED_MACHINE
@@ -42,6 +42,7 @@ def command(yes: bool, selection: Selection, output: str, cluster: ClusterAccess
 
     The command also removes the finalizers, so it works without a running controller.
     """
+    require_one_scope(selection)
 
     async def uninstall() -> "tuple[list[Object], str]":
         kind, namespace = SCHEDULED_MACHINE, selection.scope()

@@ -68,6 +68,13 @@ def selection_options(
     return decorate
 
 
+def require_one_scope(selection: Selection) -> None:
+    """Refuse `-n` with `-A`. A command that changes machines must not ignore `-n`, as those that read do."""
+    if selection.namespace and selection.all_namespaces:
+        message = "-n and -A exclude each other; remove one of them"
+        raise click.UsageError(message)
+
+
 def _check(selection: Selection) -> None:
     scope = selection.scope()
     for key in selection.full_names():

@@ -2,6 +2,7 @@
 
 import json
 
+from fivespot.cli.machines import Outcome, merged_messages
 from fivespot.core.names import OVERRIDE, RECLAIM_RELEASE, RECLAIM_REQUESTED
 from tests.cli.floors import Floors, on_floors
 from tests.cli.running import lines
@@ -78,3 +79,20 @@ def test_commands_that_change_name_context_and_server(floors: Floors) -> None:
         done = floors.run(f"{line} -n tokyo -o json")
         assert lines(done.err, "Using context ", f", server {floors.server.url}")
         assert json.loads(done.out)["dryRun"] is False
+
+
+@on_floors
+def test_change_in_one_and_all_namespaces_is_refused(floors: Floors) -> None:
+    for line in (
+        "uninstall --yes",
+        "override --all on",
+        "reclaim request --all --yes",
+        "reclaim release --all",
+    ):
+        done = floors.run(f"{line} -n tokyo -A")
+        assert (done.status, "-n and -A" in done.err, len(floors.server.writes)) == (2, True, 0)
+
+
+def test_equal_outcomes_share_a_sentence() -> None:
+    outcomes = [Outcome(f"a/d{n}", "changed", f"sm/d{n} is {'in' if n == 4 else 'out'}") for n in range(1, 6)]
+    assert list(merged_messages(outcomes)) == ["each of sm/d1..3, sm/d5 is out", "sm/d4 is in"]
