@@ -12,7 +12,11 @@ from fivespot.cli.main import cli
 
 def command_reference() -> str:
     programs = (("5spot", cli), ("5spot-agent", agent))
-    found = [ctx for name, command in programs for ctx in _leaves(click.Context(command, info_name=name))]
+    found = [
+        ctx
+        for name, command in programs
+        for ctx in _leaves(click.Context(command, info_name=name, **command.context_settings))
+    ]
     index = [
         f"| [`{ctx.command_path}`](#{ctx.command_path.replace(' ', '-')}) | {ctx.command.get_short_help_str(200)} |"
         for ctx in found
