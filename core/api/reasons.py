@@ -110,6 +110,7 @@ LENT_TOO_LONG: Final = "LentTooLong"
 RAPID_RE_RECLAIM: Final = "RapidReReclaim"
 RECLAIM_REQUEST_STALE: Final = "ReclaimRequestStale"
 LEAVING_SOON: Final = "LeavingSoon"
+OVERRIDE_IGNORED: Final = "OverrideIgnored"
 NODE_RETURNED: Final = "NodeReturned"
 DRAIN_BLOCKED: Final = "DrainBlocked"
 ORPHAN_ADOPTED: Final = "OrphanAdopted"
@@ -225,6 +226,7 @@ REASONS: Final[Mapping[str, str]] = {
     RAPID_RE_RECLAIM: "reclaimed for the third time within ten minutes",
     RECLAIM_REQUEST_STALE: "a reclaim request from before this machine existed was cleared",
     LEAVING_SOON: "the time of `spec.notice` has begun: the Node takes no new pods",
+    OVERRIDE_IGNORED: "the annotation `5spot.finos.org/override` has an invalid value",
     NODE_RETURNED: "a Node came back without its Machine; it is cordoned, drained and deleted",
     DRAIN_BLOCKED: "a PodDisruptionBudget blocks the drain",
     ORPHAN_ADOPTED: "a Machine of 5-Spot that was missing from status was adopted",

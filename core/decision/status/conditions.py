@@ -127,11 +127,18 @@ def _warnings(stored: Sequence[Condition], states: Mapping[str, ConditionState |
 
 
 def _condition_events(context: ReconcileContext, ignored: NewCondition | None) -> tuple[Event, ...]:
-    """Return Events for an ignored reclaim request, and for a provider that has become unsteady or unreadable."""
+    """Return Events for an ignored reclaim request or override, and for a provider that has become unsteady or unreadable."""
     before = condition_of(context.status.conditions, ignored[0]) if ignored is not None else None
     found = []
     if ignored is not None and (before is None or before.message != ignored[3]):
         found.append(Event(severity=Severity.WARNING, reason=ignored[2], message=ignored[3]))
+    if isinstance(context.facts.override, InvalidSpec):
+        scheduled, text = (
+            condition_of(context.status.conditions, reasons.SCHEDULED),
+            str(context.facts.override),
+        )
+        if scheduled is None or text not in scheduled.message:
+            found.append(Event(severity=Severity.WARNING, reason=reasons.OVERRIDE_IGNORED, message=text))
     stored, spot = context.status.spot_schedule, context.spot
     unsteady = spot.ignored_answer is not None and (stored is None or stored.ignored_answer is None)
     lost = stored is not None and stored.resolved and not spot.resolved

@@ -62,6 +62,15 @@ def test_malformed_override_is_ignored_and_reported(text: str) -> None:
     assert f"metadata.annotations[\"{OVERRIDE}\"]: '{text}' is refused: write on, off, or" in said.message
 
 
+def test_malformed_override_causes_one_warning() -> None:
+    obs, first = follow(overridden(up(), "off until 08:00"))
+    later = look(attrs.evolve(obs, provider=GONE))
+    assert [event.reason for event in (*first.events, *later.events)] == [
+        "OverrideIgnored",
+        "ProviderNotFound",
+    ]
+
+
 def test_override_on_creates_a_machine_without_an_answer() -> None:
     obs, decision = follow(overridden(down(provider=GONE), ONE))
     assert kinds(decision) == ["Create bootstrap", "Create infrastructure", "Create machine"]
