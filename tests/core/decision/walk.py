@@ -58,6 +58,7 @@ class _Walker:
     moved: set[Any] = attrs.field(factory=set)
     good: set[Any] = attrs.field(factory=set)
     after: dict[Any, Any] = attrs.field(factory=dict)
+    examples: dict[Any, Life] = attrs.field(factory=dict)
 
     def walk(self, first: Life) -> Walk:
         first = first.copy()
@@ -82,7 +83,7 @@ class _Walker:
             if len(self.found.states) >= self.limit:
                 self.found.complete = False
                 return mark
-            self.found.states[mark] = way
+            self.found.states[mark], self.examples[mark] = way, life
             if moved:
                 self.moved.add(mark)
             self.queue.append((mark, life, False))
@@ -141,7 +142,10 @@ class _Walker:
                 if here is None:
                     break
             else:
-                self.found.restless.append(" > ".join(self.found.states[mark]))
+                # Fingerprints leave out the heartbeat, so a cycle of them may join two lives that both end.
+                life = self.examples[mark].copy()
+                if all(life.step() for _ in range(lives.PASSES)):
+                    self.found.restless.append(" > ".join(self.found.states[mark]))
 
 
 def _phase(text: str | None) -> Phase | None:
