@@ -23,9 +23,7 @@ def test_half_an_hour_is_told_in_few_lines() -> None:
         "Created what the manifests lack: Namespace floor-2, lab, risk; Cluster floor-2, lab, risk; "
         "Secret floor-2-kubeconfig, lab-kubeconfig, risk-kubeconfig"
     )
-    closing = (
-        "  2026-03-02T06:30:00Z  Mon 06:30 Europe/London     ShuttingDown  floor-2/desk-7, floor-2/desk-9: "
-    )
+    closing = "  2026-03-02T06:30:00Z  Mon 06:30 Europe/London     ShuttingDown     floor-2/desk-7, floor-2/desk-9: "
     assert [line for line in told if line.startswith(closing)]
     assert told[-1] == "Every machine did what its schedule says."
 

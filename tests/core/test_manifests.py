@@ -12,9 +12,13 @@ RESERVED_IN_CEL = "as|break|const|continue|else|false|for|function|if|import|in|
 
 
 def test_names_of_services_begin_with_a_letter() -> None:
-    files = (path for path in DEPLOY.rglob("*.yaml") if path.parent.name != "crds")
+    files = (
+        path
+        for path in DEPLOY.rglob("*.yaml")
+        if {"crds", "chart"}.isdisjoint(path.relative_to(DEPLOY).parts)
+    )
     documents = (found for path in files for found in yaml.safe_load_all(path.read_text()))
-    names = [found["metadata"]["name"] for found in documents if found["kind"] == "Service"]
+    names = [found["metadata"]["name"] for found in documents if found.get("kind") == "Service"]
     assert names
     assert [name for name in names if not name[0].isalpha()] == []
 

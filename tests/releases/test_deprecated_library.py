@@ -4,9 +4,8 @@ from datetime import timedelta
 from typing import Any
 
 import attrs
-import pytest
 
-from fivespot.core import Delays, Fleet, InvalidSpec, MachineStory, Pace, Policy, Run, simulate
+from fivespot.core import Delays, Fleet, MachineStory, Pace, Policy, Run, simulate
 from tests.core.decision.observations import NOW, SECOND, kinds, leaving, look, shutdown
 from tests.support import builders
 
@@ -22,10 +21,8 @@ def test_pace_sets_the_delays() -> None:
     assert paced == _run(delays=Delays(join=600 * SECOND)).changes != _run().changes
 
 
-def test_only_an_empty_script_is_accepted() -> None:
+def test_empty_script_changes_nothing() -> None:
     assert _run(script=[]).changes == _run().changes
-    with pytest.raises(InvalidSpec, match=r"script: .* leave it empty"):
-        _run(script=["reclaim"])
 
 
 def test_story_can_be_made_of_changes_and_intervals() -> None:

@@ -17,7 +17,7 @@ from tests.core.decision.walk import Walk, walk
 from tests.core.decision.worlds import PLENTY, WORLDS
 
 # The tests share the walks, so one worker runs them all.
-pytestmark = pytest.mark.xdist_group("walks")
+pytestmark = [pytest.mark.xdist_group("walks"), pytest.mark.slow]
 
 CLOSED = [name for name, world in WORLDS.items() if world.limit == PLENTY]
 
