@@ -254,7 +254,11 @@ def _print_table(found: list[ReclaimedMachine]) -> None:
             "leaving" if out.leaving else "out",
             out.reason,
             format_instant(out.since.replace(microsecond=0)),
-            format_instant(out.until) if out.until else "next window" if out.next_window else "released",
+            format_instant(out.until)
+            if out.until
+            else "next window"
+            if out.next_window
+            else "you release it",
             release_command(out.namespace, out.name),
         )
         for out in found

@@ -86,6 +86,12 @@ def test_service_is_installed_updated_and_removed(installer: Installer) -> None:
     installer.is_armed("java")
     first = installer.host.agent_pid()
     assert first != other
+    status = ("setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", PROGRAM, "status")
+    wait_until(
+        lambda: "give it back: java" in installer.host.run(*status, check=False),
+        seconds=120,
+        what="every user gets the status",
+    )
     assert installer.install("steam") == 0
     installer.is_armed("steam")
     assert installer.host.agent_pid() == first, "a new configuration needs no restart"
