@@ -70,7 +70,7 @@ spec:
           initialDelaySeconds: 10
           timeoutSeconds: 5
           failureThreshold: 6
-        # docs/installing.md has the measurements. There is no CPU limit: it would delay reclaims.
+        # docs/performance.md has the measurements. There is no CPU limit: it would delay reclaims.
         resources:
           requests:
             cpu: 20m

@@ -65,7 +65,7 @@ spec:
           initialDelaySeconds: 10
           timeoutSeconds: 5
           failureThreshold: 6
-        # docs/installing.md has the measurements. There is no CPU limit: it would delay changes.
+        # docs/performance.md has the measurements. There is no CPU limit: it would delay changes.
         resources:
           requests:
             cpu: 20m
