@@ -72,6 +72,7 @@ class Reporter:
         """The digest of the list in the last scan, and the time of that scan."""
         self._renew_at = 0.0
         self._looked_at = 0.0
+        self._online_since: float | None = None
         self._changed = Condition()
         self._wake = Event()
         self.labelled = True
@@ -144,7 +145,7 @@ class Reporter:
                     f"there is no Node {self._client.name}; if it has another name, set --node-name", "error"
                 )
             else:
-                done, self._problem = False, str(error)
+                done, self._problem, self._online_since = False, str(error), None
                 self._status.problem(_PART, self._problem)
         with self._changed:
             if done:
@@ -164,9 +165,11 @@ class Reporter:
             node = self._client.read()
             node = self._deliver(matches, node) or node
         self._remember(node)
+        if self._online_since is None:
+            self._online_since = self._uptime()
         if self._host is None or not self._problem or not matches:
             return True
-        return not awaits_kubelet(matches[-1], node, self._host, self._uptime())
+        return not awaits_kubelet(matches[-1], node, self._host, self._uptime(), self._online_since)
 
     def _deliver(self, matches: Sequence[Match], node: NodeState) -> NodeState | None:
         """Request the machine back, and return the Node; None if it has a request, or is not the Node of a match.

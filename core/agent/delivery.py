@@ -42,7 +42,13 @@ def was_lent(match: Match, node: NodeState, uptime: float) -> bool:
     return waited <= max(_AT_ONCE, node.age if match.uid is None else node.age - _ROUNDING)
 
 
-def awaits_kubelet(match: Match, node: NodeState, host: HostIdentity, uptime: float) -> bool:
-    """Whether to keep a match, because the Node still has the id of the previous boot."""
+def awaits_kubelet(
+    match: Match, node: NodeState, host: HostIdentity, uptime: float, online_since: float
+) -> bool:
+    """Whether to keep a match, because the Node still has the id of the previous boot.
+
+    `online_since` is the uptime at the first read after the last failure. Before that, the kubelet could not report either.
+    """
     after_report = attrs.evolve(node.identity, boot_id=host.boot_id)
-    return not identity_problem("", host, after_report) and uptime - match.uptime < _KUBELET_START
+    waited = uptime - max(match.uptime, online_since)
+    return not identity_problem("", host, after_report) and waited < _KUBELET_START

@@ -204,10 +204,18 @@ def test_match_in_an_outage_counts_if_the_node_is_older(
 
 
 @pytest.mark.parametrize(("seconds", "requested"), [(60, True), (3600, False)])
-def test_match_after_a_boot_waits_for_the_kubelet(tmp_path: Path, seconds: int, requested: bool) -> None:
+@pytest.mark.parametrize("offline", [0, 7200])
+def test_match_after_a_boot_waits_for_the_kubelet(
+    tmp_path: Path, offline: int, seconds: int, requested: bool
+) -> None:
     async def story(scene: Scene) -> None:
         await scene.look()
         scene.reporter.submit("process-match: java")
+        if offline:
+            scene.api.faults.add(Answer(503))
+            await scene.look()
+            scene.clock.advance(offline)
+            await scene.look()
         scene.clock.advance(seconds)
         await scene.look()
         assert not scene.annotations()
