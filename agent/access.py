@@ -27,7 +27,7 @@ KUBELET_KUBECONFIGS: Final = (
 _PLACES: Final = ("/run/k0s/nllb/kubeconfig.yaml", *KUBELET_KUBECONFIGS)
 """The first exists only while k0s runs with its node-local load balancer (pkg/component/worker/nllb/reconciler.go).
 
-Then kubelet.conf names only one of the controllers, which may be down.
+Then kubelet.conf names only one of the controllers, which may be down. The balancer is a pod, and may be down too.
 """
 
 
@@ -47,11 +47,13 @@ class Access:
         context: of the kubeconfig, or of the pod's ServiceAccount.
         tls: with the server's authority and the client certificate; None for http.
         node_name: the Node that the client certificate belongs to; empty if it is not a kubelet's.
+        fallback: the kubeconfig to try if this server does not answer; empty if there is none.
     """
 
     context: Context
     tls: ssl.SSLContext | None
     node_name: str = ""
+    fallback: str = ""
 
     def outdated(self) -> bool:
         """Whether one of the files has changed: the kubelet replaces tokens and certificates before they expire."""
@@ -62,15 +64,19 @@ def find_access(kubeconfig: str | None, places: Sequence[str] = _PLACES) -> Acce
     """Read the first credentials that exist.
 
     The order: --kubeconfig, $KUBECONFIG, the ServiceAccount of the pod, the kubeconfig of the kubelet.
+    The second of `places` is the fallback of the first. The others may be left over from another cluster.
 
     Raises:
         NotJoined: there are none.
         NoAccess: they cannot be used.
     """
+    named = [kubeconfig] if kubeconfig else listed_paths()
     try:
-        return _access(_context([kubeconfig] if kubeconfig else listed_paths(), places))
+        access = _access(_context(named, places))
     except NoCluster as error:
         raise NoAccess(str(error)) from None
+    is_balanced = not named and len(places) > 1 and access.context.origin == places[0]
+    return attrs.evolve(access, fallback=places[1]) if is_balanced else access
 
 
 def _context(named: list[str], places: Sequence[str]) -> Context:

@@ -3,6 +3,7 @@
 import json
 import socket
 from collections.abc import Callable, Mapping
+from contextlib import suppress
 from datetime import UTC, datetime
 from email.utils import mktime_tz, parsedate_tz
 from http.client import HTTP_PORT, HTTPS_PORT, HTTPConnection, HTTPException, HTTPResponse
@@ -12,7 +13,7 @@ from urllib.parse import quote, urlsplit
 from fivespot.adapters.kube.client.config.proxy import host_and_port
 from fivespot.adapters.kube.client.config.tunnel import open_tunnel
 from fivespot.adapters.kube.client.errors import ApiRequest, Unavailable, error_of
-from fivespot.agent.access import Access
+from fivespot.agent.access import Access, NoAccess, find_access
 from fivespot.core.agent.heartbeat import heartbeat_patch
 from fivespot.core.agent.node import NodeState, node_state, request_patch
 
@@ -30,7 +31,7 @@ class ApiClient:
     """Sends requests to the API server.
 
     After each failure, and when a file of the credentials has changed, the next request reads the credentials again and
-    opens a new connection.
+    opens a new connection. While no server answers, it alternates between the credentials and their fallback.
 
     Args:
         access: reads the credentials.
@@ -41,6 +42,7 @@ class ApiClient:
         self._find_access = access
         self._seconds = seconds
         self._access: Access | None = None
+        self._fallback = ""
         self._connection: _Connection | None = None
 
     def request(
@@ -74,7 +76,11 @@ class ApiClient:
                 raise error_of(asked, response.status, answer, response.headers.get("Retry-After"))
             result = decode(response)
             succeeded = response.isclosed()
+        except Unavailable:
+            self._fallback = access.fallback
+            raise
         except (OSError, HTTPException, ValueError, LookupError, TypeError, AttributeError) as error:
+            self._fallback = access.fallback
             raise Unavailable(
                 asked, message=f"{access.context.server}: {str(error) or type(error).__name__}"
             ) from error
@@ -86,6 +92,10 @@ class ApiClient:
     def _current_access(self) -> Access:
         if self._access is not None and self._access.outdated():
             self.close()
+        fallback, self._fallback = self._fallback, ""
+        if fallback:
+            with suppress(NoAccess):
+                self._access = find_access(fallback)
         self._access = self._access or self._find_access()
         return self._access
 

@@ -1,15 +1,21 @@
 """Where the agent finds its credentials."""
 
+import asyncio
 import json
 import socket
+from contextlib import closing
 from pathlib import Path
 from typing import Any
 
 import pytest
 
+from fivespot.adapters.kube.client.errors import Unavailable
 from fivespot.agent.access import NoAccess, NotJoined, find_access
 from fivespot.agent.client import NodeClient
+from tests.agent.nodes import Scene, node, run
 from tests.support.certs import CertificateAuthority
+from tests.support.faultyapi import fake_api
+from tests.support.faultyapi.faults import Answer, Cut
 
 
 def kubeconfig(path: Path, server: str = "https://10.0.0.1", **user: Any) -> str:
@@ -41,6 +47,25 @@ def test_kubeconfig_of_a_balancer_is_used_once_it_appears(tmp_path: Path) -> Non
     assert not access.outdated()
     kubeconfig(tmp_path / "balanced")
     assert (access.outdated(), find_access(None, places).context.origin) == (True, places[0])
+
+
+@pytest.mark.parametrize("fault", [Cut(), Answer(503)])
+def test_client_alternates_between_balancer_and_server(tmp_path: Path, fault: Answer | Cut) -> None:
+    async def story(scene: Scene) -> None:
+        async with fake_api(tls=True) as balancer:
+            balancer.create("v1", "nodes", node())
+            (tmp_path / "balanced").write_text(balancer.kubeconfig())
+            places = [str(tmp_path / "balanced"), str(scene.kubeconfig)]
+            with closing(NodeClient("desk-7", lambda: find_access(None, places))) as client:
+                for down in (balancer, scene.api, balancer):
+                    outage = down.faults.add(fault, times=None)
+                    try:
+                        await asyncio.to_thread(client.read)
+                    except Unavailable:
+                        assert await asyncio.to_thread(client.read)
+                    outage.remove()
+
+    run(story, tmp_path)
 
 
 def test_node_name_follows_the_certificate_of_each_join(tmp_path: Path) -> None:
