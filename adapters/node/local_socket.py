@@ -1,9 +1,11 @@
 """A Unix socket on which programs of the host ask the agent: one message in each direction. The kernel says who asks."""
 
 import grp
+import select
 import socket
 import struct
 import time
+from collections import Counter
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
@@ -16,6 +18,7 @@ _SO_PEERGROUPS: Final = 59
 _MOST_OPTION_BYTES: Final = 1024
 """Python's limit for getsockopt: 256 groups."""
 _MOST_BYTES: Final = 2**17
+_MOST_WAITING: Final = 32
 _PAUSE: Final = 0.1
 """Seconds after each caller. The agent has a real-time priority, and every user may call."""
 
@@ -54,12 +57,34 @@ def listen(path: Path) -> socket.socket:
 
 
 def serve(server: socket.socket, answer: Callable[[bytes, Caller], bytes]) -> NoReturn:
-    """Answer one caller after the other."""
+    """Answer the callers that have sent their question. The user with the fewest connections goes first."""
+    server.settimeout(0)
+    waiting: dict[socket.socket, Caller] = {}
     while True:
-        with suppress(OSError), server.accept()[0] as connection:
-            connection.settimeout(2)
-            connection.send(answer(connection.recv(64), _caller(connection)))
+        select.select([server, *waiting], [], [])
+        _accept(server, waiting)
+        if asking := select.select(waiting, [], [], 0)[0]:
+            with suppress(OSError), min(asking, key=_connections_of_user(waiting)) as connection:
+                caller = waiting.pop(connection)
+                connection.send(answer(connection.recv(64), caller))
         time.sleep(_PAUSE)
+
+
+def _accept(server: socket.socket, waiting: dict[socket.socket, Caller]) -> None:
+    """Add new connections to `waiting`. If it is full, close the oldest one of the user who has the most."""
+    with suppress(OSError):
+        for _ in range(_MOST_WAITING):
+            connection = server.accept()[0]
+            connection.settimeout(0)
+            waiting[connection] = _caller(connection)
+            if len(waiting) > _MOST_WAITING:
+                with max(waiting, key=_connections_of_user(waiting)) as oldest:
+                    del waiting[oldest]
+
+
+def _connections_of_user(waiting: dict[socket.socket, Caller]) -> Callable[[socket.socket], int]:
+    counts = Counter(caller.uid for caller in waiting.values())
+    return lambda connection: counts[waiting[connection].uid]
 
 
 def ask(path: Path, question: bytes) -> bytes:

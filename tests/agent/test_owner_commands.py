@@ -1,7 +1,9 @@
 """`5spot-agent status` and `request`, with a running agent."""
 
 import asyncio
+from contextlib import ExitStack, closing
 from pathlib import Path
+from socket import AF_UNIX, SOCK_SEQPACKET, SocketType
 from uuid import uuid4
 
 import attrs
@@ -45,6 +47,19 @@ def test_status_follows_the_loan_and_its_request(tmp_path: Path) -> None:
             await says(f"The program that matched: {tmp_path / name}, on ")
             scene.api.faults.add(NO_NODE, times=None)
             await says("This machine is not lent.")
+
+    run(story, tmp_path)
+
+
+def test_silent_callers_do_not_block_the_owner(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        with scene.agent(f'match_commands = ["{unique()}"]', "--poll") as watching, ExitStack() as silent:
+            await asyncio.to_thread(watching.expect, "node: ok")
+            for _ in range(50):
+                silent.enter_context(closing(SocketType(AF_UNIX, SOCK_SEQPACKET))).connect(
+                    str(watching.socket)
+                )
+            assert (await asyncio.to_thread(ask, "status", watching.socket))[0] == 0
 
     run(story, tmp_path)
 
