@@ -8,6 +8,7 @@ from pathlib import Path
 from threading import Thread
 from typing import Final
 
+import attrs
 import click
 
 from fivespot.adapters.node import local_socket
@@ -16,13 +17,14 @@ from fivespot.adapters.node.procfs import Procfs
 from fivespot.agent.reporter import Reporter
 from fivespot.agent.status import Status
 from fivespot.agent.watcher import Watcher
-from fivespot.core.agent.owner import LAST_RESORT, refusal, request_lines, status_lines
+from fivespot.core.agent.owner import LAST_RESORT, Loan, refusal, request_lines, status_lines
 
 _STATUS: Final = b"status"
 _REQUEST: Final = b"request"
 _PATIENCE: Final = 3.0
 """Seconds for which an answer waits for the API server."""
-_KUBELETS: Final = (b"kubelet", b"k3s-agent")
+_HANGS: Final = 10.0
+"""Seconds without a step of the watcher after which `status` says that it hangs."""
 
 socket_option = click.option(
     "--socket",
@@ -57,7 +59,7 @@ def request_command(socket: Path) -> None:
     _ask(socket, _REQUEST)
 
 
-def answer_owner(path: Path, reporter: Reporter, watcher: Watcher, status: Status) -> None:
+def answer_owner(path: Path, reporter: Reporter, watcher: Watcher, procfs: Procfs, status: Status) -> None:
     """Answer both commands in a thread. Without its socket, as in a pod, the agent still does all else."""
     try:
         server = local_socket.listen(path)
@@ -65,27 +67,34 @@ def answer_owner(path: Path, reporter: Reporter, watcher: Watcher, status: Statu
         status.log("info", f"`status` and `request` are not available: {path}: {error.strerror or error}")
         return
     atexit.register(path.unlink, missing_ok=True)
-    answer = functools.partial(_answer, reporter, watcher)
+    answer = functools.partial(_answer, reporter, watcher, procfs)
     Thread(target=local_socket.serve, args=(server, answer), name="owner", daemon=True).start()
 
 
-def _answer(reporter: Reporter, watcher: Watcher, question: bytes, caller: Caller) -> bytes:
+def _answer(reporter: Reporter, watcher: Watcher, procfs: Procfs, question: bytes, caller: Caller) -> bytes:
     if question == _STATUS:
-        ok, lines = True, list(status_lines(reporter.loan(_PATIENCE), watcher.config))
+        loan = _loan(reporter, procfs)
+        ok, lines = True, list(status_lines(loan, watcher.config, hangs=watcher.stalled_for > _HANGS))
     elif question == _REQUEST:
-        ok, lines = _request(reporter, caller, watcher.config.request_group)
+        ok, lines = _request(reporter, procfs, caller, watcher.config.request_group)
     else:
         ok, lines = False, ["The running agent does not know this command."]
     return json.dumps([ok, lines]).encode()
 
 
-def _request(reporter: Reporter, caller: Caller, group: str) -> tuple[bool, list[str]]:
+def _request(reporter: Reporter, procfs: Procfs, caller: Caller, group: str) -> tuple[bool, list[str]]:
     facts = Procfs().read(caller.pid)
     if refused := refusal(facts, is_root=caller.uid == 0, is_member=caller.is_in(group), group=group):
         return False, [refused]
     reporter.submit(f"owner-request: uid {caller.uid}")
+    loan = _loan(reporter, procfs)
+    return loan.is_settled, request_lines(loan)
+
+
+def _loan(reporter: Reporter, procfs: Procfs) -> Loan:
+    """Return what is known. Pods may run without a Node: after a failed reset, or with a wrong --node-name or --kubeconfig."""
     loan = reporter.loan(_PATIENCE)
-    return not loan.problem and (loan.node is None or loan.node.requested), request_lines(loan)
+    return attrs.evolve(loan, runs_kubernetes=loan.node is None and procfs.runs_kubernetes())
 
 
 def _ask(path: Path, question: bytes) -> None:
@@ -93,7 +102,7 @@ def _ask(path: Path, question: bytes) -> None:
         ok, lines = json.loads(local_socket.ask(path, question))
     except (OSError, ValueError):
         ok, lines = False, [f"No agent answers at {path}, so your programs may not give this machine back."]
-        if any(facts.comm in _KUBELETS for facts in Procfs().read_all()):
+        if Procfs().runs_kubernetes():
             lines += ["It is probably lent: Kubernetes runs on it.", LAST_RESORT]
         else:
             lines += ["It is probably not lent: Kubernetes was not found among its programs."]

@@ -63,6 +63,7 @@ class Reporter:
         self._node: NodeState | None = None
         self._armed = False
         self._problem = f"Node {client.name} has not been read yet"
+        self._absence = ""
         self._waiting: tuple[Match, ...] = ()
         """The first match and the latest. The first may be older than the Node."""
         self._sent: Match | None = None
@@ -118,16 +119,22 @@ class Reporter:
                 problem=self._problem or ("" if read else "the cluster does not answer"),
                 match=self._shown,
                 undelivered=bool(self._waiting),
+                absence=self._absence if self._node is None else "",
             )
 
-    def run(self) -> None:
-        """Read the Node every _REFRESH seconds, and deliver matches at once. It never returns."""
+    def run(self, when_idle: Callable[[], None]) -> None:
+        """Read the Node every _REFRESH seconds, and deliver matches at once. It never returns.
+
+        `when_idle` is called after each read that leaves no match to deliver.
+        """
         failures, random = 0, Random()  # noqa: S311 - for the jitter of retries
         while True:
             matched, requests = bool(self._waiting), self._status.requests
             failures = 0 if self.look() or not self._waiting else failures + 1
             if matched and requests == self._status.requests:
                 time.sleep(_PAUSE)
+            if not self._waiting:
+                when_idle()
             self._wake.wait(_RETRY.delay(failures, random) if failures else _REFRESH)
             self._wake.clear()
 
@@ -200,6 +207,7 @@ class Reporter:
             self._status.log("info", text, node=self._client.name, exe=sent.executable)
 
     def _forget_node(self, why: str, level: str) -> None:
+        self._absence = why
         self._node, self._uid, self._armed, self._problem = None, "", False, ""
         self._status.problem(_PART, why, level=level)
 

@@ -1,5 +1,6 @@
 """`5spot-agent run`: request the machine back when a program of its owner starts."""
 
+import functools
 import os
 import signal
 import sys
@@ -24,6 +25,8 @@ from fivespot.core.agent.units import REMOVED
 
 _GONE: Final = 10
 """Seconds after which a missing file counts as deleted. Before that, it may be in the middle of a replacement."""
+_HUNG: Final = 30
+"""Seconds without a step of the watcher after which the agent ends."""
 
 
 @click.command("run")
@@ -123,8 +126,9 @@ def command(
     if metrics_port:
         status.serve(bind_address, metrics_port)
     if reporter:
-        answer_owner(socket, reporter, watcher, status)
-        Thread(target=reporter.run, name="reporter", daemon=True).start()
+        answer_owner(socket, reporter, watcher, options.procfs, status)
+        watchdog = functools.partial(_end_if_hung, watcher, status)
+        Thread(target=reporter.run, args=(watchdog,), name="reporter", daemon=True).start()
     if while_exists or while_labelled:
         file, labelled = Path(while_exists) if while_exists else None, reporter if while_labelled else None
         Thread(target=_end_when_removed, args=(file, labelled, status), name="removal", daemon=True).start()
@@ -149,6 +153,16 @@ def _end_when_removed(file: Path | None, reporter: Reporter | None, status: Stat
     else:
         status.log("info", "the Node is gone, or has lost the label of the agent; the agent ends")
     os.kill(os.getpid(), signal.SIGUSR1)
+
+
+def _end_if_hung(watcher: Watcher, status: Status) -> None:
+    """End the process, so that systemd or the kubelet starts it again. The watcher has the main thread, so no signal handler would run."""
+    if watcher.stalled_for > _HUNG:
+        status.log(
+            "error",
+            f"a read has hung for {_HUNG} seconds, so the agent ends; check the host's network mounts",
+        )
+        os._exit(1)
 
 
 def _end_process(failure: threading.ExceptHookArgs) -> None:

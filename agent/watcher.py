@@ -72,11 +72,17 @@ class Watcher:
         self._matcher = Matcher(self._config)
         self._detector = self._open()
         self._next_tick = self._next_scan = 0.0
+        self._stepped_at = time.monotonic()
 
     @property
     def config(self) -> AgentConfig:
         """The configuration in force."""
         return self._config
+
+    @property
+    def stalled_for(self) -> float:
+        """Seconds since the last step, without those of a suspend. A read in /proc or on a dead NFS mount can hang."""
+        return time.monotonic() - self._stepped_at
 
     def run(self) -> NoReturn:
         """Watch until an exception, such as the SystemExit of a signal."""
@@ -84,6 +90,7 @@ class Watcher:
             self._tick()
             while True:
                 self._step()
+                self._stepped_at = time.monotonic()
         finally:
             self._detector.source.close()
 

@@ -20,6 +20,7 @@ from fivespot.core.agent.process import (
     exclusive_cgroup,
     exclusive_exe,
     has_v1_hierarchy,
+    is_of_kubernetes,
     is_pod_cgroup,
 )
 from fivespot.core.agent.programs import undeleted
@@ -120,6 +121,14 @@ class Procfs:
         if self.read(1) is not None:
             return ""
         return f"{self.root} hides the processes of other users (hidepid); run as root, or add CAP_SYS_PTRACE"
+
+    def runs_kubernetes(self) -> bool:
+        """Whether a kubelet or a pod runs. This reads no command line, because such a read can hang."""
+        return any(
+            is_of_kubernetes(stat.comm, stat.state, self._file(f"{pid}/cgroup") or b"")
+            for pid in self.pids()
+            if (stat := self._stat(pid)) is not None
+        )
 
     def cmdline(self, pid: int) -> bytes | None:
         """Return the beginning of a command line, to see whether it changes; None if the process has ended."""

@@ -27,6 +27,8 @@ class Loan:
         problem: why `node` may be wrong now; empty if it was just read.
         match: the cause of the request, else the last match.
         undelivered: whether a match has yet to reach the Node.
+        absence: why the agent has found no Node; empty if it has one, or does not know.
+        runs_kubernetes: whether a kubelet or a pod runs although the agent has no Node.
     """
 
     name: str
@@ -34,12 +36,24 @@ class Loan:
     problem: str = ""
     match: Match | None = None
     undelivered: bool = False
+    absence: str = ""
+    runs_kubernetes: bool = False
+
+    @property
+    def is_settled(self) -> bool:
+        """Whether the cluster has a request, or the machine is not lent."""
+        return not (self.problem or self.runs_kubernetes) and (self.node is None or self.node.requested)
 
 
-def status_lines(loan: Loan, config: AgentConfig, zone: tzinfo | None = None) -> Iterator[str]:
+def status_lines(
+    loan: Loan, config: AgentConfig, zone: tzinfo | None = None, *, hangs: bool = False
+) -> Iterator[str]:
     """Yield the lines of `5spot-agent status`. Times are in `zone`, by default that of the host."""
     yield _lent(loan)
-    yield f"These programs give it back: {', '.join(config.looks_for) or 'none'}."
+    if hangs:
+        yield "The agent hangs, so no program gives it back now. Use `sudo 5spot-agent request`."
+    else:
+        yield f"These programs {'should ' if loan.runs_kubernetes else ''}give it back: {', '.join(config.looks_for) or 'none'}."
     if config.exceptions:
         yield f"These do not count: {', '.join(config.exceptions)}."
     if loan.match is not None and loan.match.executable:
@@ -49,7 +63,7 @@ def status_lines(loan: Loan, config: AgentConfig, zone: tzinfo | None = None) ->
 
 def request_lines(loan: Loan) -> list[str]:
     """Return the lines of `5spot-agent request`."""
-    if loan.problem:
+    if loan.problem or loan.runs_kubernetes:
         return [_lent(loan), *_request(loan)]
     if loan.node is None:
         return [_lent(loan)]
@@ -70,6 +84,9 @@ def refusal(caller: ProcessFacts | None, *, is_root: bool, is_member: bool, grou
 
 
 def _lent(loan: Loan) -> str:
+    if loan.runs_kubernetes:
+        why = one_line(loan.problem or loan.absence)
+        return f"This machine is probably lent: Kubernetes runs on it. The agent cannot check it now: {why}."
     if loan.problem:
         state = (
             "It is not known whether this machine is lent"
@@ -92,6 +109,9 @@ def _request(loan: Loan) -> Iterator[str]:
         yield LAST_RESORT
     elif loan.undelivered:
         yield "The request to give it back is unanswered: it has not reached the cluster. The agent keeps trying."
+        yield LAST_RESORT
+    elif loan.runs_kubernetes:
+        yield "The agent cannot ask for it back now."
         yield LAST_RESORT
     else:
         yield "No request is waiting."

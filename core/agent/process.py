@@ -17,6 +17,7 @@ _DEAD = frozenset("ZXx")
 _MAY_BE_IN_EXEC = frozenset("RD")
 """The states of a process during an exec: it runs, or waits for the program's file."""
 _RUNC_INIT_COMM = b"runc:["
+_KUBELETS = (b"kubelet", b"k3s-agent")
 
 
 @attrs.frozen(kw_only=True)
@@ -76,6 +77,11 @@ def is_pod_cgroup(text: bytes) -> bool:
     return b"pod" in text and any(
         _POD.fullmatch(component) for line in text.split(b"\n") for component in line.split(b"/")[1:]
     )
+
+
+def is_of_kubernetes(comm: bytes, state: str, cgroup: bytes) -> bool:
+    """Whether a process is a kubelet or belongs to a pod, and has not ended."""
+    return state not in _DEAD and (comm in _KUBELETS or is_pod_cgroup(cgroup))
 
 
 def has_v1_hierarchy(text: bytes) -> bool:

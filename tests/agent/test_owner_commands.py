@@ -1,6 +1,7 @@
 """`5spot-agent status` and `request`, with a running agent."""
 
 import asyncio
+import os
 from contextlib import ExitStack, closing
 from pathlib import Path
 from socket import AF_UNIX, SOCK_SEQPACKET, SocketType
@@ -12,10 +13,13 @@ from click.testing import CliRunner
 
 from fivespot.adapters.node.local_socket import listen
 from fivespot.agent.main import cli
-from fivespot.core.agent.owner import refusal
+from fivespot.core.agent.owner import LAST_RESORT, refusal
 from fivespot.core.agent.process import ProcessFacts
-from tests.adapters.node.started import program, running, unique
+from fivespot.core.names import RECLAIM_REASON
+from tests.adapters.node.started import fake_process, program, running, unique
 from tests.agent.nodes import NO_NODE, Scene, run
+from tests.core.agent.corpus import SYSTEMD_POD
+from tests.support.controlplane.waiting import wait_until
 from tests.support.faultyapi.faults import Answer
 
 
@@ -45,8 +49,71 @@ def test_status_follows_the_loan_and_its_request(tmp_path: Path) -> None:
             outage.remove()
             await says(f"(process-match: {name}) is unanswered")
             await says(f"The program that matched: {tmp_path / name}, on ")
-            scene.api.faults.add(NO_NODE, times=None)
-            await says("This machine is not lent.")
+
+    run(story, tmp_path)
+
+
+def test_host_without_a_node_is_lent_while_kubernetes_runs(tmp_path: Path) -> None:
+    # Other tests run a real kubelet on this machine, so the agent gets a /proc of its own.
+    proc = tmp_path / "proc"
+    fake_process(proc, 1, comm=b"init")
+
+    async def story(scene: Scene) -> None:
+        scene.api.faults.add(NO_NODE, times=None)
+        config = f'match_commands = ["steam"]\nrequest_group = "{os.getgid()}"'
+        with scene.agent(config, "--poll", f"--proc-root={proc}") as watching:
+
+            async def says(text: str, *, lent: bool) -> None:
+                for command, failure in (("status", 0), ("request", int(lent))):
+                    async with asyncio.timeout(240):
+                        while (
+                            "does not answer"
+                            in (said := await asyncio.to_thread(ask, command, watching.socket))[1]
+                        ):
+                            print(said)
+                    assert (said[0], "probably lent" in said[1], LAST_RESORT in said[1]) == (
+                        failure,
+                        lent,
+                        lent,
+                    )
+                    assert text in said[1]
+
+            await asyncio.to_thread(watching.expect, "there is no Node")
+            await says("It is yours alone", lent=False)
+            fake_process(proc, 7, comm=b"kubelet")
+            await says("there is no Node desk-7", lent=True)
+            (proc / "7").rename(tmp_path / "ended")
+            fake_process(proc, 8, comm=b"pause", cgroup=SYSTEMD_POD)
+            scene.kubeconfig.unlink()
+            await says("kubeconfig cannot be read", lent=True)
+
+    run(story, tmp_path)
+
+
+@pytest.mark.slow
+def test_hung_agent_says_so_delivers_its_match_and_ends(tmp_path: Path) -> None:
+    # A pipe without a writer blocks its reader.
+    proc = tmp_path / "proc"
+    for pid, name in ((1, b"init"), (7, b"stuck"), (8, b"steam")):
+        fake_process(proc, pid, comm=name)
+
+    async def story(scene: Scene) -> None:
+        scene.set_age(3600)
+        outage = scene.api.faults.add(Answer(503), times=None)
+        with scene.agent('match_commands = ["steam"]', "--poll", f"--proc-root={proc}") as watching:
+            await asyncio.to_thread(watching.expect, "steam runs")
+            (proc / "7/cmdline").unlink()
+            os.mkfifo(proc / "7/cmdline")
+            await asyncio.to_thread(
+                wait_until,
+                lambda: "The agent hangs" in ask("status", watching.socket)[1],
+                seconds=240,
+                what="the status",
+                every=1,
+            )
+            outage.remove()
+            assert await asyncio.to_thread(watching.process.wait, 240) == 1
+        assert scene.annotations()[RECLAIM_REASON] == "process-match: steam"
 
     run(story, tmp_path)
 
