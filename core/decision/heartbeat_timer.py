@@ -14,18 +14,22 @@ class HeartbeatTimer:
     """The last heartbeat that this process has seen on the Node of one machine."""
 
     _value: str | None = None
-    _readable: bool | None = None
+    _unread_since: float | None = None
     _since: float = 0.0
     _renewed: bool = False
 
     def measure(self, node: Known[NodeView], monotonic: float) -> HeartbeatAge:
-        """Return the age of the Node's heartbeat. It starts again after an outage, in which no agent can write."""
-        readable = not isinstance(node, Unknown)
-        if readable is not self._readable:
-            self._readable, self._since, self._renewed = readable, monotonic, False
+        """Return the age of the Node's heartbeat, or that of an outage. The first pauses in an outage, because no agent can write."""
+        if isinstance(node, Unknown):
+            if self._unread_since is None:
+                self._unread_since, self._renewed = monotonic, False
+            return HeartbeatAge(age=timedelta(seconds=monotonic - self._unread_since), renewed=False)
+        if self._unread_since is not None:
+            self._since += monotonic - self._unread_since
+            self._unread_since = None
         seen = value_of(node)
-        if seen is None and readable:
-            self._value = None
-        elif seen is not None and (value := seen.annotations.get(AGENT_HEARTBEAT, "")) != self._value:
+        if seen is None:
+            self._value, self._since = None, monotonic
+        elif (value := seen.annotations.get(AGENT_HEARTBEAT, "")) != self._value:
             self._value, self._since, self._renewed = value, monotonic, self._value is not None
         return HeartbeatAge(age=timedelta(seconds=monotonic - self._since), renewed=self._renewed)
