@@ -224,9 +224,13 @@ AGENT_SET_UP: Final = "the ConfigMap and the label for the node agent are in pla
 _AGENT_PODS: Final = "in the child cluster, run: kubectl describe pods -n 5spot-node-agent"
 
 
+OWNER_NOT_FIRST = "spec.reclaim.ownerFirst is not in force"
+"""`doctor` looks for these words, because the reason of the condition stays AgentWatching."""
+
+
 def owner_not_first(node: str) -> str:
     return (
-        f"{agent_watching(node)}, but spec.reclaim.ownerFirst is not in force there; deploy/node-agent-pod cannot do this: "
+        f"{agent_watching(node)}, but {OWNER_NOT_FIRST} there; deploy/node-agent-pod cannot do this: "
         "use deploy/node-agent, and check 5spot-owner-first.service on the host"
     )
 

@@ -8,6 +8,7 @@ import attrs
 from fivespot.core.api import reasons
 from fivespot.core.api.scheduled_machine import SpecCheck
 from fivespot.core.decision.knowledge import Present
+from fivespot.core.decision.messages import OWNER_NOT_FIRST
 from fivespot.core.decision.observation import MachineView, Observation
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.spec_check import blocks_creation, current_check, spec_condition
@@ -91,6 +92,9 @@ def _status(machine: MachineView) -> Iterator[Finding]:
             report = failed if each.reason in _FAILURES | erring else warning
             fix = f"see its conditions and Events: kubectl describe sm {meta.name} -n {meta.namespace}"
             yield report(each.reason, each.message, fix)
+        elif each.type == reasons.AGENT_READY and OWNER_NOT_FIRST in each.message:
+            fix = "if the agent was installed by hand, run `5spot-agent install --owner-first`; see docs/owner-first.md"
+            yield warning("spec.reclaim.ownerFirst", each.message, fix)
 
 
 def _pitfalls(machine: MachineView) -> Iterator[Finding]:

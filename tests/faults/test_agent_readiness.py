@@ -64,6 +64,8 @@ def test_owner_first_is_reported_until_it_is_in_force() -> None:
             await beat(here, 10, owner_first=in_force)
             reported = "ownerFirst is not in force" in here.condition("AgentReady")["message"]
             assert (state(here), reported) == (WATCHING, not in_force)
+            subjects = [it.subject for it in problems([read_machine(here.machine())])]
+            assert ("spec.reclaim.ownerFirst" in subjects) is reported
 
     run(story)
 
