@@ -54,9 +54,10 @@ def host_setups(
 ) -> Generator[HostSetup, None, NoReturn]:
     """Yield the configuration for the agent of a Node after each change, and once a minute.
 
-    Without a ConfigMap, and after a change that is not valid, it yields nothing: the previous configuration stays in force
-    until the controller writes the ConfigMap again, or removes the agent.
+    In an outage, and after a change that is not valid, it yields the previous configuration, so that the caller keeps
+    repairing. Without a ConfigMap it yields nothing: the controller may be removing the agent.
     """
+    last: HostSetup | None = None
     failures, random = 0, Random()  # noqa: S311 - for the jitter of retries
     with closing(_ConfigMap(access, node)) as source:
         while True:
@@ -65,13 +66,19 @@ def host_setups(
                 problem = _problem(setup.text)
                 status.problem("ConfigMap", problem and f"{source.name}{problem}", level="warning")
                 if not problem:
-                    yield setup
+                    last = setup
+                elif not setup.text:
+                    last = None
+                if last is not None:
+                    yield last
                 source.wait_for_change(version)
                 failures = 0
                 time.sleep(_PAUSE)
             except (ApiError, NoAccess) as error:
                 failures += 1
                 status.problem("ConfigMap", str(error))
+                if last is not None:
+                    yield last
                 time.sleep(STREAM.delay(failures, random))
 
 

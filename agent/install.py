@@ -13,17 +13,22 @@ import click
 
 from fivespot.adapters.node import service
 from fivespot.adapters.node.files import file_stamp
+from fivespot.adapters.node.weights import STATE
 from fivespot.agent.access import KUBELET_KUBECONFIGS, find_access
 from fivespot.agent.cluster_config import host_setups
 from fivespot.agent.options import while_labelled
 from fivespot.agent.settings import parse_armed, read
 from fivespot.agent.status import Status
 from fivespot.core.agent.config import DEFAULT_PATH, parse
-from fivespot.core.agent.units import agent_unit
+from fivespot.core.agent.units import agent_unit, is_by_hand
 from fivespot.core.errors import FivespotError
 
 _ITSELF: Final = "/proc/self/exe"
 _STDIN: Final = "/proc/self/fd/0"
+_BY_HAND: Final = (
+    "the agent of this host was installed by hand, so this pod changes neither it nor its list; "
+    "to let the cluster manage it, run `5spot-agent uninstall` on the host"
+)
 
 _host_root = click.option(
     "--host-root",
@@ -129,6 +134,10 @@ def uninstall_command(host_root: str) -> None:
     with _on_host(host_root):
         service.uninstall()
     click.echo(f"{service.UNIT_NAME} and its files are gone")
+    if STATE.exists():
+        click.echo(
+            f"some weights were not restored: {STATE} has their values; a reboot restores them", err=True
+        )
 
 
 @contextmanager
@@ -158,6 +167,10 @@ def _manage(host_root: str, kubeconfig: str | None, node_name: str) -> None:
     # Always install once at the start: this pod may have a new version of the agent.
     installed, stamps = None, None
     for setup in host_setups(functools.partial(find_access, None), node_name, status):
+        by_hand = is_by_hand(service.installed_unit(host_root))
+        status.problem("installation", _BY_HAND if by_hand else "", level="warning")
+        if by_hand:
+            continue
         armed = parse(setup.text).armed
         if setup == installed:
             if not armed or (

@@ -14,6 +14,7 @@ from typing import Final
 import click
 
 from fivespot.adapters.node.files import read_file, replace_file
+from fivespot.adapters.node.service import own_unit
 from fivespot.agent.cluster_config import configurations
 from fivespot.agent.options import Options, shared_options, while_labelled
 from fivespot.agent.owner_commands import answer_owner, socket_option
@@ -21,7 +22,7 @@ from fivespot.agent.reporter import Reporter
 from fivespot.agent.settings import UnusableConfig, load_armed
 from fivespot.agent.status import Status
 from fivespot.agent.watcher import Watcher
-from fivespot.core.agent.units import REMOVED
+from fivespot.core.agent.units import REMOVED, is_old_by_hand
 
 _GONE: Final = 10
 """Seconds after which a missing file counts as deleted. Before that, it may be in the middle of a replacement."""
@@ -129,7 +130,11 @@ def command(
         answer_owner(socket, reporter, watcher, options.procfs, status)
         watchdog = functools.partial(_end_if_hung, watcher, status)
         Thread(target=reporter.run, args=(watchdog,), name="reporter", daemon=True).start()
-    if while_exists or while_labelled:
+    if while_exists and is_old_by_hand(own_unit()):
+        status.log(
+            "warning", "the unit is from 0.1.0, so --while-exists is ignored; run `5spot-agent install` again"
+        )
+    elif while_exists or while_labelled:
         file, labelled = Path(while_exists) if while_exists else None, reporter if while_labelled else None
         Thread(target=_end_when_removed, args=(file, labelled, status), name="removal", daemon=True).start()
     watcher.run()

@@ -7,6 +7,7 @@ from typing import Final
 
 from fivespot.adapters.node.files import read_file, remove_file, replace_file
 from fivespot.adapters.node.systemd import systemctl
+from fivespot.adapters.node.weights import STATE
 from fivespot.core.agent import units
 from fivespot.core.agent.config import DEFAULT_PATH
 from fivespot.core.errors import FivespotError
@@ -52,7 +53,7 @@ def install(program: bytes, config: bytes, unit: str, *, owner_first: bool) -> N
     if read_file(CONFIG) != config:
         _write(CONFIG, config)
     if not owner_first and OWNER_FIRST_UNIT.exists():
-        _remove(OWNER_FIRST_UNIT)
+        _remove_owner_first()
     systemctl("daemon-reload")
     systemctl("enable", "--now", *(path.name for path in wanted))
 
@@ -66,6 +67,16 @@ def is_running(root: str, *, owner_first: bool) -> bool:
     return set(states.split()) == {"active", "enabled"}
 
 
+def installed_unit(root: str) -> str:
+    """Return the text of the agent's unit on the host with this root folder; empty if there is none."""
+    return (read_file(Path(root, UNIT.relative_to("/"))) or b"").decode(errors="replace")
+
+
+def own_unit() -> str:
+    """Return the text of the agent's unit if this process runs in it; else an empty text."""
+    return installed_unit("/") if UNIT_NAME.encode() in (read_file(Path("/proc/self/cgroup")) or b"") else ""
+
+
 def uninstall() -> None:
     """Stop the services, which restores the weights, and delete their files. A second call does nothing.
 
@@ -73,7 +84,7 @@ def uninstall() -> None:
         FivespotError: systemd refuses.
         OSError: a file cannot be deleted.
     """
-    _remove(OWNER_FIRST_UNIT)
+    _remove_owner_first()
     _remove(UNIT)
     systemctl("daemon-reload")
     remove_file(CONFIG)
@@ -86,6 +97,13 @@ def uninstall() -> None:
 def _write(path: Path, content: bytes, mode: int = 0o644) -> None:
     path.parent.mkdir(parents=True, exist_ok=True)
     replace_file(path, content, mode)
+
+
+def _remove_owner_first() -> None:
+    _remove(OWNER_FIRST_UNIT)
+    with contextlib.suppress(OSError):
+        # After a failed restore, the folder has the original weights, and stays.
+        STATE.rmdir()
 
 
 def _remove(unit: Path) -> None:

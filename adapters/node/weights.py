@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Final
 
-from fivespot.adapters.node.files import read_file, replace_file
+from fivespot.adapters.node.files import read_file, remove_file, replace_file
 from fivespot.adapters.node.systemd import systemctl
 from fivespot.core.agent.weights import (
     IDLE,
@@ -74,7 +74,10 @@ class Weights:
         Raises:
             FivespotError: a weight is refused. The others are restored.
         """
-        return self._apply(frozenset())
+        (self._state / _IN_FORCE).unlink(missing_ok=True)
+        restored = self._apply(frozenset())
+        remove_file(self._record)
+        return restored
 
     def _apply(self, parties: frozenset[Party]) -> Values:
         files, slices = self._read_files(), self._slices()

@@ -62,6 +62,8 @@ OWNER_FIRST: Final = f"""\
 # Written by `5spot-agent install --owner-first`. `5spot-agent uninstall` removes it.
 [Unit]
 Description=5-Spot: gives the owner's processes precedence over pods
+# An agent of 0.1.0 deletes the program, but not this unit.
+ConditionPathExists={PROGRAM}
 StartLimitIntervalSec=0
 
 [Service]
@@ -71,7 +73,11 @@ ExecStart={PROGRAM} owner-first
 ExecStopPost={PROGRAM} owner-first --restore
 Restart=always
 RestartSec=1
+# An agent of 0.1.0 does not know the command.
+RestartPreventExitStatus=2
 RuntimeDirectory=5spot-owner-first
+# After a failed restore, the next run needs the original weights.
+RuntimeDirectoryPreserve=yes
 
 CapabilityBoundingSet=
 NoNewPrivileges=yes
@@ -107,6 +113,17 @@ def agent_unit(*, kubeconfig: str = "", node_name: str = "", leaves_with: str = 
         options=f" --while-labelled --while-exists {file}" if leaves_with else "",
         removed=REMOVED,
     )
+
+
+def is_by_hand(unit: str) -> bool:
+    """Whether a unit runs this agent, and is not from the DaemonSet. The unit of finos/5-spot runs another program."""
+    settings = "\n".join(line for line in unit.splitlines() if not line.startswith("#"))
+    return "5spot-agent run" in settings and "--while-labelled" not in settings
+
+
+def is_old_by_hand(unit: str) -> bool:
+    """Whether a unit is from an installation by hand of 0.1.0, which passed --while-exists although the user did not ask for it."""
+    return f"ExecStart={PROGRAM} run --log-format text --while-exists ${{KUBECONFIG}}" in unit.splitlines()
 
 
 def _quoted(word: str) -> str:

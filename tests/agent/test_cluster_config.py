@@ -12,6 +12,7 @@ from fivespot.agent.status import Status
 from fivespot.core.names import SYSTEM_NAMESPACE
 from tests.agent.nodes import Scene, run
 from tests.support.controlplane.waiting import wait_until
+from tests.support.faultyapi.faults import Answer
 
 NAME = "reclaim-agent-desk-7"
 
@@ -47,8 +48,14 @@ def test_valid_configuration_is_used_and_others_are_reported(tmp_path: Path) -> 
             second = asyncio.ensure_future(asyncio.to_thread(next, changes))
             write("match_commands = [")
             await reported("the previous configuration stays in force")
+            assert await second == await first
             write('match_commands = ["steam"]')
-            assert await second == b'match_commands = ["steam"]'
+            assert await asyncio.to_thread(next, changes) == b'match_commands = ["steam"]'
+            scene.api.faults.add(Answer(503))
+            assert await asyncio.to_thread(next, changes) == b'match_commands = ["steam"]'
+            assert "ConfigMap failed" in scene.status.readiness()[1], (
+                "the installer also repairs in an outage"
+            )
         assert log.getvalue().count("warning spec.reclaim.ownerFirst has no effect") == 1
 
     run(story, tmp_path)

@@ -1,8 +1,11 @@
 """The agent as a systemd service: install, update, interrupt at any point, and remove it."""
 
+import asyncio
 import itertools
 import json
+import os
 import shutil
+import signal
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -13,12 +16,15 @@ import pytest
 
 from fivespot.adapters.node.host import host_identity
 from fivespot.adapters.node.service import CONFIG, OWNER_FIRST_UNIT, PROGRAM, UNIT, UNIT_NAME
-from fivespot.core.names import RECLAIM_REASON
+from fivespot.core.names import RECLAIM_REASON, SYSTEM_NAMESPACE
 from tests.adapters.node.started import program as copy_of_sleep
 from tests.adapters.node.started import running, unique
+from tests.agent.nodes import Scene, run
 from tests.agent.nodes import node as node_of
+from tests.agent.running import RunningAgent
 from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.controlplane.waiting import wait_until
+from tests.support.faultyapi.faults import Answer
 from tests.support.nodeagent.systemd_host import SystemdHost
 
 KUBECONFIG = "/etc/kubernetes/kubelet.conf"
@@ -140,6 +146,80 @@ def test_only_a_damaged_service_needs_a_repair(installer: Installer) -> None:
     assert is_running() == b"False\n"
     assert installer.install("java") == 0
     assert [left for left in installer.host.left_of_agent() if "owner-first" in left] == []
+
+
+def test_pod_spares_an_installation_by_hand_and_works_offline(installer: Installer) -> None:
+    host = installer.host
+    assert installer.install("java") == 0
+
+    async def story(scene: Scene) -> None:
+        scene.api.create("v1", "namespaces", {"metadata": {"name": SYSTEM_NAMESPACE}})
+        wanted = {
+            "metadata": {"name": "reclaim-agent-desk-7"},
+            "data": {"reclaim.toml": 'match_commands = ["steam"]'},
+        }
+        scene.api.create("v1", "configmaps", wanted, SYSTEM_NAMESPACE)
+        scene.api.faults.add(Answer(503), verb="watch", times=None)
+        options = ["--from-cluster", "--node-name=desk-7", f"--host-root={host.root}"]
+        command = [
+            "env",
+            f"KUBECONFIG={scene.kubeconfig}",
+            *host.beside,
+            installer.agent,
+            "install",
+            *options,
+        ]
+        with subprocess.Popen(command, stderr=subprocess.PIPE, text=True, start_new_session=True) as process:  # noqa: ASYNC220 - it returns at once
+            try:
+                log = RunningAgent(process, Path())
+                for line in ("was installed by hand", "503"):
+                    await asyncio.to_thread(log.expect, line)
+                installer.is_armed("java")
+                await scene.api.stop()
+                host.run("systemctl", "stop", UNIT_NAME)
+                host.run("rm", UNIT)
+                wait_until(host.agent_pid, seconds=120, what="the pod installs the service", every=0.5)
+                assert "steam" in host.run("cat", CONFIG)
+            finally:
+                os.killpg(process.pid, signal.SIGKILL)
+
+    run(story, installer.folder)
+
+
+def test_old_unit_by_hand_does_not_remove_the_agent(installer: Installer) -> None:
+    host = installer.host
+    assert installer.install("java", "--kubeconfig=/gone") == 0
+    host.run("sed", "-i", "/^ExecStart=/s/$/ --while-exists ${KUBECONFIG}/", UNIT)
+    host.run("systemctl", "daemon-reload")
+    host.run("systemctl", "restart", UNIT_NAME)
+    wait_until(
+        lambda: "--while-exists is ignored" in host.run("journalctl", "--unit", UNIT_NAME),
+        seconds=60,
+        what="the warning",
+        every=0.5,
+    )
+
+
+@pytest.mark.parametrize("older", ["#!/bin/sh\nexit 2\n", ""], ids=["replaced", "deleted"])
+def test_owner_first_unit_rests_after_a_rollback(installer: Installer, older: str) -> None:
+    host, program = installer.host, installer.host.root / PROGRAM.relative_to("/")
+    assert installer.install("java", "--owner-first") == 0
+    program.unlink()
+    if older:
+        program.write_text(older)
+        program.chmod(0o755)
+    host.run("systemctl", "kill", "--signal=KILL", OWNER_FIRST_UNIT.name)
+    wait_until(
+        lambda: (
+            host.run("systemctl", "is-active", OWNER_FIRST_UNIT.name, check=False)
+            in {"failed\n", "inactive\n"}
+        ),
+        seconds=60,
+        what="the unit is not started again",
+    )
+    assert (host.root / "run/5spot-owner-first").is_dir(), "a failed restore keeps the original weights"
+    assert installer.uninstall() == 0
+    assert host.left_of_agent() == []
 
 
 def test_host_that_left_its_cluster_removes_the_agent(installer: Installer) -> None:

@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from fivespot.core.agent.units import OWNER_FIRST, agent_unit
+from fivespot.core.agent.units import OWNER_FIRST, agent_unit, is_by_hand, is_old_by_hand
 
 DEPLOY = Path(__file__).parents[3] / "deploy" / "node-agent"
 
@@ -17,3 +17,16 @@ def test_path_with_special_characters_is_one_word() -> None:
     unit = agent_unit(kubeconfig=path, leaves_with=path)
     assert r'Environment="KUBECONFIG=/srv/100%% \"k0s\"/$conf" ' in unit
     assert r'--while-exists "/srv/100%% \"k0s\"/$$conf"' in unit
+
+
+def test_only_units_of_an_installation_by_hand_are_kept() -> None:
+    old = "ExecStart=/usr/local/bin/5spot-agent run --log-format text --while-exists ${KUBECONFIG}"
+    others = [
+        agent_unit(leaves_with="/a"),
+        f"{old} --while-labelled",
+        "ExecStart=/usr/local/bin/5spot-reclaim-agent",
+        "",
+    ]
+    units = [old, agent_unit(), *others]
+    assert list(filter(is_by_hand, units)) == [old, agent_unit()]
+    assert list(filter(is_old_by_hand, units)) == [old]
