@@ -143,12 +143,17 @@ def require_sound(fleet: "Fleet", paths: Sequence[str], done: str) -> None:
     Raises:
         click.ClickException: exit status 1, after all problems were printed.
     """
-    for problem in fleet.problems:
-        click.echo(str(problem), err=True)
-    if fleet.problems:
-        message = f"{counted(len(fleet.problems), 'problem')}; nothing was {done}"
-        raise click.ClickException(message)
+    require_no_problems(fleet.problems, done)
     require_something(fleet, paths)
+
+
+def require_no_problems(problems: Sequence["Problem"], done: str) -> None:
+    """Print the problems, and fail if there is one. `done` is as for `require_sound`."""
+    for problem in problems:
+        click.echo(str(problem), err=True)
+    if problems:
+        message = f"{counted(len(problems), 'problem')}; nothing was {done}"
+        raise click.ClickException(message)
 
 
 def require_something(fleet: "Fleet", paths: Sequence[str]) -> None:

@@ -48,6 +48,14 @@ def echo_json_list(objects: Iterable[Any]) -> None:
     echo_json({"apiVersion": "v1", "kind": "List", "items": list(objects)})
 
 
+def echo_manifests(objects: Iterable[Any], output: str) -> None:
+    """Print Kubernetes objects as YAML documents, or as one List if `output` is `json`."""
+    if output == "json":
+        echo_json_list(objects)
+    else:
+        click.echo("---\n".join(map(yaml_text, objects)), nl=False)
+
+
 def echo_yaml(value: Any) -> None:
     """Print a value as YAML that kubectl reads as the same value."""
     click.echo(yaml_text(value), nl=False)

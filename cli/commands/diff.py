@@ -8,13 +8,13 @@ from typing import Final
 
 import click
 
-from fivespot.cli.fleets import load_documents, path_arguments, require_sound
+from fivespot.cli.fleets import load_documents, path_arguments, require_no_problems, require_sound
 from fivespot.cli.options.cluster import ClusterAccess, acting_as_option, cluster_options
 from fivespot.cli.options.groups import group_options
-from fivespot.cli.options.instants import TIME, ZONE, follow_clock
+from fivespot.cli.options.instants import ZONE, follow_clock
 from fivespot.cli.options.objects import MACHINE
 from fivespot.cli.options.selection import selection_options
-from fivespot.cli.options.time_range import time_range
+from fivespot.cli.options.time_range import range_options, time_range
 from fivespot.cli.output import echo_json, output_option
 from fivespot.cli.terminal import console, drop_output, progress
 from fivespot.cli.views.difference import as_json, as_markdown, as_text
@@ -32,24 +32,7 @@ _FAILED: Final = 2
 
 @click.command("diff")
 @path_arguments("[OLD] NEW")
-@click.option(
-    "--from",
-    "--start",
-    "start",
-    type=TIME,
-    default="now",
-    show_default=True,
-    help="When the change is applied.",
-)
-@click.option(
-    "--to",
-    "--for",
-    "end",
-    type=TIME,
-    default="7d",
-    show_default=True,
-    help="End of the comparison, or its duration.",
-)
+@range_options("When the change is applied.", "End of the comparison, or its duration.")
 @click.option(
     "--display-tz", type=ZONE, help="Time zone of the days.  [default: that of most machines that change]"
 )
@@ -121,7 +104,7 @@ def _errors_above_one() -> Iterator[None]:
 
 def _documents(path: str) -> list[Document]:
     documents, problems = load_documents([path])
-    _sound(Fleet(problems=tuple(problems)))
+    require_no_problems(problems, "compared")
     return documents
 
 
@@ -134,8 +117,7 @@ def _placed(documents: list[Document], namespace: str) -> Iterator[Document]:
 
 def _sound(fleet: Fleet) -> Fleet:
     """Refuse a fleet with problems. It may be empty: a change may add the first machine, or remove the last one."""
-    if fleet.problems:
-        require_sound(fleet, (), "compared")
+    require_no_problems(fleet.problems, "compared")
     return fleet
 
 

@@ -8,11 +8,11 @@ from typing import BinaryIO, Final
 import attrs
 import click
 
-from fivespot.cli.fleets import PATH, kustomize_option, load_documents, require_sound
+from fivespot.cli.fleets import PATH, kustomize_option, load_documents, require_no_problems, require_sound
 from fivespot.cli.options.groups import group_options
 from fivespot.cli.options.instants import ZONE
 from fivespot.cli.options.objects import NAMESPACE, OBJECT
-from fivespot.cli.output import echo_json, echo_yaml, output_option
+from fivespot.cli.output import echo_manifests, output_option
 from fivespot.cli.terminal import progress
 from fivespot.core import zones
 from fivespot.core.api.allowed import AllowedGroups
@@ -107,14 +107,8 @@ def command(
         found, problems = manifests_of(
             rows, pattern, file=sheet.name, label_columns=label_columns, allowed=allowed
         )
-        if problems:
-            require_sound(Fleet(problems=tuple(problems)), [sheet.name], "printed")
-        if output == "json":
-            echo_json({"apiVersion": "v1", "kind": "List", "items": found})
-        else:
-            for number, body in enumerate(found):
-                click.echo("---\n" if number else "", nl=False)
-                echo_yaml(body)
+        require_no_problems(problems, "printed")
+        echo_manifests(found, output)
     click.echo(f"{counted(len(rows), 'machine')} " + "\n".join(notes), err=True)
 
 

@@ -3,7 +3,7 @@
 import click
 
 from fivespot.cli.fleets import load_documents, paths_argument, require_sound
-from fivespot.cli.output import echo_json_list, output_option, yaml_text
+from fivespot.cli.output import echo_manifests, output_option
 from fivespot.core.text import one_line
 
 
@@ -32,10 +32,7 @@ def command(paths: tuple[str, ...], output: str) -> None:
     migrated = list(migrate(documents))
     require_sound(Fleet.from_documents(migrated, problems), paths, "migrated")
     converted = [without_credentials(document.body) for document in migrated]
-    if output == "json":
-        echo_json_list(body for body, _ in converted)
-    else:
-        click.echo("---\n".join(yaml_text(body) for body, _ in converted), nl=False)
+    echo_manifests((body for body, _ in converted), output)
     for _, note in converted:
         if note:
             click.echo(one_line(note), err=True)

@@ -13,7 +13,7 @@ from fivespot.cli.options.groups import group_options
 from fivespot.cli.options.instants import SPAN, TIME, ZONE, instant_of
 from fivespot.cli.options.objects import MACHINE
 from fivespot.cli.options.selection import selection_options
-from fivespot.cli.options.time_range import time_range
+from fivespot.cli.options.time_range import range_options, time_range
 from fivespot.cli.output import output_option
 from fivespot.cli.simulation.timelines import print_run, print_script
 from fivespot.cli.simulation.verdicts import print_verdicts
@@ -45,18 +45,7 @@ _OF_A_RUN = {
 
 @click.command("simulate")
 @paths_argument
-@click.option(
-    "--from", "--start", "start", type=TIME, default="now", show_default=True, help="Start of the simulation."
-)
-@click.option(
-    "--to",
-    "--for",
-    "end",
-    type=TIME,
-    default="7d",
-    show_default=True,
-    help="End of the simulation, or its duration: at most ten years.",
-)
+@range_options("Start of the simulation.", "End of the simulation, or its duration: at most ten years.")
 @click.option(
     "--at",
     type=TIME,

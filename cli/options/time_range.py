@@ -1,14 +1,27 @@
 """The range of `--from` and `--to`."""
 
+from collections.abc import Callable
 from datetime import datetime, timedelta
+from typing import Any, TypeVar
 
 import click
 
-from fivespot.cli.options.instants import instant_of
+from fivespot.cli.options.instants import TIME, instant_of
 from fivespot.core.fleet import Fleet
 from fivespot.core.instant import format_instant
 from fivespot.core.simulation.run import MAX_LENGTH
 from fivespot.core.typed_time import TypedTime
+
+F = TypeVar("F", bound=Callable[..., Any])
+
+
+def range_options(start_help: str, end_help: str) -> Callable[[F], F]:
+    """Add `--from` and `--to` to a command, which gets them as `start` and `end`."""
+    start = click.option(
+        "--from", "--start", "start", type=TIME, default="now", show_default=True, help=start_help
+    )
+    end = click.option("--to", "--for", "end", type=TIME, default="7d", show_default=True, help=end_help)
+    return lambda command: start(end(command))
 
 
 def time_range(
