@@ -92,7 +92,7 @@ def _request(reporter: Reporter, procfs: Procfs, caller: Caller, group: str) -> 
 
 
 def _loan(reporter: Reporter, procfs: Procfs) -> Loan:
-    """Return what is known. Pods may run without a Node: after a failed reset, or with a wrong --node-name or --kubeconfig."""
+    """Return the state of the loan. Pods may run without a Node: after a failed reset, or with a wrong --node-name or --kubeconfig."""
     loan = reporter.loan(_PATIENCE)
     return attrs.evolve(loan, runs_kubernetes=loan.node is None and procfs.runs_kubernetes())
 

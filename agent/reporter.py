@@ -108,7 +108,7 @@ class Reporter:
             self._wake.set()
 
     def loan(self, seconds: float) -> Loan:
-        """Have the Node read again, wait for that at most `seconds`, and return what is known."""
+        """Return the state of the loan. Wait at most `seconds` for a new read of the Node."""
         asked_at = self._uptime()
         self._wake.set()
         with self._changed:

@@ -19,7 +19,7 @@ from fivespot.core.fleet import Document, Fleet, Origin, Problem
 
 @attrs.frozen
 class Contents:
-    """What was found in files and folders. The attributes are those of Fleet."""
+    """The documents in files and folders. Fleet describes the other attributes."""
 
     documents: list[Document] = attrs.field(factory=list)
     problems: list[Problem] = attrs.field(factory=list)
@@ -54,7 +54,7 @@ def read_documents(paths: Sequence[str | Path]) -> tuple[list[Document], list[Pr
 
 
 def read_contents(paths: Sequence[str | Path], *, kustomize: bool = False) -> Contents:
-    """Return the objects of files, folders and `-` in order, what cannot be read, and what was left out."""
+    """Return the objects of files, folders and `-` in order, the read errors, and the skipped files."""
     found = Contents()
     for text in read_files(paths, kustomize=kustomize):
         if isinstance(text, Problem):

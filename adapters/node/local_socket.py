@@ -1,4 +1,4 @@
-"""A Unix socket on which programs of the host ask the agent: one message in each direction. The kernel says who asks."""
+"""A Unix socket on which programs of the host ask the agent: one message in each direction. The kernel identifies the caller."""
 
 import grp
 import select

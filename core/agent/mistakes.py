@@ -20,7 +20,7 @@ _QUOTE: Final = re.compile(r"""(?<!\w)["']|["'](?!\w)|\\(?=[ .])""")
 
 @functools.lru_cache(maxsize=256)
 def mistakes(entries: tuple[str, ...]) -> tuple[tuple[int, str], ...]:
-    """Return the index of each doubtful entry, with what is wrong and what to write. After `argv:`, any text is meant."""
+    """Return the index of each doubtful entry, with its mistake and the remedy. Any text is valid after `argv:`."""
     patterns = [read_entry(entry) for entry in entries]
     exceptions = [pattern for pattern in patterns if pattern.exception]
     found = []

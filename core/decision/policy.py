@@ -24,7 +24,7 @@ class Policy(DeprecatedPolicyFields):
         next_transition_interval: shortest time between two writes of status if only `nextTransition` changes.
         unsteady_window: if a provider changes its answer for the third time within this time, no machine joins until it has been the
             same for as long.
-        agent_silent_after: how long the heartbeat of a node agent counts; None for ever.
+        agent_silent_after: how long the heartbeat of a node agent is valid; None for no limit.
         force_finalizer_on_timeout: whether to remove the finalizer if a removal cannot finish.
     """
 
