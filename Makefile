@@ -11,18 +11,25 @@ LIVE_WORKERS ?= 4
 # The tests start hundreds of commands. Without stored byte code, each of them compiles the sources again.
 export PYTHONDONTWRITEBYTECODE :=
 
-.PHONY: demo test test-all test-oldest lint bench format generate install agent image release tools clean
+.PHONY: demo test test-fast test-all test-packaging test-oldest test-memory lint bench format generate install agent image release tools clean
 .DELETE_ON_ERROR:
 
 demo: $(VENV)/.installed ## a day of the examples, on a cluster in this process; on a terminal, a live table
 	$(BIN)/5spot sandbox
 
-test: lint ## lint, and the tests that need no real server: five minutes on a fresh clone
+test: $(VENV)/.installed ## lint, and the tests that need no real server, in their quick sizes: two minutes
+	@$(MAKE) --no-print-directory --jobs 2 lint test-fast
+
+test-fast: $(VENV)/.installed ## these tests without lint; tests/support/sizes.py has the sizes
 	$(PYTEST) -n logical --dist loadgroup -m "not slow"
 
-test-all: test ## also what takes a real Kubernetes, Cluster API, node or Prometheus, or minutes
+test-all: export FIVESPOT_SIZE := full
+test-all: test ## the same in full sizes; then what takes a real Kubernetes, Cluster API, node or Prometheus, or minutes
 	$(BIN)/python -m tests.support.gobuild
 	$(PYTEST) -n $(LIVE_WORKERS) --dist loadgroup --timeout 1200 -m slow
+
+test-packaging: $(VENV)/.installed ## of the slow tests, only those of wheel, chart, image, agent and release
+	$(PYTEST) -n $(LIVE_WORKERS) --dist loadgroup --timeout 2400 tests/packaging
 
 # The oldest Kubernetes that the README promises.
 OLDEST := 1.30
@@ -30,6 +37,17 @@ OLDEST := 1.30
 test-oldest: $(VENV)/.installed build/kubernetes-$(OLDEST)/.ready ## installation, admission, a day and a reclaim on that Kubernetes
 	FIVESPOT_CONTROL_PLANE=build/kubernetes-$(OLDEST)/bin \
 	  $(PYTEST) -n 2 --dist loadgroup --timeout 1200 -m oldest tests/live
+
+# `group` is a limited control group of this machine, and needs root. `v1` and `v2` are guests in qemu.
+PLACES ?= group v2
+
+test-memory: build/5spot-agent build/guest/vmlinuz ## a pod wants all memory, and the owner's program survives; not in CI
+	$(BIN)/python -m tests.support.memory.experiment --agent $< --kernel build/guest/vmlinuz $(PLACES)
+
+build/guest/vmlinuz:
+	rm -rf $(@D) && mkdir -p $(@D)
+	cd $(@D) && apt-get download $$(apt-cache depends linux-image-cloud-amd64 | awk '/Depends/ { print $$2 }')
+	dpkg-deb --fsys-tarfile $(@D)/*.deb | tar --extract --to-stdout --wildcards './boot/vmlinuz-*' > $@
 
 # Installs conda packages in the folder of the target.
 define from-conda-forge
@@ -43,6 +61,10 @@ build/kubernetes-%/.ready:
 	$(call from-conda-forge,kubernetes-server=$* kubernetes-client=$* etcd)
 
 tools: build/tools/.ready ## helm, cosign, syft and actionlint, in build/tools/bin
+tools: build/helm3/.ready
+
+build/helm3/.ready:
+	$(call from-conda-forge,kubernetes-helm=3.19)
 
 build/tools/.ready:
 	$(call from-conda-forge,kubernetes-helm=4.2 cosign=3.0.4 syft=1.44 actionlint=1.7)
@@ -60,10 +82,11 @@ format: $(VENV)/.ready ## rewrite the sources as lint wants them
 	$(BIN)/ruff format .
 	$(BIN)/ruff check --fix .
 
-generate: $(VENV)/.installed ## the committed files that are made from the models
+generate: $(VENV)/.installed ## the committed files that are made from the models, and the copies of deploy/
 	$(BIN)/5spot crds --output deploy/crds
 	$(BIN)/5spot docs api --output docs/api.md
 	$(BIN)/python -m tests.docs.command_reference > docs/commands.md
+	$(BIN)/python -m deploy.copies
 
 install: $(VENV)/.installed ## the commands 5spot and 5spot-agent, in .venv/bin
 
@@ -109,10 +132,16 @@ $(VENV)/.ready: constraints.txt
 	    END { exit !done }'
 	@touch $@
 
+# mypy and import-linter need the package as one tree. Git ignores these links, and no build reads them.
+LINKS := $(addprefix src/fivespot/,adapters agent cli core)
+
+$(LINKS):
+	ln -s ../../$(@F) $@
+
 # The environment reads the checkout: an edit needs no install.
-$(VENV)/.installed: $(VENV)/.ready pyproject.toml
+$(VENV)/.installed: $(VENV)/.ready pyproject.toml | $(LINKS)
 	$(BIN)/python -m pip install --quiet --disable-pip-version-check --no-deps --no-build-isolation --editable .
 	@touch $@
 
 clean: ## what this Makefile made
-	rm -rf $(VENV) build dist *.egg-info src/*.egg-info .pytest_cache .mypy_cache .ruff_cache .hypothesis
+	rm -rf $(VENV) $(LINKS) build dist *.egg-info src/*.egg-info .pytest_cache .mypy_cache .ruff_cache .hypothesis

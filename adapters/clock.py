@@ -9,7 +9,7 @@ from fivespot.core.instant import STEERING
 from fivespot.core.ports import Clock
 
 SLICE: Final = 60.0
-"""Longest sleep, in seconds: timers stop while the machine is suspended, and do not notice when the wall clock is set."""
+"""Longest sleep, in seconds: timers stop during a suspend, and do not notice when the wall clock is set."""
 
 
 class SystemClock:
@@ -36,7 +36,7 @@ class SystemClock:
 
 
 class BootClock(SystemClock):
-    """A clock whose monotonic time advances while the machine is suspended, as the clocks of other machines do."""
+    """A clock whose monotonic time advances during a suspend, as the clocks of other machines do."""
 
     def monotonic(self) -> float:
         """Return the seconds since the machine was started."""
@@ -70,7 +70,7 @@ class ClockRollback:
 
 
 async def event_or_time(event: asyncio.Event, clock: Clock, *moments: datetime | float) -> None:
-    """Return when `event` is set, or when the clock has reached one of these instants or `monotonic()` readings."""
+    """Return when `event` is set, or the clock reaches one of these instants or `monotonic()` readings."""
     waiting = [
         asyncio.ensure_future(event.wait()),
         *(asyncio.ensure_future(clock.sleep_until(when)) for when in moments),

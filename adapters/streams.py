@@ -1,4 +1,4 @@
-"""Standard output and standard error of both commands: a terminal shows control characters instead of obeying them."""
+"""Standard output and error of both commands: a terminal shows control characters, and obeys none."""
 
 import contextlib
 import sys

@@ -4,12 +4,12 @@ import os
 import ssl
 from collections.abc import Sequence
 from pathlib import Path
-from typing import Final
+from typing import IO, Final
 from urllib.parse import urlsplit
 
 import attrs
 
-from fivespot.adapters.kube.client.config.context import Choice, Context, pod_context, resolve
+from fivespot.adapters.kube.client.config.context import Context, ContextChoice, pod_context, resolve
 from fivespot.adapters.kube.client.config.files import Files, listed_paths, merge
 from fivespot.adapters.kube.client.errors import NoCluster
 from fivespot.adapters.kube.client.service_account import in_cluster
@@ -22,12 +22,12 @@ KUBELET_KUBECONFIGS: Final = (
     "/var/lib/rancher/k3s/agent/kubelet.kubeconfig",
     "/var/lib/rancher/rke2/agent/kubelet.kubeconfig",
 )
-"""Where k0s, kubeadm, k3s and RKE2 keep the kubeconfig of the kubelet, from the join until the host is reset."""
+"""Where k0s, kubeadm, k3s and RKE2 keep the kubelet's kubeconfig, from the join until the host is reset."""
 
 _PLACES: Final = ("/run/k0s/nllb/kubeconfig.yaml", *KUBELET_KUBECONFIGS)
-"""The first exists only while k0s runs with its node-local load balancer (pkg/component/worker/nllb/reconciler.go).
+"""The first exists only with k0s's running node-local balancer (pkg/component/worker/nllb/reconciler.go).
 
-Then kubelet.conf names only one of the controllers, which may be down. The balancer is a pod, and may be down too.
+Then kubelet.conf names only one controller, which may be down. The balancer is a pod, and may be down too.
 """
 
 
@@ -56,7 +56,7 @@ class Access:
     fallback: str = ""
 
     def outdated(self) -> bool:
-        """Whether one of the files has changed: the kubelet replaces tokens and certificates before they expire."""
+        """Whether a file has changed: the kubelet replaces tokens and certificates before they expire."""
         return self.context.files.changed()
 
 
@@ -81,7 +81,7 @@ def find_access(kubeconfig: str | None, places: Sequence[str] = _PLACES) -> Acce
 
 def _context(named: list[str], places: Sequence[str]) -> Context:
     if not named and (pod := in_cluster()) is not None:
-        return pod_context(pod, Choice())
+        return pod_context(pod, ContextChoice())
     # A kubeconfig that appears later at a better place also makes the access outdated.
     files = Files()
     for place in named or places:
@@ -89,7 +89,8 @@ def _context(named: list[str], places: Sequence[str]) -> Context:
     merged = merge(named or [place for place in places if not _is_missing(place)][:1], files)
     if named and not merged.found:
         raise NotJoined(
-            f"{', '.join(named)} cannot be read: No such file or directory; check the path, or wait until this host joins a cluster"
+            f"{', '.join(named)} cannot be read: No such file or directory; check the path, "
+            "or wait until this host joins a cluster"
         )
     if not merged.found:
         raise NotJoined(
@@ -100,7 +101,7 @@ def _context(named: list[str], places: Sequence[str]) -> Context:
     name = merged.current or (min(merged.contexts) if len(merged.contexts) == 1 else "")
     if name not in merged.contexts:
         raise NoAccess(f"{', '.join(merged.found)}: current-context: name one of the entries of contexts")
-    return resolve(merged, Choice(name))
+    return resolve(merged, ContextChoice(name))
 
 
 def _is_missing(path: str) -> bool:
@@ -144,9 +145,25 @@ def _tls(context: Context) -> ssl.SSLContext:
 
 def _load_certificate(tls: ssl.SSLContext, pem: bytes) -> None:
     """Load a certificate with its key. OpenSSL reads only files, so both are written to a file in memory."""
-    descriptor = os.memfd_create("client-certificate")
     try:
-        os.write(descriptor, pem)
-        tls.load_cert_chain(f"/proc/self/fd/{descriptor}")
-    finally:
-        os.close(descriptor)
+        with _nameless_file() as file:
+            file.write(pem)
+            file.flush()
+            tls.load_cert_chain(f"/proc/self/fd/{file.fileno()}")
+    except ssl.SSLError:
+        raise
+    except OSError as error:
+        raise NoAccess(
+            f"cannot pass the client certificate to OpenSSL: {error}; "
+            "the agent needs /proc, and memfd_create or a writable /dev/shm"
+        ) from None
+
+
+def _nameless_file() -> IO[bytes]:
+    try:
+        return os.fdopen(os.memfd_create("client-certificate"), "wb")
+    except (AttributeError, OSError):  # Python was built for an old libc, or the kernel refuses the call
+        import tempfile  # noqa: PLC0415 - saves memory
+
+        # Not /tmp, which may be on a disk.
+        return tempfile.TemporaryFile(dir="/dev/shm")

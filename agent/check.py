@@ -28,6 +28,7 @@ def command(options: Options) -> None:
         ("configuration", _configuration),
         ("processes", _processes),
         ("detector", _detector),
+        ("logind", _logind),
         ("node", _node),
     )
     failed = False
@@ -43,7 +44,8 @@ def command(options: Options) -> None:
 
 def _configuration(options: Options) -> Iterator[str]:
     config = load_armed(options.config)
-    yield f"{options.config} looks for {', '.join(config.looks_for)}"
+    unlock = ("an unlock or a login",) if config.on_unlock else ()
+    yield f"{options.config} looks for {', '.join((*config.looks_for, *unlock))}"
 
 
 def _usable_config(options: Options) -> AgentConfig:
@@ -57,12 +59,15 @@ def _usable_config(options: Options) -> AgentConfig:
 def _processes(options: Options) -> Iterator[str]:
     if problem := options.procfs.hidden_problem():
         raise FivespotError(problem)
-    found = survey(_usable_config(options), options.procfs)
-    yield f"{counted(found.processes, 'process', 'processes')} can be read"
-    for each in found.found:
+    surveyed = survey(_usable_config(options), options.procfs)
+    yield f"{counted(surveyed.processes, 'process', 'processes')} can be read"
+    for each in surveyed.found:
         if isinstance(each.answer, Hit):
             by = f" of {each.details.user}" if each.details else ""
-            yield f"{each.answer.pattern} runs now (process {each.facts.pid}{by}): `run` would request the machine back at once"
+            yield (
+                f"{each.answer.pattern} runs now (process {each.facts.pid}{by}): "
+                "`run` would request the machine back at once"
+            )
 
 
 def _detector(options: Options) -> Iterator[str]:
@@ -70,6 +75,15 @@ def _detector(options: Options) -> Iterator[str]:
     detector = open_detector(options.choice, options.procfs, interval)
     detector.source.close()
     yield f"{detector.name}: {detector.reason}"
+
+
+def _logind(options: Options) -> Iterator[str]:
+    if not _usable_config(options).on_unlock:
+        return
+    from fivespot.adapters.node.logind import sessions  # noqa: PLC0415 - saves memory in `run`
+
+    desktops = [session for session in sessions() if session.is_desktop]
+    yield f"{counted(len(desktops), 'desktop session')}, {sum(it.locked for it in desktops)} locked"
 
 
 def _node(options: Options) -> Iterator[str]:

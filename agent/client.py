@@ -14,6 +14,7 @@ from fivespot.adapters.kube.client.config.proxy import host_and_port
 from fivespot.adapters.kube.client.config.tunnel import open_tunnel
 from fivespot.adapters.kube.client.errors import ApiRequest, Unavailable, error_of
 from fivespot.agent.access import Access, NoAccess, find_access
+from fivespot.agent.connecting import first_connection
 from fivespot.core.agent.heartbeat import heartbeat_patch
 from fivespot.core.agent.node import NodeState, node_state, request_patch
 
@@ -23,6 +24,8 @@ _SECONDS: Final = 10.0
 """For each step of a request. A request that takes longer is sent again."""
 _OPEN_SECONDS: Final = 1.0
 """The same on a connection that was open already. After a suspend, it is dead without any sign."""
+_PATCH_SECONDS: Final = 35.0
+"""For the answer to a patch on a new connection. A webhook may take 30, and a cancelled patch is lost."""
 _OK: Final = 200
 _CONFLICT: Final = 409
 
@@ -30,8 +33,8 @@ _CONFLICT: Final = 409
 class ApiClient:
     """Sends requests to the API server.
 
-    After each failure, and when a file of the credentials has changed, the next request reads the credentials again and
-    opens a new connection. While no server answers, it alternates between the credentials and their fallback.
+    After each failure, or a change of the credentials' files, the next request reads them again and opens a
+    new connection. While no server answers, it alternates between the credentials and their fallback.
 
     Args:
         access: reads the credentials.
@@ -120,7 +123,7 @@ class NodeClient(ApiClient):
         self.name = name or _host_name()
 
     def current_name(self) -> str:
-        """Update and return `name`: the given name, else the one in the kubelet's certificate, else the host name.
+        """Update and return `name`: as given, else that in the kubelet's certificate, or the host name.
 
         Raises:
             NoAccess: there are no credentials.
@@ -132,12 +135,7 @@ class NodeClient(ApiClient):
         return f"/api/v1/nodes/{quote(self.current_name(), safe='')}"
 
     def read(self) -> NodeState:
-        """Return the Node as it is now.
-
-        Raises:
-            ApiError: the request did not succeed.
-            NoAccess: there are no credentials.
-        """
+        """Return the Node as it is now. Raise ApiError if that fails, NoAccess without credentials."""
         path = self._path()
         return self._node_request("get", path)
 
@@ -164,7 +162,7 @@ class NodeClient(ApiClient):
         return self._node_request("patch", path, patch)
 
     def _node_request(self, verb: str, path: str, patch: Mapping[str, Any] | None = None) -> NodeState:
-        """Send a request; if the open connection is silent, again on a new one. It does no harm if both arrive."""
+        """Send a request; if the open connection is silent, again on a new one. Both may safely arrive."""
         asked = ApiRequest(verb, "nodes", name=self.name)
         if self._connection is not None and self._connection.sock is not None:
             self._connection.sock.settimeout(_OPEN_SECONDS)
@@ -196,13 +194,16 @@ class _Connection(HTTPConnection):
 
     def connect(self) -> None:
         """Open the socket; http.client calls this when it needs one."""
+        self.sock = first_connection(self._open, self._seconds)
+
+    def _open(self) -> socket.socket:
         context, tls = self._access.context, self._access.tls
         if context.proxy:
-            self.sock = open_tunnel(context.proxy, context.server, self._seconds)
+            plain = open_tunnel(context.proxy, context.server, self._seconds)
         else:
-            super().connect()
-        if tls is not None:
-            self.sock = tls.wrap_socket(self.sock, server_hostname=context.tls_server_name or self.host)
+            plain = socket.create_connection((self.host, self.port), self._seconds)
+            plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        return tls.wrap_socket(plain, server_hostname=context.tls_server_name or self.host) if tls else plain
 
     def ask(self, path: str, patch: Mapping[str, Any] | None) -> HTTPResponse:
         """Send a merge patch, or a GET if there is none."""
@@ -215,7 +216,10 @@ class _Connection(HTTPConnection):
         self.putrequest("PATCH" if body else "GET", f"{urlsplit(context.server).path.rstrip('/')}{path}")
         for name, value in headers:
             self.putheader(name, value.encode())
+        new = self.sock is None
         self.endheaders(body)
+        if body and new and self.sock is not None:
+            self.sock.settimeout(_PATCH_SECONDS)
         return self.getresponse()
 
 
@@ -223,7 +227,7 @@ def _decoded(content: bytes) -> Mapping[str, Any] | str:
     """Return a Status, or the text of an answer that is none."""
     text = content.decode(errors="replace")
     try:
-        found = json.loads(text)
+        body = json.loads(text)
     except ValueError:
         return text
-    return found if isinstance(found, Mapping) else text
+    return body if isinstance(body, Mapping) else text

@@ -1,4 +1,4 @@
-"""The configuration that the controller writes for the agent of one Node: a ConfigMap in the cluster of that Node."""
+"""The configuration that the controller writes for one Node's agent: a ConfigMap in that Node's cluster."""
 
 import json
 import time
@@ -42,8 +42,8 @@ def configurations(access: Callable[[], Access], node: str, status: Status) -> G
             if setup.owner_first and not owner_first:
                 status.log(
                     "warning",
-                    "spec.reclaim.ownerFirst has no effect: an agent in a pod cannot set the weights of its host; "
-                    "use deploy/node-agent",
+                    "spec.reclaim.ownerFirst has no effect: "
+                    "an agent in a pod cannot set the weights of its host; use deploy/node-agent",
                 )
             owner_first = setup.owner_first
             yield setup.text
@@ -54,8 +54,8 @@ def host_setups(
 ) -> Generator[HostSetup, None, NoReturn]:
     """Yield the configuration for the agent of a Node after each change, and once a minute.
 
-    In an outage, and after a change that is not valid, it yields the previous configuration, so that the caller keeps
-    repairing. Without a ConfigMap it yields nothing: the controller may be removing the agent.
+    In an outage, and after a change that is not valid, it yields the previous configuration, so that the
+    caller keeps repairing. Without a ConfigMap it yields nothing: the controller may be removing the agent.
     """
     last: HostSetup | None = None
     failures, random = 0, Random()  # noqa: S311 - for the jitter of retries
@@ -84,7 +84,10 @@ def host_setups(
 
 def _problem(text: bytes) -> str:
     if not text:
-        return f" has no key {AGENT_CONFIG_KEY}, or does not exist; the controller writes it for machines with killIfCommands"
+        return (
+            f" has no key {AGENT_CONFIG_KEY}, or does not exist; "
+            "the controller writes it for machines with killIfCommands or reclaim.onUnlock"
+        )
     try:
         parse(text)
     except InvalidConfig as error:
@@ -93,7 +96,7 @@ def _problem(text: bytes) -> str:
 
 
 class _ConfigMap(ApiClient):
-    """One ConfigMap. It is listed by its name: only a list has the version from which a watch misses nothing."""
+    """One ConfigMap. It is listed by name: only a list has the version from which a watch misses nothing."""
 
     def __init__(self, access: Callable[[], Access], node: str) -> None:
         super().__init__(access, seconds=_WATCH + 10)
@@ -113,7 +116,7 @@ class _ConfigMap(ApiClient):
 
 
 def _configuration(response: HTTPResponse) -> tuple[str, HostSetup]:
-    found = json.load(response)
-    data = (found["items"] and found["items"][0].get("data")) or {}
+    listed = json.load(response)
+    data = (listed["items"] and listed["items"][0].get("data")) or {}
     setup = HostSetup(text_in(data).encode(), data.get(OWNER_FIRST_KEY) == "true")
-    return found["metadata"]["resourceVersion"], setup
+    return listed["metadata"]["resourceVersion"], setup

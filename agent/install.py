@@ -7,66 +7,64 @@ import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Final
+from typing import Any, Final
 
 import click
 
 from fivespot.adapters.node import service
 from fivespot.adapters.node.files import file_stamp
 from fivespot.adapters.node.weights import STATE
+from fivespot.adapters.options import setting
+from fivespot.agent import run
 from fivespot.agent.access import KUBELET_KUBECONFIGS, find_access
 from fivespot.agent.cluster_config import host_setups
-from fivespot.agent.options import while_labelled
+from fivespot.agent.options import config_option, while_labelled
 from fivespot.agent.settings import parse_armed, read
 from fivespot.agent.status import Status
-from fivespot.core.agent.config import DEFAULT_PATH, parse
-from fivespot.core.agent.units import agent_unit, is_by_hand
+from fivespot.core.agent.config import parse
+from fivespot.core.agent.units import agent_unit, is_by_hand, proxy_file
 from fivespot.core.errors import FivespotError
 
 _ITSELF: Final = "/proc/self/exe"
 _STDIN: Final = "/proc/self/fd/0"
 _BY_HAND: Final = (
     "the agent of this host was installed by hand, so this pod changes neither it nor its list; "
-    "to let the cluster manage it, run `5spot-agent uninstall` on the host"
+    f"to let the cluster manage it, run `sudo {service.PROGRAM} uninstall` on the host"
 )
 
-_host_root = click.option(
+_host_root = setting(
     "--host-root",
     type=click.Path(exists=True, file_okay=False),
     default="/",
-    show_default=True,
     metavar="DIR",
     help="Root folder of the host. In a pod with hostPID, write /proc/1/root.",
 )
 
 
-@click.command("install")
+_PASSED_ON: Final = ("skip_host_id_check", "detector", "poll", "metrics_port", "bind_address", "log_format")
+_SERVICE_OPTIONS: Final = [option for option in run.command.params if option.name in _PASSED_ON]
+
+
+@click.command("install", params=[*_SERVICE_OPTIONS])
 @_host_root
-@click.option(
-    "--config",
-    default=DEFAULT_PATH,
-    show_default=True,
-    type=click.Path(readable=False),
-    metavar="FILE",
-    help="File that names the programs to look for.",
-)
+@config_option
 @click.option(
     "--kubeconfig",
     type=click.Path(readable=False),
     metavar="FILE",
     help="Path of the kubelet's kubeconfig on the host.  [default: that of k0s, kubeadm, k3s or RKE2]",
 )
-@click.option(
+@setting(
     "--node-name",
     envvar="NODE_NAME",
-    show_envvar=True,
     metavar="NAME",
     help="Name of the host's Node.  [default: the name in the kubelet's certificate, else the host name]",
 )
 @click.option(
     "--from-cluster",
     is_flag=True,
-    help="Read the configuration from the ConfigMap that the controller writes for this Node, and update the service after each change.",
+    help="Read the configuration from the ConfigMap that the controller writes for this Node, "
+    "and update the service after each change.",
 )
 @click.option(
     "--owner-first",
@@ -83,14 +81,21 @@ def install_command(
     from_cluster: bool,
     owner_first: bool,
     while_labelled: bool,
+    **passed_on: Any,
 ) -> None:
     """Install this agent as a systemd service, and start it.
 
-    The host need not be in a cluster: the service waits for each join. To update or repair it, run the command again.
+    The host need not be in a cluster: the service waits for each join. To update or repair it, run the
+    command again. The service gets the options that `run` has, too. With --from-cluster or
+    --while-labelled, it also gets HTTPS_PROXY, HTTP_PROXY and NO_PROXY.
     """
+    if passed_on["detector"] == "pyroute2":
+        raise click.UsageError("--detector is pyroute2, which the single-file agent lacks; write netlink")
+    flags = _service_flags(passed_on)
     if not getattr(sys, "frozen", False):
         raise FivespotError(
-            "only the single-file agent can be installed as a service; build it with `make agent`, and run its install command"
+            "only the single-file agent can be installed as a service; build it with `make agent`, "
+            "and run its install command"
         )
     if kubeconfig and not Path(kubeconfig).is_absolute():
         raise click.UsageError(f"--kubeconfig is {kubeconfig}; write the whole path on the host, from /")
@@ -101,11 +106,13 @@ def install_command(
             raise click.UsageError(
                 "with --from-cluster, set spec.reclaim.ownerFirst instead of --owner-first"
             )
-        _manage(host_root, kubeconfig, node_name)
+        _manage(host_root, kubeconfig, node_name, flags)
         return
     text = read(config)
     parse_armed(text, config)
     program = Path(_ITSELF).read_bytes()
+    # The proxy of an administrator's shell is not meant for the service.
+    proxy = proxy_file(os.environ) if while_labelled else ""
     with _on_host(host_root):
         kubeconfigs = (kubeconfig,) if kubeconfig else KUBELET_KUBECONFIGS
         found = next((path for path in kubeconfigs if Path(path).exists()), "")
@@ -116,8 +123,10 @@ def install_command(
             kubeconfig=kubeconfig or "",
             node_name=node_name or "",
             leaves_with=found if while_labelled else "",
+            flags=flags,
+            proxy=bool(proxy),
         )
-        service.install(program, text, unit, owner_first=owner_first)
+        service.install(program, text, unit, owner_first=owner_first, proxy=os.fsencode(proxy))
     click.echo(f"{service.UNIT_NAME} runs, and looks for what {service.CONFIG} names")
     if owner_first:
         click.echo(
@@ -130,21 +139,33 @@ def install_command(
 @click.command("uninstall")
 @_host_root
 def uninstall_command(host_root: str) -> None:
-    """Stop the agent's services, restore the weights, and delete their files."""
+    """Stop the agent's services, restore weights and limits, and delete their files."""
     with _on_host(host_root):
         service.uninstall()
     click.echo(f"{service.UNIT_NAME} and its files are gone")
     if STATE.exists():
         click.echo(
-            f"some weights were not restored: {STATE} has their values; a reboot restores them", err=True
+            f"some settings were not restored: {STATE} has their values; a reboot restores them", err=True
         )
+
+
+def _service_flags(values: dict[str, Any]) -> list[str]:
+    """Return the options for `run` that a flag or a variable has set."""
+    source = click.get_current_context().get_parameter_source
+    return [
+        f"--{name.replace('_', '-')}" + ("" if value is True else f"={value}")
+        for name, value in sorted(values.items())
+        if value is not False and source(name) is not click.core.ParameterSource.DEFAULT
+    ]
 
 
 @contextmanager
 def _on_host(root: str) -> Iterator[None]:
-    """Change the root folder of this process to that of the host. If the host refuses a write, name the remedy."""
+    """Change this process's root folder to the host's. If the host refuses a write, name the remedy."""
     if os.geteuid() != 0:
-        raise FivespotError("only root can change the services of this host; use sudo")
+        raise FivespotError(
+            "only root can change the services of this host; use sudo, with the whole path of this program"
+        )
     os.chroot(root)
     os.chdir("/")
     service.require_systemd()
@@ -156,13 +177,13 @@ def _on_host(root: str) -> Iterator[None]:
         ) from None
 
 
-def _manage(host_root: str, kubeconfig: str | None, node_name: str) -> None:
+def _manage(host_root: str, kubeconfig: str | None, node_name: str, flags: list[str]) -> None:
     """Keep the service as the cluster configures it, and repair it once a minute. It never returns.
 
     The service removes itself when the Node loses its label, because this pod may have ended by then.
     """
     status = Status(as_json=not sys.stderr.isatty())
-    install = ["install", "--config", _STDIN, "--node-name", node_name, "--while-labelled"]
+    install = ["install", "--config", _STDIN, "--node-name", node_name, "--while-labelled", *flags]
     install += ["--kubeconfig", kubeconfig] if kubeconfig else []
     # Always install once at the start: this pod may have a new version of the agent.
     installed, stamps = None, None
@@ -190,7 +211,7 @@ def _stamps(host_root: str) -> list[object]:
 
 
 def _call_itself(arguments: list[str], host_root: str, text: bytes = b"") -> None:
-    """Run another command of this agent in a separate process, because it changes its root folder to that of the host."""
+    """Run another command of this agent in its own process, because it changes its root to the host's."""
     command = [_ITSELF, *arguments, "--host-root", host_root]
     done = subprocess.run(command, input=text, check=False)  # noqa: S603 - our own program
     if done.returncode != 0:

@@ -2,7 +2,7 @@
 
 import json
 import time
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator
 from typing import Any
 
 import attrs
@@ -10,13 +10,15 @@ import click
 
 from fivespot.adapters.node.details import MISSING, Details, details_of
 from fivespot.adapters.node.procfs import Procfs
+from fivespot.adapters.options import setting
 from fivespot.agent.settings import load
 from fivespot.core.agent.config import DEFAULT_PATH, AgentConfig
-from fivespot.core.agent.match import Answer, Hit, Matcher, Miss, Undecided
+from fivespot.core.agent.match import Hit, Matcher, MatchResult, Miss, Undecided
 from fivespot.core.agent.mistakes import mistakes
 from fivespot.core.agent.near import NearMiss, NearMisses
 from fivespot.core.agent.process import Itself, ProcessFacts
 from fivespot.core.instant import format_instant
+from fivespot.core.text import counted
 
 _READINGS = 5
 _BETWEEN_READINGS = 0.005
@@ -42,43 +44,33 @@ class Survey:
 
 
 @click.command("match")
-@click.option(
+@setting(
     "--config",
     type=click.Path(),
     default=DEFAULT_PATH,
-    show_default=True,
     metavar="FILE",
     help="File that names the programs to look for.",
 )
-@click.option(
+@setting(
     "--proc-root",
     type=click.Path(),
     default="/proc",
-    show_default=True,
     metavar="DIR",
     help="Folder from which the command reads the processes.",
 )
-@click.option(
-    "--output",
-    "-o",
-    type=click.Choice(["table", "json"]),
-    default="table",
-    show_default=True,
-    help="Output format.",
-)
+@setting("--output", "-o", type=click.Choice(["table", "json"]), default="table", help="Output format.")
 def command(config: str, proc_root: str, output: str) -> None:
     """Show which running programs match, and which nearly match.
 
-    For a program that matches, `run` requests the machine back. This command changes nothing. It reads the arguments of programs, but never shows them: they may contain secrets.
+    For a program that matches, `run` requests the machine back. This command changes nothing. It reads the
+    arguments of programs, but never shows them: they may contain secrets.
     """
     settings = load(config)
-    found = survey(settings, Procfs(proc_root))
+    surveyed = survey(settings, Procfs(proc_root))
     if output == "json":
-        click.echo(json.dumps(_as_json(config, settings, found), indent=2))
+        click.echo(json.dumps(_as_json(config, settings, surveyed), indent=2))
         return
-    for line in _table(found):
-        click.echo(line)
-    for line in _notes(config, settings, found):
+    for line in (*_table(surveyed), *_notes(config, settings, surveyed)):
         click.echo(line)
 
 
@@ -105,22 +97,17 @@ def survey(config: AgentConfig, procfs: Procfs) -> Survey:
 
 def _pids(procfs: Procfs) -> list[int]:
     try:
-        pids = procfs.pids()
+        if pids := procfs.pids():
+            return pids
+        why: str | None = "there are no processes in it"
     except (OSError, ValueError) as error:
         why = error.strerror if isinstance(error, OSError) else str(error)
-        raise click.ClickException(
-            f"--proc-root {procfs.root}: {why}; name a folder where proc is mounted"
-        ) from None
-    if not pids:
-        raise click.ClickException(
-            f"--proc-root {procfs.root}: there are no processes in it; name a folder where proc is mounted"
-        )
-    return pids
+    raise click.ClickException(f"--proc-root {procfs.root}: {why}; name a folder where proc is mounted")
 
 
 def _examine(
     procfs: Procfs, pid: int, matcher: Matcher, itself: Itself
-) -> tuple[ProcessFacts, Answer] | None:
+) -> tuple[ProcessFacts, MatchResult] | None:
     examined = None
     for reading in range(_READINGS):
         if reading:
@@ -135,21 +122,23 @@ def _examine(
     return examined
 
 
-def _order(found: Found) -> tuple[bool, bool, int]:
+def _order(process: Found) -> tuple[bool, bool, int]:
     """Return the sort key: first the processes that fire, then the near misses."""
-    return not isinstance(found.answer, Hit), not isinstance(found.answer, NearMiss), found.facts.pid
+    return not isinstance(process.answer, Hit), not isinstance(process.answer, NearMiss), process.facts.pid
 
 
-def _table(found: Survey) -> Iterator[str]:
-    if not found.found:
+def _table(surveyed: Survey) -> Iterator[str]:
+    if not surveyed.found:
         return
     rows = [("PID", "COMM", "ANSWER", "PATTERN", "FIELD", "EXECUTABLE", "USER", "STARTED")]
-    for each in found.found:
+    for each in surveyed.found:
         facts = each.facts
         exe = _text(facts.exe) if facts.exe is not None else "?"
         more = (each.details.user, format_instant(each.details.started)) if each.details else ("-", "-")
         rows.append((str(facts.pid), _text(facts.comm), *_told(each.answer), exe, *more))
-    yield from _columns(rows)
+    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
+    for row in rows:
+        yield "  ".join(map(str.ljust, row, widths)).rstrip()
     yield ""
 
 
@@ -163,53 +152,49 @@ def _told(answer: Hit | NearMiss | Undecided) -> tuple[str, str, str]:
             return "undecided", "-", "-"
 
 
-def _notes(config: str, settings: AgentConfig, found: Survey) -> Iterator[str]:
-    fires = sum(isinstance(each.answer, Hit) for each in found.found)
-    near = sum(isinstance(each.answer, NearMiss) for each in found.found)
+def _notes(config: str, settings: AgentConfig, surveyed: Survey) -> Iterator[str]:
+    fires = sum(isinstance(each.answer, Hit) for each in surveyed.found)
+    near = sum(isinstance(each.answer, NearMiss) for each in surveyed.found)
     yield (
-        f"{_count(found.processes, 'process', 'processes')}: {_count(fires, 'fires', 'fire')}, "
-        f"{_count(near, 'near miss', 'near misses')}."
+        f"{counted(surveyed.processes, 'process', 'processes')}: {counted(fires, 'fires', 'fire')}, "
+        f"{counted(near, 'near miss', 'near misses')}."
     )
     if not settings.armed:
         yield f"Nothing can fire: {config} names no program to look for."
     entries = (*settings.match_commands, *(pattern.entry for pattern in settings.programs))
     for index, text in mistakes(entries) if settings.armed else ():
         yield f"Warning: {entries[index]!r}: {text}."
-    if found.unreadable:
+    if surveyed.unreadable:
         yield (
-            f"The executable of {_count(found.unreadable, 'process', 'processes')} may not be read; "
+            f"The executable of {counted(surveyed.unreadable, 'process', 'processes')} may not be read; "
             f"root, or CAP_SYS_PTRACE, sees more."
         )
-    if found.found and MISSING:
+    if surveyed.found and MISSING:
         yield f"{MISSING}."
 
 
-def _count(number: int, one: str, many: str) -> str:
-    return f"{number} {one if number == 1 else many}"
-
-
-def _as_json(config: str, settings: AgentConfig, found: Survey) -> dict[str, Any]:
+def _as_json(config: str, settings: AgentConfig, surveyed: Survey) -> dict[str, Any]:
     return {
         "config": config,
         "armed": settings.armed,
-        "processes": found.processes,
-        "unreadable": found.unreadable,
+        "processes": surveyed.processes,
+        "unreadable": surveyed.unreadable,
         "fires": [
             {**_process(each), "pattern": each.answer.pattern, "field": each.answer.field.value}
-            for each in found.found
+            for each in surveyed.found
             if isinstance(each.answer, Hit)
         ],
         "nearMisses": [
             {**_process(each), "pattern": each.answer.pattern, "why": each.answer.why.value}
-            for each in found.found
+            for each in surveyed.found
             if isinstance(each.answer, NearMiss)
         ],
-        "undecided": [_process(each) for each in found.found if isinstance(each.answer, Undecided)],
+        "undecided": [_process(each) for each in surveyed.found if isinstance(each.answer, Undecided)],
     }
 
 
-def _process(found: Found) -> dict[str, Any]:
-    facts, details = found.facts, found.details
+def _process(process: Found) -> dict[str, Any]:
+    facts, details = process.facts, process.details
     return {
         "pid": facts.pid,
         "comm": _text(facts.comm),
@@ -223,10 +208,3 @@ def _text(name: bytes | str) -> str:
     """Return a name that a terminal can show: a program may have control characters in its name."""
     text = name.decode("utf-8", "backslashreplace") if isinstance(name, bytes) else name
     return "".join(each if each.isprintable() else ascii(each)[1:-1] for each in text)
-
-
-def _columns(rows: Iterable[Sequence[str]]) -> Iterator[str]:
-    table = list(rows)
-    widths = [max(len(row[i]) for row in table) for i in range(len(table[0]))]
-    for row in table:
-        yield "  ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)).rstrip()

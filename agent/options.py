@@ -10,6 +10,7 @@ import click
 from fivespot.adapters.node.detector import Choice
 from fivespot.adapters.node.host import host_identity
 from fivespot.adapters.node.procfs import Procfs
+from fivespot.adapters.options import setting, with_options
 from fivespot.agent.access import Access, find_access
 from fivespot.agent.client import NodeClient
 from fivespot.core.agent.config import DEFAULT_PATH
@@ -65,63 +66,58 @@ def shared_options(command: Callable[..., Any]) -> Callable[..., Any]:
         options = Options(**{name: given.pop(name) for name in attrs.fields_dict(Options)})
         return command(options=options, **given)
 
-    for option in reversed(_OPTIONS):
-        wrapped = option(wrapped)
-    return wrapped
+    return with_options(wrapped, *_OPTIONS)
 
 
 while_labelled = click.option(
     "--while-labelled",
     is_flag=True,
-    help=f"Stop and remove the service when the Node is deleted or has no label {AGENT_LABEL}={AGENT_LABEL_VALUE}.",
+    help=f"Stop and remove the service when the Node loses the label {AGENT_LABEL}={AGENT_LABEL_VALUE}, "
+    "or when it is deleted and no kubelet or pod runs any more.",
 )
 
+config_option = setting(
+    "--config",
+    default=DEFAULT_PATH,
+    type=click.Path(readable=False),
+    metavar="FILE",
+    help="File that names the programs to look for.",
+)
 _OPTIONS = (
-    click.option(
-        "--config",
-        default=DEFAULT_PATH,
-        show_default=True,
-        type=click.Path(readable=False),
-        metavar="FILE",
-        help="File that names the programs to look for.",
-    ),
+    config_option,
     click.option(
         "--kubeconfig",
         type=click.Path(readable=False),
         metavar="FILE",
-        help="Kubeconfig for the API server.  [default: $KUBECONFIG, else the pod's ServiceAccount, else the kubelet's kubeconfig]",
+        help="Kubeconfig for the API server.  [default: $KUBECONFIG, else the pod's ServiceAccount, "
+        "else the kubelet's kubeconfig]",
     ),
-    click.option(
+    setting(
         "--node-name",
         envvar="NODE_NAME",
-        show_envvar=True,
         metavar="NAME",
-        help="Name of this host's Node.  [default: the name in the kubelet's certificate, else the host name]",
+        help="Name of this host's Node.  [default: the name in the kubelet's certificate, "
+        "else the host name]",
     ),
-    click.option(
+    setting(
         "--skip-host-id-check",
         envvar="SKIP_HOST_ID_CHECK",
-        show_envvar=True,
         is_flag=True,
         help="Do not compare the Node's machineID, systemUUID and bootID with the host's.",
     ),
-    click.option(
+    setting(
         "--detector",
         envvar="RECLAIM_DETECTOR",
-        show_envvar=True,
         type=click.Choice([choice.value for choice in Choice]),
         default=Choice.AUTO.value,
-        show_default=True,
         help="How the agent notices programs; auto is netlink if it works, else poll.",
     ),
     click.option("--poll", is_flag=True, help="The same as --detector poll."),
-    click.option(
+    setting(
         "--proc-root",
         envvar="RECLAIM_PROC_ROOT",
-        show_envvar=True,
         type=click.Path(exists=True, file_okay=False),
         default="/proc",
-        show_default=True,
         metavar="DIR",
         help="Folder from which the agent reads the processes.",
     ),

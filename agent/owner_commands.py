@@ -1,4 +1,4 @@
-"""`5spot-agent status` and `request`, and the answers of the running agent. Only that agent has credentials."""
+"""`5spot-agent status` and `request`, and the running agent's answers. Only that agent has credentials."""
 
 import atexit
 import functools
@@ -14,6 +14,7 @@ import click
 from fivespot.adapters.node import local_socket
 from fivespot.adapters.node.local_socket import Caller
 from fivespot.adapters.node.procfs import Procfs
+from fivespot.adapters.options import setting
 from fivespot.agent.reporter import Reporter
 from fivespot.agent.status import Status
 from fivespot.agent.watcher import Watcher
@@ -26,13 +27,11 @@ _PATIENCE: Final = 3.0
 _HANGS: Final = 10.0
 """Seconds without a step of the watcher after which `status` says that it hangs."""
 
-socket_option = click.option(
+socket_option = setting(
     "--socket",
     type=click.Path(path_type=Path),
     default="/run/5spot/agent.sock",
-    show_default=True,
     envvar="FIVESPOT_AGENT_SOCKET",
-    show_envvar=True,
     metavar="FILE",
     help="Socket on which the running agent answers `status` and `request`.",
 )
@@ -53,8 +52,8 @@ def status_command(socket: Path) -> None:
 def request_command(socket: Path) -> None:
     """Ask for this machine back now.
 
-    This needs root, or the group that `request_group` in the configuration names (by default fivespot). The exit status is 0 if the
-    cluster has the request, or the machine is not lent.
+    This needs root, or the group that `request_group` in the configuration names (by default fivespot). The
+    exit status is 0 if the cluster has the request, or the machine is not lent.
     """
     _ask(socket, _REQUEST)
 
@@ -67,6 +66,8 @@ def answer_owner(path: Path, reporter: Reporter, watcher: Watcher, procfs: Procf
         status.log("info", f"`status` and `request` are not available: {path}: {error.strerror or error}")
         return
     atexit.register(path.unlink, missing_ok=True)
+    # The socket shows that no other agent uses this file.
+    reporter.keep_in(path.with_suffix(".waiting"))
     answer = functools.partial(_answer, reporter, watcher, procfs)
     Thread(target=local_socket.serve, args=(server, answer), name="owner", daemon=True).start()
 
@@ -74,7 +75,9 @@ def answer_owner(path: Path, reporter: Reporter, watcher: Watcher, procfs: Procf
 def _answer(reporter: Reporter, watcher: Watcher, procfs: Procfs, question: bytes, caller: Caller) -> bytes:
     if question == _STATUS:
         loan = _loan(reporter, procfs)
-        ok, lines = True, list(status_lines(loan, watcher.config, hangs=watcher.stalled_for > _HANGS))
+        hangs, problem = watcher.stalled_for > _HANGS, watcher.unlocks.problem
+        no_logind = "logind has not answered yet" if problem is None else problem
+        ok, lines = True, list(status_lines(loan, watcher.config, hangs=hangs, no_logind=no_logind))
     elif question == _REQUEST:
         ok, lines = _request(reporter, procfs, caller, watcher.config.request_group)
     else:
@@ -92,7 +95,7 @@ def _request(reporter: Reporter, procfs: Procfs, caller: Caller, group: str) -> 
 
 
 def _loan(reporter: Reporter, procfs: Procfs) -> Loan:
-    """Return the state of the loan. Pods may run without a Node: after a failed reset, or with a wrong --node-name or --kubeconfig."""
+    """Return the loan's state. Pods can lack a Node: a failed reset, a wrong --node-name or --kubeconfig."""
     loan = reporter.loan(_PATIENCE)
     return attrs.evolve(loan, runs_kubernetes=loan.node is None and procfs.runs_kubernetes())
 

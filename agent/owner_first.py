@@ -1,13 +1,18 @@
-"""`5spot-agent owner-first`: the program of the unit that gives the owner's processes precedence over pods."""
+"""`5spot-agent owner-first`: its unit runs it to give the owner's processes precedence over pods."""
 
+import functools
 import signal
-from collections.abc import Sequence
+import time
+from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Final
 
 import click
 
-from fivespot.adapters.node.weights import STATE, Weights, in_force
+from fivespot.adapters.node.memory import MemoryLimits
+from fivespot.adapters.node.sysctls import Sysctls
+from fivespot.adapters.node.weights import NO_LIMIT, STATE, Weights, in_force
+from fivespot.adapters.options import setting
 from fivespot.agent.status import Status
 from fivespot.core.agent.weights import OWNER_GROUP, PODS_GROUPS, Party, Values
 from fivespot.core.errors import FivespotError
@@ -18,68 +23,105 @@ _STOP: Final = frozenset({signal.SIGTERM, signal.SIGINT, signal.SIGHUP})
 
 
 @click.command("owner-first")
-@click.option(
+@setting(
     "--pods-cgroup",
     multiple=True,
     default=PODS_GROUPS,
-    show_default=True,
     envvar="FIVESPOT_PODS_CGROUP",
-    show_envvar=True,
     metavar="GROUP",
     help="Control group that has all pods. If the kubelet has a cgroupRoot, name that.",
 )
-@click.option(
+@setting(
     "--owner-cgroup",
     default=OWNER_GROUP,
-    show_default=True,
     envvar="FIVESPOT_OWNER_CGROUP",
-    show_envvar=True,
     metavar="GROUP",
     help="Control group that has the owner's processes.",
 )
-@click.option(
+@setting(
     "--state-dir",
     type=click.Path(file_okay=False, path_type=Path),
     default=STATE,
-    show_default=True,
     metavar="DIR",
-    help="Folder in which the original weights are kept.",
+    help="Folder in which the original values are kept.",
 )
-@click.option(
-    "--restore", is_flag=True, help="Only restore the weights that a killed run has left, and exit."
+@setting(
+    "--sysctl-root",
+    type=click.Path(exists=True, file_okay=False, path_type=Path),
+    default="/",
+    metavar="DIR",
+    help="Folder with the /proc and /etc from which the sysctls are restored.",
 )
-def command(pods_cgroup: Sequence[str], owner_cgroup: str, state_dir: Path, *, restore: bool) -> None:
+@click.option("--restore", is_flag=True, help="Only restore the values that a killed run has left, and exit.")
+def command(
+    pods_cgroup: Sequence[str], owner_cgroup: str, state_dir: Path, sysctl_root: Path, *, restore: bool
+) -> None:
     """Give the owner's processes precedence over pods.
 
-    The command keeps the weights of their control groups set, and restores them when it ends. It pauses nothing, and needs
-    no network. `install --owner-first` runs it as a service.
+    The command keeps the weights of their control groups set, and limits the pods to the memory that the
+    rest of the host leaves. It restores both when it ends. When the kubelet has gone, it restores the
+    sysctls that the kubelet has changed. It pauses nothing, and needs no network. `install --owner-first`
+    runs it as a service.
     """
-    groups = {group.strip("/"): Party.PODS for group in pods_cgroup} | {owner_cgroup.strip("/"): Party.OWNER}
+    pods = [group.strip("/") for group in pods_cgroup]
+    groups = dict.fromkeys(pods, Party.PODS) | {owner_cgroup.strip("/"): Party.OWNER}
     status = Status(as_json=False)
     # A signal must not interrupt a change.
     signal.pthread_sigmask(signal.SIG_BLOCK, _STOP)
     try:
         state_dir.mkdir(exist_ok=True)
-        weights = Weights(groups, state_dir)
+        weights, limits = Weights(groups, state_dir), MemoryLimits(pods, state_dir)
+        sysctls = Sysctls(state_dir, sysctl_root)
+        due = 0.0
         while not restore:
-            _hold(weights, state_dir, pods_cgroup, status)
-            received = signal.sigtimedwait(_STOP, _INTERVAL)
+            is_due = time.monotonic() >= due
+            if is_due or limits.is_outdated():
+                _hold("memory", limits.hold, status)
+            if is_due:
+                due = time.monotonic() + _INTERVAL
+                if _hold("weights", weights.hold, status):
+                    _report_waiting(state_dir, pods_cgroup, status)
+                _hold("sysctls", sysctls.hold, status)
+            received = signal.sigtimedwait(_STOP, max(min(limits.pause, due - time.monotonic()), 0))
             restore = received is not None and received.si_signo in _STOP
-        _log(weights.restore(), status)
+        last = functools.partial(sysctls.restore, pods_run=weights.pods_run())
+        _restore([weights.restore, limits.restore, last], status)
     except OSError as error:
         raise FivespotError(f"{error.filename}: {error.strerror}; run this as root, on the host") from None
 
 
-def _hold(weights: Weights, state: Path, pods: Sequence[str], status: Status) -> None:
+def _hold(part: str, hold: Callable[[], Values], status: Status) -> bool:
+    """Run one step, log its changes or its problem, and return whether it has worked."""
     try:
-        _log(weights.hold(), status)
+        _log(hold(), status)
     except FivespotError as error:
-        status.problem("weights", str(error))
-    else:
-        waiting = f"waiting for the control group {' or '.join(pods)}; if the pods are in another one, set --pods-cgroup"
-        status.problem("weights", "" if in_force(state) else waiting, level="info")
+        status.problem(part, str(error))
+        return False
+    status.problem(part, "")
+    return True
+
+
+def _report_waiting(state: Path, pods: Sequence[str], status: Status) -> None:
+    waiting = (
+        f"waiting for the control group {' or '.join(pods)}; if the pods are in another one, "
+        "set --pods-cgroup"
+    )
+    found = in_force(state) or (state / NO_LIMIT).exists()
+    status.problem("control group", "" if found else waiting, level="info")
+
+
+def _restore(steps: Sequence[Callable[[], Values]], status: Status) -> None:
+    """Run all steps, also after a refusal. Then raise FivespotError if there was one."""
+    problems = []
+    for step in steps:
+        try:
+            _log(step(), status)
+        except FivespotError as error:
+            problems.append(str(error))
+    if problems:
+        raise FivespotError("; ".join(problems))
 
 
 def _log(written: Values, status: Status) -> None:
-    for setting, value in written.items():
-        status.log("info", f"set {setting.name} of {setting.group} to {value or 'its default'}")
+    for key, value in written.items():
+        status.log("info", f"set {key.name} of {key.group} to {'its default' if value is None else value}")

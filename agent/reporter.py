@@ -4,12 +4,15 @@ import time
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from datetime import UTC, datetime
+from pathlib import Path
 from random import Random
 from threading import Condition, Event
 from typing import TYPE_CHECKING, Final
 
 from fivespot.adapters.kube.client.backoff import URGENT, Backoff
 from fivespot.adapters.kube.client.errors import ApiError, Conflict, NotFound
+from fivespot.adapters.node.host import host_identity
+from fivespot.adapters.node.waiting import WaitingFile
 from fivespot.adapters.node.weights import in_force
 from fivespot.agent.access import NoAccess, NotJoined
 from fivespot.agent.status import Status
@@ -38,8 +41,8 @@ def _uptime() -> float:
 class Reporter:
     """Writes the reclaim request, as soon as there is a match and the API server accepts it.
 
-    It is armed while its Node exists, is the Node of this host, and has no request. That may have changed since the last read, so it
-    drops a match only after another read.
+    It is armed while its Node exists, is the Node of this host, and has no request. That may have changed
+    since the last read, so it drops a match only after another read.
 
     Args:
         client: for the Node.
@@ -66,6 +69,7 @@ class Reporter:
         self._absence = ""
         self._waiting: tuple[Match, ...] = ()
         """The first match and the latest. The first may be older than the Node."""
+        self._file: WaitingFile | None = None
         self._sent: Match | None = None
         """The match of a patch that has had no answer."""
         self._shown: Match | None = None
@@ -88,8 +92,25 @@ class Reporter:
         node = self._node
         return node is not None and node.requested
 
+    def keep_in(self, path: Path) -> None:
+        """Take over the matches that an earlier agent left in this file, and keep the waiting ones there."""
+        with self._changed:
+            self._file = WaitingFile(path, f"{host_identity().boot_id} {self._client.name}")
+            self._waiting = self._file.read()
+            self._shown = next(iter(self._waiting), None)
+
+    def _keep(self, matches: tuple[Match, ...]) -> None:
+        changed, self._waiting = matches != self._waiting, matches
+        if self._file is None or not changed:
+            return
+        try:
+            self._file.write(matches)
+        except OSError as error:
+            why = f"a restart of the agent would lose a waiting request: {self._file.path}: {error.strerror}"
+            self._status.log("warning", why)
+
     def submit(self, reason: str, executable: str = "") -> bool:
-        """Take a match, and wake the reporter. Return False if the last read has shown that no request can be made."""
+        """Take a match, and wake the reporter. Return False if by the last read no request can be made."""
         match = Match(
             reason=reason, executable=executable, at=datetime.now(UTC), uptime=self._uptime(), uid=self._uid
         )
@@ -97,7 +118,7 @@ class Reporter:
         with self._changed:
             if self._shown is None or not (self._waiting or self.requested):
                 self._shown = match
-            self._waiting = (*self._waiting[:1], match)
+            self._keep((*self._waiting[:1], match))
         self._wake.set()
         return expected
 
@@ -139,7 +160,7 @@ class Reporter:
             self._wake.clear()
 
     def look(self) -> bool:
-        """Read the Node, deliver the matches that wait, and renew the heartbeat. Return False if it has to be retried."""
+        """Read the Node, deliver waiting matches, and renew the heartbeat. Return False to be retried."""
         begun, matches, done = self._uptime(), self._waiting, True
         try:
             done = self._look(matches)
@@ -156,7 +177,7 @@ class Reporter:
                 self._status.problem(_PART, self._problem)
         with self._changed:
             if done:
-                self._waiting = tuple(match for match in self._waiting if match not in matches)
+                self._keep(tuple(match for match in self._waiting if match not in matches))
             self._looked_at = begun
             self._changed.notify_all()
         self._renew_heartbeat()
@@ -179,7 +200,7 @@ class Reporter:
         return not awaits_kubelet(matches[-1], node, self._host, self._uptime(), self._online_since)
 
     def _deliver(self, matches: Sequence[Match], node: NodeState) -> NodeState | None:
-        """Request the machine back, and return the Node; None if it has a request, or is not the Node of a match.
+        """Request the machine back, and return the Node; None if it has a request, or is no match's Node.
 
         Raises:
             Conflict: the Node has changed since it was read.
@@ -215,7 +236,7 @@ class Reporter:
         return "" if self._host is None else identity_problem(self._client.name, self._host, node.identity)
 
     def _due_heartbeat(self) -> str:
-        """Return the digest to write now; empty for none. A match goes first, because a heartbeat lets pods onto the Node."""
+        """Return the digest to write now, or "". A match goes first: a heartbeat lets pods onto the Node."""
         node, scan, now = self._node, self._scan, self._uptime()
         if (
             node is None

@@ -5,7 +5,6 @@ import os
 import signal
 import sys
 import threading
-import time
 from collections.abc import Iterator
 from pathlib import Path
 from threading import Event, Thread
@@ -15,17 +14,17 @@ import click
 
 from fivespot.adapters.node.files import read_file, replace_file
 from fivespot.adapters.node.service import own_unit
+from fivespot.adapters.options import setting
 from fivespot.agent.cluster_config import configurations
 from fivespot.agent.options import Options, shared_options, while_labelled
 from fivespot.agent.owner_commands import answer_owner, socket_option
+from fivespot.agent.removal import end_when_removed
 from fivespot.agent.reporter import Reporter
 from fivespot.agent.settings import UnusableConfig, load_armed
 from fivespot.agent.status import Status
 from fivespot.agent.watcher import Watcher
 from fivespot.core.agent.units import REMOVED, is_old_by_hand
 
-_GONE: Final = 10
-"""Seconds after which a missing file counts as deleted. Before that, it may be in the middle of a replacement."""
 _HUNG: Final = 30
 """Seconds without a step of the watcher after which the agent ends."""
 
@@ -36,7 +35,8 @@ _HUNG: Final = 30
 @click.option(
     "--once",
     is_flag=True,
-    help="Match the programs that run now, then exit: with status 0 if the machine is requested back, else 1.",
+    help="Match the programs that run now, then exit: with status 0 if the machine is requested back, "
+    "else 1.",
 )
 @click.option(
     "--metrics-port",
@@ -47,33 +47,31 @@ _HUNG: Final = 30
     metavar="PORT",
     help="Serve /metrics and /readyz on this port; 0 turns it off.",
 )
-@click.option(
+@setting(
     "--bind-address",
     default="127.0.0.1",
-    show_default=True,
     metavar="ADDRESS",
     help="Address on which the metrics port listens.",
 )
-@click.option(
+@setting(
     "--log-format",
     type=click.Choice(["auto", "text", "json"]),
     default="auto",
-    show_default=True,
     envvar="FIVESPOT_LOG_FORMAT",
-    show_envvar=True,
     help="Format of the log; auto is text on a terminal, else JSON.",
 )
 @click.option(
     "--from-cluster",
     is_flag=True,
-    help="Read the configuration from the ConfigMap that the controller writes for this Node, and copy each change to --config.",
+    help="Read the configuration from the ConfigMap that the controller writes for this Node, "
+    "and copy each change to --config.",
 )
 @click.option(
     "--while-exists",
     type=click.Path(readable=False),
     metavar="FILE",
-    help=f"Exit with status {REMOVED} when FILE has been missing for 10 seconds. For example, name the kubelet's kubeconfig: it is deleted "
-    "when the host leaves its cluster.",
+    help=f"Exit with status {REMOVED} when FILE has been missing for 10 seconds, and no kubelet or pod "
+    "runs. For example, name the kubelet's kubeconfig: it is deleted when the host leaves its cluster.",
 )
 @while_labelled
 @socket_option
@@ -91,6 +89,8 @@ def command(
     socket: Path,
 ) -> None:
     """Request this machine back as soon as a configured program runs.
+
+    With `on_unlock = true` in the configuration, an unlock or a login at the desktop requests it, too.
 
     The agent writes only annotations of its own Node. It never stops or delays a program.
     """
@@ -136,7 +136,7 @@ def command(
         )
     elif while_exists or while_labelled:
         file, labelled = Path(while_exists) if while_exists else None, reporter if while_labelled else None
-        Thread(target=_end_when_removed, args=(file, labelled, status), name="removal", daemon=True).start()
+        Thread(target=end_when_removed, args=(file, labelled, status), name="removal", daemon=True).start()
     watcher.run()
 
 
@@ -146,22 +146,8 @@ def _follow(changes: Iterator[bytes], config: Path) -> None:
             replace_file(config, text)
 
 
-def _end_when_removed(file: Path | None, reporter: Reporter | None, status: Status) -> None:
-    """End the process when the file is deleted, or when the Node is gone or loses the label of the agent."""
-    missing = 0
-    while reporter is None or reporter.labelled:
-        missing = 0 if file is None or file.exists() else missing + 1
-        if missing > _GONE:
-            status.log("info", f"{file} is gone; the agent ends")
-            break
-        time.sleep(1)
-    else:
-        status.log("info", "the Node is gone, or has lost the label of the agent; the agent ends")
-    os.kill(os.getpid(), signal.SIGUSR1)
-
-
 def _end_if_hung(watcher: Watcher, status: Status) -> None:
-    """End the process, so that systemd or the kubelet starts it again. The watcher has the main thread, so no signal handler would run."""
+    """Exit, so that systemd or the kubelet restarts us. Signal handlers need the main thread, which hangs."""
     if watcher.stalled_for > _HUNG:
         status.log(
             "error",

@@ -7,7 +7,7 @@ from fivespot.core.errors import FivespotError
 
 
 class UnusableConfig(FivespotError):  # noqa: N818 - it states a fact about the file
-    """The configuration file is not there, cannot be read, or is refused; the message names it and says what to do."""
+    """The configuration file is missing, unreadable or refused; the message names it and says what to do."""
 
 
 class NothingToMatch(UnusableConfig):
@@ -25,30 +25,21 @@ def load_armed(path: str) -> AgentConfig:
 
 
 def load(path: str) -> AgentConfig:
-    """Read the agent's configuration.
-
-    Raises:
-        UnusableConfig: with the path, the line and the remedy.
-    """
+    """Read the agent's configuration. Raise UnusableConfig with the path, the line and the remedy."""
     return _parse(read(path), path)
 
 
 def read(path: str) -> bytes:
-    """Read the text of a configuration.
-
-    Raises:
-        UnusableConfig: it is not there, or cannot be read.
-    """
+    """Read the text of a configuration. Raise UnusableConfig if it is missing or unreadable."""
     try:
         with Path(path).open("rb") as file:
             return file.read(MAX_BYTES + 1)
     except FileNotFoundError:
-        message = (
+        raise NothingToMatch(
             f"there is no configuration at {path}; write one there, such as\n"
             f'  match_commands = ["java", "steam"]\n'
             f"or name another file with --config"
-        )
-        raise NothingToMatch(message) from None
+        ) from None
     except (OSError, ValueError) as error:
         why = error.strerror if isinstance(error, OSError) else str(error)
         raise UnusableConfig(f"{path} cannot be read: {why}; check the path and its permissions") from None

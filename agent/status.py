@@ -71,15 +71,12 @@ class Status:
             f"# TYPE fivespot_agent_ready gauge\nfivespot_agent_ready {ready}\n"
             f"# TYPE fivespot_agent_matches_total counter\nfivespot_agent_matches_total {self.matches}\n"
             f"# TYPE fivespot_agent_requests_total counter\nfivespot_agent_requests_total {self.requests}\n"
-            f"# TYPE fivespot_agent_event_overflows_total counter\nfivespot_agent_event_overflows_total {self.overflows}\n"
+            "# TYPE fivespot_agent_event_overflows_total counter\n"
+            f"fivespot_agent_event_overflows_total {self.overflows}\n"
         )
 
     def serve(self, address: str, port: int) -> None:
-        """Serve /metrics and /readyz in a thread.
-
-        Raises:
-            FivespotError: the port cannot be used.
-        """
+        """Serve /metrics and /readyz in a thread. Raise FivespotError if the port cannot be used."""
         status = self
 
         class Handler(BaseHTTPRequestHandler):

@@ -6,13 +6,16 @@ from datetime import UTC, datetime
 from threading import Event
 from typing import Final, NoReturn
 
+import attrs
+
 from fivespot.adapters.node.detector import Choice, Detector, open_detector
 from fivespot.adapters.node.files import file_stamp
 from fivespot.adapters.node.procfs import Procfs
 from fivespot.agent.settings import NothingToMatch, UnusableConfig, load_armed
 from fivespot.agent.status import Status
+from fivespot.agent.unlocks import Unlocks
 from fivespot.core.agent.config import AgentConfig
-from fivespot.core.agent.heartbeat import list_digest
+from fivespot.core.agent.heartbeat import list_digest, with_logind
 from fivespot.core.agent.match import Hit, Matcher, reason
 from fivespot.core.agent.proc_events import EventsLost
 from fivespot.core.text import one_line
@@ -25,6 +28,7 @@ _RETRY: Final = 300.0
 """Seconds between two tries to use the kernel's events instead of polling."""
 
 
+@attrs.define(eq=False, repr=False, slots=False)
 class Watcher:
     """Reports each process that matches, once.
 
@@ -33,7 +37,7 @@ class Watcher:
         procfs: reads the processes.
         choice: of the detector.
         status: gets problems, matches, and the detector in use.
-        submit: takes the reason and the executable of a match. If it returns False, the next scan submits the process again.
+        submit: takes a match's reason and executable. If it returns False, the next scan submits it again.
         scanned: takes the digest of the list after each scan of all processes.
         newly_armed: when it is set, the programs that already run have to be submitted again.
 
@@ -42,35 +46,29 @@ class Watcher:
         DetectorUnavailable: the chosen detector does not work.
     """
 
-    def __init__(
-        self,
-        path: str,
-        procfs: Procfs,
-        choice: Choice,
-        *,
-        status: Status,
-        submit: Callable[[str, str], bool],
-        scanned: Callable[[str], None],
-        newly_armed: Event,
-    ) -> None:
-        self._path = path
-        self._procfs = procfs
-        self._choice = choice
-        self._status = status
-        self._submit = submit
-        self._scanned = scanned
-        self._newly_armed = newly_armed
-        self._itself = procfs.itself()
+    _path: str
+    _procfs: Procfs
+    _choice: Choice
+    _status: Status
+    _submit: Callable[[str, str], bool]
+    _scanned: Callable[[str], None]
+    _newly_armed: Event
+
+    def __attrs_post_init__(self) -> None:
+        self._itself = self._procfs.itself()
         self._reported: set[tuple[int, int]] = set()
         """The processes that match and are reported, by pid and start."""
         self._unread: list[int] = []
         """The pids that the current scan still has to match."""
         self._found: set[tuple[int, int]] = set()
         """The processes that matched since the scan began."""
-        self._stamp = file_stamp(path)
-        self._config = load_armed(path)
+        self._stamp = file_stamp(self._path)
+        self._config = load_armed(self._path)
         self._matcher = Matcher(self._config)
         self._detector = self._open()
+        self.unlocks = Unlocks(self._submit, self._status)
+        self._logind: bool | None = None
+        """Whether logind was reached at the last tick; None if it was not tried."""
         self._next_tick = self._next_scan = 0.0
         self._stepped_at = time.monotonic()
 
@@ -81,7 +79,7 @@ class Watcher:
 
     @property
     def stalled_for(self) -> float:
-        """Seconds since the last step, without those of a suspend. A read in /proc or on a dead NFS mount can hang."""
+        """Seconds since the last step, without suspends. A read in /proc or on dead NFS can hang."""
         return time.monotonic() - self._stepped_at
 
     def run(self) -> NoReturn:
@@ -111,11 +109,13 @@ class Watcher:
         if not self._unread:
             # Forget processes that have ended.
             self._reported &= self._found
-            if not self._newly_armed.is_set() and not self._procfs.hidden_problem():
-                self._scanned(list_digest(self._config))
+            # A heartbeat that says nothing about logind would look like that of an older agent.
+            connecting = self._config.on_unlock and self._logind is None
+            if not (connecting or self._newly_armed.is_set() or self._procfs.hidden_problem()):
+                self._scanned(with_logind(list_digest(self._config), reached=self._logind))
 
     def _step(self) -> None:
-        """Compare the next program that starts with the configuration, and then one process of a scan of all processes.
+        """Compare the next program that starts with the configuration, and then one process of a full scan.
 
         A scan must not delay the events, because a program may run for only a millisecond.
         """
@@ -143,22 +143,26 @@ class Watcher:
             self._replace_detector()
         if file_stamp(self._path) != self._stamp:
             self._reload()
+        self.unlocks.turn(on=self._config.on_unlock)
+        problem = self.unlocks.problem
+        before, self._logind = self._logind, None if problem is None else not problem
         if self._newly_armed.is_set():
             self._newly_armed.clear()
             self._reported.clear()
             self._begin_scan()
-        elif now >= self._next_scan:
+        elif now >= self._next_scan or self._logind != before:
+            # The end of a scan renews the heartbeat.
             self._begin_scan()
 
     def _examine(self, pid: int, *, announced: bool) -> None:
         """Match one process, and report it if it is new.
 
-        An undecided process is in the middle of an exec. The detector announces it again when the exec is done.
+        An undecided process is in the middle of an exec. The detector announces it again after the exec.
         """
-        found = self._procfs.examine(pid, self._matcher, self._itself, announced=announced)
-        if found is None or not isinstance(found[1], Hit):
+        examined = self._procfs.examine(pid, self._matcher, self._itself, announced=announced)
+        if examined is None or not isinstance(examined[1], Hit):
             return
-        facts, hit = found[0], found[1]
+        facts, hit = examined[0], examined[1]
         at, process = datetime.now(UTC), (facts.pid, facts.started)
         self._found.add(process)
         if process in self._reported or not self._submit(reason(hit), hit.executable):
@@ -167,7 +171,7 @@ class Watcher:
         self._status.matches += 1
         # No arguments: they may hold secrets.
         names = {"comm": _shown(facts.comm), "exe": _shown(facts.exe or b"")}
-        self._status.log("info", f"{hit.pattern} runs", at=at, pid=pid, field=hit.field.value, **names)
+        self._status.log("info", f"{hit.pattern} runs", at=at, pid=facts.pid, field=hit.field.value, **names)
 
     def _reload(self) -> None:
         self._stamp = file_stamp(self._path)

@@ -1,11 +1,12 @@
-"""Shared by the commands that read manifests: PATH, `-f` and `-k`, loading, and the refusal of a fleet with problems."""
+"""For commands that read manifests: PATH, `-f` and `-k`, loading, and refusing a fleet with problems."""
 
 import functools
 from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING, Any, Final, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Final, cast
 
 import click
 
+from fivespot.adapters.options import F
 from fivespot.cli.terminal import progress
 from fivespot.core.text import counted, listed
 
@@ -13,7 +14,6 @@ if TYPE_CHECKING:
     from fivespot.core.api.allowed import AllowedGroups
     from fivespot.core.fleet import Document, Fleet, Problem
 
-F = TypeVar("F", bound=Callable[..., Any])
 PATH: Final = click.Path(allow_dash=True, readable=False)
 """The shell completes it. The reader reports a path that cannot be read."""
 _KUSTOMIZE: Final = "fivespot.kustomize"
@@ -28,7 +28,8 @@ def kustomize_option(command: F) -> F:
         is_flag=True,
         expose_value=False,
         callback=lambda ctx, _, value: ctx.meta.update({_KUSTOMIZE: value}),
-        help="Build each folder that has a kustomization.yaml, with kustomize or kubectl.  [default: read the files as they are]",
+        help="Build each folder that has a kustomization.yaml, with kustomize or kubectl.  "
+        "[default: read the files as they are]",
     )(command)
 
 
@@ -38,7 +39,7 @@ def paths_argument(command: F) -> F:
 
 
 def path_arguments(metavar: str, *, required: bool = True) -> Callable[[F], F]:
-    """Add `-k`, and paths as arguments or with `-f`: files, folders, or `-` for standard input. The command gets `paths`."""
+    """Add `-k`, and `paths` as arguments or with `-f`: files, folders, or `-` for standard input."""
 
     def decorate(command: F) -> F:
         @click.argument("paths", nargs=-1, type=PATH, metavar=metavar)
@@ -55,8 +56,7 @@ def path_arguments(metavar: str, *, required: bool = True) -> Callable[[F], F]:
         def gathered(*args: Any, paths: tuple[str, ...], files: tuple[str, ...], **others: Any) -> Any:
             # Click does not keep the order between options and arguments, and it matters for `diff`.
             if paths and files:
-                message = "write -f before every path, or before none"
-                raise click.UsageError(message)
+                raise click.UsageError("write -f before every path, or before none")
             if required and not (paths or files):
                 raise click.MissingParameter(param_hint=repr(metavar), param_type="argument")
             return command(*args, paths=paths or files, **others)
@@ -67,7 +67,7 @@ def path_arguments(metavar: str, *, required: bool = True) -> Callable[[F], F]:
 
 
 def file_options(command: F) -> F:
-    """Add `-f PATH` and `-k DIR` to a command whose arguments are no paths. It gets both as `paths`, which may be empty."""
+    """Add `-f PATH` and `-k DIR` where arguments are no paths. It gets both as `paths`, maybe empty."""
 
     @click.option(
         "--file",
@@ -76,7 +76,8 @@ def file_options(command: F) -> F:
         multiple=True,
         type=PATH,
         metavar="PATH",
-        help="Manifests, or the output of `kubectl get fivespot -A -o yaml`. - is standard input. May be repeated.  [default: none]",
+        help="Manifests, or the output of `kubectl get fivespot -A -o yaml`. - is standard input. "
+        "May be repeated.  [default: none]",
     )
     @click.option(
         "--kustomize",
@@ -84,7 +85,8 @@ def file_options(command: F) -> F:
         multiple=True,
         type=PATH,
         metavar="DIR",
-        help="Build this folder with kustomize or kubectl, and read the result. May be repeated.  [default: none]",
+        help="Build this folder with kustomize or kubectl, and read the result. May be repeated.  "
+        "[default: none]",
     )
     @functools.wraps(command)
     def gathered(*args: Any, paths: tuple[str, ...], kustomize: tuple[str, ...], **others: Any) -> Any:
@@ -95,22 +97,22 @@ def file_options(command: F) -> F:
 
 
 def load_documents(paths: Sequence[str]) -> tuple[list["Document"], list["Problem"]]:
-    """Return the objects of all kinds, and what cannot be read. Print on standard error which files were left out."""
+    """Return the objects of all kinds, and what cannot be read. Name skipped files on standard error."""
     from fivespot.adapters.files.fleet import read_contents  # noqa: PLC0415 - the YAML reader is only needed here
 
     ctx = click.get_current_context(silent=True)
     with progress("reading manifests"):
-        found = read_contents(paths, kustomize=ctx is not None and ctx.meta.get(_KUSTOMIZE, False))
-    if files := found.skipped_files:
+        contents = read_contents(paths, kustomize=ctx is not None and ctx.meta.get(_KUSTOMIZE, False))
+    if files := contents.skipped_files:
         count = counted(len(files), "file that is no manifest", "files that are no manifests")
         click.echo(f"skipped {count}: {listed(files)}", err=True)
-    if files := found.ignored_kustomizations:
+    if files := contents.ignored_kustomizations:
         click.echo(
-            f"warning: {listed(files)} {'is' if len(files) == 1 else 'are'} not applied, so a cluster may get other objects; "
-            "use -k with the folder of the kustomization that you deploy",
+            f"warning: {listed(files)} {'is' if len(files) == 1 else 'are'} not applied, "
+            "so a cluster may get other objects; use -k with the folder of the kustomization that you deploy",
             err=True,
         )
-    return found.documents, found.problems
+    return contents.documents, contents.problems
 
 
 def load_fleet(paths: Sequence[str], allowed: "AllowedGroups | None" = None) -> "Fleet":
@@ -152,8 +154,7 @@ def require_no_problems(problems: Sequence["Problem"], done: str) -> None:
     for problem in problems:
         click.echo(str(problem), err=True)
     if problems:
-        message = f"{counted(len(problems), 'problem')}; nothing was {done}"
-        raise click.ClickException(message)
+        raise click.ClickException(f"{counted(len(problems), 'problem')}; nothing was {done}")
 
 
 def require_something(fleet: "Fleet", paths: Sequence[str]) -> None:
@@ -164,5 +165,4 @@ def require_something(fleet: "Fleet", paths: Sequence[str]) -> None:
     """
     if not fleet.machines and not fleet.providers and not fleet.problems:
         where = ", ".join("standard input" if path == "-" else path for path in paths)
-        message = f"no ScheduledMachine and no provider in {where}; check the path"
-        raise click.ClickException(message)
+        raise click.ClickException(f"no ScheduledMachine and no provider in {where}; check the path")

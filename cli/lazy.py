@@ -1,4 +1,4 @@
-"""A group of commands that imports a command only when it runs, so that `--help` and `--version` are quick."""
+"""A group that imports a command only when it runs, so that `--help` and `--version` are quick."""
 
 import importlib
 from collections.abc import Mapping
@@ -8,7 +8,7 @@ import click
 
 
 class Lazy(NamedTuple):
-    """A command that is not imported yet. It is no attrs class, because `--version` would spend a tenth of its time on attrs.
+    """A command not imported yet. No attrs class: attrs would take a tenth of the time of `--version`.
 
     Attributes:
         target: where it is, as `module:attribute`.
@@ -21,11 +21,24 @@ class Lazy(NamedTuple):
     def load(self) -> click.Command:
         """Import the command."""
         module, _, attribute = self.target.partition(":")
-        found = getattr(importlib.import_module(module), attribute)
-        if not isinstance(found, click.Command):
-            message = f"{self.target} is not a command"
-            raise TypeError(message)
-        return found
+        command = getattr(importlib.import_module(module), attribute)
+        if not isinstance(command, click.Command):
+            raise TypeError(f"{self.target} is not a command")
+        return command
+
+
+def _repeated_options(parent: click.Context, command: click.Command, args: list[str]) -> list[str]:
+    """Return the options that take one value and have several. Click drops all but the last, silently."""
+    # The parent has the names of the help option, which click caches in the command.
+    ctx = click.Context(command, parent, resilient_parsing=True)
+    _, rest, given = command.make_parser(ctx).parse_args(list(args))
+    if isinstance(command, click.Group) and rest and (below := command.get_command(ctx, rest[0])):
+        return _repeated_options(ctx, below, rest[1:])
+    return [
+        one.opts[0]
+        for one in command.params
+        if isinstance(one, click.Option) and not (one.multiple or one.is_flag) and given.count(one) > 1
+    ]
 
 
 class LazyGroup(click.Group):
@@ -56,7 +69,11 @@ class LazyGroup(click.Group):
             begun = [name for name in self.lazy if args[0] and name.startswith(args[0].lower())]
             if near := begun or difflib.get_close_matches(args[0].lower(), self.lazy, n=1):
                 ctx.fail(f"No such command {args[0]!r}. Did you mean {' or '.join(map(repr, near))}?")
-        return super().resolve_command(ctx, args)
+        name, command, rest = super().resolve_command(ctx, args)
+        if command is not None and not ctx.resilient_parsing:
+            for option in _repeated_options(ctx, command, rest):
+                click.echo(f"Warning: {option} takes one value; only the last one applies", err=True)
+        return name, command, rest
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         """List the commands with the help of the table; click's own would import them all."""

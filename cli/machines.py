@@ -3,48 +3,49 @@
 import asyncio
 import sys
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, Any, Final, Literal
+from typing import TYPE_CHECKING, Any, Literal
 
 import attrs
 import click
 
+from fivespot.adapters.options import F, with_options
+from fivespot.cli.options.cluster import cluster_and_user_options
 from fivespot.cli.options.instants import follow_clock, present
-from fivespot.cli.options.selection import require_one_scope
-from fivespot.cli.output import echo_json
+from fivespot.cli.options.selection import require_one_scope, selection_options
+from fivespot.cli.output import echo_json, output_option
 from fivespot.cli.views.words import name_ranges
-from fivespot.core.api.scheduled_machine import Decider
-from fivespot.core.decision.context import context_of
-from fivespot.core.decision.observation import MachineView, Observation
-from fivespot.core.decision.policy import DEFAULT_POLICY
+from fivespot.core.decision.observation import MachineView
 from fivespot.core.errors import FivespotError
 from fivespot.core.fleet import Fleet
+from fivespot.core.overruling import why_overruled
 from fivespot.core.selection import Selection
 from fivespot.core.text import counted
 
 if TYPE_CHECKING:
     from fivespot.adapters.kube.client.gateway import Gateway
 
-all_option: Final = click.option(
-    "--all",
-    "everything",
-    is_flag=True,
-    help="All machines of the namespace; with -A, of the cluster.  [default: no]",
-)
-dry_run_option: Final = click.option(
-    "--dry-run", is_flag=True, help="Only show what would change.  [default: no]"
-)
 
-_ORDINARY: Final = (Decider.OVERRIDE, Decider.PROVIDER, Decider.HELD, Decider.NEVER_RESOLVED)
+def change_options(command: F) -> F:
+    """Add the options of every command that changes machines: which ones, where, and `--dry-run`."""
+    text = "All machines of the namespace; with -A, of the cluster.  [default: no]"
+    everything = click.option("--all", "everything", is_flag=True, help=text)
+    dry_run = click.option("--dry-run", is_flag=True, help="Only show what would change.  [default: no]")
+    output = output_option("text", "json")
+    return with_options(command, everything, selection_options(), dry_run, output, cluster_and_user_options)
 
 
 @attrs.frozen
-class Outcome:
-    """What a command did to the machine `NAMESPACE/NAME`, or would do in a dry run. `details` are for JSON."""
+class MachineResult:
+    """What a command did to the machine `NAMESPACE/NAME`, or would in a dry run. `details` are for JSON.
+
+    `note` says what the command replaces or keeps. It is for standard error: scripts read the `message`.
+    """
 
     machine: str
     result: Literal["changed", "unchanged", "failed"]
     message: str
     details: Mapping[str, Any] = attrs.field(factory=dict)
+    note: str = ""
 
 
 def require_one_way(selection: Selection, *, everything: bool) -> None:
@@ -52,8 +53,10 @@ def require_one_way(selection: Selection, *, everything: bool) -> None:
     require_one_scope(selection)
     ways = [bool(selection.names), bool(selection.selector), everything].count(True)
     if ways != 1:
-        message = f"choose the machines by their names, with -l, or with --all{', but in one way only' if ways else ''}"
-        raise click.UsageError(message)
+        raise click.UsageError(
+            "choose the machines by their names, with -l, "
+            f"or with --all{', but in one way only' if ways else ''}"
+        )
 
 
 async def chosen_machines(gateway: "Gateway", selection: Selection, *, by_patch: bool = False) -> Fleet:
@@ -65,26 +68,29 @@ async def chosen_machines(gateway: "Gateway", selection: Selection, *, by_patch:
         scope = selection.scope(gateway.namespace)
         which = f" with the labels {selection.selector}" if selection.selector else ""
         where = f"namespace {scope}; give another with -n, or use -A" if scope else "any namespace"
-        message = f"there is no machine{which} in {where}"
-        raise click.ClickException(message)
+        raise click.ClickException(f"there is no machine{which} in {where}")
     await follow_clock(gateway)
     return fleet
 
 
-async def change_each(fleet: Fleet, change: Callable[[MachineView], Awaitable[Outcome]]) -> list[Outcome]:
+async def change_each(
+    fleet: Fleet, change: Callable[[MachineView], Awaitable[MachineResult]]
+) -> list[MachineResult]:
     """Change all machines. A failure does not stop the others."""
 
-    async def tried(machine: MachineView) -> Outcome:
+    async def tried(machine: MachineView) -> MachineResult:
         try:
             return await change(machine)
         except FivespotError as error:
-            return Outcome(machine.metadata.key, "failed", str(error))
+            return MachineResult(machine.metadata.key, "failed", str(error))
 
-    unreadable = [Outcome(problem.object.split()[-1], "failed", str(problem)) for problem in fleet.problems]
+    unreadable = [
+        MachineResult(problem.object.split()[-1], "failed", str(problem)) for problem in fleet.problems
+    ]
     return [*await asyncio.gather(*(tried(machine.view) for machine in fleet.machines)), *unreadable]
 
 
-def report(outcomes: Sequence[Outcome], selection: Selection, output: str, *, dry_run: bool) -> None:
+def report(outcomes: Sequence[MachineResult], selection: Selection, output: str, *, dry_run: bool) -> None:
     """Print the outcomes. Unchanged machines are only counted, unless the user has named them."""
     if output == "json":
         entries = [
@@ -97,19 +103,28 @@ def report(outcomes: Sequence[Outcome], selection: Selection, output: str, *, dr
         shown = [one for one in outcomes if one.result in results]
         for line in merged_messages(shown) if sys.stdout.isatty() else (one.message for one in shown):
             click.echo(line)
+    echo_notes(outcomes)
     for one in outcomes:
         if one.result == "failed":
             click.echo(f"Error: {one.message}", err=True)
     count = [one.result for one in outcomes].count
     if len(selection.names) != 1:
         click.echo(
-            f"{counted(len(outcomes), 'machine')}: {count('changed')} {'would change' if dry_run else 'changed'}, "
-            f"{count('unchanged')} with nothing to do, {count('failed')} failed",
+            f"{counted(len(outcomes), 'machine')}: {count('changed')} "
+            f"{'would change' if dry_run else 'changed'}, {count('unchanged')} with nothing to do, "
+            f"{count('failed')} failed",
             err=True,
         )
 
 
-def merged_messages(outcomes: Sequence[Outcome]) -> Iterator[str]:
+def echo_notes(outcomes: Sequence[MachineResult]) -> None:
+    """Print what the command replaces or keeps."""
+    notes = [attrs.evolve(one, message=one.note) for one in outcomes if one.note]
+    for line in merged_messages(notes) if sys.stderr.isatty() else (one.message for one in notes):
+        click.echo(f"Note: {line}", err=True)
+
+
+def merged_messages(outcomes: Sequence[MachineResult]) -> Iterator[str]:
     """Yield one sentence for all machines with the same outcome, so that the context stays on the screen."""
     names: dict[str, list[str]] = {}
     for one in outcomes:
@@ -119,7 +134,7 @@ def merged_messages(outcomes: Sequence[Outcome]) -> Iterator[str]:
         yield f"each of {name_ranges(same, len(same))} {rest}" if len(same) > 1 else f"{same[0]} {rest}"
 
 
-def exit_if_failed(outcomes: Sequence[Outcome]) -> None:
+def exit_if_failed(outcomes: Sequence[MachineResult]) -> None:
     """End the command with status 1 if a machine has failed."""
     if any(one.result == "failed" for one in outcomes):
         raise click.exceptions.Exit(1)
@@ -131,8 +146,6 @@ def subject(machine: MachineView) -> str:
 
 
 def stronger_rule(machine: MachineView) -> str:
-    """Return a sentence with the rule that keeps a machine out despite its override and provider; empty if there is none."""
-    target = context_of(Observation(machine=machine), present(), DEFAULT_POLICY).target
-    return (
-        "" if target.decider in _ORDINARY else f". Another rule keeps it out of the cluster now: {target.why}"
-    )
+    """Return a sentence with the rule that keeps a machine out despite its override and provider, or ""."""
+    why = why_overruled(machine, present())
+    return "" if why is None else f". Another rule keeps it out of the cluster now: {why}"

@@ -1,4 +1,4 @@
-"""The `5spot` command: the table of its sub-commands, each of which is a module of `fivespot.cli.commands`."""
+"""The `5spot` command: the table of its sub-commands, each a module of `fivespot.cli.commands`."""
 
 import io
 import os
@@ -81,7 +81,7 @@ def main() -> None:
 
 @escaped_output()
 def run(arguments: list[str]) -> int:
-    """Run a command, print its error, and return the exit status. Click's own `main` treats a closed pipe as a failure."""
+    """Run a command, print its error, and return the exit status. Click's `main` fails on a closed pipe."""
     try:
         with cli.make_context(_NAME, arguments) as context:
             cli.invoke(context)
@@ -115,7 +115,7 @@ def _failed(message: str) -> int:
 
 
 def _is_ours(error: Exception) -> bool:
-    """Whether the message of an error is for users. The import is late because `--version` does not need it."""
+    """Whether an error's message is for users. The import is late because `--version` does not need it."""
     from fivespot.core.errors import FivespotError  # noqa: PLC0415
 
     return isinstance(error, FivespotError)

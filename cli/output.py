@@ -1,18 +1,18 @@
-"""The output formats of commands: aligned columns, JSON, YAML, instants and spans. The same input gives the same bytes."""
+"""Output formats: aligned columns, JSON, YAML, instants and spans. The same input gives the same bytes."""
 
 import functools
 import json
 import re
 from collections.abc import Callable, Iterable, Sequence
 from datetime import datetime, timedelta, tzinfo
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 import click
 
+from fivespot.adapters.options import F
 from fivespot.core.instant import format_instant
 from fivespot.core.text import one_line
 
-F = TypeVar("F", bound=Callable[..., Any])
 _DAYS: Final = ("Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun")
 _CLOCK_OR_DATE: Final = re.compile("[0-9]+[:-][0-9:/-]+")
 _UNITS: Final = (("d", 86_400), ("h", 3600), ("m", 60), ("s", 1))
@@ -27,7 +27,7 @@ class _Format(click.Choice[str]):
 
 
 def output_option(*formats: str, default_help: str | None = None) -> Callable[[F], F]:
-    """Return the option `--output`. The first format is the default; `default_help` describes an exception."""
+    """Return the option `--output`. The first is the default; `default_help` describes an exception."""
     return click.option(
         "--output",
         "-o",
@@ -62,7 +62,7 @@ def echo_yaml(value: Any) -> None:
 
 
 def yaml_text(value: Any, *, bulk: bool = False) -> str:
-    """Return the text that `echo_yaml` prints. With `bulk`, use libyaml: it is faster, but escapes more characters."""
+    """Return the text that `echo_yaml` prints. With `bulk`, use libyaml: faster, but it escapes more."""
     return _yaml_writer(bulk=bulk)(value)
 
 
@@ -73,9 +73,9 @@ def _yaml_writer(*, bulk: bool) -> Callable[[Any], str]:
     from fivespot.adapters.files.scalars import Loader  # noqa: PLC0415
 
     class Dumper(yaml.CSafeDumper if bulk and yaml.__with_libyaml__ else yaml.SafeDumper):  # type: ignore[misc]
-        """Quotes times and dates, because some YAML readers take `09:30` and `2026-12-25` for other types than text."""
+        """Quotes times and dates, because some YAML readers do not read `09:30` and `2026-12-25` as text."""
 
-    # PyYAML quotes only what itself does not read as text. kubectl reads `12e4` and `y` as a number and a boolean.
+    # PyYAML quotes only by its own rules. kubectl reads `12e4` and `y` as a number and a boolean.
     for first, resolvers in Loader.yaml_implicit_resolvers.items():
         for tag, pattern in resolvers:
             Dumper.add_implicit_resolver(tag, pattern, [first])
@@ -122,6 +122,7 @@ def clock(at: datetime, zone: tzinfo) -> str:
     return f"{day} {local.hour:02}:{local.minute:02}:{local.second:02} {offset}"
 
 
+@functools.lru_cache(maxsize=4096)
 def span(length: timedelta) -> str:
     """Format a span of time to the second, without units that are zero: `3d4h`, `11h59m30s`, `0s`."""
     rest = round(length.total_seconds())

@@ -1,6 +1,6 @@
-"""Runs long-running commands: one event loop, logs on standard error, /metrics and /healthz, and a graceful shutdown.
+"""Long-running commands: one event loop, logs on standard error, /metrics and /healthz, graceful shutdown.
 
-The leader election is in `adapters/kube/runtime/manager.py`, and the controllers are in `adapters/kube/control/`.
+The election is in `adapters/kube/runtime/manager.py`, and the controllers are in `adapters/kube/control/`.
 """
 
 import asyncio
@@ -31,12 +31,12 @@ _ABORT_SECONDS = 1.0
 def serve(run: "Callable[[Process], Awaitable[None]]", options: ProcessOptions) -> None:
     """Connect and run until a signal or an error. A signal sets `stop`; `run` should then return.
 
-    An error at the start ends the process: no kubeconfig, no answer, a kind that is not served, a port in use. The user
-    sees it at once, and in a pod the kubelet restarts the process. Later errors, and missing permissions, are logged and
-    retried, because they can be fixed meanwhile.
+    An error at the start ends the process: no kubeconfig, no answer, a kind that is not served, a port in
+    use. The user sees it at once, and in a pod the kubelet restarts the process. Later errors, and missing
+    permissions, are logged and retried, because they can be fixed meanwhile.
 
     Raises:
-        click.ClickException: the process could not start, or ended with an error: exit status 1 with one sentence.
+        click.ClickException: the process did not start, or failed: exit status 1 with one sentence.
     """
     from fivespot.adapters.telemetry import logs  # noqa: PLC0415 - not for --help
 

@@ -56,7 +56,7 @@ def console(*, stderr: bool = False, **options: Any) -> "Console":
 
 @contextlib.contextmanager
 def progress(doing: str, *, after_seconds: float = _PROGRESS_AFTER_SECONDS) -> Iterator[None]:
-    """Show a spinner on standard error if that is a terminal and the block takes long. Output to the terminal ends it."""
+    """Show a spinner on standard error, if a terminal, when the block takes long. Output there ends it."""
     if _spinners or not sys.stderr or not sys.stderr.isatty():
         yield
         return

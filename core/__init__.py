@@ -1,7 +1,7 @@
 """The decision library: pure functions and frozen values. No I/O, no clock, no threads, no log, no client.
 
-Everything public is exported here, and imported at its first use: the node agent runs on every machine and needs only a
-small part. No module may have the name of an exported function, since importing it would replace the function.
+Everything public is exported here, and imported at first use: the node agent runs on every machine and needs
+little of it. No module may be named like an exported function: importing it would replace the function.
 """
 
 import importlib
@@ -14,8 +14,8 @@ if TYPE_CHECKING:
     from fivespot.core.decision.observation import Observation
     from fivespot.core.decision.phase import Phase
     from fivespot.core.decision.policy import Policy
-    from fivespot.core.decision.target import Step, Target
-    from fivespot.core.decision.verdict import Verdict
+    from fivespot.core.decision.want.target import Step, Target
+    from fivespot.core.decision.want.verdict import Verdict
     from fivespot.core.deprecated.pace import Pace
     from fivespot.core.errors import FivespotError, InvalidSpec
     from fivespot.core.explanation import Answer, Explanation, answers, explain, verdicts
@@ -24,14 +24,14 @@ if TYPE_CHECKING:
     from fivespot.core.schedule import Interval, Schedule, compile_schedule
     from fivespot.core.simulation.delays import Delays
     from fivespot.core.simulation.history import Change
-    from fivespot.core.simulation.run import (
+    from fivespot.core.simulation.results import (
         AnswerInterval,
         MachineStory,
         PhaseInterval,
         ProviderStory,
         Run,
-        simulate,
     )
+    from fivespot.core.simulation.run import simulate
     from fivespot.core.simulation.script.events import ScriptEvent
 
 __all__ = [
@@ -84,8 +84,8 @@ _HOMES = {
     "decision.observation": ("Observation",),
     "decision.phase": ("Phase",),
     "decision.policy": ("Policy",),
-    "decision.target": ("Step", "Target"),
-    "decision.verdict": ("Verdict",),
+    "decision.want.target": ("Step", "Target"),
+    "decision.want.verdict": ("Verdict",),
     "deprecated.pace": ("Pace",),
     "errors": ("FivespotError", "InvalidSpec"),
     "explanation": ("Answer", "Explanation", "answers", "explain", "verdicts"),
@@ -93,7 +93,8 @@ _HOMES = {
     "linting": ("Finding", "Level", "lint"),
     "schedule": ("Interval", "Schedule", "compile_schedule"),
     "simulation.delays": ("Delays",),
-    "simulation.run": ("AnswerInterval", "MachineStory", "PhaseInterval", "ProviderStory", "Run", "simulate"),
+    "simulation.results": ("AnswerInterval", "MachineStory", "PhaseInterval", "ProviderStory", "Run"),
+    "simulation.run": ("simulate",),
     "simulation.history": ("Change",),
     "simulation.script.events": ("ScriptEvent",),
 }
@@ -102,11 +103,10 @@ _HOME = {name: f"{__name__}.{home}" for home, names in _HOMES.items() for name i
 
 def __getattr__(name: str) -> object:
     if name not in _HOME:
-        message = f"module {__name__!r} has no attribute {name!r}"
-        raise AttributeError(message)
-    found = getattr(importlib.import_module(_HOME[name]), name)
-    globals()[name] = found
-    return found
+        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+    value = getattr(importlib.import_module(_HOME[name]), name)
+    globals()[name] = value
+    return value
 
 
 def __dir__() -> list[str]:

@@ -1,9 +1,14 @@
 """Read the text of files that office programs write."""
 
 
+def is_marked_utf16(data: bytes) -> bool:
+    """Whether a text begins with a byte order mark of UTF-16, as PowerShell writes it."""
+    return data.startswith((b"\xff\xfe", b"\xfe\xff"))
+
+
 def office_encoding(data: bytes) -> str:
-    """Return the encoding of a text that begins with ASCII or a byte order mark: UTF-16, UTF-8, or else Windows-1252."""
-    if data.startswith((b"\xff\xfe", b"\xfe\xff")):
+    """Return the encoding of a text that begins with ASCII or a byte order mark: UTF-16, UTF-8 or cp1252."""
+    if is_marked_utf16(data):
         return "utf-16"
     if b"\0" in data[:2]:
         return "utf-16-le" if data[0] else "utf-16-be"

@@ -32,7 +32,7 @@ def shown(value: object) -> str:
 
 
 def _is_large(value: object) -> bool:
-    """Return whether `value` has too many nested values for a repr. YAML aliases can repeat a list exponentially often."""
+    """Whether `value` has too many nested values for a repr. YAML aliases can repeat a list exponentially."""
     waiting, seen = [value], 0
     while waiting and seen <= _LARGE:
         node = waiting.pop()
@@ -45,7 +45,7 @@ def _is_large(value: object) -> bool:
 
 
 def plain(value: object) -> str | int | float | bool | None:
-    """Return a refused value for JSON output. Long texts, large integers, NaN and containers become a short text."""
+    """Return a refused value for JSON. Long texts, large integers, NaN and containers become a short text."""
     if value is None or isinstance(value, bool):
         return value
     if isinstance(value, int):
@@ -57,6 +57,16 @@ def plain(value: object) -> str | int | float | bool | None:
 
 class FivespotError(Exception):
     """Base class of this project's errors. The message is for people."""
+
+
+class RequestFailed(FivespotError):  # noqa: N818 - a fact, as StepFailed is
+    """A request to a cluster failed. `retry_after` is in seconds, if the server asks for a delay."""
+
+    retry_after: float | None = None
+
+
+class Outdated(RequestFailed):
+    """The precondition of a write failed, because the object has changed."""
 
 
 class InvalidSpec(FivespotError):  # noqa: N818 - the design's public name; it states a fact about the spec
@@ -79,6 +89,6 @@ class InvalidSpec(FivespotError):  # noqa: N818 - the design's public name; it s
         return f"{where}{shown(self.value)} is refused: {self.remedy}"
 
     def below(self, parent: str) -> "InvalidSpec":
-        """Return the same error with `parent` put in front of its field (`spec` and `enabled` give `spec.enabled`)."""
+        """Return the error with `parent` before its field (`spec` and `enabled` give `spec.enabled`)."""
         glue = "" if not self.field or self.field.startswith("[") or not parent else "."
         return InvalidSpec(f"{parent}{glue}{self.field}", self.value, self.remedy)

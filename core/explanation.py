@@ -1,4 +1,4 @@
-"""Explain why a machine is up or down: each step of the precedence with its value, and what the controller waits for.
+"""Explain why a machine is up or down: each step of precedence, its value, and what the controller waits for.
 
 It evaluates the same chain as `decide`, with the same functions.
 """
@@ -8,26 +8,28 @@ from typing import Final
 
 import attrs
 
-from fivespot.core.agent.commands import Origin, origins
+from fivespot.core.agent.commands import EntryPattern, origins
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
-from fivespot.core.api.scheduled_machine import Decider, Rejoin, ScheduledMachineStatus, ScheduleReference
+from fivespot.core.api.machine_spec import Rejoin, ScheduleReference
+from fivespot.core.api.machine_status import Decider, ScheduledMachineStatus
 from fivespot.core.decision.actions import Create, Decision
-from fivespot.core.decision.context import context_of
+from fivespot.core.decision.cluster_api.build_context import context_of
 from fivespot.core.decision.decide import decide
 from fivespot.core.decision.knowledge import Present
-from fivespot.core.decision.notice import Notice, notice_of
-from fivespot.core.decision.observation import ClusterView, Observation
+from fivespot.core.decision.node.notice import Notice, notice_of
+from fivespot.core.decision.observation import MachineView, Observation
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.policy import DEFAULT_POLICY
-from fivespot.core.decision.reclaim import held, release
-from fivespot.core.decision.target import Step, Target, chain
-from fivespot.core.decision.verdict import Verdict, verdict_of
+from fivespot.core.decision.reclaim.request import held, release
+from fivespot.core.decision.want.target import Step, Target, chain
+from fivespot.core.decision.want.verdict import Verdict, verdict_of
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.fleet import Fleet, Machine
 from fivespot.core.instant import require_aware
 from fivespot.core.names import FINALIZER, RECLAIM_HOLD
 from fivespot.core.provider_tree import Branch, provider_tree
+from fivespot.core.reconcile.hosts import killed_by
 from fivespot.core.simulation.periods import next_window
 from fivespot.core.simulation.schedules import ProviderKey
 from fivespot.core.simulation.world import World
@@ -50,13 +52,14 @@ class Explanation:
         timezone: the provider's zone, UTC where it has none.
         steps: every step of the precedence, strongest first; the first one that decides sets the target.
         target: the desired state, the step that decided it, and the reason.
-        held: the last answer that could be read, from status; None if there never was one. `held_from` names its
-            provider.
+        held: the last answer that could be read, from status; None if there never was one. `held_from` names
+            its provider.
         phase: the stored phase, None if nothing is stored.
         stored: the stored status of the machine.
         waiting: what its controller does or waits for, as `status.message` says it.
         next_transition: when the provider says its answer changes, None when it does not say.
         programs: how the node agent matches each entry of `killIfCommands`.
+        on_unlock: `spec.reclaim.onUnlock`.
         notice: the announced end; None without `spec.notice`, or if the machine is not wanted.
         rejoin: `spec.reclaim.rejoin`.
         rejoins_at: when the window opens that ends the hold; None if none does, or if it is unknown.
@@ -78,7 +81,8 @@ class Explanation:
     stored: ScheduledMachineStatus
     waiting: str
     next_transition: datetime | None
-    programs: tuple[Origin, ...] = ()
+    programs: tuple[EntryPattern, ...] = ()
+    on_unlock: bool = False
     notice: Notice | None = None
     rejoin: Rejoin | None = None
     rejoins_at: datetime | None = None
@@ -86,7 +90,7 @@ class Explanation:
 
     @property
     def until(self) -> datetime | None:
-        """When the deciding answer ends by itself; None if it lasts until a person or a provider changes something."""
+        """When the deciding answer ends by itself; None if it lasts until a person or provider acts."""
         if self.target.decider is Decider.PROVIDER:
             return self.next_transition
         if self.target.decider is Decider.OVERRIDE:
@@ -106,8 +110,8 @@ class Answer:
         name: of the provider.
         at: the instant.
         verdict: the answer as a machine reads it.
-        decided_by: the reason of its `Ready`, such as `WindowOpen`, if the answer was computed for `at`; `Status` if it
-            is the provider's stored status.
+        decided_by: the reason of its `Ready`, such as `WindowOpen`, if the answer was computed for `at`;
+            `Status` if it is the provider's stored status.
         since: when the provider began to say so, None if unknown.
         timezone: the provider's zone, UTC if it has none.
         machines: how many machines refer to it.
@@ -154,11 +158,12 @@ def explain_observation(obs: Observation, now: datetime) -> Explanation:
         notice=notice_of(context),
         rejoin=obs.machine.intent.rejoin,
         programs=origins(obs.machine.spec.kill_if_commands or () if obs.machine.spec is not None else ()),
+        on_unlock=obs.machine.spec is not None and obs.machine.spec.reclaims_on_unlock,
     )
 
 
 def _adopted(obs: Observation) -> Observation:
-    """Return the observation with our finalizer, since the pass that only adds the finalizer has nothing to explain."""
+    """Return the observation with our finalizer, since the pass that only adds it has nothing to explain."""
     meta = obs.machine.metadata
     if FINALIZER in meta.finalizers or meta.deleting:
         return obs
@@ -167,7 +172,7 @@ def _adopted(obs: Observation) -> Observation:
 
 
 def _waiting(decision: Decision) -> str:
-    """Return what the controller does next. Creates are read from the actions, since they set no status message."""
+    """Return what the controller does next. Creates are read from the actions, as they set no message."""
     created = [
         f"{action.manifest['kind']} {action.name}"
         for group in decision.groups
@@ -184,8 +189,8 @@ def explain(fleet: Fleet, machine: str, at: datetime, *, stored: bool = False) -
         fleet: machines and providers.
         machine: NAME or NAMESPACE/NAME.
         at: aware instant.
-        stored: use the stored status of providers that have one, and the stored message of the machine. Otherwise
-            compute the answers for `at`.
+        stored: use the stored status of providers that have one, and the stored message of the machine.
+            Otherwise compute the answers for `at`.
 
     Raises:
         InvalidSpec: no machine has this name, or several namespaces have one.
@@ -193,7 +198,8 @@ def explain(fleet: Fleet, machine: str, at: datetime, *, stored: bool = False) -
     """
     found = find(fleet, machine)
     world = _world(attrs.evolve(fleet, machines=(found,)), require_aware(at), stored=stored)
-    explanation, schedule = _placed(world, found.key, stored=stored), found.view.intent.schedule
+    killer = killed_by(found.view, [each.view for each in fleet.machines])
+    explanation, schedule = _placed(world, found.key, killer, stored=stored), found.view.intent.schedule
     if schedule is None or found.provider_key not in world.providers:
         return explanation
     members = world.providers.members(found.view.metadata.namespace)
@@ -201,21 +207,24 @@ def explain(fleet: Fleet, machine: str, at: datetime, *, stored: bool = False) -
 
 
 def verdicts(fleet: Fleet, at: datetime, *, stored: bool = False) -> tuple[Explanation, ...]:
-    """Explain every machine of a fleet at one instant, by namespace and name: a dry run. For `stored`, see `explain`.
+    """Explain a fleet's machines at one instant, by namespace and name: a dry run. `stored`: see `explain`.
 
     Raises:
         TypeError: `at` is naive.
     """
     world = _world(fleet, require_aware(at), stored=stored)
-    return tuple(_placed(world, key, stored=stored) for key in sorted(one.key for one in fleet.machines))
+    killed: dict[str, list[MachineView]] = {}
+    for each in fleet.machines:
+        if each.view.intent.kill_switch:
+            killed.setdefault(each.view.host, []).append(each.view)
+    return tuple(
+        _placed(world, each.key, killed_by(each.view, killed.get(each.view.host, ())), stored=stored)
+        for each in sorted(fleet.machines, key=lambda each: each.key)
+    )
 
 
 def answers(fleet: Fleet, at: datetime) -> tuple[Answer, ...]:
-    """Return what each provider of a fleet says at one instant, by namespace, name and kind.
-
-    Raises:
-        TypeError: `at` is naive.
-    """
+    """Return each provider's answer at `at`, by namespace, name and kind. A naive `at` raises TypeError."""
     at = require_aware(at)
     world = World.of(fleet, at)
     for key in world.providers.members_first():
@@ -245,11 +254,7 @@ def _answer(world: World, key: ProviderKey, at: datetime) -> Answer:
 
 
 def find(fleet: Fleet, name: str) -> Machine:
-    """Return the machine with this name, NAME or NAMESPACE/NAME.
-
-    Raises:
-        InvalidSpec: no machine has this name, or several namespaces have one.
-    """
+    """Return the machine NAME or NAMESPACE/NAME. Raise InvalidSpec if there is none, or more than one."""
     matches = fleet.called(name)
     if not matches:
         raise InvalidSpec("machine", name, fleet.suggest_names(name))
@@ -266,14 +271,12 @@ def _world(fleet: Fleet, at: datetime, *, stored: bool) -> World:
     return world
 
 
-def _placed(world: World, key: str, *, stored: bool) -> Explanation:
+def _placed(world: World, key: str, killer: str, *, stored: bool) -> Explanation:
     """Explain one machine, with the zone and the start of its provider's answer."""
     place = world.places[key]
-    if stored and place.fake.machine.status.decided_by == Decider.CLUSTER_DELETING.value:
-        # A fleet has no Clusters. The controller saw this one.
-        place.fake.cluster = Present(ClusterView(deleting=True))
     rejoins_at = _advance_hold(world, key, stored=stored)
-    found = explain_observation(place.fake.observe(world.seen_by(key)), world.now)
+    obs = attrs.evolve(place.fake.observe(world.seen_by(key)), host_killed_by=killer)
+    found = explain_observation(obs, world.now)
     found = attrs.evolve(found, rejoins_at=rejoins_at)
     said = place.fake.machine.status.message
     if stored and said:
@@ -289,7 +292,7 @@ def _placed(world: World, key: str, *, stored: bool) -> Explanation:
 
 
 def _advance_hold(world: World, key: str, *, stored: bool) -> datetime | None:
-    """Return when a window will end the machine's hold. Release the hold if that has happened by the computed answers."""
+    """Return when a window ends the machine's hold. Release the hold if the computed answers say it has."""
     place = world.places[key]
     machine, provider = place.fake.machine, place.provider
     hold = machine.status.reclaim

@@ -10,18 +10,22 @@ from typing import Any, Final
 
 import attrs
 
+from fivespot.core.api import reasons
 from fivespot.core.api.admission import problems_of_document
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
+from fivespot.core.api.common import condition
 from fivespot.core.api.kinds import KINDS, SCHEDULED_MACHINE, kind_of, scheduled_machine
+from fivespot.core.api.machine_status import Decider
 from fivespot.core.api.manifest import ManifestMetadata
 from fivespot.core.api.pruning import without_nulls
 from fivespot.core.api.schema import schema_of
 from fivespot.core.api.validate import problems_of
-from fivespot.core.decision.observation import MachineView
+from fivespot.core.decision.observation import ClusterView, MachineView
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.errors import InvalidSpec, shown
-from fivespot.core.names import MACHINE_GROUP, PROVIDER_GROUP, group_of
+from fivespot.core.names import CAPI_GROUP, MACHINE_GROUP, PAUSED, PROVIDER_GROUP, group_of
+from fivespot.core.pauses import Pauses
 from fivespot.core.text import listed
 
 DEFAULT_NAMESPACE = "default"
@@ -112,10 +116,58 @@ class Provider:
 
 @attrs.frozen(kw_only=True)
 class Machine:
-    """A ScheduledMachine and where it was read."""
+    """A ScheduledMachine and where it was read.
+
+    `cluster` is its Cluster as the documents have it, else as its status reports it; None if neither does.
+    `machine_paused` says that its Machine has the annotation for a pause; None if that is unknown. It has the
+    effect of a paused Cluster, so `cluster` is paused then, too.
+    """
 
     view: MachineView
     origin: Origin = Origin()
+    cluster: ClusterView | None = attrs.field()
+    machine_paused: bool | None = None
+
+    @cluster.default
+    def _reported_cluster(self) -> ClusterView | None:
+        if self.view.status.decided_by == Decider.CLUSTER_DELETING.value:
+            return ClusterView(deleting=True)
+        return ClusterView(paused=True) if self._reports_pause() else None
+
+    def _reports_pause(self) -> bool:
+        """Whether the status says that another object pauses the machine."""
+        ready = condition(self.view.status.conditions, reasons.READY)
+        return ready is not None and ready.reason == reasons.PAUSED and not self._has_annotation()
+
+    def _has_annotation(self) -> bool:
+        return PAUSED in self.view.metadata.annotations
+
+    def with_pauses(self, pauses: Pauses) -> "Machine":
+        """Return the machine with its Cluster and Machine. For one that was not read, the status counts."""
+        namespace, lent = self.view.metadata.namespace, self.view.status.machine_ref
+        cluster = pauses.clusters.get((namespace, self.view.intent.cluster_name))
+        paused = lent is not None and pauses.machines.get((namespace, lent.name), self.machine_paused)
+        if paused is None and cluster is not None:
+            paused = self._reports_pause() and not cluster.paused
+        if cluster is None and (lent is None or paused is self.machine_paused):
+            return self
+        cluster = cluster or (ClusterView() if self.machine_paused else self.cluster)
+        cluster = attrs.evolve(cluster or ClusterView(), paused=True) if paused else cluster
+        return attrs.evolve(self, cluster=cluster, machine_paused=paused)
+
+    @property
+    def paused_by(self) -> str:
+        """What pauses the machine, for a message; empty if nothing is known to."""
+        if self._has_annotation():
+            return f"the annotation {PAUSED} on the ScheduledMachine"
+        of_machine = f"the annotation {PAUSED} on its Machine"
+        if self.machine_paused:
+            return of_machine
+        if self.cluster is None or not self.cluster.paused:
+            return ""
+        of_cluster = f"spec.paused of Cluster {self.view.intent.cluster_name}"
+        may_be_machine = self.machine_paused is None and self.view.status.machine_ref is not None
+        return f"{of_cluster} or {of_machine}" if may_be_machine else of_cluster
 
     @property
     def key(self) -> str:
@@ -124,7 +176,7 @@ class Machine:
 
     @property
     def provider_key(self) -> tuple[str, str, str] | None:
-        """Kind, namespace and name of the provider that the machine refers to; None without a usable reference."""
+        """Kind, namespace and name of the machine's provider; None without a usable reference."""
         schedule = self.view.intent.schedule
         return (schedule.kind, self.view.metadata.namespace, schedule.name) if schedule is not None else None
 
@@ -139,7 +191,7 @@ class Fleet:
         ignored_kustomizations: kustomization files that were found, but not applied.
     """
 
-    # On Python 3.11, asyncio.run takes the repr of its result. With every machine in it, that needs 100 MB and seconds.
+    # On Python 3.11, asyncio.run calls repr on its result. With all machines, that takes 100 MB and seconds.
     machines: tuple[Machine, ...] = attrs.field(default=(), repr=lambda found: f"<{len(found)}>")
     providers: tuple[Provider, ...] = ()
     problems: tuple[Problem, ...] = ()
@@ -156,21 +208,25 @@ class Fleet:
     ) -> "Fleet":
         """Sort decoded documents into machines, providers, problems and skipped kinds.
 
-        `problems` are those found while reading the documents; they come first. Objects without a namespace are in
-        `default`. `allowed` are the API groups from which the cluster accepts bootstrap and infrastructure objects.
+        `problems`, from reading the documents, come first. Objects without a namespace are in `default`.
+        `allowed` are the API groups from which the cluster accepts bootstrap and infrastructure objects.
         """
         reader = _Reader(problems=list(problems), allowed=allowed)
         for document in documents:
             reader.add(document if isinstance(document, Document) else Document(document))
         return cls(
-            machines=tuple(reader.machines),
+            machines=tuple(each.with_pauses(reader.pauses) for each in reader.machines),
             providers=tuple(reader.providers),
             problems=tuple(reader.problems),
             skipped=dict(sorted(reader.skipped.items())),
         )
 
+    def with_pauses(self, pauses: Pauses) -> "Fleet":
+        """Return the fleet with the Clusters and Machines that were read for it."""
+        return attrs.evolve(self, machines=tuple(each.with_pauses(pauses) for each in self.machines))
+
     def only(self, names: Iterable[str]) -> "Fleet":
-        """Return the fleet with every provider, but only the machines with these names (`name` or `namespace/name`).
+        """Return the fleet with all providers, but only the named machines (`name` or `namespace/name`).
 
         Raises:
             InvalidSpec: no machine has one of the names.
@@ -212,6 +268,7 @@ class _Reader:
     providers: list[Provider] = attrs.field(factory=list)
     skipped: Counter[str] = attrs.field(factory=Counter)
     seen: dict[tuple[str, str, str], Origin] = attrs.field(factory=dict)
+    pauses: Pauses = attrs.field(factory=Pauses)
 
     def add(self, document: Document) -> None:
         body, origin = document.body, document.origin
@@ -229,11 +286,13 @@ class _Reader:
             # CRDs of our groups are often kept beside the objects. They are not reported as skipped.
             if not _defines_ours(body, kind):
                 self.skipped[kind] += 1
+            if group == CAPI_GROUP:
+                self.pauses.add(kind, body, DEFAULT_NAMESPACE)
             return
         strange = group == PROVIDER_GROUP and kind_of(api_version, kind) is None
-        found = problems_of_stranger(body) if strange else problems_of_document(body, self.allowed)
-        if found:
-            self._refuse(body, origin, found)
+        errors = problems_of_stranger(body) if strange else problems_of_document(body, self.allowed)
+        if errors:
+            self._refuse(body, origin, errors)
             return
         self._accept(body, origin, kind, api_version)
 
@@ -267,12 +326,12 @@ class _Reader:
             )
         )
 
-    def _refuse(self, body: Mapping[str, Any], origin: Origin, found: Iterable[InvalidSpec]) -> None:
-        self.problems += (origin.problem(object_label(body), error) for error in found)
+    def _refuse(self, body: Mapping[str, Any], origin: Origin, errors: Iterable[InvalidSpec]) -> None:
+        self.problems += (origin.problem(object_label(body), error) for error in errors)
 
 
 def problems_of_stranger(body: Mapping[str, Any]) -> tuple[InvalidSpec, ...]:
-    """Return the problems of a provider whose kind 5-Spot does not define. Only its metadata can be checked."""
+    """Return the problems of a third party's provider. Only its metadata can be checked."""
     schema = schema_of(ManifestMetadata)
     return problems_of(schema, without_nulls(schema, body.get("metadata") or {}), "metadata")
 

@@ -1,4 +1,4 @@
-"""Apply an operator's settings to the manifests that install 5-Spot. The Helm chart does the same, and a test compares them."""
+"""Apply an operator's settings to 5-Spot's own manifests, as the Helm chart does. A test compares the two."""
 
 import copy
 from typing import Any

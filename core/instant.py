@@ -1,7 +1,7 @@
 """Instants: aware UTC datetimes in the public API, whole seconds in computations, RFC 3339 in JSON.
 
-Arithmetic on aware datetimes uses the local clock, and `fromtimestamp` rounds. So computations convert to integers
-first (`seconds`), and back at the end.
+Arithmetic on aware datetimes uses the local clock, and `fromtimestamp` rounds. So computations convert to
+integers first (`seconds`), and back at the end.
 """
 
 import functools
@@ -25,26 +25,25 @@ LAST_SECOND = (datetime.max.replace(tzinfo=UTC) - _EPOCH) // _SECOND
 def require_aware(at: datetime) -> datetime:
     """Return `at` in UTC. A naive datetime raises TypeError, since it does not say which instant it means."""
     if at.tzinfo is None or at.utcoffset() is None:
-        message = (
+        raise TypeError(
             f"{at!r} has no time zone; say which instant is meant, e.g. "
             f"datetime({at.year}, {at.month}, {at.day}, {at.hour}, {at.minute}, tzinfo=UTC)"
         )
-        raise TypeError(message)
     return at.astimezone(UTC)
 
 
 def seconds(at: datetime) -> int:
-    """Return the whole seconds from 1970-01-01T00:00:00Z to `at`, rounded down; TypeError if `at` is naive."""
+    """Return the seconds from 1970-01-01T00:00:00Z to `at`, rounded down; TypeError if `at` is naive."""
     return (require_aware(at) - _EPOCH) // _SECOND
 
 
 def from_seconds(value: int) -> datetime:
-    """Return the UTC instant `value` seconds after 1970-01-01T00:00:00Z; OverflowError outside years 1 to 9999."""
+    """Return the UTC instant `value` seconds after the Unix epoch; OverflowError outside years 1 to 9999."""
     return _EPOCH + timedelta(seconds=value)
 
 
 def later(at: datetime, span: timedelta) -> datetime:
-    """Return `at` plus `span`, at most the last datetime. A provider may publish an instant at the end of the year 9999."""
+    """Return `at` plus `span`, at most the last datetime. A provider may publish the end of the year 9999."""
     try:
         return at + span
     except OverflowError:
@@ -52,11 +51,11 @@ def later(at: datetime, span: timedelta) -> datetime:
 
 
 def format_instant(at: datetime) -> str:
-    """Return `at` as RFC 3339 in UTC, as Kubernetes' Time and MicroTime read it. Microseconds appear only if not zero."""
+    """Return `at` as RFC 3339 in UTC, for Kubernetes' Time and MicroTime. Zero microseconds are left out."""
     return require_aware(at).isoformat().removesuffix("+00:00") + "Z"
 
 
-# Most instants repeat from one read of an object to the next: a condition keeps its time until its status changes.
+# Most instants repeat between reads of an object: a condition keeps its time until its status changes.
 @functools.lru_cache(maxsize=8192)
 def parse_instant(text: str) -> datetime:
     """Return the UTC instant of an RFC 3339 text, to the microsecond.
@@ -66,8 +65,7 @@ def parse_instant(text: str) -> datetime:
     """
     match = _RFC3339.fullmatch(text)
     if not match:
-        message = "not an RFC 3339 instant with an offset, such as 2026-03-02T09:00:00Z"
-        raise ValueError(message)
+        raise ValueError("not an RFC 3339 instant with an offset, such as 2026-03-02T09:00:00Z")
     year, month, day, hour, minute, second, fraction, sign, off_hour, off_minute = match.groups()
     # RFC 3339 allows leap seconds, datetime does not: read one as the following second.
     leap = second == "60"
@@ -81,9 +79,16 @@ def parse_instant(text: str) -> datetime:
     try:
         return local + timedelta(microseconds=micros, seconds=int(leap)) - offset
     except OverflowError as error:
-        message = "the instant is outside years 1 to 9999"
-        raise ValueError(message) from error
+        raise ValueError("the instant is outside years 1 to 9999") from error
 
 
 STEERING: Final = timedelta(seconds=1)
 """A time server that only steers the clock needs half an hour for this much."""
+
+
+def instant_or_none(value: object) -> datetime | None:
+    """Return the instant in a field that another program has written; None if it is missing or invalid."""
+    try:
+        return parse_instant(value) if isinstance(value, str) else None
+    except ValueError:
+        return None

@@ -30,11 +30,7 @@ class Requirement:
 
 
 def parse_selector(text: str) -> list[Requirement]:
-    """Return the requirements of a selector.
-
-    Raises:
-        InvalidSpec: a requirement is malformed, or the text is empty.
-    """
+    """Return the requirements of a selector. Raise InvalidSpec if one is malformed, or the text is empty."""
     # Do not split at the commas inside parentheses.
     return [_requirement(part.strip()) for part in re.split(r",(?![^(]*\))", text)]
 

@@ -1,4 +1,4 @@
-"""Converts earlier manifests: machines of finos/5-spot `v1alpha1`, and PrometheusSpotSchedules that name their server."""
+"""Converts machines of finos/5-spot `v1alpha1`, and old PrometheusSpotSchedules that name their server."""
 
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, Final
@@ -15,7 +15,7 @@ _OF_A_MANIFEST: Final = ("name", "namespace", "labels", "annotations")
 
 
 def migrate(documents: Iterable[Document]) -> Iterator[Document]:
-    """Yield a schedule and a machine for each ScheduledMachine of `v1alpha1`, and the other documents as they are.
+    """Yield a schedule and a machine for each ScheduledMachine of `v1alpha1`, and other documents unchanged.
 
     The schedule has the name of its machine. Nothing is checked here: values that were invalid stay invalid.
     """
@@ -28,7 +28,7 @@ def migrate(documents: Iterable[Document]) -> Iterator[Document]:
 
 
 def without_credentials(body: Mapping[str, Any]) -> tuple[Mapping[str, Any], str]:
-    """Return a valid document without credentials for Prometheus, and a note with the flags that it needs; empty for none.
+    """Return a valid document without Prometheus credentials, and a note on the flags that it needs, or "".
 
     `url` stays: without it, the query would be sent to whichever server the operator has named.
     """
@@ -71,14 +71,14 @@ def _mapping(value: Any) -> Mapping[str, Any]:
 
 def _manifest_metadata(metadata: Mapping[str, Any]) -> dict[str, Any]:
     """Return what belongs into a manifest; the API server and controllers write the rest."""
-    found = {key: metadata[key] for key in _OF_A_MANIFEST if key in metadata}
-    if LAST_APPLIED in _mapping(found.get("annotations")):
-        found["annotations"] = {
-            key: value for key, value in found["annotations"].items() if key != LAST_APPLIED
+    kept = {key: metadata[key] for key in _OF_A_MANIFEST if key in metadata}
+    if LAST_APPLIED in _mapping(kept.get("annotations")):
+        kept["annotations"] = {
+            key: value for key, value in kept["annotations"].items() if key != LAST_APPLIED
         }
-        if not found["annotations"]:
-            del found["annotations"]
-    return found
+        if not kept["annotations"]:
+            del kept["annotations"]
+    return kept
 
 
 def _below(origin: Origin, new: str, old: str) -> Origin:

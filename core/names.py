@@ -1,4 +1,4 @@
-"""Strings that 5-Spot writes to or reads from a cluster: groups, labels, annotations, finalizer, field managers.
+"""Strings that 5-Spot writes or reads in a cluster: groups, labels, annotations, finalizer, field managers.
 
 Changing a value here breaks installed fleets.
 """
@@ -22,7 +22,7 @@ INFRASTRUCTURE_GROUPS: Final = ("infrastructure.cluster.x-k8s.io", "k0smotron.io
 
 # Labels and selectors
 MACHINE_LABEL: Final = f"{MACHINE_GROUP}/scheduled-machine"
-"""Label on bootstrap, infrastructure and CAPI Machine objects. Every watch on them selects by it."""
+"""Label on bootstrap, infrastructure and CAPI Machine objects. It tells ours from those of others."""
 CLUSTER_LABEL: Final = f"{CAPI_GROUP}/cluster-name"
 AGENT_LABEL: Final = f"{MACHINE_GROUP}/reclaim-agent"
 """Label on a Node and on the ConfigMap of its agent."""
@@ -37,7 +37,13 @@ OWNER_FIRST_KEY: Final = "ownerFirst"
 """In the agent's ConfigMap, and not in `reclaim.toml`: older agents refuse a file with an unknown key."""
 AGENT_CONFIG_KEY: Final = "reclaim.toml"
 
+LENT: Final = f"node.{MACHINE_GROUP}/lent"
+"""The label of each lent Node, and the taint of `5spot init --taint`. `nodeTaints` refuses our own prefix."""
+LENT_VALUE: Final = "true"
+
 # On the Node of a machine with `spec.notice`
+HOURS_LEFT: Final = f"{MACHINE_GROUP}/hours-left"
+"""A label with the whole hours until the announced end."""
 LEAVES_AT: Final = f"{MACHINE_GROUP}/leaves-at"
 """A label with Unix seconds."""
 LEAVING_TAINT: Final = f"{MACHINE_GROUP}/leaving"
@@ -75,15 +81,18 @@ EXCLUDE_NODE_DRAINING: Final = "machine.cluster.x-k8s.io/exclude-node-draining"
 EXCLUDE_VOLUME_DETACH: Final = "machine.cluster.x-k8s.io/exclude-wait-for-node-volume-detach"
 UNPAUSED: Final = f"{MACHINE_GROUP}/unpaused"
 CREATED_FROM: Final = f"{MACHINE_GROUP}/created-from"
-"""On the CAPI Machine, bootstrap and infrastructure object: digests of the parts of the spec that it was created from."""
+"""On the CAPI Machine, bootstrap and infrastructure object: digests of the spec's parts at its creation."""
+HOST_IN_USE: Final = f"{MACHINE_GROUP}/host-in-use"
+"""On a RemoteMachine whose address we have removed: the name of the one that has its host."""
 TEMPLATE_KEYS: Final = f"{MACHINE_GROUP}/template-keys"
 """On the CAPI Machine: the keys of labels and annotations that come from `machineTemplate`."""
 NODE_MACHINE: Final = f"{CAPI_GROUP}/machine"
 """On a Node: the CAPI Machine that the Node belongs to, according to Cluster API."""
 NODE_CLUSTER_NAMESPACE: Final = f"{CAPI_GROUP}/cluster-namespace"
 K0SMOTRON_MACHINE: Final = "k0smotron.io/machine-name"
-"""Label on a Node: the CAPI Machine for which k0smotron started the kubelet. A Node has it from its creation."""
+"""Label on a Node: the CAPI Machine for which k0smotron started the kubelet. New Nodes already have it."""
 K0SMOTRON_FINALIZER: Final = "remotemachine.k0smotron.io/finalizer"
+K0SMOTRON_KIND: Final = "RemoteMachine"
 K0SMOTRON_POOLED_KIND: Final = "PooledRemoteMachine"
 
 DRAIN: Final = f"{CAPI_GROUP}/drain"
@@ -94,7 +103,7 @@ MIRROR_POD: Final = "kubernetes.io/config.mirror"
 
 FINALIZER: Final = f"{MACHINE_GROUP}/scheduledmachine"
 ORPHAN: Final = "orphan"
-"""Kubernetes' finalizer after `--cascade=orphan`. It stays until no dependent names the object as its owner."""
+"""Kubernetes' finalizer after `--cascade=orphan`. It stays until no dependent names the object as owner."""
 FIELD_MANAGER: Final = "5spot-controller"
 TAINT_FIELD_MANAGER: Final = "5spot-controller-node-taints"
 AGENT_FIELD_MANAGER: Final = "5spot-controller-reclaim-agent"

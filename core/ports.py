@@ -2,12 +2,14 @@
 
 | side | port | adapter |
 | --- | --- | --- |
-| time | Clock | `adapters/clock.py` |
-| cluster | Observer, Performer, StatusWriter | `adapters/kube/control/machine/` |
+| time | TimeSource, Clock | `adapters/clock.py` |
+| cluster | Observer, Performer, StatusWriter, SlotAllocator | `adapters/kube/control/machine/` |
+| metrics | ReconcileMetrics | `adapters/telemetry/metrics.py` |
 | node | ExecSource | `adapters/node/` |
 | node | ReclaimRequester | `agent/client.py` |
 
-They name no client library, process or socket. The agent imports this module, so it loads no other.
+`core/simulation/fake_ports.py` implements those of the reconcile a second time, in memory.
+The ports name no client library, process or socket. The agent imports this module, so it loads no other.
 """
 
 from __future__ import annotations
@@ -18,20 +20,27 @@ from typing import TYPE_CHECKING, Protocol
 
 if TYPE_CHECKING:
     from fivespot.core.agent.node import NodeState
+    from fivespot.core.api.machine_status import ScheduledMachineStatus, SpotScheduleStatus
     from fivespot.core.decision.actions import Decision, Group, Part
-    from fivespot.core.decision.memory import Memory
-    from fivespot.core.decision.observation import MachineView, Observation
-    from fivespot.core.decision.outcome import Outcome
+    from fivespot.core.decision.observation import MachineView, Observation, Slot
+    from fivespot.core.decision.status.metrics import ReclaimTimes
+    from fivespot.core.reconcile.caps import Stage
+    from fivespot.core.reconcile.memory import Memory
+    from fivespot.core.reconcile.outcome import Outcome
 
 
-class Clock(Protocol):
+class TimeSource(Protocol):
     """The source of time. Decisions never read it: their caller does, and passes the instant."""
 
     def now(self) -> datetime:
-        """Return the present instant, aware, in UTC. It jumps in either direction when the system clock is corrected."""
+        """Return the present instant in UTC. It jumps in either direction when the system clock is set."""
 
     def monotonic(self) -> float:
         """Return seconds that never decrease, from an arbitrary origin; for intervals, deadlines and ages."""
+
+
+class Clock(TimeSource, Protocol):
+    """A source of time on which a program can wait."""
 
     async def sleep_until(self, when: datetime | float) -> None:
         """Return once `now()` has reached an instant, or `monotonic()` a reading; at once if it already has.
@@ -44,7 +53,7 @@ class Clock(Protocol):
 
 
 class Observer(Protocol):
-    """Reads the management cluster and the child cluster. A part that cannot be read is Unknown, and raises nothing."""
+    """Reads the management and the child cluster. A part that cannot be read is Unknown; nothing raises."""
 
     def follow(self, machine: MachineView, memory: Memory) -> bool:
         """Watch what the machine needs now. Return whether a first answer is still missing."""
@@ -67,10 +76,33 @@ class StatusWriter(Protocol):
     """Stores the status of a decision, and then publishes its Events."""
 
     def next_report(self, view: MachineView, now: float) -> float:
-        """Return the earliest monotonic time for a status that only reports: later if another program keeps replacing it."""
+        """Return the earliest monotonic time for a mere report: later if another program replaces each."""
 
     async def write(self, view: MachineView, decision: Decision, memory: Memory) -> bool:
-        """Return whether the status is stored; False if the machine has changed or is gone. Other failures raise."""
+        """Return whether the status is stored; False if the machine has changed or is gone. Else raise."""
+
+
+class SlotAllocator(Protocol):
+    """Limits how many machines join or drain at once. `SlotTable` documents the methods."""
+
+    def ask(self, stage: Stage, machine: MachineView, *, failed: bool = False) -> Slot | None:
+        """Return whether a machine may begin. None: the answer comes later, and enqueues the machine."""
+
+    def settled(self, key: str, status: ScheduledMachineStatus | None) -> None:
+        """Record that a machine begins nothing."""
+
+    def refused(self, key: str) -> None:
+        """Free the slot of a machine that the API server refuses to create."""
+
+
+class ReconcileMetrics(Protocol):
+    """Counts what a reconcile sees, and no status shows."""
+
+    def resolved(self, machine: MachineView, answer: SpotScheduleStatus | None) -> None:
+        """Count a read of a provider's answer."""
+
+    def reclaimed(self, times: ReclaimTimes) -> None:
+        """Measure a reclaim whose CAPI Machine was deleted."""
 
 
 # The node
@@ -80,8 +112,8 @@ class ExecSource(Protocol):
     """Tells the agent which programs start.
 
     Attributes:
-        announces: whether each pid comes from an event of the kernel. If so, the process has run the program of its name,
-            even if it has ended since.
+        announces: whether each pid comes from an event of the kernel. If so, the process has run the program
+            of its name, even if it has ended since.
     """
 
     announces: bool
@@ -98,7 +130,7 @@ class ExecSource(Protocol):
 
 
 class ReclaimRequester(Protocol):
-    """Lets the agent read the Node of its host, and request the machine back there. A failure raises a FivespotError.
+    """Reads the Node of the agent's host, and requests the machine there. A failure raises a FivespotError.
 
     Attributes:
         name: of the Node.
@@ -110,7 +142,7 @@ class ReclaimRequester(Protocol):
         """Return the Node as it is now."""
 
     def request_reclaim(self, node: NodeState, reason: str, at: datetime) -> NodeState:
-        """Write the request, and return the Node with it. This fails if the Node has changed since `node` was read."""
+        """Write the request, and return the Node with it. This fails if the Node is no longer `node`."""
 
     def renew_heartbeat(self, node: NodeState, digest: str, at: datetime) -> NodeState:
         """Write the heartbeat for the list with this digest, and return the Node with it."""

@@ -6,9 +6,9 @@ import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
-from fivespot.core.api.scheduled_machine import ScheduleReference
+from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.decision.knowledge import value_of
-from fivespot.core.decision.verdict import verdict_of
+from fivespot.core.decision.want.verdict import verdict_of
 from fivespot.core.provider.answer import Members
 from fivespot.core.provider.composite import Composite
 from fivespot.core.provider.nesting import DEPTH
@@ -39,25 +39,25 @@ class Branch:
 
 
 def provider_tree(root: ScheduleReference, members: Members, now: datetime) -> Branch:
-    """Return the tree below a provider. Its size is linear in the number of references, even with shared members.
+    """Return the tree below a provider. Its size is linear in the references, even with shared members.
 
-    The members of a composite are listed where it first appears, and once more if it first decides at a later place.
+    A composite's members are listed where it first appears, and again if it first decides later.
     """
     listed: set[tuple[str, bool]] = set()
 
     def branch(reference: ScheduleReference, depth: int, *, decides: bool) -> Branch:
-        found, logic = _alone(reference, members, decides=decides), members.logic(reference)
+        node, logic = _alone(reference, members, decides=decides), members.logic(reference)
         if not isinstance(logic, Composite):
-            return found
-        repeated = (found.provider, decides) in listed
+            return node
+        repeated = (node.provider, decides) in listed
         if repeated or depth > DEPTH:
-            return attrs.evolve(found, operator=logic.operator, repeated=repeated)
-        listed.update({(found.provider, decides), (found.provider, False)})
-        causes = logic.causes(found.active, members, now) if decides else set()
+            return attrs.evolve(node, operator=logic.operator, repeated=repeated)
+        listed.update({(node.provider, decides), (node.provider, False)})
+        causes = logic.causes(node.active, members, now) if decides else set()
         below = tuple(
             branch(member, depth + 1, decides=member.label in causes) for member in logic.references
         )
-        return attrs.evolve(found, operator=logic.operator, members=below)
+        return attrs.evolve(node, operator=logic.operator, members=below)
 
     return branch(root, 1, decides=True)
 

@@ -1,4 +1,4 @@
-"""Which machines a user means: by name, namespace and labels. The same rules apply to files and to a cluster."""
+"""Which machines a user means: name, namespace and labels. The rules are the same for files and clusters."""
 
 import attrs
 
@@ -58,28 +58,23 @@ class Selection:
 
 
 def one_called(fleet: Fleet, name: str) -> Machine:
-    """Return the machine `NAME` or `NAMESPACE/NAME`.
-
-    Raises:
-        UnknownMachine: there is none, or more than one.
-    """
-    found = _called(fleet, name)
-    if len(found) > 1:
-        message = f"{name!r} is in several namespaces; say which: {listed([one.key for one in found], 10)}"
+    """Return the machine `NAME` or `NAMESPACE/NAME`. Raise UnknownMachine if there is none, or several."""
+    machines = _called(fleet, name)
+    if len(machines) > 1:
+        message = f"{name!r} is in several namespaces; say which: {listed([one.key for one in machines], 10)}"
         raise UnknownMachine(message)
-    return found[0]
+    return machines[0]
 
 
 def _called(fleet: Fleet, name: str) -> tuple[Machine, ...]:
-    found = fleet.called(name)
-    if not found:
-        message = f"{name!r}: {fleet.suggest_names(name)}"
-        raise UnknownMachine(message)
-    return found
+    machines = fleet.called(name)
+    if not machines:
+        raise UnknownMachine(f"{name!r}: {fleet.suggest_names(name)}")
+    return machines
 
 
 def zones_of(fleet: Fleet) -> set[str]:
-    """Return the time zones of the schedules that the machines follow; without machines, those of all schedules."""
+    """Return the time zones of the machines' schedules; without machines, those of all schedules."""
     providers = Providers(fleet.providers)
     keys = {machine.provider_key for machine in fleet.machines} or set(providers)
     return providers.timezones(key for key in keys if key is not None and key in providers)

@@ -5,11 +5,11 @@ from collections.abc import Collection
 from typing import Final
 
 _CONTROL: Final = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069]")
-"""What a terminal obeys instead of showing, except tab and line feed; and the marks that reverse the order of letters."""
+"""What a terminal obeys instead of showing, except tab and line feed; and marks that reverse the text."""
 
 
 def escape_controls(text: str) -> str:
-    r"""Return the text with control characters written as `\u001b`. A quoted string of JSON or YAML keeps its value."""
+    r"""Write control characters as `\u001b`. A quoted string of JSON or YAML keeps its value."""
     return _CONTROL.sub(lambda found: f"\\u{ord(found[0]):04x}", text)
 
 
@@ -32,7 +32,7 @@ def one_line(said: str, most: int | None = None) -> str:
 
 
 def counted(count: int, one: str, many: str | None = None) -> str:
-    """Return a count with its noun: `1 machine`, `2 machines`. `many` is the plural if it is not `one` with an s."""
+    """Return a count with its noun: `1 machine`, `2 machines`. `many` is the plural unless that adds an s."""
     return f"{count} {one if count == 1 else many or f'{one}s'}"
 
 
@@ -43,7 +43,7 @@ def listed(names: Collection[str], limit: int = 3) -> str:
 
 
 def is_one_word(text: str) -> bool:
-    """Return whether a text is printable ASCII without blanks, as headers and URLs need it. True for an empty text."""
+    """Whether a text is printable ASCII without blanks, as headers and URLs need it. True if empty."""
     return text.isascii() and text.isprintable() and " " not in text
 
 

@@ -1,7 +1,7 @@
 """Times as people type them: `now`, `2026-03-02`, `2026-03-04T19:00+01:00`, `08:00`, `friday`, `1h30m`.
 
-`parse_time` checks the text alone. `TypedTime.resolve` finds the instant, when the time zone of the schedule is known.
-Errors are `InvalidSpec` with an empty field: the caller knows the flag.
+`parse_time` checks the text alone. `TypedTime.resolve` finds the instant, when the time zone of the schedule
+is known. Errors are `InvalidSpec` with an empty field: the caller knows the flag.
 """
 
 import re
@@ -30,7 +30,8 @@ _NEAR_DAYS: Final = {"yesterday": -1, "today": 0, "tomorrow": 1}
 _TIME: Final = re.compile(
     rf"""(?: (?P<word>{"|".join([*_WEEKDAYS, *_NEAR_DAYS])}) (?:,?[ ]|$) )?
     (?: (?P<date>\d{{4}}-\d\d-\d\d) (?:T(?=\d)|[ ]|(?!\d)) )?
-    (?: (?P<hour>\d\d?) : (?P<minute>[0-5]\d) (?: : (?P<second>[0-5]\d|60) (?:\.(?P<fraction>\d{{1,9}}))? )? )?
+    (?: (?P<hour>\d\d?) : (?P<minute>[0-5]\d)
+        (?: : (?P<second>[0-5]\d|60) (?:\.(?P<fraction>\d{{1,9}}))? )? )?
     [ ]? (?P<zone> Z | UTC | [+-](?:[01]\d|2[0-3])(?::?[0-5]\d)? | (?<=[ ])[a-z]+/[\w/+-]+ )?""",
     re.ASCII | re.IGNORECASE | re.VERBOSE,
 )
@@ -76,10 +77,10 @@ class TypedTime:
         Args:
             now: the present, for `now`, `today`, `tomorrow` and `yesterday`.
             zones: names of the schedules' time zones. Without any, UTC counts.
-            after: durations count from this instant, and `08:00` and `friday` are the first after it. By default `now`.
+            after: durations count from it, and `08:00` and `friday` are the first after it. By default `now`.
 
         Raises:
-            InvalidSpec: the zones disagree, the clock skips or repeats this time, or it is outside the years 1 to 9999.
+            InvalidSpec: zones disagree, the clock skips or repeats the time, or its year is not 1 to 9999.
         """
         now = require_aware(now)
         after = require_aware(after or now)
@@ -87,16 +88,16 @@ class TypedTime:
             if self.span is not None:
                 return now if self.text.lower() == "now" else after + self.span
             places = [self.zone] if self.zone else [zone(name) for name in sorted(zones) or [DEFAULT]]
-            found = {self._in_zone(place, now, after) for place in places}
+            instants = {self._in_zone(place, now, after) for place in places}
         except OverflowError:
             raise InvalidSpec("", self.text, "it is outside the years 1 to 9999") from None
-        if len(found) > 1:
+        if len(instants) > 1:
             remedy = (
                 f"it is ambiguous, because the schedules have several time zones ({listed(zones)}); "
                 f"add one, such as '{self.text} {min(zones)}'"
             )
             raise InvalidSpec("", self.text, remedy)
-        return found.pop()
+        return instants.pop()
 
     def _in_zone(self, place: tzinfo, now: datetime, after: datetime) -> datetime:
         if self.day is None:
@@ -117,22 +118,18 @@ class TypedTime:
         return first
 
     def _readings(self, day: date, place: tzinfo) -> tuple[datetime, datetime]:
-        """Return the instant by the offset before a change of the clock, and by the offset after it (PEP 495)."""
+        """Return the instant by the offset before a change of the clock, and by that after it (PEP 495)."""
         local = datetime.combine(day, time(), place) + (self.clock or timedelta())
         # A day has one beginning, even if the clock changes at midnight.
         return local.astimezone(UTC), local.replace(fold=int(self.clock is not None)).astimezone(UTC)
 
 
 def parse_span(text: str) -> timedelta:
-    """Return the duration that a text such as `1h30m` names. A day has 24 hours.
-
-    Raises:
-        InvalidSpec: it names none.
-    """
-    found = _span(text.strip())
-    if found is None:
+    """Return the duration of a text such as `1h30m`, or raise InvalidSpec. A day has 24 hours."""
+    span = _span(text.strip())
+    if span is None:
         raise InvalidSpec("", text, _WRITE_SPAN)
-    return found
+    return span
 
 
 def parse_seconds(text: str) -> float:

@@ -1,11 +1,10 @@
 """Time zones by name, from the pinned `tzdata` package alone.
 
-Replicas must agree on every transition, so the operating system's zone files are never read (ADR/0004). No other module
-in `core` reads files, and this one reads only those of the package. `schedule/offsets.py` finds when a zone's offset
-changes.
+Replicas must agree on every transition, so the operating system's zone files are never read (ADR/0004). No
+other module in `core` reads files, and this one reads only those of the package. `schedule/offsets.py` finds
+when a zone's offset changes.
 """
 
-import difflib
 import functools
 import io
 import re
@@ -27,12 +26,14 @@ _WEST = (
     "America/New_York America/Halifax America/Sao_Paulo America/Noronha Atlantic/Cape_Verde"
 )
 _EAST = (
-    "Europe/Paris Europe/Athens Europe/Istanbul Asia/Dubai Asia/Karachi Asia/Dhaka Asia/Bangkok Asia/Singapore Asia/Tokyo "
-    "Australia/Brisbane Pacific/Noumea Pacific/Fiji Pacific/Tongatapu Pacific/Kiritimati"
+    "Europe/Paris Europe/Athens Europe/Istanbul Asia/Dubai Asia/Karachi Asia/Dhaka Asia/Bangkok "
+    "Asia/Singapore Asia/Tokyo Australia/Brisbane Pacific/Noumea Pacific/Fiji Pacific/Tongatapu "
+    "Pacific/Kiritimati"
 )
 PLACES = dict(enumerate(f"{_WEST} {DEFAULT} {_EAST}".split(), start=-11))
 """An example of a zone for each offset of standard time, in hours east of UTC."""
 
+_SHORT_CITY = 4
 _UNUSABLE = frozenset({"Factory", "localtime"})
 _WANTED = "write an IANA time zone name such as Europe/London, America/New_York or UTC"
 _OFFSET = re.compile(r"(?:Etc/)?(?:UTC|GMT|Z)?([+-]?[0-9]{1,2}?)(?::?([0-9]{2}))?", re.ASCII | re.IGNORECASE)
@@ -40,7 +41,7 @@ _ABBREVIATION = re.compile(r"[A-Z]{2,5}", re.ASCII)
 
 
 def _file(name: str) -> bytes:
-    """Return a file of the package. `importlib.resources` could do this, too, but its import delays each command by 40 ms."""
+    """Return a file of the package. Importing `importlib.resources` would delay each command by 40 ms."""
     content: bytes = tzdata.__loader__.get_data(f"{tzdata.__path__[0]}/{name}")
     return content
 
@@ -101,19 +102,38 @@ def _remedy(name: str) -> str:
         return f"write {canonical(rest)}; only the plain names are known, not {first}/..."
     if name in _UNUSABLE:
         return f"every replica must read the same clock; {_WANTED}"
-    close = difflib.get_close_matches(name, sorted(names()), n=3, cutoff=0.6)
-    if close and not _ABBREVIATION.fullmatch(name):
-        return f"did you mean {' or '.join(dict.fromkeys(map(canonical, close)))}? {_WANTED[0].upper()}{_WANTED[1:]}"
     if _ABBREVIATION.fullmatch(name):
         return f"an abbreviation is not a zone name; {_WANTED}"
+    typed = name.strip().replace(" ", "_").lower()
+    close = {canonical(known) for known in names() if _is_typo(typed, known.lower())}
+    if len(close) == 1:
+        return f"did you mean {close.pop()}? {_WANTED[0].upper()}{_WANTED[1:]}"
     return f"not listed in tzdata {tzdata_version()}; {_WANTED}"
+
+
+def _is_typo(typed: str, known: str) -> bool:
+    """Whether one slip of the keyboard turns a zone's name, or its city, into `typed`.
+
+    A name that is only similar is often another city, with another clock: Beijing and Beirut. So is one with
+    another initial (Salem, Belem), or a short one with another letter (Orsk, Omsk).
+    """
+    city = known.rpartition("/")[2]
+    if typed.rpartition("/")[2][:1] != city[0]:
+        return False
+    meant = known if "/" in typed else city
+    at = next((at for at, pair in enumerate(zip(typed, meant, strict=False)) if pair[0] != pair[1]), None)
+    if at is None:
+        return abs(len(typed) - len(meant)) <= 1
+    one, other = typed[at:], meant[at:]
+    replaced = one[1:] == other[1:] and len(city) > _SHORT_CITY
+    return replaced or other in (one[1:], one[1::-1] + one[2:]) or one == other[1:]
 
 
 @functools.cache
 def _links() -> Mapping[str, str]:
     """Return deprecated names and the names that they link to (`tzdata.zi`: lines `L target name`)."""
-    # IANA links many capitals to a neighbour with the same clock since 1970. The names in zone.tab are not deprecated:
-    # advising a person in Amsterdam to write Brussels would be wrong.
+    # IANA links many capitals to a neighbour with the same clock since 1970. The names in zone.tab are not
+    # deprecated: advising a person in Amsterdam to write Brussels would be wrong.
     current = {
         line.split("\t")[2] for line in _lines("zoneinfo/zone.tab") if line and not line.startswith("#")
     }
@@ -127,7 +147,7 @@ def _links() -> Mapping[str, str]:
 
 
 def canonical(name: str) -> str:
-    """Return the name that IANA prefers for `name`, such as `America/New_York` for `US/Eastern`; else `name` itself."""
+    """Return IANA's preferred name, such as `America/New_York` for `US/Eastern`; else `name` itself."""
     seen = {name}
     while (target := _links().get(name)) is not None and target not in seen:
         seen.add(target)

@@ -2,11 +2,16 @@
 
 from __future__ import annotations
 
+import gc
 import signal
+from collections import Counter
+from collections.abc import Iterator
+from itertools import groupby
 from pathlib import Path
 
 import pytest
-from hypothesis import HealthCheck, settings
+
+from tests.support.sizes import FULL, SEED
 
 pytest_plugins = [
     "tests.support.gobuild.pytest_plugin",
@@ -22,18 +27,35 @@ pytest_plugins = [
 pytest.register_assert_rewrite("tests.live.k0smotron.cases")
 
 SLOW_FOLDERS = {"crashes", "live", "packaging", "models"}
+FIRST_GROUPS = ("test_thirty_nights", "node", "test_cases", "contract", "test_objects", "test_reclaim")
+"""These long groups start first. `test_objects` is short: xdist queues it behind the thirty nights."""
 
-# A shell makes its background jobs ignore SIGINT. Child processes inherit that, and tests interrupt child processes.
+# A shell makes its background jobs ignore SIGINT. Child processes inherit that, and tests interrupt them.
 signal.signal(signal.SIGINT, signal.default_int_handler)
 
-# A busy machine makes an example slow. No test measures the time of an example.
-settings.register_profile("unhurried", deadline=None, suppress_health_check=[HealthCheck.too_slow])
-settings.load_profile("unhurried")
+# A worker holds all modules and thousands of tests. By default, the collector walks them too often.
+gc.set_threshold(50_000, 10, 100)
 
 
 @pytest.hookimpl(tryfirst=True)
-def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Mark the folders that `make test` leaves out, and run each live file on one worker: its tests share servers."""
+def pytest_configure(config: pytest.Config) -> None:
+    if SEED:
+        config.option.hypothesis_seed = SEED
+    if config.option.markexpr == "slow":
+        # xdist would sort the groups by their number of tests alone.
+        config.option.loadscopereorder = False
+
+
+def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
+    """Do not import the slow folders only to deselect their tests: each worker would pay for it."""
+    return (config.option.markexpr == "not slow" and collection_path.name in SLOW_FOLDERS) or None
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+    """Mark the slow folders, and run each live file on one worker: its tests share servers."""
+    if config.option.markexpr == "not slow" and not FULL:
+        items[:] = _quick_cases(items)
     tests = Path(__file__).parent
     for item in items:
         folders = item.path.relative_to(tests).parts
@@ -41,3 +63,25 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
             item.add_marker(pytest.mark.slow)
         if folders[0] == "live" and item.get_closest_marker("xdist_group") is None:
             item.add_marker(pytest.mark.xdist_group(item.path.stem))
+    if config.option.markexpr == "slow":
+        _start_long_groups_first(items)
+
+
+def _start_long_groups_first(items: list[pytest.Item]) -> None:
+    """Sort the items: FIRST_GROUPS, then the other groups by their size, then the tests without a group."""
+
+    def group(item: pytest.Item) -> str:
+        marker = item.get_closest_marker("xdist_group")
+        return marker.args[0] if marker else item.nodeid
+
+    sizes, ranks = Counter(map(group, items)), {name: rank for rank, name in enumerate(FIRST_GROUPS)}
+    items.sort(key=lambda item: (ranks.get(group(item), len(ranks)), -sizes[group(item)]))
+
+
+def _quick_cases(items: list[pytest.Item]) -> Iterator[pytest.Item]:
+    """Yield the items, but of a test with the marker `quick(n)` only n cases, from the first to the last."""
+    for _, group in groupby(items, lambda item: item.nodeid.partition("[")[0]):
+        cases = list(group)
+        if (marker := cases[0].get_closest_marker("quick")) and (count := marker.args[0]) < len(cases):
+            cases = [cases[n * (len(cases) - 1) // max(count - 1, 1)] for n in range(count)]
+        yield from cases

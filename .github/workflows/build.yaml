@@ -18,21 +18,42 @@ jobs:
         persist-credentials: false
     - run: make test
 
+  packaging:
+    if: github.ref_type == 'tag'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+    - uses: actions/checkout@v5
+      with:
+        persist-credentials: false
+    - name: Install micromamba with the runner's conda
+      run: |
+        "$CONDA/bin/conda" create --yes --prefix /tmp/mamba --override-channels --channel conda-forge micromamba=2.9
+    # The tests build the agent on Debian 12, and start systemd as root.
+    - run: >-
+        docker run --rm --init --privileged --volume "$PWD:/source" --volume /tmp/mamba:/tmp/mamba
+        python:3.11-bookworm sh -c 'PATH="$PATH:/tmp/mamba/bin" /source/.ci/run test-packaging'
+
+  # This job has the signing key, so it uses no action: the owner of an action can move its tag.
   release:
     if: github.ref_type == 'tag'
-    needs: test
+    needs: [test, packaging]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     environment: release
     permissions:
       contents: write
     steps:
-    - uses: actions/checkout@v5
-      with:
-        persist-credentials: false
+    - name: Check out the tested commit
+      run: gh repo clone "$GITHUB_REPOSITORY" . && git checkout --detach "$GITHUB_SHA"
+      env:
+        GH_TOKEN: ${{ github.token }}
     - name: Compare the tag with the version
       run: grep -Fx "VERSION = \"${GITHUB_REF_NAME#v}\"" src/fivespot/_version.py
-    - uses: mamba-org/setup-micromamba@v2
+    - name: Install micromamba with the runner's conda
+      run: |
+        "$CONDA/bin/conda" create --yes --prefix /tmp/mamba --override-channels --channel conda-forge micromamba=2.9
+        echo /tmp/mamba/bin >> "$GITHUB_PATH"
     - run: make install tools
     - run: make release COSIGN_KEY=env://COSIGN_PRIVATE_KEY
       env:

@@ -3,8 +3,6 @@
 All keys are elliptic curve keys: an RSA key takes a tenth of a second, and the tests need dozens of them.
 """
 
-from __future__ import annotations
-
 import ipaddress
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta

@@ -1,7 +1,5 @@
 """Kubeconfigs, TLS certificates and connection resets for the server."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import socket
@@ -21,8 +19,8 @@ def kubeconfig(url: str, authority: CertificateAuthority | None, token: str) -> 
     if authority is not None:
         cluster["certificate-authority-data"] = b64encode(authority.certificate).decode()
     else:
-        # Without this setting, each client would load all CA certificates of the machine, which takes longer than
-        # all other work of a test.
+        # Without this setting, each client would load all CA certificates of the machine, which takes longer
+        # than all other work of a test.
         cluster["insecure-skip-tls-verify"] = True
     return json.dumps(
         {

@@ -1,15 +1,13 @@
 """Serve custom kinds as soon as their CustomResourceDefinition exists."""
 
-from __future__ import annotations
-
 from fivespot.adapters.apiserver.errors import Object
 from fivespot.adapters.apiserver.kinds import CRD, kind_of
-from fivespot.adapters.apiserver.world import Target, World
+from fivespot.adapters.apiserver.world import ApiTarget, ApiWorld
 
 CLEANUP = "customresourcecleanup.apiextensions.k8s.io"
 
 
-def defined(world: World, target: Target, crd: Object) -> None:
+def defined(world: ApiWorld, target: ApiTarget, crd: Object) -> None:
     """Serve a new custom kind, and set its definition's status to Established."""
     world.kinds.serve(crd)
     storage = next(version["name"] for version in crd["spec"]["versions"] if version["storage"])
@@ -24,19 +22,19 @@ def defined(world: World, target: Target, crd: Object) -> None:
     world.store.put(CRD.label, target.key, {**crd, "status": status})
 
 
-def redefined(world: World, crd: Object) -> None:
+def redefined(world: ApiWorld, crd: Object) -> None:
     """Serve a changed definition. Its watches end, as on the real server, which rebuilds the handler."""
     world.kinds.serve(crd)
     world.unserved(kind_of(crd).label)
 
 
-def undefined(world: World, name: str) -> None:
+def undefined(world: ApiWorld, name: str) -> None:
     """Stop serving a custom kind, and end its watches."""
     world.kinds.drop(name)
     world.unserved(name)
 
 
-def condition(world: World, kind: str, reason: str, message: str) -> Object:
+def condition(world: ApiWorld, kind: str, reason: str, message: str) -> Object:
     """Return a condition with status True."""
     return {
         "type": kind,

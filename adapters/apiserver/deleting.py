@@ -3,36 +3,27 @@
 There is no garbage collector: dependents stay. The policy `Orphan` removes their owner reference at once.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 
 from fivespot.adapters.apiserver import definitions
 from fivespot.adapters.apiserver.definitions import CLEANUP
-from fivespot.adapters.apiserver.errors import (
-    NotUnderstood,
-    Object,
-    bad_request,
-    conflict,
-    details,
-    invalid,
-)
+from fivespot.adapters.apiserver.errors import NotUnderstood, Object, bad_request, conflict, details, invalid
 from fivespot.adapters.apiserver.kinds import CRD, NAMESPACE, POD
-from fivespot.adapters.apiserver.world import Target, World
+from fivespot.adapters.apiserver.world import ApiTarget, ApiWorld
 
 _OPTIONS = {"apiVersion", "kind", "preconditions", "gracePeriodSeconds", "propagationPolicy"}
 _POLICIES = {"Foreground": "foregroundDeletion", "Orphan": "orphan", "Background": ""}
 
 
-def delete(world: World, target: Target, options: Object) -> Object:
+def delete(world: ApiWorld, target: ApiTarget, options: Object) -> Object:
     """DELETE: return the marked object or the removed pod. For other removed objects, return a Status."""
     answer = _delete(world, target, options)
     settle(world)
     return answer
 
 
-def _delete(world: World, target: Target, options: Object) -> Object:
+def _delete(world: ApiWorld, target: ApiTarget, options: Object) -> Object:
     transient = _finalizer(options)
     item = world.current(target)
     _preconditions(target, item, options.get("preconditions") or {})
@@ -58,7 +49,7 @@ def _delete(world: World, target: Target, options: Object) -> Object:
     metadata |= {"generation": metadata["generation"] + 1} if "generation" in metadata and not marked else {}
     stored = world.store.put(target.kind.label, target.key, {**item, "metadata": metadata})
     if ends:
-        # The real server marks a pod before it removes it, even without a grace period. Watches see both changes.
+        # The real server marks a pod before its removal, even without a grace period. Watches see both steps.
         return world.store.remove(target.kind.label, target.key)
     if transient:
         _collected(world, target, stored, transient)
@@ -79,8 +70,8 @@ def _finalizer(options: Object) -> str:
     return _POLICIES[policy]
 
 
-def settle(world: World) -> None:
-    """Remove the namespaces and definitions that are being deleted and have no objects or other finalizers left."""
+def settle(world: ApiWorld) -> None:
+    """Remove the namespaces and definitions in deletion that have no objects or other finalizers left."""
     for label, key in list(world.ending):
         item, crd = world.store.get(label, key), label == CRD.label
         finalizers = [] if item is None else item["metadata"].get("finalizers") or []
@@ -94,7 +85,7 @@ def settle(world: World) -> None:
             definitions.undefined(world, key[1])
 
 
-def _empty(world: World, target: Target, item: Object) -> Object:
+def _empty(world: ApiWorld, target: ApiTarget, item: Object) -> Object:
     """Mark a namespace or a definition as deleted, and delete all objects in it."""
     if item["metadata"].get("deletionTimestamp"):
         return item
@@ -114,11 +105,11 @@ def _empty(world: World, target: Target, item: Object) -> Object:
     return marked
 
 
-def _belongs(content: Target, name: str, *, crd: bool) -> bool:
+def _belongs(content: ApiTarget, name: str, *, crd: bool) -> bool:
     return content.kind.label == name if crd else content.kind.namespaced and content.namespace == name
 
 
-def _grace(target: Target, item: Object, asked: int | None) -> int:
+def _grace(target: ApiTarget, item: Object, asked: int | None) -> int:
     """Return the grace period in seconds; 0 for everything but pods."""
     if target.kind is not POD:
         return 0
@@ -129,7 +120,7 @@ def _grace(target: Target, item: Object, asked: int | None) -> int:
     return 0 if ended or not spec.get("nodeName") else 1 if asked < 0 else asked
 
 
-def _preconditions(target: Target, item: Object, wanted: Object) -> None:
+def _preconditions(target: ApiTarget, item: Object, wanted: Object) -> None:
     if unknown := set(wanted) - {"uid", "resourceVersion"}:
         raise NotUnderstood(f"preconditions on {unknown}")
     kind, metadata = target.kind, item["metadata"]
@@ -138,21 +129,24 @@ def _preconditions(target: Target, item: Object, wanted: Object) -> None:
         ("uid", "UID", "deleted and then recreated"),
         ("resourceVersion", "ResourceVersion", "modified"),
     ):
-        asked, found = wanted.get(field), metadata[field]
-        if not asked or asked == found:
+        asked, stored = wanted.get(field), metadata[field]
+        if not asked or asked == stored:
             continue
         if special:
             first = "P" if kind is NAMESPACE else "p"
-            why = f"{first}recondition failed: {shown} in precondition: {asked}, {shown} in object meta: {found}"
+            why = (
+                f"{first}recondition failed: {shown} in precondition: {asked}, {shown} in object meta: "
+                f"{stored}"
+            )
             raise conflict(kind.group, kind.plural, target.name, why)
         why = (
-            f"the {shown} in the precondition ({asked}) does not match the {shown} in record ({found}). "
+            f"the {shown} in the precondition ({asked}) does not match the {shown} in record ({stored}). "
             f"The object might have been {happened}"
         )
         raise conflict(kind.group, kind.kind, target.name, why)
 
 
-def _collected(world: World, target: Target, stored: Object, finalizer: str) -> None:
+def _collected(world: ApiWorld, target: ApiTarget, stored: Object, finalizer: str) -> None:
     """Do the garbage collector's work for `Orphan`. Foreground deletion with dependents is not supported."""
     uid = stored["metadata"]["uid"]
     for other in list(world.targets()):
@@ -173,13 +167,13 @@ def _collected(world: World, target: Target, stored: Object, finalizer: str) -> 
         world.store.remove(target.kind.label, target.key)
 
 
-def _success(target: Target, item: Object) -> Object:
+def _success(target: ApiTarget, item: Object) -> Object:
     kind = target.kind
-    found = details(target.name, kind.group, kind.plural, uid=item["metadata"]["uid"])
-    return {"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Success", "details": found}
+    about = details(target.name, kind.group, kind.plural, uid=item["metadata"]["uid"])
+    return {"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Success", "details": about}
 
 
-def remove_pod(world: World, target: Target, options: Object) -> None:
+def remove_pod(world: ApiWorld, target: ApiTarget, options: Object) -> None:
     """Delete an evicted pod, after setting its condition DisruptionTarget."""
     item = world.current(target)
     _preconditions(replace(target, subresource=""), item, options.get("preconditions") or {})

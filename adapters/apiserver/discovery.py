@@ -1,10 +1,8 @@
 """The discovery documents: which API groups, versions and resources the server serves."""
 
-from __future__ import annotations
-
 from fivespot.adapters.apiserver import openapi
 from fivespot.adapters.apiserver.errors import NotServed, Object, no_such_path
-from fivespot.adapters.apiserver.kinds import POD, Kind, Kinds
+from fivespot.adapters.apiserver.kinds import POD, ApiKind, Kinds
 
 _VERBS = ["create", "delete", "deletecollection", "get", "list", "patch", "update", "watch"]
 
@@ -22,11 +20,7 @@ VERSION: Object = {
 
 
 def document(kinds: Kinds, path: str) -> Object:
-    """Return the discovery document at a path.
-
-    Raises:
-        NotServed: there is no document at this path.
-    """
+    """Return the discovery document at a path. Raise NotServed if there is none."""
     match path.strip("/").split("/"):
         case ["version"]:
             return VERSION
@@ -59,8 +53,8 @@ def _group(name: str, versions: list[str]) -> Object:
 
 
 def _resources(kinds: Kinds, group: str, version: str) -> Object:
-    found = kinds.in_version(group, version)
-    if not found:
+    served = kinds.in_version(group, version)
+    if not served:
         raise (
             no_such_path() if any(kind.group == group and not kind.custom for kind in kinds) else NotServed()
         )
@@ -68,11 +62,11 @@ def _resources(kinds: Kinds, group: str, version: str) -> Object:
         "kind": "APIResourceList",
         "apiVersion": "v1",
         "groupVersion": f"{group}/{version}" if group else version,
-        "resources": [entry for kind in found for entry in _entries(kind, version)],
+        "resources": [entry for kind in served for entry in _entries(kind, version)],
     }
 
 
-def _entries(kind: Kind, version: str) -> list[Object]:
+def _entries(kind: ApiKind, version: str) -> list[Object]:
     base = {"singularName": kind.singular, "namespaced": kind.namespaced, "kind": kind.kind}
     names = {"shortNames": kind.short, "categories": kind.categories}
     listed = {key: list(value) for key, value in names.items() if value}

@@ -1,6 +1,4 @@
-"""The server's errors: Status bodies with the real server's messages, and two exceptions that are no Status."""
-
-from __future__ import annotations
+"""The server's errors: Status bodies with the real messages, and two exceptions that are no Status."""
 
 from collections.abc import Mapping, Sequence
 from typing import Any, TypeAlias
@@ -49,7 +47,7 @@ class NotUnderstood(Exception):  # noqa: N818
 
 
 def label(group: str, plural: str) -> str:
-    """Return the name of a resource with its group: `leases.coordination.k8s.io`, or `pods` in the core group."""
+    """Return a resource's name with its group: `leases.coordination.k8s.io`, or `pods` in the core group."""
     return f"{plural}.{group}" if group else plural
 
 
@@ -76,7 +74,7 @@ def not_found(group: str, plural: str, name: str) -> Refused:
 
 
 def no_such_path() -> Refused:
-    """The path lies in a built-in API group, but no kind is served there. Other unknown paths raise NotServed."""
+    """The path is in a built-in API group, but names no served kind. Other unknown paths raise NotServed."""
     return Refused(404, "NotFound", "the server could not find the requested resource", {})
 
 
@@ -96,9 +94,9 @@ def patch_makes_no_object(why: str) -> Refused:
     return invalid("", "", "", ("FieldValueInvalid", "patch", f'Invalid value: "...": {why}'))
 
 
-def precondition_failed(group: str, plural: str, where: str, wanted: str, found: str) -> Refused:
+def precondition_failed(group: str, plural: str, where: str, wanted: str, stored: str) -> Refused:
     """The stored object has another uid, or there is none. The message is that of the storage layer."""
-    why = f"Precondition failed: UID in precondition: {wanted}, UID in object meta: {found}"
+    why = f"Precondition failed: UID in precondition: {wanted}, UID in object meta: {stored}"
     name = where.rpartition("/")[2]
     said = (
         f"StorageError: invalid object, Code: 4, Key: {where}, ResourceVersion: 0, AdditionalErrorMsg: {why}"
@@ -122,8 +120,8 @@ def conflict(group: str, plural: str, name: str, why: str) -> Refused:
 def forbidden(group: str, plural: str, name: str, why: str, causes: Sequence[Cause] = ()) -> Refused:
     """The user, or the state of the object, does not allow the request."""
     named = f'{label(group, plural)} "{name}"' if name else label(group, plural)
-    found = details(name, group, plural, causes=_causes(causes))
-    return Refused(403, "Forbidden", f"{named} is forbidden: {why}", found)
+    about = details(name, group, plural, causes=_causes(causes))
+    return Refused(403, "Forbidden", f"{named} is forbidden: {why}", about)
 
 
 def expired(message: str, continue_token: str = "") -> Refused:
@@ -151,18 +149,21 @@ def unprocessable() -> Refused:
 
 def unsupported_media_type(accepted: Sequence[str]) -> Refused:
     """The server does not read bodies of this content type."""
-    message = f"the body of the request was in an unknown format - accepted media types include: {', '.join(accepted)}"
+    message = (
+        "the body of the request was in an unknown format - accepted media types include: "
+        f"{', '.join(accepted)}"
+    )
     return Refused(415, "UnsupportedMediaType", message)
 
 
 def budget_refused(message: str, retry_after: int = 0) -> Refused:
     """A PodDisruptionBudget refuses an eviction. `retry_after` is in seconds."""
-    found: Object = {"causes": _causes([("DisruptionBudget", "", message)])}
+    about: Object = {"causes": _causes([("DisruptionBudget", "", message)])}
     said = "Cannot evict pod as it would violate the pod's disruption budget."
     if not retry_after:
-        return Refused(429, "TooManyRequests", said, found)
-    found["retryAfterSeconds"] = retry_after
-    return Refused(429, "TooManyRequests", said, found, headers={"Retry-After": str(retry_after)})
+        return Refused(429, "TooManyRequests", said, about)
+    about["retryAfterSeconds"] = retry_after
+    return Refused(429, "TooManyRequests", said, about, headers={"Retry-After": str(retry_after)})
 
 
 def _causes(causes: Sequence[Cause]) -> list[Object]:

@@ -1,6 +1,4 @@
-"""Events in the core group's form, which `kubectl describe` reads. They are stored in the form of events.k8s.io."""
-
-from __future__ import annotations
+"""Events in the core group's form, which `kubectl describe` reads. They are stored as in events.k8s.io."""
 
 from typing import Final
 

@@ -3,19 +3,17 @@
 The server trusts the budget's status. Without a disruption controller, a client has to write that status.
 """
 
-from __future__ import annotations
-
 from fivespot.adapters.apiserver.deleting import remove_pod
 from fivespot.adapters.apiserver.errors import NotUnderstood, Object, Refused, bad_request, budget_refused
 from fivespot.adapters.apiserver.kinds import BUDGET
 from fivespot.adapters.apiserver.selectors import matches_label_selector
 from fivespot.adapters.apiserver.store import Key
-from fivespot.adapters.apiserver.world import Target, World
+from fivespot.adapters.apiserver.world import ApiTarget, ApiWorld
 
 _TWO = "This pod has more than one PodDisruptionBudget, which the eviction subresource does not support."
 
 
-def evict(world: World, target: Target, body: Object) -> Object:
+def evict(world: ApiWorld, target: ApiTarget, body: Object) -> Object:
     """POST to a pod's eviction."""
     version, kind = body.get("apiVersion") or "policy/v1", body.get("kind") or "Eviction"
     if (version, kind) != ("policy/v1", "Eviction"):
@@ -41,15 +39,15 @@ def evict(world: World, target: Target, body: Object) -> Object:
     return {"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Success", "code": 201}
 
 
-def _ask_budgets(world: World, target: Target, pod: Object) -> None:
-    found = [
+def _ask_budgets(world: ApiWorld, target: ApiTarget, pod: Object) -> None:
+    budgets = [
         (key, budget)
         for key, budget in world.store.items(BUDGET.label)
         if key[0] == target.namespace and matches_label_selector(budget["spec"].get("selector"), pod)
     ]
-    if len(found) > 1:
+    if len(budgets) > 1:
         raise Refused(500, "", _TWO)
-    for key, budget in found:
+    for key, budget in budgets:
         if not _harmless(pod, budget):
             _take(world, target, key, budget)
 
@@ -61,7 +59,7 @@ def is_ready(item: Object) -> bool:
 
 
 def _harmless(pod: Object, budget: Object) -> bool:
-    """Whether the pod may be evicted without using up the budget: it is not ready, and the budget permits that."""
+    """Whether the pod is evicted without using the budget: it is not ready, and the budget permits that."""
     if is_ready(pod):
         return False
     status = budget["status"]
@@ -69,7 +67,7 @@ def _harmless(pod: Object, budget: Object) -> bool:
     return enough or budget["spec"].get("unhealthyPodEvictionPolicy") == "AlwaysAllow"
 
 
-def _take(world: World, target: Target, key: Key, budget: Object) -> None:
+def _take(world: ApiWorld, target: ApiTarget, key: Key, budget: Object) -> None:
     """Use up one allowed disruption of the budget, or refuse the eviction."""
     status, name = budget["status"], key[1]
     if status.get("observedGeneration", 0) < budget["metadata"]["generation"]:

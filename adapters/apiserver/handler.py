@@ -1,7 +1,5 @@
 """Answer an HTTP request: authenticate, authorize, and perform the operation."""
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Callable, Mapping
 from datetime import datetime
@@ -10,17 +8,12 @@ from typing import Final
 import msgspec
 from aiohttp import web
 
-from fivespot.adapters.apiserver.errors import (
-    NotServed,
-    NotUnderstood,
-    Object,
-    Refused,
-    unauthorized,
-)
+from fivespot.adapters.apiserver import openapi
+from fivespot.adapters.apiserver.errors import NotServed, NotUnderstood, Object, Refused, unauthorized
 from fivespot.adapters.apiserver.operations import Content, perform, target_of
 from fivespot.adapters.apiserver.requests import RequestInfo, asked
 from fivespot.adapters.apiserver.watching import Stream
-from fivespot.adapters.apiserver.world import Target, World
+from fivespot.adapters.apiserver.world import ApiTarget, ApiWorld
 
 _LOG: Final = logging.getLogger(__name__)
 ADMIN: Final = "admin"
@@ -35,7 +28,7 @@ class RequestHandler:
     """
 
     def __init__(self, now: Callable[[], datetime]) -> None:
-        self.world = World(now)
+        self.world = ApiWorld(now)
         self.tokens: dict[str, str] | None = None
         self._streams: set[Stream] = set()
         self.world.unserved = self._end_streams
@@ -78,10 +71,12 @@ class RequestHandler:
     async def _respond(
         self, request: web.BaseRequest, user: str | None, what: RequestInfo, content: Content
     ) -> web.StreamResponse:
-        """Return the answer to a request. The tests override this to log requests, to refuse them and to inject faults."""
+        """Answer a request. The tests override this to log and refuse requests, and to inject faults."""
         try:
             if user is None:
                 raise unauthorized()
+            if (request.method, request.path) == ("GET", openapi.V2_PATH):
+                return web.Response(body=openapi.V2_DOCUMENT, content_type=openapi.V2_TYPE)
             if what.verb == "watch":
                 stream = self._stream(request, target_of(self.world, what), what, content)
                 return await self._follow(request, stream)
@@ -93,7 +88,7 @@ class RequestHandler:
         return status_response(code, answer)
 
     def _stream(
-        self, request: web.BaseRequest, target: Target, what: RequestInfo, content: Content
+        self, request: web.BaseRequest, target: ApiTarget, what: RequestInfo, content: Content
     ) -> Stream:
         """Return a new watch. The tests override this to inject faults."""
         del request

@@ -1,7 +1,5 @@
 """The kinds that the server knows, built in or from CustomResourceDefinitions, and how each behaves."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -17,7 +15,7 @@ Merging: TypeAlias = Literal["set"] | tuple[str, ...]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Kind:
+class ApiKind:
     """One kind in all its versions.
 
     Attributes:
@@ -27,7 +25,7 @@ class Kind:
         generation: whether metadata.generation grows when anything but metadata and status changes.
         unconditional: whether an update may omit the resourceVersion.
         created_on_update: whether PUT creates a missing object.
-        created_with_status: whether POST keeps the status although it is a subresource: a kubelet registers with one.
+        created_with_status: whether POST keeps the status despite its subresource, as a kubelet needs.
         selectable: the fields that field selectors may name.
         merging: the lists of built-in kinds that a strategic merge patch merges. It replaces all others.
         schemas: of custom kinds, by version.
@@ -74,10 +72,12 @@ _V1 = frozenset({"v1"})
 _SPECIFIED = frozenset({"spec", "status"})
 
 
-def _built_in(group: str, plural: str, kind: str, *fields: str, namespaced: bool = True, **more: Any) -> Kind:
+def _built_in(
+    group: str, plural: str, kind: str, *fields: str, namespaced: bool = True, **more: Any
+) -> ApiKind:
     merging = {**_META, **more.pop("merging", {})}
     names = {"metadata.name", *(["metadata.namespace"] if namespaced else []), *more.pop("selectable", ())}
-    return Kind(
+    return ApiKind(
         group=group,
         plural=plural,
         kind=kind,
@@ -147,8 +147,8 @@ CRD = _built_in(
     unconditional=False,
 )
 _EVENT_FIELDS = (
-    "eventTime series reportingController reportingInstance action reason regarding related note type deprecatedSource "
-    "deprecatedFirstTimestamp deprecatedLastTimestamp deprecatedCount"
+    "eventTime series reportingController reportingInstance action reason regarding related note type "
+    "deprecatedSource deprecatedFirstTimestamp deprecatedLastTimestamp deprecatedCount"
 )
 CORE_EVENT = _built_in(
     "",
@@ -202,10 +202,10 @@ class Kinds:
     def __init__(self) -> None:
         self._kinds = {label(kind.group, kind.plural): kind for kind in _BUILT_IN}
 
-    def __iter__(self) -> Iterator[Kind]:
+    def __iter__(self) -> Iterator[ApiKind]:
         return iter(list(self._kinds.values()))
 
-    def find(self, group: str, version: str, plural: str) -> Kind | None:
+    def find(self, group: str, version: str, plural: str) -> ApiKind | None:
         """Return the kind at a path, or None if it is not served in that version."""
         kind = self._kinds.get(label(group, plural))
         return kind if kind and version in kind.versions else None
@@ -227,17 +227,13 @@ class Kinds:
                 found.setdefault(kind.group, set()).update(kind.versions)
         return {group: sorted(versions, key=_rank, reverse=True) for group, versions in found.items()}
 
-    def in_version(self, group: str, version: str) -> list[Kind]:
+    def in_version(self, group: str, version: str) -> list[ApiKind]:
         """Return the kinds that a group serves in a version."""
         return [kind for kind in self._kinds.values() if kind.group == group and version in kind.versions]
 
 
-def kind_of(crd: Object) -> Kind:
-    """Return the kind that a definition defines.
-
-    Raises:
-        NotUnderstood: the definition uses a feature that the server does not support.
-    """
+def kind_of(crd: Object) -> ApiKind:
+    """Return the kind of a definition. Raise NotUnderstood if it uses a feature that the server lacks."""
     spec, names = crd["spec"], crd["spec"]["names"]
     if (strategy := (spec.get("conversion") or {}).get("strategy", "None")) != "None":
         raise NotUnderstood(f"conversion by {strategy}")
@@ -246,7 +242,7 @@ def kind_of(crd: Object) -> Kind:
         if unknown := (subresources - {"status"}) | ({"selectableFields"} & set(version)):
             raise NotUnderstood(f"{unknown} in the definition of {names['kind']}")
     served = [version for version in spec["versions"] if version["served"]]
-    return Kind(
+    return ApiKind(
         group=spec["group"],
         plural=names["plural"],
         kind=names["kind"],
@@ -270,7 +266,7 @@ def kind_of(crd: Object) -> Kind:
 
 
 def _rank(version: str) -> tuple[int, int, int, str]:
-    """Return a sort key for the real server's order: v2, v1, v1beta2, v1beta1, v1alpha1, others; the highest first."""
+    """Return a key for the real server's order: v2, v1, v1beta2, v1beta1, v1alpha1, others; highest first."""
     if match := re.fullmatch(r"v([1-9][0-9]*)(?:(alpha|beta)([1-9][0-9]*))?", version):
         maturity = {None: 3, "beta": 2, "alpha": 1}[match[2]]
         return maturity, int(match[1]), int(match[3] or 0), version

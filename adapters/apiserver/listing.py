@@ -1,7 +1,5 @@
 """Lists in pages. All pages of a list show the objects at the same version."""
 
-from __future__ import annotations
-
 import base64
 import binascii
 import json
@@ -11,10 +9,10 @@ from typing import Any
 from fivespot.adapters.apiserver.errors import NotUnderstood, Object, bad_request
 from fivespot.adapters.apiserver.selectors import selector
 from fivespot.adapters.apiserver.store import Key, list_expired
-from fivespot.adapters.apiserver.world import Target, World, shown
+from fivespot.adapters.apiserver.world import ApiTarget, ApiWorld, shown
 
 
-def page(world: World, target: Target, query: Mapping[str, str]) -> Object:
+def page(world: ApiWorld, target: ApiTarget, query: Mapping[str, str]) -> Object:
     """Return one page of a list, or the whole list if the query has no limit."""
     if query.get("resourceVersion", "0") != "0":
         raise NotUnderstood("a list at a version")
@@ -59,7 +57,7 @@ def page(world: World, target: Target, query: Mapping[str, str]) -> Object:
     }
 
 
-def _listed(target: Target, item: Object) -> Object:
+def _listed(target: ApiTarget, item: Object) -> Object:
     item = shown(target, item)
     if target.kind.custom:
         return item
@@ -74,8 +72,8 @@ def _write(start: Key, version: int) -> str:
 
 def _read(token: str) -> tuple[Key, int]:
     try:
-        found: Any = json.loads(base64.urlsafe_b64decode(token + "=" * (-len(token) % 4)))
-        namespace, _, name = found["start"].rpartition("/")
-        return (namespace, name), int(found["rv"])
+        fields: Any = json.loads(base64.urlsafe_b64decode(token + "=" * (-len(token) % 4)))
+        namespace, _, name = fields["start"].rpartition("/")
+        return (namespace, name), int(fields["rv"])
     except (binascii.Error, ValueError, KeyError, TypeError) as error:
         raise bad_request(f"invalid continue token: continue key is not valid: {error}") from error

@@ -1,13 +1,15 @@
-"""The OpenAPI documents that kubectl reads: for `kubectl explain`, and to see that the server validates fields itself."""
-
-from __future__ import annotations
+"""OpenAPI documents for kubectl: for `kubectl explain`, and to see that the server validates fields."""
 
 from typing import Final
 
 from fivespot.adapters.apiserver.errors import NotServed, Object
-from fivespot.adapters.apiserver.kinds import Kind, Kinds
+from fivespot.adapters.apiserver.kinds import ApiKind, Kinds
 
 _JSON: Final = "application/json"
+V2_PATH: Final = "/openapi/v2"
+V2_TYPE: Final = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf"
+V2_DOCUMENT: Final = b"\n\x032.0"
+"""`swagger: "2.0"` without schemas. kubectl needs it for a `kind: List`; the server validates the items."""
 
 
 def index(kinds: Kinds) -> Object:
@@ -18,19 +20,15 @@ def index(kinds: Kinds) -> Object:
 
 
 def document(kinds: Kinds, group: str, version: str) -> Object:
-    """Return the document of one version of a group.
-
-    Raises:
-        NotServed: the server does not serve this version.
-    """
-    found = kinds.in_version(group, version)
-    if not found:
+    """Return the document of one version of a group. Raise NotServed if that is not served."""
+    served = kinds.in_version(group, version)
+    if not served:
         raise NotServed
     return {
         "openapi": "3.0.0",
         "info": {"title": "Kubernetes", "version": "v1.37.2"},
-        "paths": {path: item for kind in found for path, item in _paths(kind, version).items()},
-        "components": {"schemas": {_name(kind, version): _schema(kind, version) for kind in found}},
+        "paths": {path: item for kind in served for path, item in _paths(kind, version).items()},
+        "components": {"schemas": {_name(kind, version): _schema(kind, version) for kind in served}},
     }
 
 
@@ -38,11 +36,11 @@ def _path(group: str, version: str) -> str:
     return f"apis/{group}/{version}" if group else f"api/{version}"
 
 
-def _name(kind: Kind, version: str) -> str:
+def _name(kind: ApiKind, version: str) -> str:
     return f"{'.'.join(reversed(kind.group.split('.')))}.{version}.{kind.kind}".lstrip(".")
 
 
-def _paths(kind: Kind, version: str) -> Object:
+def _paths(kind: ApiKind, version: str) -> Object:
     home = "/namespaces/{namespace}" if kind.namespaced else ""
     collection = f"/{_path(kind.group, version)}{home}/{kind.plural}"
     content = {_JSON: {"schema": {"$ref": f"#/components/schemas/{_name(kind, version)}"}}}
@@ -59,7 +57,7 @@ def _paths(kind: Kind, version: str) -> Object:
     }
 
 
-def _schema(kind: Kind, version: str) -> Object:
+def _schema(kind: ApiKind, version: str) -> Object:
     schema = kind.schemas.get(version) or {"type": "object"}
     return {
         **schema,

@@ -1,9 +1,7 @@
 """Perform every request but watches, which are long-lived, and return the answer."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 import msgspec
 
@@ -33,7 +31,7 @@ from fivespot.adapters.apiserver.kinds import POD
 from fivespot.adapters.apiserver.requests import RequestInfo
 from fivespot.adapters.apiserver.strategic import strategically_merged
 from fivespot.adapters.apiserver.tables import table, wants_table
-from fivespot.adapters.apiserver.world import Target, World, shown
+from fivespot.adapters.apiserver.world import ApiTarget, ApiWorld, shown
 from fivespot.core.api.merge_patch import merged
 
 _JSON_PATCH = "application/json-patch+json"
@@ -55,7 +53,7 @@ class Content:
     accept: str
 
 
-def target_of(world: World, asked: RequestInfo) -> Target:
+def target_of(world: ApiWorld, asked: RequestInfo) -> ApiTarget:
     """Return the object or collection that a request is about.
 
     Raises:
@@ -73,7 +71,7 @@ def target_of(world: World, asked: RequestInfo) -> Target:
     known = {"status"} if asked.version in kind.status else set()
     if asked.subresource and asked.subresource not in known | ({"eviction"} if kind is POD else set()):
         raise not_found(kind.group, kind.plural, asked.name) if kind.custom else no_such_path()
-    return Target(
+    return ApiTarget(
         kind=kind,
         version=asked.version,
         namespace=asked.namespace,
@@ -83,13 +81,13 @@ def target_of(world: World, asked: RequestInfo) -> Target:
     )
 
 
-def _nowhere(world: World, group: str) -> Exception:
+def _nowhere(world: ApiWorld, group: str) -> Exception:
     """Return the 404 for an unknown path: a Status in built-in groups, plain text elsewhere."""
     built_in = any(kind.group == group and not kind.custom for kind in world.kinds)
     return no_such_path() if built_in else NotServed()
 
 
-def perform(world: World, asked: RequestInfo, content: Content) -> tuple[int, Object]:
+def perform(world: ApiWorld, asked: RequestInfo, content: Content) -> tuple[int, Object]:
     """Perform a request, and return the HTTP status and the answer.
 
     Raises:
@@ -100,7 +98,7 @@ def perform(world: World, asked: RequestInfo, content: Content) -> tuple[int, Ob
         if asked.verb != "get":
             raise NotUnderstood(f"{asked.verb} of {asked.resource}")
         return 200, discovery.document(world.kinds, asked.resource)
-    target = target_of(world, asked)
+    target = replace(target_of(world, asked), manager=content.query.get("fieldManager", "unknown"))
     if len(content.body) > _LIMIT:
         raise Refused(413, "RequestEntityTooLarge", f"Request entity too large: limit is {_LIMIT}", {})
     if asked.subresource and asked.verb in ("create", "delete"):
@@ -112,7 +110,7 @@ def perform(world: World, asked: RequestInfo, content: Content) -> tuple[int, Ob
     return _OPERATIONS[asked.verb](world, target, content)
 
 
-def _get(world: World, target: Target, content: Content) -> tuple[int, Object]:
+def _get(world: ApiWorld, target: ApiTarget, content: Content) -> tuple[int, Object]:
     item = shown(target, world.current(target))
     if wants_table(content.accept):
         metadata = {"resourceVersion": item["metadata"]["resourceVersion"]}
@@ -120,7 +118,7 @@ def _get(world: World, target: Target, content: Content) -> tuple[int, Object]:
     return 200, item
 
 
-def _list(world: World, target: Target, content: Content) -> tuple[int, Object]:
+def _list(world: ApiWorld, target: ApiTarget, content: Content) -> tuple[int, Object]:
     page = listing.page(world, target, content.query)
     if wants_table(content.accept):
         include = content.query.get("includeObject", "")
@@ -128,27 +126,27 @@ def _list(world: World, target: Target, content: Content) -> tuple[int, Object]:
     return 200, page
 
 
-def _create(world: World, target: Target, content: Content) -> tuple[int, Object]:
+def _create(world: ApiWorld, target: ApiTarget, content: Content) -> tuple[int, Object]:
     body = _known(target, content, _body(target, content))
     return 201, shown(target, writing.create(world, target, body, dry_run="dryRun" in content.query))
 
 
-def _update(world: World, target: Target, content: Content) -> tuple[int, Object]:
+def _update(world: ApiWorld, target: ApiTarget, content: Content) -> tuple[int, Object]:
     body = _known(target, content, _body(target, content))
     item, new = writing.put(world, target, body)
     return 201 if new else 200, shown(target, item)
 
 
-def _delete(world: World, target: Target, content: Content) -> tuple[int, Object]:
+def _delete(world: ApiWorld, target: ApiTarget, content: Content) -> tuple[int, Object]:
     answer = deleting.delete(world, target, _body(target, content) if content.body else {})
     return 200, answer if answer.get("kind") == "Status" else shown(target, answer)
 
 
-def _changed(world: World, target: Target, content: Content) -> tuple[int, Object]:
+def _changed(world: ApiWorld, target: ApiTarget, content: Content) -> tuple[int, Object]:
     return 200, shown(target, writing.patch(world, target, _patch(target, content)))
 
 
-_OPERATIONS: dict[str, Callable[[World, Target, Content], tuple[int, Object]]] = {
+_OPERATIONS: dict[str, Callable[[ApiWorld, ApiTarget, Content], tuple[int, Object]]] = {
     "get": _get,
     "list": _list,
     "create": _create,
@@ -158,7 +156,7 @@ _OPERATIONS: dict[str, Callable[[World, Target, Content], tuple[int, Object]]] =
 }
 
 
-def _patch(target: Target, content: Content) -> Callable[[Object], Object]:
+def _patch(target: ApiTarget, content: Content) -> Callable[[Object], Object]:
     """Return the function that applies the patch in a request."""
     strategic = content.type == _STRATEGIC and not target.kind.custom
     if content.type not in _PATCHES and not strategic:
@@ -174,8 +172,8 @@ def _patch(target: Target, content: Content) -> Callable[[Object], Object]:
     if content.type == _JSON_PATCH:
         return lambda item: patches.operated(item, patch)
     if not isinstance(patch, dict):
-        found = "array" if isinstance(patch, list) else "value"
-        said = f"json: cannot unmarshal {found} into Go value of type map[string]interface {{}}"
+        shape = "array" if isinstance(patch, list) else "value"
+        said = f"json: cannot unmarshal {shape} into Go value of type map[string]interface {{}}"
         raise bad_request(f"error decoding patch: {said}")
     _known(target, content, patch)
     if strategic:
@@ -183,19 +181,20 @@ def _patch(target: Target, content: Content) -> Callable[[Object], Object]:
     return lambda item: merged(item, patch)
 
 
-def _known(target: Target, content: Content, body: Object) -> Object:
+def _known(target: ApiTarget, content: Content, body: Object) -> Object:
     """Return the body. Refuse it if it has unknown fields and the client wants to know them."""
     if content.query.get("fieldValidation") != "Strict":
         return body
     if fields := schemas.unknown(target.kind, target.version, body):
         kind, said = target.kind.kind, ", ".join(f'unknown field "{field}"' for field in fields)
         raise bad_request(
-            f'{kind} in version "{target.version}" cannot be handled as a {kind}: strict decoding error: {said}'
+            f'{kind} in version "{target.version}" cannot be handled as a {kind}: '
+            f"strict decoding error: {said}"
         )
     return body
 
 
-def _body(target: Target, content: Content) -> Object:
+def _body(target: ApiTarget, content: Content) -> Object:
     if content.type == protobuf.MEDIA_TYPE:
         return protobuf.decode(content.body)
     if content.type != "application/json":

@@ -1,7 +1,5 @@
 """JSON patch (RFC 6902). It returns a new document, and changes no argument."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from copy import deepcopy
 from typing import Any
@@ -10,11 +8,7 @@ from fivespot.adapters.apiserver.errors import bad_request, unprocessable
 
 
 def operated(document: Any, operations: Any) -> Any:
-    """Apply all operations of a JSON patch, or none.
-
-    Raises:
-        Refused: the patch is malformed, a `test` fails, or a path does not exist.
-    """
+    """Apply a whole JSON patch. Raise Refused if it is malformed, a `test` fails, or a path is missing."""
     if not isinstance(operations, list):
         raise bad_request(
             "error decoding patch: json: cannot unmarshal object into Go value of type []handlers.jsonPatchOp"

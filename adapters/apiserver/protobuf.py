@@ -1,10 +1,8 @@
 """Read the objects that `kubectl create namespace`, `configmap` and `secret` send as protocol buffers.
 
-kubectl sends JSON for everything else that the sandbox needs. The numbers of the fields are those of the generated.proto
-files of k8s.io/api and k8s.io/apimachinery.
+kubectl sends JSON for everything else that the sandbox needs. The numbers of the fields are those of the
+generated.proto files of k8s.io/api and k8s.io/apimachinery.
 """
-
-from __future__ import annotations
 
 import base64
 from collections.abc import Iterator, Mapping
@@ -38,12 +36,7 @@ _FIELDS: Final[Mapping[str, Mapping[int, tuple[str, str]]]] = {
 
 
 def decode(body: bytes) -> Object:
-    """Return the object in the body of a request.
-
-    Raises:
-        NotUnderstood: it is of another kind.
-        Refused: the body is malformed.
-    """
+    """Return the object in a body. Raise NotUnderstood for another kind, Refused if it is malformed."""
     try:
         return _object(body)
     except ValueError as error:
@@ -62,19 +55,19 @@ def _object(body: bytes) -> Object:
 
 
 def _message(data: bytes, fields: Mapping[int, tuple[str, str]]) -> Object:
-    found: Object = {}
+    decoded: Object = {}
     for number, value in _entries(data):
         name, kind = fields.get(number, ("", ""))
         if kind in ("texts", "bytes"):
             # Each entry of a mapping is a message with the key and the value.
             entry = {1: b"", 2: b"", **dict(_entries(value))}
             shown = entry[2].decode() if kind == "texts" else base64.b64encode(entry[2]).decode()
-            found.setdefault(name, {})[entry[1].decode()] = shown
+            decoded.setdefault(name, {})[entry[1].decode()] = shown
         elif kind == "metadata":
-            found[name] = _message(value, _METADATA)
+            decoded[name] = _message(value, _METADATA)
         elif kind and value:
-            found[name] = value.decode()
-    return found
+            decoded[name] = value.decode()
+    return decoded
 
 
 def _entries(data: bytes) -> Iterator[tuple[int, Any]]:

@@ -1,7 +1,5 @@
 """Read the verb and the resource of a request from its method, path and query."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from urllib.parse import unquote

@@ -3,14 +3,12 @@
 Rules in CEL (`x-kubernetes-validations`) and formats are not checked: only the real server can do that.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any, TypeAlias
 
 from fivespot.adapters.apiserver.errors import Cause, Object, invalid
-from fivespot.adapters.apiserver.kinds import Kind
+from fivespot.adapters.apiserver.kinds import ApiKind
 
 _TYPES: dict[str, tuple[type, ...]] = {
     "string": (str,),
@@ -36,7 +34,7 @@ _SIZES: tuple[tuple[str, _Holds, str], ...] = (
 _SYSTEM = ("apiVersion", "kind", "metadata")
 
 
-def shaped(kind: Kind, version: str, item: Object) -> Object:
+def shaped(kind: ApiKind, version: str, item: Object) -> Object:
     """Return the object with its defaults and without the fields that the schema does not know."""
     if (schema := kind.schemas.get(version)) is None:
         return item
@@ -44,7 +42,7 @@ def shaped(kind: Kind, version: str, item: Object) -> Object:
     return {**_shaped(schema, {key: value for key, value in item.items() if key not in _SYSTEM}), **kept}
 
 
-def unknown(kind: Kind, version: str, item: Object) -> list[str]:
+def unknown(kind: ApiKind, version: str, item: Object) -> list[str]:
     """Return the paths of the fields that the schema does not know."""
     if (schema := kind.schemas.get(version)) is None:
         return []
@@ -70,7 +68,7 @@ def _unknown(schema: Object, value: Any, at: str) -> Iterator[str]:
             yield f"{at}.{name}".lstrip(".")
 
 
-def check(kind: Kind, version: str, item: Object, more: Callable[[Object], Sequence[Cause]]) -> None:
+def check(kind: ApiKind, version: str, item: Object, more: Callable[[Object], Sequence[Cause]]) -> None:
     """Refuse an object that its schema does not allow. `more` returns causes if the schema has none.
 
     Raises:
@@ -120,8 +118,8 @@ def _wrong(schema: Object, value: Any, at: str) -> Iterator[Cause]:
             isinstance(value, _TYPES[wanted]) and (wanted == "boolean" or not isinstance(value, bool))
         )
     if not fits:
-        found = next((name for name, types in _TYPES.items() if isinstance(value, types)), "null")
-        shown = f'"{found}"'
+        actual = next((name for name, types in _TYPES.items() if isinstance(value, types)), "null")
+        shown = f'"{actual}"'
         said = f"{at} in body must be of type {wanted}: {shown}"
         yield "FieldValueTypeInvalid", at, f"Invalid value: {shown}: {said}"
         return

@@ -1,21 +1,19 @@
 """Label and field selectors of requests, and the label selectors inside objects."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Mapping
 from typing import Any, TypeAlias
 
 from fivespot.adapters.apiserver.errors import NotUnderstood, Object, Refused, bad_request
 from fivespot.adapters.apiserver.events import core_event
-from fivespot.adapters.apiserver.kinds import CORE_EVENT, Kind
+from fivespot.adapters.apiserver.kinds import CORE_EVENT, ApiKind
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.labels import Requirement, parse_selector
 
 Selector: TypeAlias = Callable[[Object], bool]
 
 
-def selector(kind: Kind, labels: str, fields: str) -> Selector:
+def selector(kind: ApiKind, labels: str, fields: str) -> Selector:
     """Return the predicate for the selectors of a list or watch request.
 
     Raises:
@@ -28,7 +26,7 @@ def selector(kind: Kind, labels: str, fields: str) -> Selector:
 
 
 def matches_label_selector(wanted: Mapping[str, Any] | None, item: Object) -> bool:
-    """Whether an object's LabelSelector selects `item`. An empty selector matches all objects, None matches none."""
+    """Whether an object's LabelSelector selects `item`. An empty selector matches all objects, None none."""
     if wanted is None:
         return False
     if unknown := set(wanted) - {"matchLabels", "matchExpressions"}:
@@ -58,8 +56,8 @@ def _holds(labels: Mapping[str, str], key: str, operator: str, values: list[str]
     raise NotUnderstood(f"the label operator {operator}")
 
 
-def _fields(kind: Kind, text: str) -> list[Selector]:
-    found: list[Selector] = []
+def _fields(kind: ApiKind, text: str) -> list[Selector]:
+    selectors: list[Selector] = []
     for part in filter(None, text.split(",")):
         if not (match := re.fullmatch(r"([A-Za-z.]+)(==|=|!=)(.*)", part)):
             raise bad_request(f"invalid selector: '{part}'; can't understand '{part}'")
@@ -67,15 +65,15 @@ def _fields(kind: Kind, text: str) -> list[Selector]:
         if path not in kind.selectable:
             raise _no_such_field(kind, path)
         wanted = operator != "!="
-        found.append(
+        selectors.append(
             lambda item, path=path, value=value, wanted=wanted: (  # type: ignore[misc]
                 (_field(item, path) == value) is wanted
             )
         )
-    return found
+    return selectors
 
 
-def _no_such_field(kind: Kind, path: str) -> Refused:
+def _no_such_field(kind: ApiKind, path: str) -> Refused:
     if kind.custom or kind.selectable - {"metadata.name", "metadata.namespace"} or kind.plural == "events":
         return bad_request(f"field label not supported: {path}")
     known = '"metadata.name", "metadata.namespace"'

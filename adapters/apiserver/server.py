@@ -1,7 +1,5 @@
 """The socket of the server: start and stop it, install kinds, create objects, and connect to it."""
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 from collections.abc import Callable, Iterable
@@ -14,7 +12,7 @@ from fivespot.adapters.apiserver.connections import kubeconfig, reset, tls_serve
 from fivespot.adapters.apiserver.errors import Object
 from fivespot.adapters.apiserver.handler import RequestHandler
 from fivespot.adapters.apiserver.kinds import CRD
-from fivespot.adapters.apiserver.world import Target
+from fivespot.adapters.apiserver.world import ApiTarget
 from fivespot.adapters.apiserver.writing import create
 
 
@@ -59,7 +57,7 @@ class ApiServer(RequestHandler):
         kind = self.world.kinds.find(group, version, plural)
         if kind is None:
             raise LookupError(f"no {plural} in {api_version}")
-        target = Target(kind=kind, version=version, namespace=namespace)
+        target = ApiTarget(kind=kind, version=version, namespace=namespace)
         return create(self.world, target, {"apiVersion": api_version, "kind": kind.kind, **body})
 
     def install(self, crds: Iterable[Object]) -> None:

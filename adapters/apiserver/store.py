@@ -1,6 +1,4 @@
-"""The storage, as etcd and the watch cache of the real server: objects, one growing version, and the history."""
-
-from __future__ import annotations
+"""The storage, as etcd and the real server's watch cache: objects, one growing version, and the history."""
 
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -12,14 +10,14 @@ Key: TypeAlias = tuple[str, str]
 """Namespace and name. The namespace is empty for cluster-scoped objects."""
 
 _KEPT = 10_000
-"""Changes that are kept at least, for watches that begin at an old version. A real server keeps those of five minutes."""
+"""The fewest changes kept for watches from an old version. A real server keeps those of five minutes."""
 _BEGIN = 100
-"""The version of an empty store. As on a real server, which creates objects itself, version 1 is always too old."""
+"""The version of an empty store. A real server creates objects itself, so version 1 is always too old."""
 
 
 @dataclass(frozen=True, slots=True)
-class Change:
-    """One object before and after a change. `old` is None if the object was created, `new` if it was deleted."""
+class Revision:
+    """One object before and after a change. `old` is None for a creation, `new` for a deletion."""
 
     resource: str
     key: Key
@@ -40,9 +38,9 @@ class Store:
         self.revision = _BEGIN
         self.oldest = _BEGIN
         self._objects: dict[str, dict[Key, Object]] = {}
-        self._history: list[Change] = []
+        self._history: list[Revision] = []
         self._pages: dict[tuple[str, int], list[tuple[Key, Object]]] = {}
-        self._listeners: list[Callable[[Change], None]] = []
+        self._listeners: list[Callable[[Revision], None]] = []
 
     def get(self, resource: str, key: Key) -> Object | None:
         """Return the current object, or None."""
@@ -59,14 +57,14 @@ class Store:
         objects = self._objects.setdefault(resource, {})
         old = objects.get(key)
         objects[key] = stored
-        self._changed(Change(resource, key, old, stored, self.revision))
+        self._changed(Revision(resource, key, old, stored, self.revision))
         return stored
 
     def remove(self, resource: str, key: Key) -> Object:
         """Remove an object, and return its last state with the version of the removal."""
         self.revision += 1
         old = self._objects[resource].pop(key)
-        self._changed(Change(resource, key, old, None, self.revision))
+        self._changed(Revision(resource, key, old, None, self.revision))
         return {**old, "metadata": {**old["metadata"], "resourceVersion": str(self.revision)}}
 
     def everything(self) -> list[tuple[str, Key]]:
@@ -74,35 +72,27 @@ class Store:
         return [(resource, key) for resource, objects in self._objects.items() for key in objects]
 
     def page(self, resource: str, revision: int) -> list[tuple[Key, Object]]:
-        """Return all objects as they were when the first page of a list was read.
-
-        Raises:
-            KeyError: this list was forgotten.
-        """
+        """Return all objects as they were at a list's first page. Raise KeyError if it was forgotten."""
         return self._pages[resource, revision]
 
     def keep_page(self, resource: str, items: list[tuple[Key, Object]], revision: int) -> None:
         """Remember the objects of a list for its next pages."""
         self._pages[resource, revision] = items
 
-    def since(self, resource: str, revision: int) -> list[Change]:
-        """Return the changes of a resource after a version.
-
-        Raises:
-            Refused: the version is too old, because the changes after it were forgotten.
-        """
+    def since(self, resource: str, revision: int) -> list[Revision]:
+        """Return a resource's changes after a version. Raise Refused if they were forgotten."""
         if revision < self.oldest:
             raise too_old(revision, self.oldest)
         return [
             change for change in self._history if change.revision > revision and change.resource == resource
         ]
 
-    def listen(self, listener: Callable[[Change], None]) -> Callable[[], None]:
+    def listen(self, listener: Callable[[Revision], None]) -> Callable[[], None]:
         """Call `listener` with every future change, until the returned function is called."""
         self._listeners.append(listener)
         return lambda: self._listeners.remove(listener)
 
-    def _changed(self, change: Change) -> None:
+    def _changed(self, change: Revision) -> None:
         self._history.append(change)
         if len(self._history) > 2 * _KEPT:
             self.oldest = self._history[-_KEPT - 1].revision
@@ -113,11 +103,12 @@ class Store:
 
 
 def list_expired(token: str) -> Exception:
-    """Return the error for an expired continue token. With `token`, a client can continue at the current version."""
+    """Return the error of an expired continue token. With `token`, a client goes on at the latest version."""
     return expired(
-        "The provided continue parameter is too old to display a consistent list result. You can start a new list "
-        "without the continue parameter, or use the continue token in this response to retrieve the remainder of the "
-        "results. Continuing with the provided token results in an inconsistent list - objects that were created, "
-        "modified, or deleted between the time the first chunk was returned and now may show up in the list.",
+        "The provided continue parameter is too old to display a consistent list result. You can start a new "
+        "list without the continue parameter, or use the continue token in this response to retrieve the "
+        "remainder of the results. Continuing with the provided token results in an inconsistent list - "
+        "objects that were created, modified, "
+        "or deleted between the time the first chunk was returned and now may show up in the list.",
         token,
     )

@@ -1,6 +1,4 @@
-"""Strategic merge patches, which kubectl sends for built-in kinds. Lists with keys are merged item by item."""
-
-from __future__ import annotations
+"""Strategic merge patches, which kubectl sends for built-in kinds. Lists with keys are merged by item."""
 
 from collections.abc import Mapping
 from typing import Any, Final
@@ -14,7 +12,7 @@ _DELETED: Final = "$deleteFromPrimitiveList/"
 
 
 def strategically_merged(document: Any, patch: Any, merging: Mapping[Path, Merging], at: Path = ()) -> Any:
-    """Apply a patch: null removes a key, mappings are merged, and lists as `merging` says. Other lists are replaced.
+    """Apply a patch: null removes a key. Merge mappings, and lists as `merging` says; replace others.
 
     Raises:
         NotUnderstood: the patch has a directive that the server does not support.

@@ -1,6 +1,4 @@
-"""Objects as tables with the columns of `kubectl get`. The server formats the cells, so ages follow its clock."""
-
-from __future__ import annotations
+"""Objects as tables with the columns of `kubectl get`. The server formats ages, by its own clock."""
 
 import re
 from collections.abc import Callable, Iterable, Mapping
@@ -9,8 +7,8 @@ from datetime import datetime
 from typing import Any, Final, TypeAlias
 
 from fivespot.adapters.apiserver.errors import Object
-from fivespot.adapters.apiserver.kinds import Kind
-from fivespot.adapters.apiserver.world import Target
+from fivespot.adapters.apiserver.kinds import ApiKind
+from fivespot.adapters.apiserver.world import ApiTarget
 
 Cell: TypeAlias = Callable[[Object, datetime], Any]
 """Returns the text, number or truth value of a cell, for an object and the current time."""
@@ -35,7 +33,7 @@ def wants_table(accept: str) -> bool:
 
 
 def table(
-    target: Target, items: Iterable[Object], metadata: Object, now: datetime, include: str = ""
+    target: ApiTarget, items: Iterable[Object], metadata: Object, now: datetime, include: str = ""
 ) -> Object:
     """Return a table of objects.
 
@@ -71,7 +69,7 @@ def table(
     }
 
 
-def _object(target: Target, item: Object, include: str) -> Object | None:
+def _object(target: ApiTarget, item: Object, include: str) -> Object | None:
     if include == "None":
         return None
     if include == "Object":
@@ -112,7 +110,7 @@ _AGES: Final = (
 
 
 def found_at(item: Any, path: str) -> Any:
-    """Return the value at a JSON path such as `.status.conditions[?(@.type=="Ready")].status`; None if there is none."""
+    """Return the value at a JSON path like `.status.conditions[?(@.type=="Ready")].status`, or None."""
     for name, index, key, wanted in _STEP.findall(path):
         if name:
             item = item.get(name.replace("\\", "")) if isinstance(item, Mapping) else None
@@ -125,7 +123,7 @@ def found_at(item: Any, path: str) -> Any:
     return item
 
 
-def _columns(kind: Kind, version: str) -> tuple[Column, ...]:
+def _columns(kind: ApiKind, version: str) -> tuple[Column, ...]:
     """Return the columns of a kind: those of its definition, or a few for built-in kinds."""
     if kind.custom:
         return (_NAME, *map(_custom, kind.columns.get(version) or [_CREATED]))

@@ -1,22 +1,22 @@
-"""Replace an object by its new state: keep read-only fields, count the generation, and refuse forbidden changes."""
-
-from __future__ import annotations
+"""Update an object: keep read-only fields, count the generation, and refuse forbidden changes."""
 
 from fivespot.adapters.apiserver import definitions, schemas, validation
 from fivespot.adapters.apiserver.deleting import settle
 from fivespot.adapters.apiserver.errors import Object, Refused, conflict, invalid
 from fivespot.adapters.apiserver.kinds import CRD, NAMESPACE, POD
-from fivespot.adapters.apiserver.world import Target, World
+from fivespot.adapters.apiserver.managers import RECORDED, with_manager
+from fivespot.adapters.apiserver.world import ApiTarget, ApiWorld
 
 SYSTEM = (
-    "uid", "creationTimestamp", "generation", "deletionTimestamp", "deletionGracePeriodSeconds", "managedFields",
+    "uid", "creationTimestamp", "generation", "deletionTimestamp", "deletionGracePeriodSeconds",
+    "managedFields",
 )  # fmt: skip
-"""Metadata that only the server sets. This one has no managedFields."""
+"""Metadata that only the server sets."""
 _MODIFIED = "the object has been modified; please apply your changes to the latest version and try again"
 
 
-def change(world: World, target: Target, old: Object, item: Object) -> Object:
-    """Replace the old state of an object by the new one, and return what is stored. An equal state changes nothing."""
+def change(world: ApiWorld, target: ApiTarget, old: Object, item: Object) -> Object:
+    """Replace an object's state, and return what is stored. An equal state changes nothing."""
     kind, was, given = target.kind, old["metadata"], item["metadata"]
     version = given.get("resourceVersion") or ""
     if not version and not kind.unconditional:
@@ -30,6 +30,8 @@ def change(world: World, target: Target, old: Object, item: Object) -> Object:
     _check_change(world, target, old, new, item["metadata"])
     if _same(old, new):
         return old
+    if target.manager and not target.subresource and kind.plural in RECORDED:
+        new = with_manager(old, new, target.manager, world.now())
     metadata = new["metadata"]
     ended = metadata.get("deletionTimestamp") and not metadata.get("finalizers")
     if ended and not metadata.get("deletionGracePeriodSeconds") and kind not in (NAMESPACE, CRD):
@@ -43,7 +45,7 @@ def change(world: World, target: Target, old: Object, item: Object) -> Object:
     return stored
 
 
-def _prepared(target: Target, old: Object, item: Object) -> Object:
+def _prepared(target: ApiTarget, old: Object, item: Object) -> Object:
     """Return the new state with its generation. Fields that this path may not write keep their old values."""
     kind, was = target.kind, old["metadata"]
     if target.subresource == "status" and kind.custom:
@@ -66,7 +68,7 @@ def _prepared(target: Target, old: Object, item: Object) -> Object:
     return {**new, "metadata": metadata}
 
 
-def _check_change(world: World, target: Target, old: Object, new: Object, given: Object) -> None:
+def _check_change(world: ApiWorld, target: ApiTarget, old: Object, new: Object, given: Object) -> None:
     was, metadata = old["metadata"], new["metadata"]
     fixed = ("uid", *(() if was.get("deletionTimestamp") else ("deletionTimestamp",)))
     # A status write to a custom kind ignores the rest of the body, so other metadata is no error.
@@ -80,7 +82,10 @@ def _check_change(world: World, target: Target, old: Object, new: Object, given:
     added = [f for f in metadata.get("finalizers") or [] if f not in (was.get("finalizers") or [])]
     if added and was.get("deletionTimestamp"):
         shown = ", ".join(f'"{finalizer}"' for finalizer in added)
-        rule = f"no new finalizers can be added if the object is being deleted, found new finalizers []string{{{shown}}}"
+        rule = (
+            "no new finalizers can be added if the object is being deleted, "
+            f"found new finalizers []string{{{shown}}}"
+        )
         causes.append(validation.banned("metadata.finalizers", rule))
     if target.kind is POD and old.get("spec") != new.get("spec"):
         before, after = ({**spec, "tolerations": None} for spec in (old["spec"], new.get("spec") or {}))

@@ -1,14 +1,12 @@
 """Validation and defaults of built-in kinds, only as far as the product relies on them."""
 
-from __future__ import annotations
-
 import base64
 import binascii
 import re
 from typing import Any
 
 from fivespot.adapters.apiserver.errors import Cause, NotUnderstood, Object, Refused, bad_request, invalid
-from fivespot.adapters.apiserver.kinds import CRD, NAMESPACE, NODE, POD, Kind
+from fivespot.adapters.apiserver.kinds import CRD, NAMESPACE, NODE, POD, ApiKind
 
 _LABEL = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?")
 _SUBDOMAIN = re.compile(r"[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*")
@@ -38,23 +36,23 @@ _NO_NODE = {
 }
 
 _SUBDOMAIN_RULE = (
-    "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', and must start "
-    "and end with an alphanumeric character (e.g. 'example.com', regex used for validation is "
-    "'[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*')"
+    "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', and must "
+    "start and end with an alphanumeric character (e.g. 'example.com', "
+    "regex used for validation is '[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*')"
 )
 _LABEL_RULE = (
-    "a lowercase RFC 1123 label must consist of lower case alphanumeric characters or '-', and must start and end "
-    "with an alphanumeric character (e.g. 'my-name',  or '123-abc', regex used for validation is "
-    "'[a-z0-9]([-a-z0-9]*[a-z0-9])?')"
+    "a lowercase RFC 1123 label must consist of lower case alphanumeric characters or '-', and must start "
+    "and end with an alphanumeric character (e.g. 'my-name',  or '123-abc', "
+    "regex used for validation is '[a-z0-9]([-a-z0-9]*[a-z0-9])?')"
 )
 _VALUE_RULE = (
-    "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', and must start and "
-    "end with an alphanumeric character (e.g. 'MyValue',  or 'my_value',  or '12345', regex used for validation is "
-    "'(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?')"
+    "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', and must "
+    "start and end with an alphanumeric character (e.g. 'MyValue',  or 'my_value',  or '12345', "
+    "regex used for validation is '(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?')"
 )
 _KEY_RULE = (
-    "a valid config key must consist of alphanumeric characters, '-', '_' or '.' (e.g. 'key.name',  or 'KEY_NAME',  "
-    "or 'key-name', regex used for validation is '[-._a-zA-Z0-9]+')"
+    "a valid config key must consist of alphanumeric characters, '-', '_' or '.' (e.g. 'key.name',  "
+    "or 'KEY_NAME',  or 'key-name', regex used for validation is '[-._a-zA-Z0-9]+')"
 )
 
 
@@ -74,7 +72,7 @@ def banned(field: str, rule: str) -> Cause:
     return "FieldValueForbidden", field, f"Forbidden: {rule}"
 
 
-def decodes(kind: Kind, item: Object) -> None:
+def decodes(kind: ApiKind, item: Object) -> None:
     """Refuse an object that the real server could not decode into its Go type."""
     if not kind.custom and (unknown := set(item) - {"apiVersion", "kind", "metadata"} - kind.fields):
         raise NotUnderstood(f"{unknown} at the top of a {kind.kind}")
@@ -104,20 +102,20 @@ def decodes(kind: Kind, item: Object) -> None:
             raise bad_request(f"Secret in version cannot be handled: illegal base64 data: {error}") from error
 
 
-def _only_text(kind: Kind, field: str, values: Any) -> None:
+def _only_text(kind: ApiKind, field: str, values: Any) -> None:
     for value in (values or {}).values():
         if value is not None and not isinstance(value, str):
-            found = {bool: "bool", int: "number", float: "number"}.get(type(value), "object")
+            actual = {bool: "bool", int: "number", float: "number"}.get(type(value), "object")
             raise _undecodable(
-                kind, f"json: cannot unmarshal {found} into Go struct field {field} of type string"
+                kind, f"json: cannot unmarshal {actual} into Go struct field {field} of type string"
             )
 
 
-def _undecodable(kind: Kind, why: str) -> Refused:
+def _undecodable(kind: ApiKind, why: str) -> Refused:
     return bad_request(f'{kind.kind} in version "v1" cannot be handled as a {kind.kind}: {why}')
 
 
-def completed(kind: Kind, item: Object) -> Object:
+def completed(kind: ApiKind, item: Object) -> Object:
     """Return a new object with the fields that the server adds."""
     metadata, spec = item["metadata"], item.get("spec") or {}
     if kind is NAMESPACE:
@@ -130,7 +128,7 @@ def completed(kind: Kind, item: Object) -> Object:
             "status": {"phase": "Active"},
         }
     if kind is NODE:
-        # Admission adds this taint, so that no pod is scheduled before a controller knows the Node's condition.
+        # Admission adds this taint, so that pods wait until a controller knows the Node's condition.
         taint = {"key": "node.kubernetes.io/not-ready", "effect": "NoSchedule"}
         spec = {**spec, "taints": [*(spec.get("taints") or []), taint]}
         return {**item, "spec": spec, "status": {**_NO_NODE, **(item.get("status") or {})}}
@@ -152,12 +150,8 @@ def completed(kind: Kind, item: Object) -> Object:
     return item
 
 
-def check(kind: Kind, item: Object) -> None:
-    """Refuse an invalid object.
-
-    Raises:
-        Refused: the object is invalid; the Status lists every cause.
-    """
+def check(kind: ApiKind, item: Object) -> None:
+    """Raise Refused for an invalid object. The Status lists every cause."""
     metadata = item["metadata"]
     causes: list[Cause] = []
     if item["kind"] != kind.kind:
@@ -176,7 +170,7 @@ def check(kind: Kind, item: Object) -> None:
         raise invalid("" if kind.plural == "events" else kind.group, item["kind"], name or "", *causes)
 
 
-def check_event_change(kind: Kind, old: Object, new: Object) -> None:
+def check_event_change(kind: ApiKind, old: Object, new: Object) -> None:
     """Refuse a change of an Event in any field but `series`."""
     fixed = kind.fields - {"series"}
     causes = [
@@ -188,7 +182,7 @@ def check_event_change(kind: Kind, old: Object, new: Object) -> None:
         raise invalid("", kind.kind, new["metadata"]["name"], *causes)
 
 
-def _particular(kind: Kind, item: Object) -> list[Cause]:
+def _particular(kind: ApiKind, item: Object) -> list[Cause]:
     spec = item.get("spec") or {}
     if kind.label in ("configmaps", "secrets"):
         return [

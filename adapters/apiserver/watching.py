@@ -1,7 +1,5 @@
 """One watch: send the changes since a version, then every new change, until the stream ends."""
 
-from __future__ import annotations
-
 import asyncio
 import zlib
 from typing import Any
@@ -13,9 +11,9 @@ from fivespot.adapters.apiserver.errors import Object, Refused, bad_request
 from fivespot.adapters.apiserver.operations import Content
 from fivespot.adapters.apiserver.requests import RequestInfo
 from fivespot.adapters.apiserver.selectors import selector
-from fivespot.adapters.apiserver.store import Change
+from fivespot.adapters.apiserver.store import Revision
 from fivespot.adapters.apiserver.tables import table, wants_table
-from fivespot.adapters.apiserver.world import Target, World, shown
+from fivespot.adapters.apiserver.world import ApiTarget, ApiWorld, shown
 
 _INITIAL_END = "k8s.io/initial-events-end"
 _BOOKMARK_SECONDS = 60.0
@@ -30,13 +28,9 @@ class Over(Exception):  # noqa: N818
 
 
 class Stream:
-    """An open watch.
+    """An open watch. An invalid query raises Refused; as on a real server, other errors are events."""
 
-    Raises:
-        Refused: the query is invalid. Like the real server, report all other errors inside the stream.
-    """
-
-    def __init__(self, world: World, target: Target, asked: RequestInfo, content: Content) -> None:
+    def __init__(self, world: ApiWorld, target: ApiTarget, asked: RequestInfo, content: Content) -> None:
         query = content.query
         self._table = wants_table(content.accept)
         self._headed = False
@@ -49,7 +43,10 @@ class Stream:
         self._queue: asyncio.Queue[Any] = asyncio.Queue()
         version = query.get("resourceVersion") or "0"
         if not version.isdecimal():
-            said = f'resourceVersion: Invalid value: "{version}": strconv.ParseUint: parsing "{version}": invalid syntax'
+            said = (
+                f'resourceVersion: Invalid value: "{version}": '
+                f'strconv.ParseUint: parsing "{version}": invalid syntax'
+            )
             raise Refused(500, "", said)
         self._since = 0 if query.get("sendInitialEvents") == "true" else int(version)
         try:
@@ -114,9 +111,10 @@ class Stream:
         while True:
             wait = min(end, bookmark if self._bookmarks else end) - loop.time()
             try:
-                news = await asyncio.wait_for(
-                    self._queue.get(), None if wait == float("inf") else max(wait, 0)
-                )
+                # In Python 3.11, `wait_for` loses a cancellation that comes together with an item.
+                async with asyncio.timeout(None if wait == float("inf") else wait):
+                    await asyncio.sleep(0)  # a full queue must not keep the time-out from firing
+                    news = await self._queue.get()
             except TimeoutError:
                 if loop.time() >= end:
                     return
@@ -132,7 +130,7 @@ class Stream:
         """Send a change, or a frame that is ready. None ends the stream."""
         if news is None:
             raise Over
-        frame = self._event(news) if isinstance(news, Change) else news
+        frame = self._event(news) if isinstance(news, Revision) else news
         if frame:
             await self._send(frame)
 
@@ -141,7 +139,7 @@ class Stream:
         last = end - _BEFORE_END
         return last if now < last < now + _BOOKMARK_SECONDS else now + _BOOKMARK_SECONDS
 
-    def _heard(self, change: Change) -> None:
+    def _heard(self, change: Revision) -> None:
         # Like the real server, accept a version in the future, and stay silent until it is reached.
         if change.resource == self.target.kind.label and change.revision > self._since:
             self._queue.put_nowait(change)
@@ -149,11 +147,11 @@ class Stream:
     def _here(self, namespace: str) -> bool:
         return not self.target.namespace or namespace == self.target.namespace
 
-    def _event(self, change: Change) -> bytes | None:
+    def _event(self, change: Revision) -> bytes | None:
         """Return the frame for a change, or None if the change does not concern this watch.
 
-        The stream reports an object that no longer matches the selector as deleted: its last matching state, with the
-        version of the change.
+        The stream reports an object that no longer matches the selector as deleted: its last matching state,
+        with the version of the change.
         """
         if not self._here(change.key[0]):
             return None
@@ -185,7 +183,7 @@ class Stream:
         await self._response.write(self._encoded(frame))
 
     def _encoded(self, data: bytes) -> bytes:
-        """Return the bytes to send: compressed, if the client accepts that. The whole stream is one gzip file: a Go client waits for the next file before it reads one."""
+        """Return the bytes to send, gzipped if accepted: as one file, or Go clients wait for the next."""
         return self._packer.compress(data) + self._packer.flush(zlib.Z_SYNC_FLUSH) if self._packed else data
 
 

@@ -1,32 +1,32 @@
 """The objects of one cluster, the kinds that it serves, and functions that all operations need."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
 
 from fivespot.adapters.apiserver.errors import Cause, Object, not_found
 from fivespot.adapters.apiserver.events import core_event
-from fivespot.adapters.apiserver.kinds import CORE_EVENT, CRD, NAMESPACE, Kind, Kinds
+from fivespot.adapters.apiserver.kinds import CORE_EVENT, CRD, NAMESPACE, ApiKind, Kinds
 from fivespot.adapters.apiserver.store import Key, Store
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Target:
+class ApiTarget:
     """The object or collection that an operation concerns.
 
     Attributes:
         namespace: empty for cluster-scoped objects, and for lists of all namespaces.
         name: empty for collections.
         subresource: `status`, `eviction`, or empty.
+        manager: the field manager of a write; empty to record none.
     """
 
-    kind: Kind
+    kind: ApiKind
     version: str
     namespace: str = ""
     name: str = ""
     subresource: str = ""
+    manager: str = ""
 
     @property
     def key(self) -> Key:
@@ -39,7 +39,7 @@ class Target:
         return self.kind.api_version(self.version)
 
 
-class World:
+class ApiWorld:
     """Objects and kinds. The operations on them are in other modules; none of them awaits anything.
 
     Attributes:
@@ -68,33 +68,29 @@ class World:
         """Return the time in `seconds` seconds, as objects write it."""
         return stamp(datetime.fromtimestamp(self._now().timestamp() + seconds, UTC))
 
-    def current(self, target: Target) -> Object:
-        """Return the target's current state.
-
-        Raises:
-            Refused: the object does not exist.
-        """
+    def current(self, target: ApiTarget) -> Object:
+        """Return the target's current state. Raise Refused if the object does not exist."""
         if (item := self.store.get(target.kind.label, target.key)) is None:
             raise not_found(target.kind.group, target.kind.plural, target.name)
         return item
 
-    def targets(self) -> Iterator[Target]:
+    def targets(self) -> Iterator[ApiTarget]:
         """Yield every object, each in one of its served versions."""
         kinds = {kind.label: kind for kind in self.kinds if not kind.stored_as}
         for label, (namespace, name) in self.store.everything():
             kind = kinds[label]
-            yield Target(kind=kind, version=next(iter(kind.versions), ""), namespace=namespace, name=name)
+            yield ApiTarget(kind=kind, version=next(iter(kind.versions), ""), namespace=namespace, name=name)
 
     def namespace(self, name: str) -> Object | None:
         """Return a namespace, or None."""
         return self.store.get(NAMESPACE.label, ("", name))
 
-    def definition(self, kind: Kind) -> Object | None:
+    def definition(self, kind: ApiKind) -> Object | None:
         """Return the CRD of a custom kind, or None."""
         return self.store.get(CRD.label, ("", kind.label))
 
 
-def shown(target: Target, item: Object) -> Object:
+def shown(target: ApiTarget, item: Object) -> Object:
     """Return an object as a client reads it in the target's version."""
     if target.kind is CORE_EVENT:
         item = core_event(item)

@@ -1,7 +1,5 @@
 """Create, update and patch objects, with the real server's checks in the same order."""
 
-from __future__ import annotations
-
 import secrets
 from collections.abc import Callable
 from dataclasses import replace
@@ -20,12 +18,12 @@ from fivespot.adapters.apiserver.errors import (
 )
 from fivespot.adapters.apiserver.kinds import CRD
 from fivespot.adapters.apiserver.update import SYSTEM, change
-from fivespot.adapters.apiserver.world import Target, World
+from fivespot.adapters.apiserver.world import ApiTarget, ApiWorld
 
 _ALPHABET = "bcdfghjklmnpqrstvwxz2456789"
 
 
-def create(world: World, target: Target, body: Object, *, dry_run: bool = False) -> Object:
+def create(world: ApiWorld, target: ApiTarget, body: Object, *, dry_run: bool = False) -> Object:
     """POST: create an object, and return it as stored."""
     item = typed(target, body)
     metadata = item["metadata"]
@@ -39,7 +37,7 @@ def create(world: World, target: Target, body: Object, *, dry_run: bool = False)
     return _create(world, target, item, dry_run=dry_run)
 
 
-def put(world: World, target: Target, body: Object) -> tuple[Object, bool]:
+def put(world: ApiWorld, target: ApiTarget, body: Object) -> tuple[Object, bool]:
     """PUT: return the object, and whether it is new."""
     item = typed(target, body)
     metadata = item["metadata"]
@@ -58,8 +56,8 @@ def put(world: World, target: Target, body: Object) -> tuple[Object, bool]:
     return change(world, target, old, item), False
 
 
-def patch(world: World, target: Target, make: Callable[[Object], Object]) -> Object:
-    """PATCH: `make` returns the new object for the current one. It receives the object in the target's version."""
+def patch(world: ApiWorld, target: ApiTarget, make: Callable[[Object], Object]) -> Object:
+    """PATCH: `make` turns the current object, in the target's version, into the new one."""
     old = world.current(target)
     made = make({**old, "apiVersion": target.api_version, "kind": target.kind.kind})
     try:
@@ -73,12 +71,8 @@ def patch(world: World, target: Target, make: Callable[[Object], Object]) -> Obj
     return change(world, target, old, item)
 
 
-def typed(target: Target, body: Object) -> Object:
-    """Return the body with the apiVersion, kind and namespace of its path.
-
-    Raises:
-        Refused: the body names others.
-    """
+def typed(target: ApiTarget, body: Object) -> Object:
+    """Return the body with its path's apiVersion, kind and namespace. Raise Refused if it names others."""
     kind = target.kind
     if kind.custom and (lacking := [name for name in ("kind", "apiVersion") if not body.get(name)]):
         raise unrecognized(kind.kind, f"Object '{lacking[0].capitalize()}' is missing")
@@ -106,7 +100,7 @@ def typed(target: Target, body: Object) -> Object:
     return schemas.shaped(kind, target.version, {**item, "metadata": metadata})
 
 
-def _create(world: World, target: Target, item: Object, *, dry_run: bool = False) -> Object:
+def _create(world: ApiWorld, target: ApiTarget, item: Object, *, dry_run: bool = False) -> Object:
     kind = target.kind
     _admit(world, target)
     metadata = {key: value for key, value in item["metadata"].items() if key not in SYSTEM}
@@ -130,7 +124,7 @@ def _create(world: World, target: Target, item: Object, *, dry_run: bool = False
     return stored
 
 
-def _admit(world: World, target: Target) -> None:
+def _admit(world: ApiWorld, target: ApiTarget) -> None:
     """Refuse a new object if its namespace is missing, or if its namespace or definition is being deleted."""
     kind = target.kind
     if kind.namespaced:
@@ -148,11 +142,11 @@ def _admit(world: World, target: Target) -> None:
         raise forbidden(kind.group, kind.plural, target.name, why)
 
 
-def _other_name(target: Target, name: str) -> Refused:
+def _other_name(target: ApiTarget, name: str) -> Refused:
     return bad_request(f"the name of the object ({name}) does not match the name on the URL ({target.name})")
 
 
-def _storage_key(target: Target) -> str:
+def _storage_key(target: ApiTarget) -> str:
     kind = target.kind
     parts = ["/registry", kind.group if kind.custom else "", kind.plural, target.namespace, target.name]
     return "/".join(part for part in parts if part)

@@ -1,12 +1,13 @@
 """Trading calendars from the package exchange_calendars, which the extra `5spot[exchanges]` installs."""
 
-from datetime import UTC, date
+from contextlib import suppress
+from datetime import UTC, date, timedelta
 from typing import Any
 
 import attrs
 
 from fivespot.core import zones
-from fivespot.core.calendar.intervals import Interval
+from fivespot.core.calendar.intervals import Interval, days
 from fivespot.core.calendar.sessions import SessionCalendar
 from fivespot.core.errors import FivespotError, InvalidSpec
 
@@ -17,20 +18,19 @@ class NoExchanges(FivespotError):  # noqa: N818 - a fact about the installation
 
 @attrs.frozen(kw_only=True)
 class ExchangeCalendar:
-    """A calendar, and where it came from.
-
-    Attributes:
-        name: as the package calls it, aliases resolved: `XNYS`.
-        source: the package and its version.
-    """
+    """A calendar, its `name` with aliases resolved (`XNYS`), and its `source`: package and version."""
 
     name: str
     source: str
     calendar: SessionCalendar
 
 
-def exchange_calendar(name: str, first: date, last: date) -> ExchangeCalendar:
+def exchange_calendar(
+    name: str, first: date, last: date, beside: timedelta = timedelta()
+) -> ExchangeCalendar:
     """Return the sessions of an exchange from `first` to `last`, both included.
+
+    `sessions` also has each day within `beside` of the range, open or not, if the package knows that day.
 
     Raises:
         NoExchanges: the package is not installed.
@@ -39,26 +39,37 @@ def exchange_calendar(name: str, first: date, last: date) -> ExchangeCalendar:
     try:
         import exchange_calendars  # type: ignore[import-untyped]  # noqa: PLC0415 - half a second, and an extra
     except ImportError as error:
-        message = "calendars of exchanges need the package exchange_calendars; in the folder of 5-Spot's sources, run: pip install '.[exchanges]'"
-        raise NoExchanges(message) from error
+        raise NoExchanges(
+            "calendars of exchanges need the package exchange_calendars; in the folder of 5-Spot's sources, "
+            "run: pip install '.[exchanges]'"
+        ) from error
     names = exchange_calendars.get_calendar_names(include_aliases=True)
     if name not in names:
         known = ", ".join(sorted(exchange_calendars.get_calendar_names(include_aliases=False)))
         raise InvalidSpec("EXCHANGE", name, f"write one of {known}")
     try:
-        found = exchange_calendars.get_calendar(name, start=first.isoformat(), end=last.isoformat())
+        exchange, start, end = _widest(exchange_calendars, name, first, last, beside)
     except ValueError as error:
         raise InvalidSpec(
             "years", f"{first:%Y}-{last:%Y}", f"{name} has no data for them: {error}"
         ) from error
-    sessions = {row.Index.date(): tuple(_intervals(row)) for row in found.schedule.itertuples()}
+    sessions = {row.Index.date(): tuple(_intervals(row)) for row in exchange.schedule.itertuples()}
+    sessions |= {day: sessions.get(day, ()) for day in days(start, end) if not first <= day <= last}
     return ExchangeCalendar(
-        name=found.name,
+        name=exchange.name,
         source=f"exchange_calendars {exchange_calendars.__version__}",
         calendar=SessionCalendar(
-            zone=zones.zone(_zone_name(str(found.tz))), first=first, last=last, sessions=sessions
+            zone=zones.zone(_zone_name(str(exchange.tz))), first=first, last=last, sessions=sessions
         ),
     )
+
+
+def _widest(package: Any, name: str, first: date, last: date, beside: timedelta) -> tuple[Any, date, date]:
+    """Return a calendar of the package, and its range. The data of some exchanges end with a year."""
+    for start, end in ((first - beside, last + beside), (first - beside, last), (first, last + beside)):
+        with suppress(ValueError):
+            return package.get_calendar(name, start=start.isoformat(), end=end.isoformat()), start, end
+    return package.get_calendar(name, start=first.isoformat(), end=last.isoformat()), first, last
 
 
 def _intervals(row: Any) -> list[Interval]:

@@ -11,7 +11,7 @@ _WITH_ZONES: Final = ("DTSTART", "DTEND", "RECURRENCE-ID", "EXDATE", "RDATE")
 _ONCE: Final = ("DTSTART", "DTEND", "DURATION", "RECURRENCE-ID")
 _TIMES: Final = (*_WITH_ZONES, "DURATION", "RRULE")
 _MEANING: Final = (*_TIMES, "STATUS", "SUMMARY")
-"""If one of these differs, two events are different. The time of the export, or a reminder, does not count."""
+"""If one of these differs, two events differ. The time of the export, or a reminder, does not count."""
 _EARLIEST: Final = 1000
 _LONGEST: Final = timedelta(days=365_000)
 
@@ -25,14 +25,15 @@ def refuse_guesses(calendars: Sequence[Any]) -> None:
     _refuse_two_zones(calendars)
     for calendar in calendars:
         if (home := calendar.get("X-WR-TIMEZONE")) is not None and str(home) not in zones.names():
-            message = f"X-WR-TIMEZONE is {str(home)!r}, which is not an IANA time zone; correct it, or remove the line and use --timezone"
-            raise ValueError(message)
+            raise ValueError(
+                f"X-WR-TIMEZONE is {str(home)!r}, which is not an IANA time zone; correct it, "
+                "or remove the line and use --timezone"
+            )
         seen: dict[tuple[str, str, int], Any] = {}
         for event in calendar.walk("VEVENT"):
             problem = next(_problems(event, seen), None)
             if problem is not None:
-                message = f"{name_of(event)}: {problem}"
-                raise ValueError(message)
+                raise ValueError(f"{name_of(event)}: {problem}")
 
 
 def name_of(part: Any) -> str:
@@ -52,7 +53,7 @@ def periods(calendar: Any) -> Iterator[timedelta]:
 
 
 def _refuse_two_zones(calendars: Sequence[Any]) -> None:
-    """Refuse different time zones with one name, such as `Customized Time Zone`. Merged files may have them."""
+    """Refuse different zones with one name, such as `Customized Time Zone`. Merged files may have them."""
     events = (event for calendar in calendars for event in calendar.walk("VEVENT"))
     used = {
         line.params.get("TZID") for event in events for name in _WITH_ZONES for line in lines_of(event, name)
@@ -63,8 +64,10 @@ def _refuse_two_zones(calendars: Sequence[Any]) -> None:
             name, text = str(zone.get("TZID")), zone.to_ical()
             # For a name of IANA, the packages ignore the definition.
             if name in used and name not in zones.names() and described.setdefault(name, text) != text:
-                message = f"two different time zones have the name {name!r}; split the calendars into separate files"
-                raise ValueError(message)
+                raise ValueError(
+                    f"two different time zones have the name {name!r}; "
+                    "split the calendars into separate files"
+                )
 
 
 def _problems(event: Any, seen: dict[tuple[str, str, int], Any]) -> Iterator[str]:
@@ -82,7 +85,10 @@ def _problems(event: Any, seen: dict[tuple[str, str, int], Any]) -> Iterator[str
     for name in _WITH_ZONES:
         for zone, at, _ in _times(event, name):
             if zone and isinstance(at, datetime) and at.tzinfo is None:
-                yield f"{name} is in the time zone {zone!r}, which is not known; export it with its VTIMEZONE, or in UTC"
+                yield (
+                    f"{name} is in the time zone {zone!r}, which is not known; export it with its VTIMEZONE, "
+                    "or in UTC"
+                )
     if any("FREQ" not in rule for rule in lines_of(event, "RRULE")):
         yield "its RRULE cannot be read: it has no FREQ"
     yield from _length(event)
@@ -126,7 +132,7 @@ def _length(event: Any) -> Iterator[str]:
 
 
 def _times(event: Any, name: str) -> Iterator[tuple[str | None, date, date | timedelta | None]]:
-    """Return the dates and times of a property: the time zone in its line, the start, and a period's end or length."""
+    """Return a property's dates and times: the zone in its line, the start, and a period's end or length."""
     for line in lines_of(event, name):
         for each in getattr(line, "dts", [line]):
             start, end = each.dt if isinstance(each.dt, tuple) else (each.dt, None)
@@ -135,11 +141,11 @@ def _times(event: Any, name: str) -> Iterator[tuple[str | None, date, date | tim
 
 def lines_of(event: Any, name: str) -> list[Any]:
     """Return the values of a property, which may occur more than once."""
-    found = event.get(name, [])
-    return found if isinstance(found, list) else [found]
+    lines = event.get(name, [])
+    return lines if isinstance(lines, list) else [lines]
 
 
-def _instant(found: Any) -> str:
+def _instant(value: Any) -> str:
     """Return an instant as text, which is the same for all time zones."""
-    at = found.dt if found is not None else ""
+    at = value.dt if value is not None else ""
     return str(at.astimezone(UTC) if isinstance(at, datetime) and at.tzinfo is not None else at)

@@ -51,9 +51,9 @@ class EventFile:
 def event_file(path: Path, zone: ZoneInfo, first: date, last: date) -> EventFile:
     """Read every occurrence that touches the days from `first` to `last`, both included.
 
-    Whole days are days of `zone`. Times without a zone are in `zone`, unless the file names its own (X-WR-TIMEZONE).
-    Then they are in that one, and a series in UTC recurs at the same local time there. Events that are marked as free
-    time (TRANSP) count, because the large programs mark whole days so by default.
+    Whole days are days of `zone`. Times without a zone are in `zone`, unless the file names its own
+    (X-WR-TIMEZONE). Then they are in that one, and a series in UTC recurs at the same local time there.
+    Events marked as free time (TRANSP) count, since the large programs mark whole days so by default.
 
     Raises:
         NoICalendar: the packages are not installed.
@@ -63,8 +63,10 @@ def event_file(path: Path, zone: ZoneInfo, first: date, last: date) -> EventFile
         import icalendar  # noqa: PLC0415 - an extra
         import recurring_ical_events  # type: ignore[import-untyped]  # noqa: PLC0415
     except ImportError as error:
-        message = "iCalendar files need the packages icalendar and recurring-ical-events; in the folder of 5-Spot's sources, run: pip install '.[ical]'"
-        raise NoICalendar(message) from error
+        raise NoICalendar(
+            "iCalendar files need the packages icalendar and recurring-ical-events; "
+            "in the folder of 5-Spot's sources, run: pip install '.[ical]'"
+        ) from error
     # One day more on either side, for zones that are a day apart, and another for what is counted from there.
     begin, end = first - 2 * _DAY, last + 3 * _DAY
     try:

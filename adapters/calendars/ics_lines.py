@@ -1,4 +1,4 @@
-"""Prepare the text of an iCalendar file for the parser: decode it, tidy its lines, and drop the events of other years."""
+"""Prepare iCalendar text for the parser: decode it, tidy its lines, and drop other years' events."""
 
 import re
 from datetime import date
@@ -8,7 +8,7 @@ from typing import Final
 from fivespot.core.encodings import office_encoding, office_text
 
 _FOLD: Final = re.compile(rb"(?:\r*\n|\r)[ \t]")
-"""A break inside a long line (RFC 5545, section 3.1). It may split a character, so remove it before decoding."""
+"""A folded line (RFC 5545, section 3.1). It may split a character, so remove it before decoding."""
 _LINE: Final = re.compile(r'([A-Za-z-]++)((?:"[^"]*+"|[^":])*+):(.*)')
 _ZONE_OR_TYPE: Final = re.compile(r';(?:TZID|VALUE)=(?:"[^"]*"|[^;]*)', re.IGNORECASE)
 _DATES: Final = re.compile(r"[0-9]{8}Z?(,[0-9]{8}Z?)*")
@@ -33,7 +33,7 @@ def prepared(body: bytes, begin: date, end: date) -> str:
     text = office_text(_FOLD.sub(b"", body))
     lines = [tidy for line in re.split("[\r\n]+", text) if (tidy := _tidy(line))]
     events = [(place, _values(lines[place])) for place in _events(lines)]
-    # A version outside these days may replace one inside them, so the versions of an occurrence stay together.
+    # A version outside these days may replace one inside them, so an occurrence's versions stay together.
     wanted = {_identity(place, found) for place, found in events if _may_touch(found, begin, end)}
     moved = {found.get("UID") for _, found in events if "RANGE" in found}
     for place, found in events:
@@ -65,7 +65,7 @@ def _tidy(line: str) -> str:
 def _events(lines: list[str]) -> list[slice]:
     """Return the lines of each VEVENT."""
     opened: list[tuple[str, int]] = []
-    found = []
+    places = []
     for number, line in enumerate(lines):
         name, _, component = line.partition(":")
         if name == "BEGIN":
@@ -77,10 +77,10 @@ def _events(lines: list[str]) -> list[slice]:
                 break
             _, start = opened.pop()
             if component == "VEVENT":
-                found.append(slice(start, number + 1))
+                places.append(slice(start, number + 1))
     if opened:
         raise ValueError(f"it is truncated: END:{opened[-1][0][:40]} is missing; export or download it again")
-    return found
+    return places
 
 
 def _values(lines: list[str]) -> dict[str, str]:
@@ -101,7 +101,7 @@ def _identity(place: slice, event: dict[str, str]) -> tuple[object, str]:
 
 
 def _may_touch(event: dict[str, str], begin: date, end: date) -> bool:
-    """Return False if the dates in an event's text prove that it is outside these days, even if it is invalid."""
+    """Return False if the dates in an event's text put it outside these days, even if it is invalid."""
     own = _days(f"{event.get('DTSTART')} {event.get('DTEND')}")
     if not own:
         return True

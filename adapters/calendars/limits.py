@@ -42,11 +42,15 @@ def refuse_too_many(calendars: Sequence[Any], components: Sequence[str], begin: 
 
 def _check(asked: int, since_start: int) -> None:
     if asked > MAX_OCCURRENCES:
-        message = f"with it, the file has more than {MAX_OCCURRENCES:,} occurrences; remove the event, or ask for fewer years"
-        raise ValueError(message)
+        raise ValueError(
+            f"with it, the file has more than {MAX_OCCURRENCES:,} occurrences; remove the event, "
+            "or ask for fewer years"
+        )
     if since_start > MAX_SINCE_START:
-        message = f"with it, the series have more than {MAX_SINCE_START:,} occurrences since their starts; remove the event, or start it later"
-        raise ValueError(message)
+        raise ValueError(
+            f"with it, the series have more than {MAX_SINCE_START:,} occurrences since their starts; "
+            "remove the event, or start it later"
+        )
 
 
 def _starts(rule: Any, first: datetime, end: datetime) -> Iterator[datetime]:
@@ -59,7 +63,7 @@ def _starts(rule: Any, first: datetime, end: datetime) -> Iterator[datetime]:
     if frequency in _WITHIN_A_DAY and filters & (filters if frequency == "SECONDLY" else _RARE_DAYS):
         raise ValueError(f"{', '.join(sorted(filters))} is not supported with it; use FREQ=DAILY with BYHOUR")
     endless = ";".join(p for p in rule.to_ical().decode().split(";") if not p.startswith(("UNTIL", "COUNT")))
-    # dateutil searches until the year 9999 for a day such as 30 February. So try the rule shortly before that year.
+    # dateutil searches until the year 9999 for a day like 30 February. So try the rule shortly before then.
     late = first.replace(year=_PROBE_YEAR - (_PROBE_YEAR - first.year) % _CYCLE_YEARS)
     if next(iter(rrulestr(endless, dtstart=late)), None) is None:
         raise ValueError("it names no day that exists; correct it, or remove the event")

@@ -7,7 +7,7 @@ from contextlib import contextmanager
 
 @contextmanager
 def without_garbage_collection() -> Iterator[None]:
-    """Pause the collector: it would search the objects of a large fleet again and again, and all are in use."""
+    """Pause the collector: it would search a large fleet's objects again and again, and all are in use."""
     enabled = gc.isenabled()
     gc.disable()
     try:

@@ -1,4 +1,4 @@
-"""Files stay UTF-8 in memory. With one emoji, a `str` would take four bytes for each character of the file."""
+"""Files stay UTF-8 in memory. With one emoji, a `str` would take four bytes for each character."""
 
 import codecs
 import io

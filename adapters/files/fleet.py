@@ -36,56 +36,50 @@ def load(
 ) -> Fleet:
     """Read machines and providers from files, folders and `-` (standard input).
 
-    `Fleet.problems` has what cannot be read and what a cluster would refuse. `allowed` has the API groups of the
-    objects that machines may embed. With `kustomize`, a folder with a kustomization is built.
+    `Fleet.problems` has what cannot be read and what a cluster would refuse. `allowed` has the API groups of
+    the objects that machines may embed. With `kustomize`, a folder with a kustomization is built.
     """
-    found = read_contents([paths] if isinstance(paths, str | Path) else paths, kustomize=kustomize)
+    contents = read_contents([paths] if isinstance(paths, str | Path) else paths, kustomize=kustomize)
     return attrs.evolve(
-        Fleet.from_documents(found.documents, found.problems, allowed),
-        skipped_files=tuple(found.skipped_files),
-        ignored_kustomizations=tuple(found.ignored_kustomizations),
+        Fleet.from_documents(contents.documents, contents.problems, allowed),
+        skipped_files=tuple(contents.skipped_files),
+        ignored_kustomizations=tuple(contents.ignored_kustomizations),
     )
-
-
-def read_documents(paths: Sequence[str | Path]) -> tuple[list[Document], list[Problem]]:
-    """Return the objects of files, folders and `-` (standard input) in order, and what cannot be read."""
-    found = read_contents(paths)
-    return found.documents, found.problems
 
 
 def read_contents(paths: Sequence[str | Path], *, kustomize: bool = False) -> Contents:
     """Return the objects of files, folders and `-` in order, the read errors, and the skipped files."""
-    found = Contents()
+    contents = Contents()
     for text in read_files(paths, kustomize=kustomize):
         if isinstance(text, Problem):
-            found.problems.append(text)
+            contents.problems.append(text)
         else:
-            _add(found, text)
-    return found
+            _add(contents, text)
+    return contents
 
 
-def _add(found: Contents, text: Text) -> None:
+def _add(contents: Contents, text: Text) -> None:
     parts = [text.fault] if text.fault else list(_parts(text))
     values = [part[0] for part in parts if not isinstance(part, Problem)]
     if not any(map(is_meant_as_ours, values)):
         if Path(text.file).name in KUSTOMIZATIONS:
-            found.ignored_kustomizations.append(text.file)
+            contents.ignored_kustomizations.append(text.file)
             return
         if text.in_folder and _is_foreign(text, values, broken=len(values) < len(parts)):
-            found.skipped_files.append(text.file)
+            contents.skipped_files.append(text.file)
             return
     for part in parts:
         if isinstance(part, Problem):
-            found.problems.append(part)
+            contents.problems.append(part)
             continue
         value, source, place = part
         if isinstance(value, dict):
-            found.documents.append(
+            contents.documents.append(
                 Document(value, Origin(file=text.file, line_of=partial(_line_of, source, place)))
             )
         else:
             remedy = "an object is a mapping with apiVersion, kind and metadata"
-            found.problems.append(problem(text.file, source.line_of(place), value, remedy, place))
+            contents.problems.append(problem(text.file, source.line_of(place), value, remedy, place))
 
 
 def _is_foreign(text: Text, values: list[Any], *, broken: bool) -> bool:
@@ -98,11 +92,11 @@ def _is_foreign(text: Text, values: list[Any], *, broken: bool) -> bool:
 
 def _parts(text: Text) -> Iterator[tuple[Any, Source, str] | Problem]:
     """Yield each document, or each item of a List, with its place in the source."""
-    for found in read_text(text.content):
-        if isinstance(found, Unreadable):
-            yield problem(text.file, found.line, found.value, found.remedy, found.field)
+    for document in read_text(text.content):
+        if isinstance(document, Unreadable):
+            yield problem(text.file, document.line, document.value, document.remedy, document.field)
             continue
-        value, source = found
+        value, source = document
         # kubectl reads each object with `items` as a list.
         if isinstance(value, dict) and isinstance(value.get("items"), list):
             yield from ((item, source, f"items[{index}]") for index, item in enumerate(value["items"]))

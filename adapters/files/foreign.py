@@ -1,4 +1,4 @@
-"""Tell a broken manifest of 5-Spot from another tool's file. In a folder, the first is an error, and the second is skipped."""
+"""Tell a broken manifest of 5-Spot (an error) from another tool's file in a folder (skipped)."""
 
 import os
 import re
@@ -17,7 +17,7 @@ _HEADS: Final = re.compile("^(?:kind|apiVersion):.+", re.MULTILINE)
 def names_our_kind(text: str, *, chart: bool = False) -> bool:
     """Return whether a text that cannot be parsed names one of our kinds.
 
-    In a Helm chart, only the kind of an object counts: templates of CRDs, roles and alerts mention our kinds, too.
+    In a Helm chart, only `kind` counts: templates of CRDs, roles and alerts mention our kinds, too.
     """
     text = text.replace("\0", "")  # UTF-16 that was not recognised
     names = [name for name in _NAMES if name in text]
@@ -32,9 +32,7 @@ def is_meant_as_ours(value: Any) -> bool:
     """
     if isinstance(value, list):
         return any(is_meant_as_ours(item) for item in value if isinstance(item, dict) and "metadata" in item)
-    if not isinstance(value, dict):
-        return names_our_kind(str(value))
-    if not is_object(value) and {"metadata", "spec"} & value.keys():
+    if not isinstance(value, dict) or (not is_object(value) and {"metadata", "spec"} & value.keys()):
         return names_our_kind(str(value))
     return any(
         names_our_kind(str(item)) for key, item in value.items() if key.lower() in ("kind", "apiversion")

@@ -7,7 +7,7 @@ import yaml
 
 
 def shipped_objects(folder: str) -> list[dict[str, Any]]:
-    """Return the objects of a folder such as `controller`, with its patches applied. Their image is a placeholder."""
+    """Return the objects of a folder such as `controller`, patched. Their image is a placeholder."""
     (kustomization,) = _documents(folder, "kustomization.yaml")
     objects = []
     for name in kustomization["resources"]:
@@ -25,7 +25,7 @@ def _documents(folder: str, name: str) -> list[dict[str, Any]]:
 
 
 def _merge(target: dict[str, Any], patch: dict[str, Any]) -> None:
-    """Apply a strategic merge patch, as far as our folders use it. A test compares the result with kustomize."""
+    """Apply a strategic merge patch, as our folders use it. A test compares the result with kustomize."""
     for key, value in patch.items():
         if key == "containers":
             _merge(target[key][0], value[0])

@@ -1,6 +1,6 @@
 """Files, folders and standard input -> texts.
 
-Which files of a folder count is as in `kubectl apply --recursive`: by their ending; links to folders are not followed.
+As in `kubectl apply --recursive`, a folder's files count by their ending; links to folders are not followed.
 """
 
 import os
@@ -13,6 +13,7 @@ import attrs
 
 from fivespot.adapters.files.encoding import as_utf8
 from fivespot.adapters.files.kustomize import KUSTOMIZATIONS, build, kustomized_folder
+from fivespot.core.encodings import is_marked_utf16
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.fleet import Problem
 
@@ -53,12 +54,12 @@ def read_files(paths: Sequence[str | Path], *, kustomize: bool = False) -> Itera
             yield _built(folder)
             continue
         in_folder = os.path.isdir(named)  # noqa: PTH112 - Path.is_dir raises
-        for found in _files(named) if in_folder else [named]:
-            if isinstance(found, Problem):
-                yield found
-            elif (identity := found if found == "-" else os.path.realpath(found)) not in seen:
+        for files in _files(named) if in_folder else [named]:
+            if isinstance(files, Problem):
+                yield files
+            elif (identity := files if files == "-" else os.path.realpath(files)) not in seen:
                 seen.add(identity)
-                text = read_file(found)
+                text = read_file(files)
                 yield attrs.evolve(text, in_folder=in_folder) if isinstance(text, Text) else text
 
 
@@ -109,8 +110,7 @@ def read_file(path: str) -> Text | Problem:
 
 
 def _decoded(name: str, data: bytes) -> Text:
-    # PowerShell writes UTF-16, with a byte order mark.
-    encoding = "utf-16" if data.startswith((b"\xff\xfe", b"\xfe\xff")) else "utf-8"
+    encoding = "utf-16" if is_marked_utf16(data) else "utf-8"
     if len(data) > MAX_BYTES:
         fault = problem(name, 0, None, f"it holds more than {MAX_BYTES // 2**20} MiB; split it")
     else:

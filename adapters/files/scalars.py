@@ -72,5 +72,4 @@ def scalar(text: str, tag: str | None, plain: bool) -> Any:  # noqa: FBT001 - ke
     try:
         return _SCALARS[tag](text)
     except (ValueError, KeyError) as error:
-        message = f"this is not a valid {tag.removeprefix(_TAG)}; quote it if it is text"
-        raise ValueError(message) from error
+        raise ValueError(f"this is not a valid {tag.removeprefix(_TAG)}; quote it if it is text") from error

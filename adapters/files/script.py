@@ -13,7 +13,7 @@ from fivespot.core.fleet import Problem
 
 @contextmanager
 def open_script(path: str) -> Iterator[Any]:
-    """Yield the value in a file. If the block refuses a field of `script`, add the file and the line to the error.
+    """Yield the value in a file. If the block refuses a field of `script`, add file and line to the error.
 
     Raises:
         FivespotError: the file cannot be read, or the script is refused.
@@ -26,14 +26,14 @@ def open_script(path: str) -> Iterator[Any]:
         return FivespotError(str(problem(text.file, line, error.value, error.remedy, error.field)))
 
     script, source = None, None
-    for found in read_text(text.content):
-        if isinstance(found, Unreadable):
-            raise refused(found.line, found)
+    for document in read_text(text.content):
+        if isinstance(document, Unreadable):
+            raise refused(document.line, document)
         if source is not None:
             raise refused(
-                found[1].line, InvalidSpec("", None, "a script is one list of events; remove the line ---")
+                document[1].line, InvalidSpec("", None, "a script is one list of events; remove the line ---")
             )
-        script, source = found
+        script, source = document
     if source is None:
         raise refused(1, InvalidSpec("", None, "the script is empty; write a list of events"))
     try:

@@ -19,11 +19,7 @@ _INVISIBLE: Final = re.compile(
 
 
 class Unreadable(InvalidSpec):
-    """A text that is refused.
-
-    Attributes:
-        line: the line at fault, from 1.
-    """
+    """A text that is refused. `line` is the line at fault, from 1."""
 
     def __init__(self, line: int, field: str, value: Any, remedy: str) -> None:
         super().__init__(field, value, remedy)
@@ -33,9 +29,9 @@ class Unreadable(InvalidSpec):
 def require_visible(text: bytes, line: int) -> None:
     """Raise Unreadable if the text, which begins on `line`, has an invisible character."""
     for piece in decoded_pieces(text):
-        if found := _INVISIBLE.search(piece):
+        if match := _INVISIBLE.search(piece):
             remedy = "remove this invisible character, or write its escape in double quotes"
-            raise Unreadable(line + piece.count("\n", 0, found.start()), "", found[0], remedy)
+            raise Unreadable(line + piece.count("\n", 0, match.start()), "", match[0], remedy)
         line += piece.count("\n")
 
 
@@ -75,8 +71,8 @@ def not_yaml(error: yaml.MarkedYAMLError, text: bytes, line: int) -> Unreadable:
 
 
 def _up_to(text: bytes, row: int) -> tuple[int, str]:
-    """Return the first row of an excerpt that ends with `row`, and the excerpt. The whole text may be megabytes."""
-    start = next((found.start() for found in islice(re.finditer(b"(?m)^", text), row, None)), len(text))
+    """Return the first row and the text of an excerpt up to `row`. The whole text may be megabytes."""
+    start = next((match.start() for match in islice(re.finditer(b"(?m)^", text), row, None)), len(text))
     first = max(0, start - PIECE)
     excerpt = text[first:start] + text[start : start + PIECE].partition(b"\n")[0]
     return text.count(b"\n", 0, first), excerpt.decode(errors="ignore")

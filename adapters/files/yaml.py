@@ -1,6 +1,6 @@
 """YAML and JSON as kubectl reads them: the values of a text, and the lines of their fields.
 
-PyYAML and `json` parse; `scalars.py` decides what plain words mean. ADR/0027 lists the differences from kubectl.
+PyYAML and `json` parse; `scalars.py` decides what plain words mean. ADR/0027 compares this with kubectl.
 """
 
 import json
@@ -32,10 +32,16 @@ MAX_REPEATED: Final = 500_000
 """Values that aliases may add to a file. kubectl allows about 400,000 in a document."""
 MAX_REPEATED_TEXT: Final = 16_000_000
 """Characters that aliases may add to a file."""
+MAX_VALUES: Final = 500_000
+"""Values of one document, or of one object in a List."""
+_TOO_MANY: Final = f"one object or script may have {MAX_VALUES:,} values; split it"
+_MAX_JSON_VALUES: Final = 4_000_000
+"""`json` cannot stop half way, and needs up to 200 bytes for a value."""
 
 _JSON: Final = re.compile(rb"\s*\{")
-_BETWEEN_DOCUMENTS: Final = re.compile(rb"\n(?:(?=---)|(?<=\}\n)(?=\{\s*\"))")
-"""Ends before a line `---`, and between JSON texts that follow one another, as several `kubectl get -o json` print them."""
+# Each begins with literal text, which `re` finds many times faster than a choice at every line.
+_BETWEEN_DOCUMENTS: Final = (re.compile(rb"\n---"), re.compile(rb"\}\n\{(?=\s*\")"))
+"""A line `---`, and the border between JSON texts, as runs of `kubectl get -o json` print them."""
 
 
 @attrs.define
@@ -53,7 +59,7 @@ class Source:
     json_text: bytes = b""
 
     def line_of(self, field: str) -> int:
-        """Return the line of a field such as `spec.windows[0].start`, or of its nearest parent in the text."""
+        """Return the line of a field like `spec.windows[0].start`, or of its nearest parent in the text."""
         if text := self.json_text:
             self.json_text = b""
             with suppress(Unreadable):  # JSON that is not YAML, for example with escaped surrogate pairs
@@ -69,6 +75,7 @@ class _File:
     values_left: int = MAX_REPEATED
     text_left: int = MAX_REPEATED_TEXT
     layouts: dict[Layout, Layout] = attrs.field(factory=dict)
+    has_huge_object: bool = False
 
     @property
     def too_large(self) -> bool:
@@ -76,9 +83,11 @@ class _File:
 
 
 def read_text(text: bytes) -> Iterator[tuple[Any, Source] | Unreadable]:
-    """Return the value of each document in a text from `as_utf8`, or why it is refused. Empty ones are left out."""
+    """Return the value of each document in a text from `as_utf8`, or why it is refused. Skip empty ones."""
     line, file = 1, _File()
-    cuts = (found.end() for found in _BETWEEN_DOCUMENTS.finditer(text))
+    cuts = sorted(
+        text.index(b"\n", at.start()) + 1 for one in _BETWEEN_DOCUMENTS for at in one.finditer(text)
+    )
     for start, end in pairwise(chain([0], cuts, [len(text)])):
         try:
             value, source = _read(text[start:end], line, file)
@@ -86,20 +95,51 @@ def read_text(text: bytes) -> Iterator[tuple[Any, Source] | Unreadable]:
                 yield value, source
         except Unreadable as refused:
             yield refused
-            if file.too_large:
+            if file.too_large or file.has_huge_object:
                 return
         line += text.count(b"\n", start, end)
 
 
 def _read(text: bytes, line: int, file: _File) -> tuple[Any, Source]:
     """Return the value of one document, None for an empty one, and its lines."""
-    if _JSON.match(text):
+    if _JSON.match(text) and (values := sum(map(text.count, b",[{"))) <= _json_budget(text):
         # PyYAML reads JSON, too: it knows the line of what `json` refuses.
         with suppress(ValueError, RecursionError):
             if len(text) > PIECE and not text.isascii():
                 _read_json(text.decode("latin-1"))  # It finds the same faults with a quarter of the memory.
-            return _read_json(text.decode()), Source(line, json_text=text)
+            value = _read_json(text.decode())
+            if values <= MAX_VALUES or not _has_huge_object(value):
+                return value, Source(line, json_text=text)
+            file.has_huge_object = True
+        if file.has_huge_object:
+            raise Unreadable(line, "", "...", _TOO_MANY)
     return _Document(text, line, file).read()
+
+
+def _json_budget(text: bytes) -> int:
+    """Return how many values `json` may read. Beyond that, PyYAML reads the text, and stops at the limit."""
+    return min(_MAX_JSON_VALUES, MAX_VALUES * max(1, text.count(b'"kind"') if b'"items"' in text else 1))
+
+
+def _is_listed_object(item: Any) -> bool:
+    """Whether an item of a List has a limit of its own."""
+    return isinstance(item, dict) and "kind" in item and "metadata" in item
+
+
+def _has_huge_object(document: dict[str, Any]) -> bool:
+    objects = [document]
+    if isinstance(items := document.get("items"), list):
+        others = [item for item in items if not _is_listed_object(item)]
+        objects = [{**document, "items": others}, *filter(_is_listed_object, items)]
+    for one in objects:
+        level: list[Any] = [one]
+        left = MAX_VALUES
+        while level:
+            if (left := left - sum(map(len, level))) < 0:
+                return True
+            below = chain.from_iterable(it.values() if isinstance(it, dict) else it for it in level)
+            level = [it for it in below if isinstance(it, (dict, list))]
+    return False
 
 
 def _read_json(text: str) -> Any:
@@ -122,21 +162,21 @@ def _read_json(text: str) -> Any:
 
 
 def _object(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
-    found = dict(pairs)
-    if len(found) < len(pairs):
-        message = "a key is repeated"
-        raise ValueError(message)
-    return found
+    mapping = dict(pairs)
+    if len(mapping) < len(pairs):
+        raise ValueError("a key is repeated")
+    return mapping
 
 
 class _Document:
-    """Makes the value of one document from PyYAML's events. Its nodes would take 50 times the size of the text."""
+    """Makes a document's value from PyYAML's events. Its nodes would take 50 times the size of the text."""
 
     def __init__(self, text: bytes, line: int, file: _File) -> None:
         require_visible(text, line)
         self._text, self._line, self._file = text, line, file
         self._next: Callable[[], Any] = Loader(text).get_event
         self._path: list[str | int] = []
+        self._values_left = MAX_VALUES
         self._anchors: dict[str, Any] = {}
         """The value of each anchor, or its first event while the value is being read."""
 
@@ -181,26 +221,39 @@ class _Document:
         return value, layout
 
     def _list(self, top: int) -> tuple[list[Any], Layout]:
-        found: list[Any] = []
+        items: list[Any] = []
         layout = []
+        of_objects = self._path == ["items"]
         while (event := self._next()).__class__ is not SequenceEndEvent:
-            self._path.append(len(found))
+            left = self._values_left
+            self._values_left -= 1
+            if left <= 0:
+                raise self._too_many(event)
+            self._path.append(len(items))
             value, inner = self._value(event, row := event.start_mark.line)
             layout.append((self._path.pop(), row - top, inner))
-            found.append(value)
-        return found, tuple(layout)
+            items.append(value)
+            if of_objects and _is_listed_object(value):
+                self._values_left = left
+        return items, tuple(layout)
 
     def _mapping(self, top: int) -> tuple[dict[str, Any], Layout]:
-        found: dict[str, Any] = {}
+        mapping: dict[str, Any] = {}
         layout: dict[str, tuple[str, int, Layout]] = {}
         while (event := self._next()).__class__ is not MappingEndEvent:
+            self._values_left -= 1
+            if self._values_left < 0:
+                raise self._too_many(event)
             row = event.start_mark.line
             key = self._value(event, row)[0] if event.__class__ in (ScalarEvent, AliasEvent) else None
             if key.__class__ is not str:
                 key = self._key_text(event, key)
             self._path.append(key)
             if key in layout:
-                remedy = f"the same key is on line {self._line + top + layout[key][1]} already; keep one of the two"
+                remedy = (
+                    f"the same key is on line {self._line + top + layout[key][1]} already; "
+                    "keep one of the two"
+                )
                 raise self._refused(event, getattr(event, "value", key), remedy)
             value, inner = self._value(self._next(), row)
             self._path.pop()
@@ -212,10 +265,10 @@ class _Document:
                 for merged in reversed(value) if isinstance(value, list) else [value]:
                     if not isinstance(merged, dict):
                         raise self._refused(event, merged, "<< merges a mapping or a list of mappings")
-                    found |= merged
+                    mapping |= merged
             else:
-                found[key], layout[key] = value, (key, row - top, inner)
-        return found, tuple(layout.values())
+                mapping[key], layout[key] = value, (key, row - top, inner)
+        return mapping, tuple(layout.values())
 
     def _key_text(self, event: Any, key: Any) -> str:
         if not isinstance(key, int | float):
@@ -241,6 +294,10 @@ class _Document:
         if isinstance(value, list):
             return [self._copy(item, depth + 1, alias) for item in value]
         return {key: self._copy(item, depth + 1, alias) for key, item in value.items()}
+
+    def _too_many(self, event: Any) -> Unreadable:
+        self._file.has_huge_object = True
+        return self._refused(event, "...", _TOO_MANY)
 
     def _too_deep(self, event: Any) -> Unreadable:
         self._path.clear()  # It would fill the screen.

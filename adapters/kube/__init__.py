@@ -1,1 +1,1 @@
-"""Everything that talks to a Kubernetes API server. `control` builds on `runtime`, and `runtime` on `client`."""
+"""All that talks to a Kubernetes API server. `control` builds on `runtime`, and `runtime` on `client`."""

@@ -1,7 +1,7 @@
-"""Recognizes addresses that a tenant's kubeconfig may not name: this machine, link-local ones and metadata services.
+"""Addresses that a tenant's kubeconfig may not name: this machine, link-local ones and metadata services.
 
-A metadata service gives the credentials of a machine to every program on it. Most of these services are link-local. The
-others are listed here, from the manuals of Amazon, Google, Azure, Oracle, Alibaba and Scaleway.
+A metadata service gives a machine's credentials to every program on it. Most are link-local. The others are
+listed here, from the manuals of Amazon, Google, Azure, Oracle, Alibaba and Scaleway.
 """
 
 import ipaddress
@@ -17,10 +17,17 @@ _METADATA: Final = frozenset(
         *("fd00:ec2::254", "fd00:ec2::23", "fd20:ce::254", "fd00:c1::a9fe:a9fe", "fd00:42::42"),
     )
 )
+_NAMES: Final = frozenset(
+    {
+        *("localhost", "ip6-localhost", "ip6-loopback"),
+        *("metadata.google.internal", "metadata.goog", "instance-data.ec2.internal"),
+    }
+)
+"""Refused without a lookup: a proxy may resolve them where this process cannot."""
 _CARRYING: Final = tuple(ipaddress.IPv6Network(text) for text in ("64:ff9b::/96", "::ffff:0:0:0/96", "::/96"))
 """The last 32 bits are an IPv4 address, to which a router may translate: RFC 6052, 7915, 4291."""
 _TRANSLATED: Final = ipaddress.IPv6Network("64:ff9b:1::/48")
-"""Addresses here contain an IPv4 address, at a place that the network's operator chooses (RFC 8215, 6052 section 2.2).
+"""These contain an IPv4 address, where the network's operator chooses (RFC 8215, 6052 section 2.2).
 
 So every address of this network counts as local.
 """
@@ -34,7 +41,7 @@ LOCAL: Final = (
 def is_local(host: str) -> bool:
     """Return whether a host is such an address, in any notation that a resolver accepts."""
     host = host.rstrip(".").lower()
-    if host in ("localhost", "ip6-localhost", "ip6-loopback") or host.endswith(".localhost"):
+    if host in _NAMES or host.endswith(".localhost"):
         return True
     address = _address(host)
     return address is not None and any(_is_local(meant) for meant in _meant(address))

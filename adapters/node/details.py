@@ -1,4 +1,4 @@
-"""The user and the start time of a process, from psutil. psutil is optional: the single-file agent does not have it."""
+"""The user and the start time of a process, from psutil. It is optional: the single-file agent lacks it."""
 
 from datetime import UTC, datetime
 from importlib.util import find_spec
@@ -9,7 +9,8 @@ import attrs
 MISSING: Final = (
     ""
     if find_spec("psutil")
-    else "psutil is not installed; run `pip install '.[agent]'` in the folder of 5-Spot's sources to see user and start"
+    else "psutil is not installed; "
+    "run `pip install '.[agent]'` in the folder of 5-Spot's sources to see user and start"
 )
 """Why there are no details; empty if there are."""
 
@@ -23,14 +24,16 @@ class Details:
 
 
 def details_of(pid: int, proc_root: str) -> Details | None:
-    """Return the details of a process; None without psutil, or or if the process has ended."""
+    """Return the details of a process; None without psutil, or if the process has ended."""
     if MISSING:
         return None
     import psutil  # noqa: PLC0415 - only `match` and `check` need it
 
-    psutil.PROCFS_PATH = proc_root
+    before, psutil.PROCFS_PATH = psutil.PROCFS_PATH, proc_root
     try:
         process = psutil.Process(pid)
         return Details(process.username(), datetime.fromtimestamp(int(process.create_time()), UTC))
     except (psutil.Error, OSError, ValueError, LookupError):
         return None
+    finally:
+        psutil.PROCFS_PATH = before

@@ -40,11 +40,7 @@ class Detector:
 
 
 def open_detector(choice: Choice, procfs: Procfs, poll_interval: float) -> Detector:
-    """Open the chosen detector. `auto` tries netlink, and polls if that does not work.
-
-    Raises:
-        DetectorUnavailable: the chosen one does not work.
-    """
+    """Open a detector, or raise DetectorUnavailable. `auto` tries netlink, and polls if that fails."""
     reason = f"--detector {choice}"
     if choice is Choice.AUTO:
         try:
@@ -56,7 +52,8 @@ def open_detector(choice: Choice, procfs: Procfs, poll_interval: float) -> Detec
     if choice is Choice.PYROUTE2:
         if find_spec("pyroute2") is None:
             raise DetectorUnavailable(
-                "pyroute2 is not installed; use --detector netlink, or run `pip install '.[agent]'` in the folder of 5-Spot's sources"
+                "pyroute2 is not installed; use --detector netlink, "
+                "or run `pip install '.[agent]'` in the folder of 5-Spot's sources"
             )
         # The single-file agent has no pyroute2, and the package takes 25 MB of memory.
         from fivespot.adapters.node.pyroute2_connector import open_pyroute2  # noqa: PLC0415

@@ -1,4 +1,4 @@
-"""Files that processes share: replace one as a whole, so that no reader finds half of it, and notice a change."""
+"""Files that processes share: replace one whole, so that no reader finds half, and notice a change."""
 
 import os
 from pathlib import Path
@@ -35,14 +35,14 @@ def remove_file(path: Path) -> None:
 
 
 def _beside(path: Path) -> Path:
-    """Return the path of the temporary file. It is always the same, so that the file of a killed write is found again."""
+    """Return the temporary file's path: always the same, so that a killed write's file is found again."""
     return path.with_name(f".{path.name}.new")
 
 
 def file_stamp(path: str | Path) -> object:
     """Return a value that changes with a file, for comparison; None if the file is not there."""
     try:
-        found = Path(path).stat()
+        stat = Path(path).stat()
     except OSError:
         return None
-    return found.st_ino, found.st_ctime_ns, found.st_size
+    return stat.st_ino, stat.st_ctime_ns, stat.st_size

@@ -8,21 +8,21 @@ _MAX_LINKS: Final = 40
 
 
 def real_path(path: bytes, root: bytes) -> bytes | None:
-    """Return an absolute path without links, as a process with this root folder sees it; None for a loop of links.
+    """Return an absolute path without links, as seen from this root folder; None for a loop of links.
 
     `os.path.realpath` would follow an absolute link out of `root`.
     """
-    found, remaining, links = b"", path.split(b"/"), 0
+    real, remaining, links = b"", path.split(b"/"), 0
     while remaining and links <= _MAX_LINKS:
         name = remaining.pop(0)
         if name == b"..":
-            found = found.rpartition(b"/")[0]
+            real = real.rpartition(b"/")[0]
         elif name not in (b"", b"."):
             try:
-                target = os.readlink(root + found + b"/" + name)  # noqa: PTH115 - bytes
+                target = os.readlink(root + real + b"/" + name)  # noqa: PTH115 - bytes
             except OSError:  # it is no link
-                found += b"/" + name
+                real += b"/" + name
             else:
-                found = b"" if target.startswith(b"/") else found
+                real = b"" if target.startswith(b"/") else real
                 remaining, links = target.split(b"/") + remaining, links + 1
-    return None if remaining else found
+    return None if remaining else real

@@ -1,4 +1,4 @@
-"""A Unix socket on which programs of the host ask the agent: one message in each direction. The kernel identifies the caller."""
+"""A Unix socket on which local programs ask the agent: one message each way. The kernel names the caller."""
 
 import grp
 import select
@@ -88,11 +88,7 @@ def _connections_of_user(waiting: dict[socket.socket, Caller]) -> Callable[[sock
 
 
 def ask(path: Path, question: bytes) -> bytes:
-    """Return the agent's answer.
-
-    Raises:
-        OSError: no agent answers.
-    """
+    """Return the agent's answer. Raise OSError if no agent answers."""
     with _socket() as connection:
         connection.settimeout(20)
         connection.connect(str(path))
@@ -106,7 +102,20 @@ def _socket() -> socket.socket:
 
 def _caller(connection: socket.socket) -> Caller:
     pid, uid, gid = struct.unpack("iII", connection.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))
-    others = b""
-    with suppress(OSError):
-        others = connection.getsockopt(socket.SOL_SOCKET, _SO_PEERGROUPS, _MOST_OPTION_BYTES)
-    return Caller(pid=pid, uid=uid, groups=frozenset({gid, *memoryview(others).cast("I")}))
+    try:
+        packed = connection.getsockopt(socket.SOL_SOCKET, _SO_PEERGROUPS, _MOST_OPTION_BYTES)
+        others = list(memoryview(packed).cast("I"))
+    except OSError:  # more groups, or an older kernel
+        others = _groups_in_proc(pid, uid)
+    return Caller(pid=pid, uid=uid, groups=frozenset({gid, *others}))
+
+
+def _groups_in_proc(pid: int, uid: int) -> list[int]:
+    """Return the groups of a process; none if it has ended, or its pid now belongs to another user."""
+    try:
+        lines = Path(f"/proc/{pid}/status").read_bytes().split(b"\n")
+    except OSError:
+        return []
+    fields = {name: values.split() for name, _, values in (line.partition(b":") for line in lines)}
+    is_same_user = set(fields.get(b"Uid", ())) == {b"%d" % uid}
+    return list(map(int, fields.get(b"Groups", ()))) if is_same_user else []

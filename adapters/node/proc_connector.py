@@ -31,7 +31,7 @@ class ProcConnector:
         decoder: returns the event in a datagram.
 
     Raises:
-        DetectorUnavailable: the kernel sends no events to this process, or their pids are not those that proc shows.
+        DetectorUnavailable: the kernel sends no events here, or their pids differ from those in proc.
     """
 
     announces = True
@@ -52,7 +52,7 @@ class ProcConnector:
             raise
 
     def wait(self, timeout: float) -> int | None:
-        """Return the pid of the next process that has executed another program; None after `timeout` seconds."""
+        """Return the pid of the next process that executes a program; None after `timeout` seconds."""
         deadline = time.monotonic() + timeout
         while (event := self._next(deadline)) is not None:
             if isinstance(event, Exec):
@@ -110,21 +110,24 @@ class ProcConnector:
             self._socket.send(subscription(number, listen=True))
         except ConnectionRefusedError:
             raise DetectorUnavailable(
-                "the process connector exists only in the network namespace of the host; in a pod, set hostNetwork: true"
+                "the process connector exists only in the network namespace of the host; in a pod, "
+                "set hostNetwork: true"
             ) from None
         answer = self._await(lambda event: isinstance(event, Ack) and event.number == number + 1)
         if not isinstance(answer, Ack):
             raise DetectorUnavailable(
-                "the kernel does not confirm the subscription: it has no process connector (CONFIG_PROC_EVENTS), or this "
-                "is not the pid namespace of the host; in a pod, set hostPID: true"
+                "the kernel does not confirm the subscription: it has no process connector "
+                "(CONFIG_PROC_EVENTS), or this is not the pid namespace of the host; in a pod, set hostPID: "
+                "true"
             )
         if answer.error:
             raise DetectorUnavailable(
-                f"the kernel refuses the subscription: {os.strerror(answer.error)}; run as root, or with CAP_NET_ADMIN"
+                f"the kernel refuses the subscription: {os.strerror(answer.error)}; run as root, "
+                "or with CAP_NET_ADMIN"
             )
 
     def _expect_own_event(self, own_pid: int) -> None:
-        """Check that events have the same pids as proc: this process sets its own name again, which causes an event."""
+        """Check that events have proc's pids: this process sets its own name again, which causes an event."""
         comm = Path("/proc/self/comm")
         # The kernel adds a line feed when the file is read, but does not remove one when it is written.
         comm.write_bytes(comm.read_bytes().removesuffix(b"\n"))
@@ -146,11 +149,7 @@ class ProcConnector:
 
 
 def open_netlink(own_pid: int) -> ProcConnector:
-    """Open the process connector with the standard library.
-
-    Raises:
-        DetectorUnavailable: with the reason and the remedy.
-    """
+    """Open the process connector with the standard library. DetectorUnavailable has reason and remedy."""
     try:
         connection = socket.socket(
             socket.AF_NETLINK, socket.SOCK_DGRAM | socket.SOCK_NONBLOCK, _NETLINK_CONNECTOR

@@ -1,8 +1,8 @@
 """Reads processes from /proc without a library. See proc(5).
 
-All files of a process are opened through one descriptor of its folder. So they belong to the same process, even if its pid
-is reused in between. A process that ends while it is read is no error, and neither is a file that may not be read. A lack of
-descriptors or memory is an error.
+All files of a process are opened through one descriptor of its folder. So they belong to the same process,
+even if its pid is reused in between. A process that ends while it is read is no error, and neither is a file
+that may not be read. A lack of descriptors or memory is an error.
 """
 
 import contextlib
@@ -13,8 +13,10 @@ from collections.abc import Iterator
 import attrs
 
 from fivespot.adapters.node.links import real_path
-from fivespot.core.agent.match import NOBODY, Answer, Hit, Matcher, Undecided
+from fivespot.core.agent.match import NOBODY, Hit, Matcher, MatchResult, Miss, Undecided
+from fivespot.core.agent.proc_stat import Stat, is_orphan_of, parse_stat
 from fivespot.core.agent.process import (
+    Exclusion,
     Itself,
     ProcessFacts,
     exclusive_cgroup,
@@ -26,48 +28,27 @@ from fivespot.core.agent.process import (
 from fivespot.core.agent.programs import undeleted
 
 MAX_CMDLINE = 256 * 1024
-"""The most bytes read of a command line. One argument, such as a class path, has at most 128 KiB (MAX_ARG_STRLEN)."""
+"""Most bytes read of a command line. An argument, like a class path, has up to 128 KiB (MAX_ARG_STRLEN)."""
 
 _CHUNK = 16 * 1024
 _STAT_BYTES = 4096
 _MAX_GENERATIONS = 64
-"""The most ancestors that are read. While processes change their parents, the ancestors may seem to be a loop."""
-
-_PF_EXITING = 0x00000004
-_PF_KTHREAD = 0x00200000
-# Positions after `pid (comm)` in /proc/PID/stat.
-_STATE, _PPID, _FLAGS, _STARTED = 0, 1, 6, 19
+"""The most ancestors to read. While processes change their parents, the ancestors may seem a loop."""
+_YOUNGER = 32
+"""The pids after that of an ended process, among which its children are sought. A scan finds later forks."""
 
 _EXHAUSTED = frozenset({errno.EMFILE, errno.ENFILE, errno.ENOMEM})
 """Errors of the agent itself. If they counted as processes that have ended, the agent would match nothing."""
 
 
-@attrs.frozen
-class _Stat:
-    comm: bytes
-    state: str
-    ppid: int
-    is_kernel_thread: bool
-    started: int
-    exiting: bool
-
-
 class Procfs:
-    """The processes below one mounted proc file system.
-
-    Args:
-        root: where it is mounted. A mount other than /proc may show another pid namespace.
-    """
+    """The processes of the proc mounted at `root`. Another than /proc may show another pid namespace."""
 
     def __init__(self, root: str = "/proc") -> None:
         self.root = root
 
     def pids(self) -> list[int]:
-        """Return the pids of all processes, in order.
-
-        Raises:
-            OSError: the folder cannot be listed.
-        """
+        """Return the pids of all processes, in order. Raise OSError if the folder cannot be listed."""
         with os.scandir(self.root) as entries:
             return sorted(int(entry.name) for entry in entries if _is_pid(entry.name))
 
@@ -77,20 +58,14 @@ class Procfs:
             facts = _names(pid, folder) if folder is not None else None
             return None if facts is None or folder is None else self._complete(facts, folder)
 
-    def read_all(self) -> Iterator[ProcessFacts]:
-        """Yield all facts about every process, except those that end meanwhile."""
-        for pid in self.pids():
-            facts = self.read(pid)
-            if facts is not None:
-                yield facts
-
     def examine(
         self, pid: int, matcher: Matcher, itself: Itself = NOBODY, *, announced: bool = False
-    ) -> tuple[ProcessFacts, Answer] | None:
+    ) -> tuple[ProcessFacts, MatchResult] | None:
         """Read a process and match it. Return None if the process has ended.
 
-        Most processes miss by name, after three files; the others are read completely. After a hit, the executable is read
-        again: if an exec has changed it in between, the answer is undecided.
+        Most processes miss by name, after three files; the others are read completely. After a hit, the
+        executable is read again: if an exec has changed it in between, the answer is undecided. For a
+        process that ended unread, the result may be that of its fork.
         """
         with self._folder(pid) as folder:
             facts = _names(pid, folder) if folder is not None else None
@@ -104,20 +79,40 @@ class Procfs:
             answer = matcher.match(facts, itself, announced=announced)
             if isinstance(answer, Hit) and _exe(folder) not in {None, facts.exe}:
                 return facts, Undecided()
+            if answer == Miss(Exclusion.UNREAD):
+                return self._survivor(facts, matcher, itself) or (facts, answer)
             return facts, answer
 
+    def _survivor(
+        self, facts: ProcessFacts, matcher: Matcher, itself: Itself
+    ) -> tuple[ProcessFacts, MatchResult] | None:
+        """Return a hit if an ended process has left a program running. The kernel announces no forks."""
+        for pid in range(facts.pid + 1, facts.pid + 1 + _YOUNGER):
+            other = self._stat(pid)
+            if other is None or other.exiting or other.is_thread or other.started < facts.started:
+                continue
+            # A fork has the same arguments, until it executes another program.
+            fork = self.examine(pid, matcher, itself) if other.comm == facts.comm else None
+            if fork and isinstance(fork[1], Hit):
+                return fork
+            if fork and isinstance(fork[1], Miss) and fork[1].excluded:
+                continue
+            if is_orphan_of(facts, other, self._stat(other.ppid)):
+                return facts, matcher.match(attrs.evolve(facts, has_orphan=True), itself, announced=True)
+        return None
+
     def with_links(self, facts: ProcessFacts, matcher: Matcher) -> ProcessFacts:
-        """Return the facts with the paths in patterns that lead to the executable, as /usr/bin/java leads to a JDK."""
+        """Add the paths in patterns that lead to the executable, as /usr/bin/java leads to a JDK."""
         paths = matcher.possible_links(facts)
         if not paths:
             return facts
-        # In a pod, / belongs to the image. Without the right to read the root folder of process 1, this is no pod.
+        # In a pod, / belongs to the image. Without the right to read the root of process 1, this is no pod.
         host = os.fsencode(f"{self.root}/1/root")
         root, exe = host if os.access(host, os.X_OK) else b"", undeleted(facts.exe or b"")
         return attrs.evolve(facts, links=tuple(path for path in paths if real_path(path, root) == exe))
 
     def hidden_problem(self) -> str:
-        """Return why the processes of other users are hidden; empty if they are not. Process 1 always exists."""
+        """Return why other users' processes are hidden; empty if they are not. Process 1 always exists."""
         if self.read(1) is not None:
             return ""
         return f"{self.root} hides the processes of other users (hidepid); run as root, or add CAP_SYS_PTRACE"
@@ -131,7 +126,7 @@ class Procfs:
         )
 
     def cmdline(self, pid: int) -> bytes | None:
-        """Return the beginning of a command line, to see whether it changes; None if the process has ended."""
+        """Return the start of a command line, to see whether it changes; None if the process has ended."""
         return self._file(f"{pid}/cmdline")
 
     def own_pid(self) -> int:
@@ -142,7 +137,7 @@ class Procfs:
             return 0
 
     def itself(self) -> Itself:
-        """Return this process, its threads and its ancestors; `NOBODY` if this proc file system does not show it."""
+        """Return this process, its threads and its ancestors; `NOBODY` if this proc does not show it."""
         pid = self.own_pid()
         own = self.read(pid) if pid else None
         if own is None:
@@ -162,22 +157,22 @@ class Procfs:
         lineage = self._lineage(facts.ppid) if with_lineage else None
         cpuset, cgroup = _content("cpuset", folder, _CHUNK), _cgroup(folder)
         # The exit may have begun since the first reading.
-        stat = _parsed(_content("stat", folder, _STAT_BYTES) or b"")
+        stat = parse_stat(_content("stat", folder, _STAT_BYTES) or b"")
         exiting = stat is None or stat.exiting
         if exiting and cgroup and has_v1_hierarchy(cgroup):
-            # cgroup v1 shows an exiting process in `/`. The file `cpuset` still names its pod, and so does a parent.
+            # cgroup v1 shows an exiting process in `/`. `cpuset` and a parent still name its pod.
             others = (cpuset, self._file(f"{facts.ppid}/cgroup"))
             cgroup = next((text for text in others if text and is_pod_cgroup(text)), cgroup)
         # If the arguments were read, the process ran then. It must count although it ends now.
         return attrs.evolve(facts, cgroup=cgroup, lineage=lineage, exiting=exiting and not facts.argv)
 
     def _lineage(self, parent: int) -> tuple[int, ...]:
-        found: list[int] = []
-        while parent > 0 and parent not in found and len(found) < _MAX_GENERATIONS:
-            found.append(parent)
+        pids: list[int] = []
+        while parent > 0 and parent not in pids and len(pids) < _MAX_GENERATIONS:
+            pids.append(parent)
             stat = self._stat(parent)
             parent = stat.ppid if stat is not None else 0
-        return tuple(found)
+        return tuple(pids)
 
     def _threads(self, pid: int) -> list[int]:
         try:
@@ -185,8 +180,8 @@ class Procfs:
         except OSError:
             return []
 
-    def _stat(self, pid: int) -> _Stat | None:
-        return _parsed(self._file(f"{pid}/stat") or b"")
+    def _stat(self, pid: int) -> Stat | None:
+        return parse_stat(self._file(f"{pid}/stat") or b"")
 
     def _file(self, name: str) -> bytes | None:
         return _content(f"{self.root}/{name}", None, _CHUNK)
@@ -206,14 +201,15 @@ class Procfs:
 
 
 def _names(pid: int, folder: int) -> ProcessFacts | None:
-    """Return the facts that name a program, without the cgroup and the ancestors, which most answers do not need."""
-    stat = _parsed(_content("stat", folder, _STAT_BYTES) or b"")
+    """Return the facts that name a program, without cgroup and ancestors, which are seldom needed."""
+    stat = parse_stat(_content("stat", folder, _STAT_BYTES) or b"")
     if stat is None:
         return None
     nameless = stat.is_kernel_thread
     return ProcessFacts(
         pid=pid,
         ppid=stat.ppid,
+        group=stat.group,
         comm=stat.comm,
         exe=None if nameless else _exe(folder),
         argv=() if nameless else _arguments(_content("cmdline", folder, MAX_CMDLINE) or b""),
@@ -226,32 +222,13 @@ def _names(pid: int, folder: int) -> ProcessFacts | None:
     )
 
 
-def _parsed(text: bytes) -> _Stat | None:
-    """Parse /proc/PID/stat. `comm` is in parentheses, and may contain parentheses itself."""
-    opening, closing = text.find(b"("), text.rfind(b")")
-    rest = text[closing + 1 :].split()
-    if opening < 0 or closing < opening or len(rest) <= _STARTED:
-        return None
-    try:
-        return _Stat(
-            comm=text[opening + 1 : closing],
-            state=rest[_STATE].decode("ascii"),
-            ppid=int(rest[_PPID]),
-            is_kernel_thread=bool(int(rest[_FLAGS]) & _PF_KTHREAD),
-            started=int(rest[_STARTED]),
-            exiting=bool(int(rest[_FLAGS]) & _PF_EXITING),
-        )
-    except ValueError:
-        return None
-
-
 def _arguments(cmdline: bytes) -> tuple[bytes, ...]:
     """Return the arguments. A program that has overwritten them with a title leaves NULs at the end."""
     return tuple(cmdline.rstrip(b"\0").split(b"\0")) if cmdline else ()
 
 
 def _exe(folder: int) -> bytes | None:
-    """Return the path of the executable; None for a kernel thread or a zombie, or if CAP_SYS_PTRACE is needed to read it."""
+    """Return the executable's path; None for a kernel thread or a zombie, or for lack of CAP_SYS_PTRACE."""
     try:
         return os.readlink(b"exe", dir_fd=folder)
     except OSError as error:
@@ -274,7 +251,7 @@ def _content(name: str, folder: int | None, limit: int) -> bytes | None:
 
 
 def _read(descriptor: int, limit: int) -> bytes:
-    """Return at most `limit` bytes. proc returns large files in pieces, and a short piece may not be the last."""
+    """Return at most `limit` bytes. proc returns large files in pieces, and a short one may not be last."""
     try:
         data = os.read(descriptor, min(_CHUNK, limit))
         if not data:

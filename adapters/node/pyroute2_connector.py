@@ -19,11 +19,7 @@ _MARSHAL: Final = ProcEventMarshal()
 
 
 def open_pyroute2(own_pid: int) -> ProcConnector:
-    """Open the process connector with pyroute2.
-
-    Raises:
-        DetectorUnavailable: with the reason and the remedy.
-    """
+    """Open the process connector with pyroute2. Raise DetectorUnavailable with reason and remedy."""
     connection = ProcEventSocket()
     try:
         connection.bind()
@@ -42,10 +38,10 @@ def decode(message: bytes) -> Event | None:
 
 
 def _event(message: bytes) -> Event | None:
-    (found,) = _MARSHAL.parse(message)
-    if found["what"] == PROC_EVENT_EXEC:
-        return Exec(found["process_tgid"])
-    if found["what"] == PROC_EVENT_COMM:
-        return Renamed(found["process_pid"], found["comm"].encode())
+    (parsed,) = _MARSHAL.parse(message)
+    if parsed["what"] == PROC_EVENT_EXEC:
+        return Exec(parsed["process_tgid"])
+    if parsed["what"] == PROC_EVENT_COMM:
+        return Renamed(parsed["process_pid"], parsed["comm"].encode())
     # pyroute2 does not read the errno of an answer.
-    return proc_events.decode(message) if found["what"] == PROC_EVENT_NONE else None
+    return proc_events.decode(message) if parsed["what"] == PROC_EVENT_NONE else None

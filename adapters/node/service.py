@@ -2,6 +2,7 @@
 
 import contextlib
 import os
+import shutil
 from pathlib import Path
 from typing import Final
 
@@ -18,7 +19,9 @@ PROGRAM: Final = Path(units.PROGRAM)
 UNIT: Final = Path("/etc/systemd/system") / UNIT_NAME
 OWNER_FIRST_UNIT: Final = UNIT.with_name("5spot-owner-first.service")
 CONFIG: Final = Path(DEFAULT_PATH)
-FILES: Final = (PROGRAM, UNIT, OWNER_FIRST_UNIT, CONFIG)
+PROXY: Final = Path(units.PROXY_FILE)
+_RUNTIME: Final = Path("/run/5spot")
+FILES: Final = (PROGRAM, UNIT, OWNER_FIRST_UNIT, CONFIG, PROXY)
 
 
 def require_systemd() -> None:
@@ -30,11 +33,11 @@ def require_systemd() -> None:
         )
 
 
-def install(program: bytes, config: bytes, unit: str, *, owner_first: bool) -> None:
+def install(program: bytes, config: bytes, unit: str, *, owner_first: bool, proxy: bytes = b"") -> None:
     """Install and start the services, or bring them up to date.
 
-    A service is stopped while its files change, so it never runs with a part of them. If this call is killed, the next one
-    completes the installation.
+    A service is stopped while its files change, so it never runs with a part of them. If this call is killed,
+    the next one completes the installation.
 
     Raises:
         FivespotError: systemd refuses.
@@ -43,8 +46,13 @@ def install(program: bytes, config: bytes, unit: str, *, owner_first: bool) -> N
     wanted = {UNIT: unit.encode()} | ({OWNER_FIRST_UNIT: units.OWNER_FIRST.encode()} if owner_first else {})
     is_new = read_file(PROGRAM) != program
     outdated = [path for path, text in wanted.items() if is_new or read_file(path) != text]
-    for path in outdated:
+    is_new_proxy = (read_file(PROXY) or b"") != proxy
+    for path in sorted({*outdated, UNIT} if is_new_proxy else outdated, reverse=True):
         systemctl("stop", path.name, may_fail=True)
+    if not proxy:
+        remove_file(PROXY)
+    elif is_new_proxy:
+        _write(PROXY, proxy, 0o600)
     if is_new or not os.access(PROGRAM, os.X_OK):
         _write(PROGRAM, program, 0o755)
     for path in outdated:
@@ -87,7 +95,9 @@ def uninstall() -> None:
     _remove_owner_first()
     _remove(UNIT)
     systemctl("daemon-reload")
+    shutil.rmtree(_RUNTIME, ignore_errors=True)
     remove_file(CONFIG)
+    remove_file(PROXY)
     with contextlib.suppress(OSError):
         # The folder may have other files, which stay.
         CONFIG.parent.rmdir()

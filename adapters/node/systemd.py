@@ -13,7 +13,7 @@ def systemctl(*arguments: str, may_fail: bool = False, root: str | None = None) 
     Args:
         arguments: of systemctl.
         may_fail: whether to ignore a failure, for example because systemd may not know the unit.
-        root: the root folder of the host, if this process has another one. The process must have only one thread then.
+        root: the host's root folder, if this process has another. Then it must have only one thread.
 
     Raises:
         FivespotError: systemd refuses.

@@ -52,21 +52,13 @@ class Prometheus:
         await self._session.close()
 
     async def run(self, query: Query) -> bool:
-        """Return the truth of a schedule's query.
-
-        Raises:
-            QueryError: the schedule is meant for another server, or the query has failed.
-        """
+        """Return the truth of a schedule's query. Raise QueryError if it fails or is for another server."""
         if refusal := query.own_server.refusal(self._url):
             raise QueryError(reasons.PROMETHEUS_NOT_CONFIGURED, refusal)
         return await self.query(query.text, hold_if_empty=query.hold_if_empty)
 
     async def query(self, query: str, *, hold_if_empty: bool = False) -> bool:
-        """Return whether the result of a PromQL query counts as true.
-
-        Raises:
-            QueryError: there is no answer, or it is neither true nor false.
-        """
+        """Return whether a PromQL query counts as true. Raise QueryError without a true or false answer."""
         try:
             # POST, since a query may be longer than proxies accept in a URL.
             async with self._session.post(
@@ -86,7 +78,8 @@ class Prometheus:
             raise _failed(f"no answer from {self._url}", str(error)) from error
         if status in (401, 403):
             raise _failed(
-                f"{self._url} answered HTTP {status}; check --prometheus-token-file, and for Mimir --prometheus-tenant"
+                f"{self._url} answered HTTP {status}; check --prometheus-token-file, "
+                "and for Mimir --prometheus-tenant"
             )
         try:
             answer = json.loads(body)

@@ -1,6 +1,6 @@
 """A stand-in for node agents: it confirms each list of programs with one heartbeat.
 
-It renews none, because a virtual night would spend most of its time on that. The sandbox sets `Policy.agent_silent_after` to None.
+It renews none: that would take most of a virtual night. The sandbox sets `Policy.agent_silent_after` to None.
 """
 
 import contextlib
@@ -10,7 +10,7 @@ from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import CONFIG_MAPS, NODES, Object, Resource
 from fivespot.adapters.sandbox.worker import Worker
 from fivespot.core.agent.config import InvalidConfig
-from fivespot.core.agent.heartbeat import file_digest, heartbeat_patch, marked
+from fivespot.core.agent.heartbeat import confirmation, heartbeat_patch
 from fivespot.core.decision.reading import read_agent_config
 from fivespot.core.names import AGENT_CONFIG_PREFIX
 from fivespot.core.ports import Clock
@@ -28,6 +28,6 @@ class Agents(Worker):
         name, config = body["metadata"]["name"], read_agent_config(body)
         if name.startswith(AGENT_CONFIG_PREFIX) and config.node_uid:
             with contextlib.suppress(NotFound, InvalidConfig):
-                digest = marked(file_digest(config.text), owner_first=bool(config.owner_first))
+                digest = confirmation(config.text, owner_first=bool(config.owner_first))
                 patch = heartbeat_patch(config.node_uid, digest, self._clock.now())
                 await self._child.merge_patch(NODES, None, name.removeprefix(AGENT_CONFIG_PREFIX), patch)

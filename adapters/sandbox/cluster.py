@@ -40,12 +40,7 @@ _FIRST: Final = ("CustomResourceDefinition", "Namespace")
 
 @attrs.define
 class Cluster:
-    """A running cluster.
-
-    Attributes:
-        server: its API server.
-        token: of the administrator.
-    """
+    """A running cluster: its API server, and the token of the administrator."""
 
     server: ApiServer
     token: str = attrs.field(repr=False)
@@ -56,7 +51,7 @@ class Cluster:
         return self.server.kubeconfig(self.token)
 
     def serve_kinds(self, documents: Iterable[Mapping[str, Any]], allowed: AllowedGroups) -> None:
-        """Serve the kinds of 5-Spot and of Cluster API, and those of its providers that the documents contain.
+        """Serve the kinds of 5-Spot and Cluster API, and those of its providers that the documents contain.
 
         The latter are served in v1beta1, in v1beta2, and in every version that a document names.
         """
@@ -125,7 +120,7 @@ async def run_stand_ins(gateway: Gateway, clock: Clock, delays: Delays) -> None:
 
 
 def _causes(allowed: AllowedGroups, item: Object) -> list[Cause]:
-    """Return why a cluster refuses an object of 5-Spot: the rules in CEL, which the API server does not check."""
+    """Return why a cluster refuses an object of 5-Spot: the CEL rules, which this server does not check."""
     if kinds.kind_of(item["apiVersion"], item["kind"]) is None:
         return []
     metadata = {key: value for key, value in item["metadata"].items() if key in ("name", "namespace")}
@@ -153,7 +148,7 @@ def _plural(kind: str) -> str:
 
 
 def _applied(document: Mapping[str, Any], namespace: str) -> Object:
-    """Return the object that `kubectl apply` creates. An object that was read from a cluster loses its version."""
+    """Return the object that `kubectl apply` creates. One read from a cluster loses its version."""
     dropped = ("resourceVersion", "managedFields")
     metadata = {key: value for key, value in document["metadata"].items() if key not in dropped}
     metadata |= {"namespace": namespace} if namespace else {}

@@ -1,7 +1,7 @@
-"""A stand-in for Cluster API and its providers. Each Machine gets a host and a Node; they are deleted in order.
+"""A stand-in for Cluster API and its providers. Each Machine gets a host and a Node; deleted in order.
 
-It imitates what 5-Spot can see: owner references, provider id, node reference, finalizers, and deletion: first the
-infrastructure, then the bootstrap object, the Node and the Machine.
+It imitates what 5-Spot can see: owner references, provider id, node reference, finalizers, and deletion:
+first the wait for volumes, then the infrastructure, the bootstrap object, the Node and the Machine.
 """
 
 import contextlib
@@ -11,13 +11,26 @@ from typing import Any, Final
 from fivespot.adapters.kube.client.errors import KindNotServed, NotFound
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import NODES, Object, Resource
-from fivespot.adapters.sandbox.kubelets import Hosts
+from fivespot.adapters.sandbox.kubelets import ProviderHosts
 from fivespot.adapters.sandbox.worker import Worker
-from fivespot.core.names import NODE_CLUSTER_NAMESPACE, NODE_MACHINE
+from fivespot.core.names import EXCLUDE_VOLUME_DETACH, NODE_CLUSTER_NAMESPACE, NODE_MACHINE
 from fivespot.core.ports import Clock
 
 FINALIZER: Final = "machine.cluster.x-k8s.io"
 MACHINES: Final = Resource("cluster.x-k8s.io", "v1beta2", "machines", "Machine", namespaced=True)
+VOLUME_RETRY: Final = 20.0
+"""Seconds until Cluster API looks again at a Machine with attached volumes, even if it changes meanwhile."""
+
+
+def waits_for_volumes(machine: Object, node: Object) -> bool:
+    """Whether Cluster API keeps a deleted Machine's host, even if it does not drain the Node.
+
+    The real one also reads VolumeAttachments, and ignores the volumes of pods that a drain leaves.
+    """
+    status = node.get("status") or {}
+    conditions = {entry["type"]: entry["status"] for entry in status.get("conditions") or ()}
+    excluded = EXCLUDE_VOLUME_DETACH in (machine["metadata"].get("annotations") or {})
+    return not excluded and conditions.get("Ready") != "Unknown" and bool(status.get("volumesAttached"))
 
 
 def provider_id(namespace: str, name: str) -> str:
@@ -34,7 +47,14 @@ class ClusterApi(Worker):
     """
 
     def __init__(
-        self, gateway: Gateway, child: Gateway, hosts: Hosts, clock: Clock, *, provision: float, remove: float
+        self,
+        gateway: Gateway,
+        child: Gateway,
+        hosts: ProviderHosts,
+        clock: Clock,
+        *,
+        provision: float,
+        remove: float,
     ) -> None:
         super().__init__(clock, (gateway, MACHINES))
         self._gateway = gateway
@@ -53,6 +73,9 @@ class ClusterApi(Worker):
             await self._own(body)
         if (left := self._left(meta["uid"], going=going)) > 0:
             self.again(resource, namespace, name, left)
+        elif going and await self._has_volumes(body):
+            self._due[meta["uid"], going] = self._clock.monotonic() + VOLUME_RETRY
+            self.again(resource, namespace, name, VOLUME_RETRY)
         elif going:
             await self._take_down(body)
         elif not (body.get("status") or {}).get("nodeRef"):
@@ -90,18 +113,18 @@ class ClusterApi(Worker):
         await self._gateway.merge_patch(MACHINES, namespace, name, finalizers)
 
     async def _dependents(self, machine: Object) -> list[tuple[Resource, str]]:
-        """Return kind and name of the infrastructure and bootstrap objects, in the order of their deletion."""
+        """Return kind and name of the infrastructure and bootstrap objects, in order of deletion."""
         spec = machine.get("spec") or {}
         references: list[Mapping[str, Any] | None] = [
             spec.get("infrastructureRef"),
             (spec.get("bootstrap") or {}).get("configRef"),
         ]
-        found = []
+        dependents = []
         for reference in filter(None, references):
             with contextlib.suppress(KindNotServed):
                 resource = await self._gateway.resolve(reference["apiGroup"], reference["kind"])
-                found.append((resource, reference["name"]))
-        return found
+                dependents.append((resource, reference["name"]))
+        return dependents
 
     async def _join(self, namespace: str, name: str) -> None:
         """Start the host's kubelet, and name its Node in the Machine."""
@@ -117,6 +140,14 @@ class ClusterApi(Worker):
         """Return the name of a host's Node. Two namespaces may have machines with the same name."""
         first = self._nodes.setdefault(name, (namespace, name))
         return name if first == (namespace, name) else f"{namespace}-{name}"
+
+    async def _has_volumes(self, machine: Object) -> bool:
+        """Whether a deleted Machine has to wait for the volumes of its Node."""
+        node = (machine.get("status") or {}).get("nodeRef")
+        if node and EXCLUDE_VOLUME_DETACH not in (machine["metadata"].get("annotations") or {}):
+            with contextlib.suppress(NotFound):
+                return waits_for_volumes(machine, await self._child.get(NODES, None, node["name"]))
+        return False
 
     async def _take_down(self, machine: Object) -> None:
         """Delete infrastructure, bootstrap object, Node and Machine, in the real Cluster API's order."""

@@ -13,7 +13,7 @@ from fivespot.core.ports import Clock
 VERSION: Final = "v1.37.2"
 
 
-class Hosts(Protocol):
+class ProviderHosts(Protocol):
     """The hosts that a provider controls. Both methods are idempotent."""
 
     async def switch_on(self, name: str, provider_id: str) -> None:

@@ -1,7 +1,7 @@
 """A clock for the sandbox, and the event loop that advances it.
 
-The clock stands still while a request or other work is in progress. Otherwise a second of work would last ten minutes at
-speed 600, and the controllers would give up waiting. Only the clock is virtual: the timeouts of requests are real.
+The clock stands still during a request or other work. Otherwise a second of work would last ten minutes at
+speed 600, and the controllers would give up. Only the clock is virtual: requests have real timeouts.
 """
 
 from __future__ import annotations
@@ -55,8 +55,7 @@ class VirtualClock:
     def advance(self, seconds: float) -> None:
         """Advance both times. Negative seconds raise ValueError, because monotonic time never goes back."""
         if seconds < 0:
-            message = f"cannot advance by {seconds} s"
-            raise ValueError(message)
+            raise ValueError(f"cannot advance by {seconds} s")
         self._now += timedelta(seconds=seconds)
         self._monotonic += seconds
         self._wake()
@@ -103,37 +102,37 @@ class IdleSelector(selectors.DefaultSelector):
         self.set_speed(speed)
 
     def set_speed(self, speed: float | None) -> None:
-        """Let the clock run at `speed` times the real speed. 0 stops it; None makes it jump to the next deadline."""
+        """Let the clock run at `speed` times the real speed. 0 stops it; None jumps to the next deadline."""
         self.speed = speed
         self._real, self._virtual = time.monotonic(), self._clock.monotonic()
 
     def select(self, timeout: float | None = None) -> list[tuple[selectors.SelectorKey, int]]:
         """Return the sockets that are ready. If there are none, advance the clock."""
-        if (found := super().select(0)) or (timeout is not None and timeout <= 0):
-            return found
+        if (ready := super().select(0)) or (timeout is not None and timeout <= 0):
+            return ready
         # Data from one of our sockets reaches the other at once, or after the kernel has run.
         os.sched_yield()
-        if found := super().select(0):
-            return found
+        if ready := super().select(0):
+            return ready
         if self.threads is not None and self.threads.borrowed_tokens:
             return super().select(_PATIENCE)
         return self.idle(timeout)
 
     def idle(self, timeout: float | None) -> list[tuple[selectors.SelectorKey, int]]:
-        """Advance the clock towards the next deadline. Return earlier if a socket is ready, or after `timeout`."""
+        """Advance the clock towards the next deadline. Return once a socket is ready, or after `timeout`."""
         left = self._clock.until_next()
         if left is None or self.speed == 0:
             return super().select(timeout)
         if self.speed is None:
             self._clock.advance(max(_GRAIN, left))
             return []
-        found: list[tuple[selectors.SelectorKey, int]] = []
+        ready: list[tuple[selectors.SelectorKey, int]] = []
         if (behind := self._behind(self.speed)) < left:
             real = (left - behind) / self.speed
-            found = super().select(real if timeout is None else min(real, timeout))
+            ready = super().select(real if timeout is None else min(real, timeout))
             behind = self._behind(self.speed)
         self._clock.advance(max(_GRAIN, min(left, behind)))
-        return found
+        return ready
 
     def _behind(self, speed: float) -> float:
         """Return the seconds by which the clock is late."""
@@ -160,7 +159,7 @@ class _AtOnce(ThreadPoolExecutor):
 class VirtualLoop(asyncio.SelectorEventLoop):
     """An event loop with such a selector. It connects only to this machine.
 
-    A user may apply the kubeconfig of a real cluster to the sandbox. No controller here may act on that cluster.
+    A user may apply a real cluster's kubeconfig to the sandbox. No controller here may act on that cluster.
     """
 
     def __init__(self, selector: IdleSelector) -> None:
@@ -168,11 +167,7 @@ class VirtualLoop(asyncio.SelectorEventLoop):
         self.set_default_executor(_AtOnce())
 
     async def sock_connect(self, sock: socket.socket, address: Any) -> None:
-        """Connect a socket to an address of this machine.
-
-        Raises:
-            OSError: the address is another machine's.
-        """
+        """Connect a socket to an address of this machine. Raise OSError for another machine's."""
         if sock.family != socket.AF_UNIX and not ipaddress.ip_address(address[0]).is_loopback:
             raise OSError(
                 errno.EACCES, f"{address[0]} is not this machine, and the sandbox connects to no other"

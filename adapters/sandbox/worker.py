@@ -34,13 +34,8 @@ class Worker(ABC):
         """Work until cancelled."""
         async with asyncio.TaskGroup() as group:
             for gateway, resource in self._watched:
-                reflector = Reflector(
-                    gateway,
-                    resource,
-                    clock=self._clock,
-                    read=whole,
-                    on_change=partial(self._mark, resource),
-                )
+                mark = partial(self._mark, resource)
+                reflector = Reflector(gateway, resource, clock=self._clock, read=whole, on_change=mark)
                 group.create_task(reflector.run())
             group.create_task(self._work())
 

@@ -1,4 +1,4 @@
-"""Stand-ins for the Kubernetes controllers that pods need: the scheduler, the disruption and the node controller.
+"""Stand-ins for the controllers that pods need: the scheduler, the disruption and the node controller.
 
 They change the store of the API server directly, because they exist only where that is in this process.
 """
@@ -15,7 +15,7 @@ from fivespot.adapters.apiserver.errors import Object
 from fivespot.adapters.apiserver.evicting import is_ready
 from fivespot.adapters.apiserver.kinds import BUDGET, NODE, POD
 from fivespot.adapters.apiserver.selectors import matches_label_selector
-from fivespot.adapters.apiserver.store import Change, Key, Store
+from fivespot.adapters.apiserver.store import Key, Revision, Store
 
 _NOT_READY: Final = "node.kubernetes.io/not-ready"
 EVENTS: Final = "events.events.k8s.io"
@@ -24,7 +24,7 @@ _ENDED: Final = ("Succeeded", "Failed")
 
 
 class Workloads:
-    """Binds new pods to Ready Nodes, deletes the pods of deleted Nodes, and keeps the status of disruption budgets.
+    """Binds new pods to Ready Nodes, deletes those of deleted Nodes, and updates disruption budgets.
 
     It also deletes the oldest Events, as the API server does after an hour.
     """
@@ -35,7 +35,7 @@ class Workloads:
         self._events: deque[Key] = deque()
         store.listen(self._changed)
 
-    def _changed(self, change: Change) -> None:
+    def _changed(self, change: Revision) -> None:
         if change.resource == EVENTS and change.old is None:
             self._events.append(change.key)
             if len(self._events) > _EVENTS_KEPT:
@@ -81,7 +81,7 @@ class Workloads:
 
 
 def _fits(pod: Object, node: Object) -> bool:
-    """Whether a Node takes new pods, has the labels that the pod selects, and only taints that the pod tolerates."""
+    """Whether a Node takes new pods, has the labels that the pod selects, and only taints it tolerates."""
     spec, labels = pod["spec"], node["metadata"].get("labels") or {}
     taints = [taint for taint in node["spec"].get("taints") or [] if taint["effect"] != "PreferNoSchedule"]
     return (

@@ -1,68 +1,161 @@
-"""The gauges that count machines for each namespace. No label names a machine: a fleet may have ten thousand."""
+"""The gauges that count machines. No label names a machine: a fleet may have ten thousand."""
 
 from collections import Counter
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Mapping, Sequence
+from datetime import datetime
+from typing import Final, NamedTuple
+
+import attrs
 
 from fivespot.adapters.telemetry.metrics import Sample, State
-from fivespot.core.api.scheduled_machine import ScheduledMachineStatus
+from fivespot.core.api import reasons
+from fivespot.core.api.common import condition
+from fivespot.core.api.machine_status import Decider, ScheduledMachineStatus
+from fivespot.core.api.reasons import Severity
+from fivespot.core.decision.lending import is_lent, is_switched_off
+from fivespot.core.decision.node.agent_readiness import AGENT_PROBLEMS
 from fivespot.core.decision.observation import MachineView
-from fivespot.core.decision.status.health import is_fault
-from fivespot.core.decision.status.troubles import drain_is_blocked, fails_to_join
+from fivespot.core.decision.phase import Phase
+from fivespot.core.decision.status.judge import Trouble, due_back, is_joining, judge
+from fivespot.core.ports import Clock
+from fivespot.core.reconcile.memory import Memory
+
+_BLOCKED: Final = frozenset({reasons.DRAIN_BLOCKED, reasons.NODE_DRAIN_FAILED, reasons.NODE_DRAIN_TIMED_OUT})
 
 
+class _Judged(NamedTuple):
+    """A machine and its troubles. While the machine is not edited, they change only when it is `due` back."""
+
+    view: MachineView
+    troubles: Sequence[Trouble]
+    due: datetime | None
+
+
+@attrs.define
 class FleetGauges:
-    """The gauges of a controller. `machines` is a live view of its cache.
+    """The gauges of a controller, which shares its cache and its memory with them.
 
     Attributes:
-        leading: whether the controller leads. Only then does it report lent machines: a standby that has lost the API
-            server would add machine-hours from its stale cache.
+        leading: whether the controller leads. Only then does it report lent machines: a standby that has lost
+            the API server would add machine-hours from its stale cache.
     """
 
-    def __init__(self, machines: Collection[MachineView]) -> None:
-        self.leading = False
-        self._machines = machines
-        self._namespaces: set[str] = set()
+    _machines: Mapping[str, MachineView]
+    _memory: Mapping[str, Memory]
+    _clock: Clock
+    leading: bool = False
+    _namespaces: set[str] = attrs.field(factory=set)
+    _judged: dict[str, _Judged] = attrs.field(factory=dict)
 
     def states(self) -> tuple[State, ...]:
         """Return the gauges."""
         return (
-            State(
-                "machines_lent",
-                "Number of machines that are ready. Only the leader reports it.",
-                ("namespace",),
-                lambda: self._count(lambda status: status.ready is True) if self.leading else (),
-            ),
-            State(
-                "machines_not_joining",
-                "Number of hosts that are wanted, and fail to join.",
-                ("namespace",),
-                lambda: self._count(fails_to_join),
-            ),
-            State(
-                "machines_drain_blocked",
-                "Number of machines whose pods do not leave.",
-                ("namespace",),
-                lambda: self._count(drain_is_blocked),
-            ),
-            State(
-                "machine_faults",
-                "Number of machines with a condition that makes AsWanted False.",
-                ("namespace", "condition", "reason"),
-                self._faults,
-            ),
-        )
+            State("machines_by_phase", "Number of machines, by phase.", ("phase",), self._by_phase),
+            State("machines_active", "Number of machines that are ready.",
+                  (), lambda: [Sample((), len(self._having(_is_ready)))]),
+            State("machines_lent", "Number of machines that are ready. Only the leader reports it.",
+                  ("namespace",),
+                  lambda: self._by_namespace(self._having(_is_ready)) if self.leading else ()),
+            State("machines_not_joining", "Number of hosts that are wanted, and fail to join.",
+                  ("namespace",), lambda: self._by_namespace(self._troubled_by(_fails_to_join))),
+            State("machines_drain_blocked", "Number of machines whose pods do not leave.",
+                  ("namespace",), lambda: self._by_namespace(self._troubled_by(_is_blocked))),
+            State("machines_out_of_reach", "Number of lent hosts whose child cluster is out of reach.",
+                  ("namespace",), lambda: self._by_namespace(self._having(_is_out_of_reach))),
+            State("machine_faults", "Number of machines with a condition that makes AsWanted False.",
+                  ("namespace", "condition", "reason"), self._faults),
+            State("machines_lent_too_long", "Number of hosts that should be back, and are not.",
+                  (), lambda: [Sample((), self._late())]),
+            State("machines_agent_not_ready",
+                  "Number of lent hosts whose node agent is missing, silent, or has an old list.",
+                  (), lambda: [Sample((), len(self._troubled_by(_lacks_agent)))]),
+            State("held_verdicts", "Number of machines whose provider cannot be read now.",
+                  (), lambda: [Sample((), sum(map(_is_held, self._machines.values())))]),
+        )  # fmt: skip
 
-    def _count(self, counts: Callable[[ScheduledMachineStatus], bool]) -> list[Sample]:
-        # A namespace without machines stays at 0, because the query for machine-hours fills gaps with the last value.
-        self._namespaces.update(view.metadata.namespace for view in self._machines)
-        found = Counter(view.metadata.namespace for view in self._machines if counts(view.status))
-        return [Sample((namespace,), found[namespace]) for namespace in sorted(self._namespaces)]
+    def _having(self, counts: Callable[[ScheduledMachineStatus], bool]) -> list[MachineView]:
+        return [view for view in self._machines.values() if counts(view.status)]
+
+    def _troubled_by(self, counts: Callable[[_Judged], bool]) -> list[MachineView]:
+        return [each.view for each in self._troubled() if counts(each)]
+
+    def _troubled(self) -> list[_Judged]:
+        """Return the machines with troubles.
+
+        No reconcile runs during a scrape, so only machines that have changed or are late are judged again.
+        """
+        now, before, self._judged = self._clock.now(), self._judged, {}
+        troubled = []
+        for key, view in self._machines.items():
+            each = before.get(key)
+            if each is None or each.view is not view or (each.due is not None and each.due <= now):
+                each = _Judged(view, tuple(judge(view.status, now)), due_back(view.status))
+            if each.due is None or now < each.due:
+                self._judged[key] = each
+            if each.troubles:
+                troubled.append(each)
+        return troubled
+
+    def _by_namespace(self, machines: Sequence[MachineView]) -> list[Sample]:
+        # A namespace without machines stays at 0: the query for machine-hours fills gaps with the last value.
+        self._namespaces.update(view.metadata.namespace for view in self._machines.values())
+        counted = Counter(view.metadata.namespace for view in machines)
+        return [Sample((namespace,), counted[namespace]) for namespace in sorted(self._namespaces)]
+
+    def _by_phase(self) -> list[Sample]:
+        counted = Counter(view.status.phase for view in self._machines.values())
+        return [Sample((phase.value,), counted[phase.value]) for phase in Phase]
 
     def _faults(self) -> list[Sample]:
-        found = Counter(
-            (view.metadata.namespace, each.type, each.reason)
-            for view in self._machines
-            for each in view.status.conditions
-            if is_fault(each)
+        counted = Counter(
+            (view.metadata.namespace, each.condition, each.reason)
+            for view, troubles, _ in self._troubled()
+            for each in troubles
+            if each.condition and each.severity >= Severity.FAULT
         )
-        return [Sample(labels, count) for labels, count in found.items()]
+        return [Sample(labels, count) for labels, count in counted.items()]
+
+    def _late(self) -> int:
+        # The leader also knows of a machine whose status cannot be written.
+        now = self._clock.now()
+        known = sum(
+            memory.late_at is not None and memory.late_at <= now and key in self._machines
+            for key, memory in self._memory.items()
+        )
+        return known + sum(view.metadata.key not in self._memory for view in self._troubled_by(_is_late))
+
+
+def _fails_to_join(machine: _Judged) -> bool:
+    return is_joining(machine.view.status) and any(
+        it.severity >= Severity.FAULT or it.reason == reasons.JOIN_RETRIED for it in machine.troubles
+    )
+
+
+def _is_blocked(machine: _Judged) -> bool:
+    return machine.view.status.shutdown is not None and any(it.reason in _BLOCKED for it in machine.troubles)
+
+
+def _is_late(machine: _Judged) -> bool:
+    return any(it.reason == reasons.LENT_TOO_LONG for it in machine.troubles)
+
+
+def _lacks_agent(machine: _Judged) -> bool:
+    return any(it.reason in AGENT_PROBLEMS for it in machine.troubles)
+
+
+def _is_ready(status: ScheduledMachineStatus) -> bool:
+    return status.ready is True
+
+
+def _is_out_of_reach(status: ScheduledMachineStatus) -> bool:
+    reachable = condition(status.conditions, reasons.CHILD_CLUSTER_REACHABLE)
+    return is_lent(status) and reachable is not None and reachable.status != "True"
+
+
+def _is_held(machine: MachineView) -> bool:
+    """Whether the provider cannot be read. A machine that is switched off and not lent does not need it."""
+    status = machine.status
+    unread = status.spot_schedule is not None and not status.spot_schedule.resolved
+    # Only status shows the kill switch of another machine with the same host.
+    killed = status.decided_by == Decider.KILL_SWITCH.value and not is_lent(status)
+    return unread and not is_switched_off(machine) and not killed

@@ -1,7 +1,7 @@
 """Configures logging: text on a terminal, one JSON object a line elsewhere.
 
-All other modules log with the standard library: a sentence, and fields in `extra`. Only this module decides the format.
-In every record, also of other packages, it replaces text that looks like a token or key, and cuts long values.
+Other modules log with the standard library: a sentence, and fields in `extra`. This module sets the format.
+In every record, also of other packages, it replaces what looks like a token or key, and cuts long values.
 """
 
 import logging
@@ -16,10 +16,10 @@ from fivespot.core.text import escape_controls
 
 Format: TypeAlias = Literal["auto", "text", "json"]
 LONGEST: Final = 4000
-"""Longest value, in characters. Our status messages are much shorter; a logged Kubernetes object is longer."""
+"""Longest value, in characters. Our status messages are much shorter; a Kubernetes object is longer."""
 STRUCK: Final = "[struck out]"
 
-# A JWT, a PEM block (its line ends may be escaped), an Authorization header, and base64 that is longer than any name.
+# A JWT, a PEM block (its line ends may be escaped), an Authorization header, and base64 longer than any name.
 _SECRET: Final = re.compile(
     r"eyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]*"
     r"|-----BEGIN [A-Z ]+-----.*?(?:-----END [A-Z ]+-----|$)"
@@ -74,7 +74,7 @@ def configure(level: str, form: Format, stream: TextIO | None = None) -> None:
 
 
 def careful(text: str) -> str:
-    """Return the text with everything that looks like a secret replaced, control characters escaped, and cut after LONGEST characters."""
+    """Return the text without what looks like a secret, with control characters escaped, cut at LONGEST."""
     clean = escape_controls(_SECRET.sub(STRUCK, text))
     return clean if len(clean) <= LONGEST else f"{clean[:LONGEST]}... ({len(clean)} characters)"
 

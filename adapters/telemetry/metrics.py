@@ -1,7 +1,7 @@
 """The metrics of a process, with a method for each event that they count.
 
-Counters start at 0 for every label value that is known beforehand, so that a rate exists before the first event.
-Gauges read the state of a controller only when Prometheus scrapes them (`watch_state`). docs/monitoring.md describes every metric.
+Counters start at 0 for every known label value, so that a rate exists before the first event. Gauges read
+the state of a controller only at a scrape (`watch_state`). docs/monitoring.md describes every metric.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
@@ -12,7 +12,8 @@ from prometheus_client.core import GaugeMetricFamily
 from prometheus_client.metrics_core import Metric
 from prometheus_client.registry import Collector
 
-from fivespot.core.api.scheduled_machine import SpotScheduleStatus
+from fivespot.core.api.machine_status import SpotScheduleStatus
+from fivespot.core.decision.actions import Cause
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.status.metrics import DRAINED, TIMED_OUT, ReclaimTimes, Tally
@@ -98,6 +99,9 @@ class Metrics:
         self._evictions = self.counter(
             "pod_evictions", "Requests to evict a pod: evicted, blocked, failed.", "result"
         )
+        self._ended = self.counter("pods_ended", "Pods that 5-Spot has evicted or deleted.", "cause")
+        for cause in Cause:
+            self._ended.labels(cause.value)  # a counter that begins at 1 has no rate
         self._cleanups = self.counter("finalizer_cleanup_timeouts", "Removals that became overdue.")
         self._reclaims = self.counter("emergency_reclaims", "Reclaims that began.", "namespace", "name")
         self._rapid = self.counter(
@@ -108,7 +112,7 @@ class Metrics:
         )
         self._reclaimed = self._histogram(
             "reclaim_latency_seconds",
-            "From the moment the controller saw a reclaim request to the deletion of the Machine.",
+            "From a reclaim request to the deletion of the Machine.",
         )
         self._emergency_drains = self._histogram(
             "emergency_drain_duration_seconds",
@@ -258,8 +262,12 @@ class Metrics:
         """Count a request to evict a pod: `evicted`, `blocked` by a PodDisruptionBudget, or `failed`."""
         self._evictions.labels(result).inc()
 
+    def pod_ended(self, cause: Cause) -> None:
+        """Count a pod that was evicted or deleted."""
+        self._ended.labels(cause.value).inc()
+
     def child_resolved(self, reason: str | None) -> None:
-        """Count a use of a child cluster's new kubeconfig. `reason` says why it failed; None if it succeeded."""
+        """Count a use of a child cluster's new kubeconfig. `reason` says why it failed, if it did."""
         self._children.labels(CONNECTED if reason is None else FAILED).inc()
         if reason is not None:
             self._child_errors.labels(reason).inc()

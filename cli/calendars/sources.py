@@ -1,26 +1,16 @@
 """Read the source of a calendar: an exchange, or an iCalendar file."""
 
-from datetime import date, timedelta
+from datetime import timedelta
 from pathlib import Path
-from typing import Final
 
 from fivespot.adapters.calendars.exchanges import ExchangeCalendar, exchange_calendar
 from fivespot.adapters.calendars.ics import EventFile, event_file
 from fivespot.cli.terminal import progress
 from fivespot.core.calendar.events import CalendarEvent, EventCalendar
-from fivespot.core.calendar.margins import Margins, around_sessions
+from fivespot.core.calendar.margins import REACH, Margins, around_sessions
+from fivespot.core.calendar.origin import Days
 from fivespot.core.calendar.sessions import SessionCalendar
 from fivespot.core.zones import zone
-
-DURING: Final = ("closed", "open")
-"""What a schedule is while an event or a session lasts."""
-
-FIRST_YEAR: Final = 1970
-
-LAST_YEAR: Final = 2199
-
-Days = tuple[date, date]
-"""The first and the last day, both included."""
 
 
 def read_events(
@@ -39,6 +29,7 @@ def read_sessions(
     exchange: str, days: Days, during: str, margins: Margins
 ) -> tuple[ExchangeCalendar, SessionCalendar]:
     """Return the sessions of an exchange, and the calendar that they give."""
+    beside = REACH if margins or during != "open" else timedelta()
     with progress(f"reading the calendar of {exchange}"):
-        found = exchange_calendar(exchange, *days)
+        found = exchange_calendar(exchange, *days, beside)
     return found, around_sessions(found.calendar, margins, active=during == "open")

@@ -1,4 +1,4 @@
-"""`5spot calendar`: print an exchange's or a file's calendar as a manifest, and compare a manifest with its source."""
+"""`5spot calendar`: print the manifest of an exchange or a file, or compare one with its source."""
 
 import re
 from collections.abc import Callable
@@ -12,10 +12,8 @@ from click.core import ParameterSource
 
 from fivespot.adapters.calendars.exchanges import ExchangeCalendar
 from fivespot.adapters.calendars.ics import EventFile
-from fivespot.cli.calendars.check import (
-    compare_manifest,
-)
-from fivespot.cli.calendars.sources import DURING, FIRST_YEAR, LAST_YEAR, Days, read_events, read_sessions
+from fivespot.cli.calendars.check import compare_manifest
+from fivespot.cli.calendars.sources import read_events, read_sessions
 from fivespot.cli.fleets import kustomize_option
 from fivespot.cli.options.instants import SPAN, ZONE
 from fivespot.cli.options.objects import NAMESPACE, OBJECT
@@ -23,6 +21,7 @@ from fivespot.cli.output import echo_json, echo_yaml, output_option, span
 from fivespot.core.api.kinds import CAPITAL_MARKETS, TIME_BASED, Kind
 from fivespot.core.calendar.events import EventCalendar, spec_of_events
 from fivespot.core.calendar.margins import Margins
+from fivespot.core.calendar.origin import DURING, FIRST_YEAR, LAST_YEAR, Days
 from fivespot.core.calendar.sessions import SessionCalendar, spec_of_sessions
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import CALENDAR, CALENDAR_DAYS, CALENDAR_DURING, CALENDAR_MARGINS, CALENDAR_SOURCE
@@ -60,7 +59,8 @@ def _years(_ctx: click.Context, _param: click.Parameter, value: str | None) -> D
     "--name",
     type=OBJECT,
     metavar="NAME",
-    help="Name of the object.  [default: the exchange's name in lower case, such as xlon or xlon-closed; none with --ics]",
+    help="Name of the object.  [default: the exchange's name in lower case, such as xlon or xlon-closed; "
+    "none with --ics]",
 )
 @click.option(
     "--namespace",
@@ -73,12 +73,14 @@ def _years(_ctx: click.Context, _param: click.Parameter, value: str | None) -> D
     "--ics",
     type=click.Path(exists=True, dir_okay=False, path_type=Path),
     metavar="FILE",
-    help="Print the events of this iCalendar file: as overrides, or with --name as a schedule.  [default: print an exchange's calendar]",
+    help="Print the events of this iCalendar file: as overrides, or with --name as a schedule.  "
+    "[default: print an exchange's calendar]",
 )
 @click.option(
     "--during",
     type=click.Choice(DURING),
-    help="With EXCHANGE: lend while the exchange is open, or closed. With --ics: whether the schedule is open or closed during the events.  [default: open; closed with --ics]",
+    help="With EXCHANGE: lend while the exchange is open, or closed. With --ics: "
+    "whether the schedule is open or closed during the events.  [default: open; closed with --ics]",
 )
 @click.option(
     "--before",
@@ -93,13 +95,15 @@ def _years(_ctx: click.Context, _param: click.Parameter, value: str | None) -> D
     type=ZONE,
     default="UTC",
     show_default=True,
-    help="With --ics: time zone of the schedule. Times without a zone are read in this zone, unless the file names another.",
+    help="With --ics: time zone of the schedule. Times without a zone are read in this zone, "
+    "unless the file names another.",
 )
 @click.option(
     "--check",
     type=click.Path(exists=True, allow_dash=True),
     metavar="MANIFEST",
-    help="Compare the schedules in this manifest with their exchange. With --ics, compare them with that file.  [default: print a schedule]",
+    help="Compare the schedules in this manifest with their exchange. With --ics, "
+    "compare them with that file.  [default: print a schedule]",
 )
 @output_option("yaml", "json")
 @click.pass_context
@@ -120,16 +124,19 @@ def command(
 ) -> None:
     """Print an exchange's calendar as a CapitalMarketsSchedule, ready for review and Git.
 
-    EXCHANGE is a name such as XNYS, XLON or CMES. The schedule opens and closes exactly when the exchange does. With
-    `--during closed --before 90m --after 2h`, it lends from 2 hours after each close until 90 minutes before the next open.
+    EXCHANGE is a name such as XNYS, XLON or CMES. The schedule opens and closes exactly when the exchange
+    does. With `--during closed --before 90m --after 2h`, it lends from 2 hours after each close until 90
+    minutes before the next open.
 
-    With --ics, the command prints the events of an iCalendar file as `overrides` for a schedule of your own. With --name, too, it
-    prints a complete TimeBasedSpotSchedule.
+    With --ics, the command prints the events of an iCalendar file as `overrides` for a schedule of your own.
+    With --name, too, it prints a complete TimeBasedSpotSchedule.
 
-    Exchanges need `pip install '.[exchanges]'`, and files `pip install '.[ical]'`, in the folder of 5-Spot's sources.
+    Exchanges need `pip install '.[exchanges]'`, and files `pip install '.[ical]'`, in the folder of 5-Spot's
+    sources.
 
-    With --check, the command compares each schedule in MANIFEST that was made from an exchange with the present calendar of that
-    exchange. With --check and --ics, it compares each schedule that was made from a file of that name.
+    With --check, the command compares each schedule in MANIFEST that was made from an exchange with the
+    present calendar of that exchange. With --check and --ics, it compares each schedule that was made from a
+    file of that name.
 
     Exit status: 0 if the command succeeds and finds no difference, else 1.
     """
@@ -185,18 +192,20 @@ def _of_exchange(
     margins: Margins,
     comment: Callable[[str], None],
 ) -> dict[str, Any]:
-    found, calendar = read_sessions(exchange, years, during, margins)
+    source, calendar = read_sessions(exchange, years, during, margins)
     spec = spec_of_sessions(calendar)
-    sessions = sum(calendar.first <= day <= calendar.last for day in found.calendar.sessions)
+    sessions = sum(calendar.first <= day <= calendar.last for day in source.calendar.sessions)
     comment(
-        f"# {found.name}, {calendar.first} to {calendar.last}: {counted(sessions, 'session')}, by {found.source}.\n"
+        f"# {source.name}, {calendar.first} to {calendar.last}: {counted(sessions, 'session')}, "
+        f"by {source.source}.\n"
         "# After the last day the week goes on without holidays: renew it before, and look at what changed."
     )
-    usual_name = re.sub("[^a-z0-9]+", "-", found.name.lower()).strip("-")
-    annotations = _made_from(found, calendar, margins)
+    usual_name = re.sub("[^a-z0-9]+", "-", source.name.lower()).strip("-")
+    annotations = _made_from(source, calendar, margins)
     if during == "closed":
         comment(
-            f"# It is active from {span(margins.after)} after each close until {span(margins.before)} before the next open."
+            f"# It is active from {span(margins.after)} after each close until {span(margins.before)} before "
+            "the next open."
         )
         usual_name, annotations[CALENDAR_DURING] = f"{usual_name}-closed", during
     return _schedule(CAPITAL_MARKETS, name or usual_name, namespace, annotations, spec)
@@ -214,36 +223,37 @@ def _of_events(
     comment: Callable[[str], None],
 ) -> dict[str, Any]:
     """Return a schedule, or without a name only its overrides."""
-    found, calendar = read_events(path, timezone, years, during, margins)
-    if not found.events:
+    source, calendar = read_events(path, timezone, years, during, margins)
+    if not source.events:
         raise click.ClickException(
             f"{path} has no event between {calendar.first} and {calendar.last}; check --years"
         )
     spec = spec_of_events(calendar, alone=name is not None)
     comment(
-        f"# {one_line(found.name)}, {calendar.first} to {calendar.last}, by the clock of {timezone}; {found.source}."
+        f"# {one_line(source.name)}, {calendar.first} to {calendar.last}, by the clock of {timezone}; "
+        f"{source.source}."
     )
-    if found.cancelled:
-        comment(f"# Cancelled, and left out: {', '.join(found.cancelled)}.")
-    if found.moments:
-        comment(f"# Without length, and left out: {', '.join(found.moments)}.")
+    if source.cancelled:
+        comment(f"# Cancelled, and left out: {', '.join(source.cancelled)}.")
+    if source.moments:
+        comment(f"# Without length, and left out: {', '.join(source.moments)}.")
     if name is None:
         comment(f"# Put it into the spec of a schedule of the zone {timezone}.")
         return {"overrides": spec["overrides"]}
     otherwise = "closed" if calendar.active else "open"
     comment(f"# After the last day it is {otherwise} for good: renew it before, and look at what changed.")
     return _schedule(
-        TIME_BASED, name, namespace, {**_made_from(found, calendar, margins), CALENDAR_DURING: during}, spec
+        TIME_BASED, name, namespace, {**_made_from(source, calendar, margins), CALENDAR_DURING: during}, spec
     )
 
 
 def _made_from(
-    found: ExchangeCalendar | EventFile, calendar: SessionCalendar | EventCalendar, margins: Margins
+    source: ExchangeCalendar | EventFile, calendar: SessionCalendar | EventCalendar, margins: Margins
 ) -> dict[str, str]:
     """Return the annotations that `--check` reads."""
     return {
-        CALENDAR: found.name,
-        CALENDAR_SOURCE: found.source,
+        CALENDAR: source.name,
+        CALENDAR_SOURCE: source.source,
         CALENDAR_DAYS: f"{calendar.first}/{calendar.last}",
         **({CALENDAR_MARGINS: str(margins)} if margins else {}),
     }

@@ -4,10 +4,11 @@ import logging
 import os
 from collections.abc import Callable
 from datetime import timedelta
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING
 
 import click
 
+from fivespot.adapters.options import F, setting
 from fivespot.cli.options.cluster import local_child_option
 from fivespot.cli.options.election import election_options
 from fivespot.cli.options.groups import group_options
@@ -21,17 +22,15 @@ if TYPE_CHECKING:
     from fivespot.core.api.allowed import AllowedGroups
 
 _LOG = logging.getLogger(__name__)
-F = TypeVar("F", bound=Callable[..., Any])
 
 
 def cap_option(flag: str, text: str) -> Callable[[F], F]:
     """Return the option for a limit. The default is no limit."""
-    return click.option(
+    return setting(
         flag,
         type=click.IntRange(1),
         metavar="COUNT",
         envvar=f"FIVESPOT_{flag.removeprefix('--').upper().replace('-', '_')}",
-        show_envvar=True,
         help=f"{text}  [default: no limit]",
     )
 
@@ -45,51 +44,47 @@ def command() -> None:
 @process_options
 @local_child_option
 @group_options
-@click.option(
+@setting(
     "--force-finalizer-on-timeout",
     is_flag=True,
     envvar=["FIVESPOT_FORCE_FINALIZER_ON_TIMEOUT", "FORCE_FINALIZER_ON_TIMEOUT"],
-    show_envvar=True,
-    help="Remove the finalizer of a deleted ScheduledMachine 10 minutes after the deadline of its removal, even if objects "
-    "of its host remain.  [default: no]",
+    help="Remove the finalizer of a deleted ScheduledMachine 10 minutes after the deadline of its removal, "
+    "even if objects of its host remain.  [default: no]",
 )
-@click.option(
+@setting(
     "--workers",
     type=click.IntRange(1, 64),
     metavar="COUNT",
     default=8,
-    show_default=True,
     envvar="FIVESPOT_WORKERS",
-    show_envvar=True,
-    help="How many machines the controller reconciles at the same time. Urgent machines and waiting namespaces get spare workers.",
+    help="How many machines the controller reconciles at the same time. "
+    "Urgent machines and waiting namespaces get spare workers.",
 )
-@click.option(
+@setting(
     "--unsteady-window",
     type=SPAN,
     metavar="DURATION",
     default="10m",
-    show_default=True,
     envvar="FIVESPOT_UNSTEADY_WINDOW",
-    show_envvar=True,
-    help="If a provider's answer changes for the third time within this window, ignore the provider until its answer has been "
-    "the same for as long. Changes that the provider announced do not count. 0s turns this off.",
+    help="If a provider's answer changes for the third time within this window, ignore the provider until "
+    "its answer has been the same for as long. Changes that the provider announced do not count. "
+    "0s turns this off.",
 )
-@click.option(
+@setting(
     "--replace-after",
     type=SPAN,
     metavar="DURATION",
     default="5m",
-    show_default=True,
     envvar="FIVESPOT_REPLACE_AFTER",
-    show_envvar=True,
-    help="Replace a Machine that has not joined if its provider has reported a failure for this long. The time doubles with "
-    "each replacement, up to 1h.",
+    help="Replace a Machine that has not joined if its provider has reported a failure for this long. "
+    "The time doubles with each replacement, up to 1h.",
 )
 @cap_option("--max-provisioning", "How many machines may join at the same time, in all clusters together.")
 @cap_option("--max-provisioning-per-cluster", "How many machines may join one cluster at the same time.")
 @cap_option(
     "--max-draining",
-    "How many machines may be drained at the same time, in all clusters together. Urgent removals, such as reclaims, never wait.",
+    "How many machines may be drained at the same time, in all clusters together. Urgent removals, "
+    "such as reclaims, never wait.",
 )
 @cap_option("--max-draining-per-cluster", "How many machines of one cluster may be drained at the same time.")
 @election_options(LEADER_LEASE)
@@ -107,26 +102,28 @@ def run(
     max_draining_per_cluster: int | None,
     election: "Election",
 ) -> None:
-    """Create and delete the machine of each ScheduledMachine, as its provider says. The command runs until you stop it.
+    """Create and delete the machine of each ScheduledMachine, as its provider says. The command runs until
+    you stop it.
 
-    If the controller cannot start, it exits with status 1 and a message. Possible causes: there is no kubeconfig, the API server does
-    not respond, or the CRD of ScheduledMachine is not installed.
+    If the controller cannot start, it exits with status 1 and a message. Possible causes: there is no
+    kubeconfig, the API server does not respond, or the CRD of ScheduledMachine is not installed.
 
-    After the start, the controller retries if the API server does not respond or if a permission is missing. The log names the verb
-    and the resource to grant. After SIGTERM or Ctrl-C, the controller shuts down gracefully and exits with status 0.
+    After the start, the controller retries if the API server does not respond or if a permission is missing.
+    The log names the verb and the resource to grant. After SIGTERM or Ctrl-C, the controller shuts down
+    gracefully and exits with status 0.
 
-    You can run several replicas. Only the leader acts. The others are standbys: they keep their caches up to date. A leader that
-    loses the Lease stops at once and exits with status 1. A leader that shuts down gracefully releases the Lease, and a standby
-    takes over at once.
+    You can run several replicas. Only the leader acts. The others are standbys: they keep their caches up to
+    date. A leader that loses the Lease stops at once and exits with status 1. A leader that shuts down
+    gracefully releases the Lease, and a standby takes over at once.
     """
     from fivespot.adapters.clock import SystemClock  # noqa: PLC0415 - only when it runs
     from fivespot.adapters.kube.control.machine.controller import MachineController  # noqa: PLC0415
     from fivespot.adapters.kube.doctor.examination import examine_kind  # noqa: PLC0415
     from fivespot.adapters.kube.runtime.manager import Process, lead  # noqa: PLC0415
     from fivespot.core.api.kinds import scheduled_machine  # noqa: PLC0415
-    from fivespot.core.decision.caps import Caps, Stage  # noqa: PLC0415
     from fivespot.core.decision.policy import Policy  # noqa: PLC0415
-    from fivespot.core.doctor.checks import Level, kind_missing  # noqa: PLC0415
+    from fivespot.core.doctor.checks import Grade, kind_missing  # noqa: PLC0415
+    from fivespot.core.reconcile.caps import Caps, Stage  # noqa: PLC0415
 
     async def drive(running: Process) -> None:
         if version := os.environ.get("CAPI_MACHINE_API_VERSION"):
@@ -136,7 +133,7 @@ def run(
             )
         kind = await examine_kind(running.gateway, scheduled_machine(allowed), needed=True)
         # Without the CRD, the controller ends with a message of its own.
-        if kind.level is not Level.OK and kind != kind_missing(scheduled_machine(allowed), needed=True):
+        if kind.level is not Grade.OK and kind != kind_missing(scheduled_machine(allowed), needed=True):
             _LOG.warning("%s: %s; %s", kind.subject, kind.message, kind.fix)
         controller = MachineController(
             running.gateway,

@@ -31,7 +31,8 @@ HEADER = "# Made from the models by `5spot crds`; change them (core/api/) and ru
     "--schemas",
     type=click.Path(file_okay=False, path_type=Path),
     metavar="DIR",
-    help="Write a JSON Schema of each kind into this folder, for editors. Without --output, print nothing.  [default: none]",
+    help="Write a JSON Schema of each kind into this folder, for editors. Without --output, print nothing.  "
+    "[default: none]",
 )
 @group_options
 def command(output: str | None, schemas: Path | None, allowed: "AllowedGroups") -> None:

@@ -4,12 +4,14 @@ import asyncio
 import contextlib
 import traceback
 from collections.abc import Iterator
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
+import attrs
 import click
 
 from fivespot.cli.fleets import load_documents, path_arguments, require_no_problems, require_sound
-from fivespot.cli.options.cluster import ClusterAccess, acting_as_option, cluster_options
+from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
+from fivespot.cli.options.election import lease_options
 from fivespot.cli.options.groups import group_options
 from fivespot.cli.options.instants import ZONE, follow_clock
 from fivespot.cli.options.objects import MACHINE
@@ -18,16 +20,35 @@ from fivespot.cli.options.time_range import range_options, time_range
 from fivespot.cli.output import echo_json, output_option
 from fivespot.cli.terminal import console, drop_output, progress
 from fivespot.cli.views.difference import as_json, as_markdown, as_text
+from fivespot.cli.views.words import warn_unchecked
 from fivespot.core.api.allowed import AllowedGroups
+from fivespot.core.doctor.checks import warning
 from fivespot.core.errors import FivespotError
 from fivespot.core.fleet import DEFAULT_NAMESPACE, Document, Fleet
+from fivespot.core.names import LEADER_LEASE
 from fivespot.core.selection import Selection
+from fivespot.core.text import listed
 from fivespot.core.typed_time import TypedTime
-from fivespot.core.views.applying import applied, in_namespace, namespaces_of
-from fivespot.core.views.difference import Difference, compare
+from fivespot.core.views.applying import applied, applied_pauses, in_namespace, namespaces_of
+from fivespot.core.views.difference import Difference, compare, edited_specs, shared_hosts
+from fivespot.core.views.obstacles import Obstacles
+
+if TYPE_CHECKING:
+    from fivespot.adapters.kube.client.apply_preview import ApplyFlags, Preview
 
 _DIFFERS: Final = 1
 _FAILED: Final = 2
+
+
+@attrs.frozen
+class _Change:
+    """The fleet before and after. `others` has the machines of the namespaces that are not compared."""
+
+    old: Fleet
+    new: Fleet
+    obstacles: Obstacles = attrs.field(factory=Obstacles)
+    others: Fleet = attrs.field(factory=Fleet)
+    guesses: tuple[str, ...] = ()
 
 
 @click.command("diff")
@@ -45,9 +66,20 @@ _FAILED: Final = 2
     help="Compare only this machine. May be repeated.  [default: all machines]",
 )
 @selection_options("those in the manifests")
-@cluster_options
-@acting_as_option
+@click.option("--server-side", is_flag=True, help="Preview a server-side apply.  [default: client-side]")
+@click.option(
+    "--field-manager",
+    metavar="NAME",
+    help="The manager that applies, such as kustomize-controller.  [default: kubectl's]",
+)
+@click.option(
+    "--force-conflicts",
+    is_flag=True,
+    help="With --server-side, take fields from other managers.  [default: fail]",
+)
+@cluster_and_user_options
 @group_options
+@lease_options(LEADER_LEASE)
 def command(
     paths: tuple[str, ...],
     start: TypedTime,
@@ -55,29 +87,52 @@ def command(
     display_tz: str | None,
     output: str,
     selection: Selection,
+    server_side: bool,
+    field_manager: str | None,
+    force_conflicts: bool,
     cluster: ClusterAccess,
     allowed: AllowedGroups,
+    lease_name: str | None,
+    lease_namespace: str,
 ) -> None:
-    """Show what a change would do: the machines that would leave or join right now, and the hours gained and lost.
+    """Show what a change would do: the machines that would leave or join now, and the hours gained and lost.
 
-    OLD and NEW are each a file, a folder, or - for standard input. Without OLD, the command reads the cluster, and compares it
-    with the result of `kubectl apply` of NEW. It changes nothing.
+    OLD and NEW are each a file, a folder, or - for standard input. Without OLD, the command reads the
+    cluster, and compares it with the result of `kubectl apply` of NEW, as a dry run gives it. It changes
+    nothing.
 
-    Exit status, as for `kubectl diff`: 0 if the same machines are lent at the same times, 1 if not, 2 after an error.
+    Exit status, as for `kubectl diff`: 0 if the same machines are lent at the same times, 1 if not, 2 after
+    an error or if the selection matches no machine.
     """
     *old_paths, new_path = paths
     if len(old_paths) > 1 or paths == ("-", "-"):
-        message = "write NEW, or OLD NEW; each is one file or folder, and only one may be -"
-        raise click.UsageError(message)
+        raise click.UsageError("write NEW, or OLD NEW; each is one file or folder, and only one may be -")
+    if old_paths and (server_side or field_manager):
+        raise click.UsageError("--server-side and --field-manager need a cluster; leave out OLD")
+    if force_conflicts and not server_side:
+        raise click.UsageError("--force-conflicts only works with --server-side")
     with _errors_above_one():
         with progress("comparing"):
             if old_paths:
-                old, new = _from_files(old_paths[0], new_path, selection, allowed)
+                change = _Change(*_from_files(old_paths[0], new_path, selection, allowed))
             else:
-                old, new = asyncio.run(_from_cluster(cluster, new_path, selection, allowed))
-            old, new = _selected(old, new, selection)
+                from fivespot.adapters.kube.client.apply_preview import ApplyFlags  # noqa: PLC0415 - not for two paths
+
+                lease = (lease_namespace, lease_name)
+                flags = ApplyFlags(
+                    server_side=server_side, field_manager=field_manager, force_conflicts=force_conflicts
+                )
+                change = asyncio.run(
+                    _from_cluster(cluster, new_path, selection, allowed, lease=lease, flags=flags)
+                )
+            old, new = _selected(change.old, change.new, selection)
             begin, until = time_range(start, end, new if new.machines else old, display_tz)
             found = compare(old, new, begin, until, display_tz)
+        no_leader = (f"{each.subject}: {each.message}" for each in change.obstacles.no_leader)
+        everywhere = (*change.others.machines, *change.new.machines)
+        hosts = shared_hosts(everywhere, {each.key for each in new.machines})
+        found = attrs.evolve(found, warnings=(*no_leader, *hosts, *found.warnings), guesses=change.guesses)
+        warn_unchecked(change.obstacles.unchecked)
         try:
             _print(found, output)
         except BrokenPipeError:
@@ -109,14 +164,14 @@ def _documents(path: str) -> list[Document]:
 
 
 def _placed(documents: list[Document], namespace: str) -> Iterator[Document]:
-    """Yield the documents with a namespace. Empty the list on the way, because documents take more memory than a fleet."""
+    """Yield the documents with a namespace. Empty the list meanwhile: they take more memory than a fleet."""
     documents.reverse()
     while documents:
         yield in_namespace(documents.pop(), namespace)
 
 
 def _sound(fleet: Fleet) -> Fleet:
-    """Refuse a fleet with problems. It may be empty: a change may add the first machine, or remove the last one."""
+    """Refuse a fleet with problems. It may be empty: a change may add the first machine or drop the last."""
     require_no_problems(fleet.problems, "compared")
     return fleet
 
@@ -138,10 +193,19 @@ def _from_files(
 
 
 async def _from_cluster(
-    cluster: ClusterAccess, path: str, selection: Selection, allowed: AllowedGroups
-) -> tuple[Fleet, Fleet]:
+    cluster: ClusterAccess,
+    path: str,
+    selection: Selection,
+    allowed: AllowedGroups,
+    *,
+    lease: tuple[str, str | None],
+    flags: "ApplyFlags",
+) -> _Change:
     """Read the namespaces that the manifests have, so that the user needs no permission in others."""
-    from fivespot.adapters.kube.client.fleet import read_fleet, with_providers  # noqa: PLC0415 - not for two paths
+    from fivespot.adapters.kube.client.apply_preview import preview_apply  # noqa: PLC0415 - not for two paths
+    from fivespot.adapters.kube.client.errors import ApiError  # noqa: PLC0415
+    from fivespot.adapters.kube.client.fleet import read_fleet, read_other_machines, with_providers  # noqa: PLC0415
+    from fivespot.adapters.kube.doctor.obstacles import read_obstacles  # noqa: PLC0415
 
     documents = _documents(path)
     async with await cluster.connect() as gateway:
@@ -152,14 +216,48 @@ async def _from_cluster(
         scopes = [selection.scope()] if selection.namespace or selection.all_namespaces else [*named]
         whole = [Selection(namespace=each, all_namespaces=each is None) for each in scopes]
         old = _sound(_joined(*[await read_fleet(gateway, each, allowed) for each in whole]))
-        new = _sound(applied(_placed(documents, default), old, prune=False, allowed=allowed))
+        edited = applied_pauses(in_namespace(each, default) for each in documents)
+        placed = (in_namespace(each, default) for each in documents)
+        preview = await preview_apply(gateway, placed, old, flags, scopes)
+        new = applied(
+            _placed(documents, default),
+            old,
+            prune=False,
+            allowed=allowed,
+            answers=preview.answers,
+            client_side=not flags.server_side,
+        )
+        require_no_problems(new.problems or preview.refused, "compared")
         known = {each.key for each in new.providers}
         if any(each.provider_key not in known for each in new.machines):
             # It may be of a third-party kind that no stored machine uses.
-            listed = _sound(await with_providers(gateway, new, scopes)).providers
-            new = _joined(new, Fleet(providers=tuple(each for each in listed if each.key not in known)))
+            read = _sound(await with_providers(gateway, new, scopes)).providers
+            new = _joined(new, Fleet(providers=tuple(each for each in read if each.key not in known)))
+        obstacles = await read_obstacles(gateway, new.machines, *lease)
+        others = Fleet()
+        try:
+            if None not in scopes:
+                others = await read_other_machines(gateway, map(str, scopes), allowed)
+        except ApiError as error:
+            if {each.view.host for each in new.machines} - {each.view.host for each in old.machines}:
+                unknown = warning("hosts of other namespaces", f"could not be checked: {error}", "")
+                obstacles = attrs.evolve(obstacles, unchecked=(*obstacles.unchecked, unknown))
         await follow_clock(gateway)
-    return old, new
+    guesses = tuple(_guesses(preview, old, new, allowed))
+    new = new.with_pauses(obstacles.pauses).with_pauses(edited)
+    return _Change(old.with_pauses(obstacles.pauses), new, obstacles, others, guesses)
+
+
+def _guesses(preview: "Preview", old: Fleet, new: Fleet, allowed: AllowedGroups) -> Iterator[str]:
+    for why, labels in sorted(preview.guessed.items()):
+        yield f"the result for {listed(sorted(labels))} is a guess: {why}"
+    if preview.unrecorded:
+        replaced = applied(preview.unrecorded, old, prune=True, allowed=allowed)
+        if kept := edited_specs(new, replaced):
+            yield (
+                f"kubectl apply keeps the fields that NEW leaves out of {listed(kept)}, because kubectl has "
+                "recorded no earlier apply; for Flux or another server-side apply, add --server-side"
+            )
 
 
 def _joined(*fleets: Fleet) -> Fleet:
@@ -171,11 +269,18 @@ def _joined(*fleets: Fleet) -> Fleet:
 
 
 def _selected(old: Fleet, new: Fleet, selection: Selection) -> tuple[Fleet, Fleet]:
-    """Keep what the selection finds in either fleet. Otherwise, a changed label would look like a removed machine."""
+    """Keep what the selection finds in either fleet, or a changed label would look like a removed machine."""
     found = selection.of(_joined(old, new))
     if not found.machines:
+        if selection.selector or selection.namespace:
+            raise click.ClickException(
+                "no ScheduledMachine matches, so nothing was compared; check -n and -l"
+            )
         click.echo("warning: no ScheduledMachine was compared; check -n and -l", err=True)
-    machines, providers = {each.key for each in found.machines}, {each.key for each in found.providers}
+    # A machine cannot join while another one of its namespace has the host.
+    hosts = {(it.view.metadata.namespace, it.view.host) for it in found.machines if it.view.host}
+    sharing = (it for it in _joined(old, new).machines if (it.view.metadata.namespace, it.view.host) in hosts)
+    machines, providers = {it.key for it in (*found.machines, *sharing)}, {it.key for it in found.providers}
     old, new = (
         Fleet(
             machines=tuple(each for each in fleet.machines if each.key in machines),

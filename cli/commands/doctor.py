@@ -6,12 +6,13 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from fivespot.cli.options.cluster import ClusterAccess, acting_as_option, cluster_options, local_child_option
+from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options, local_child_option
 from fivespot.cli.options.election import lease_options
 from fivespot.cli.options.groups import group_options
 from fivespot.cli.output import echo_json, echo_yaml, output_option
 from fivespot.cli.terminal import progress
-from fivespot.core.doctor.checks import Finding, Level
+from fivespot.cli.views.words import finding_as_json
+from fivespot.core.doctor.checks import Diagnosis, Grade
 from fivespot.core.names import LEADER_LEASE
 from fivespot.core.text import counted
 
@@ -19,19 +20,19 @@ if TYPE_CHECKING:
     from fivespot.adapters.kube.doctor.examination import Section
     from fivespot.core.api.allowed import AllowedGroups
 
-_MARKS = {Level.OK: "ok  ", Level.WARNING: "warn", Level.FAILED: "FAIL"}
+_MARKS = {Grade.OK: "ok  ", Grade.WARNING: "warn", Grade.FAILED: "FAIL"}
 
 
 @click.command("doctor")
-@cluster_options
-@acting_as_option
+@cluster_and_user_options
 @local_child_option
 @group_options
 @lease_options(LEADER_LEASE)
 @click.option(
     "--print-roles",
     is_flag=True,
-    help="Print only the Roles that let the controller read the kubeconfigs of the existing machines' clusters.  [default: no]",
+    help="Print only the Roles that let the controller read the kubeconfigs of the existing machines' "
+    "clusters.  [default: no]",
 )
 @output_option("text", "json")
 def command(
@@ -45,15 +46,17 @@ def command(
 ) -> None:
     """Check everything that the machine controller needs, and print a fix for each problem.
 
-    The command checks the API server, the CRDs and Deployments of 5-Spot, the leader, the specs and conditions of the machines, Cluster API and
-    the kinds that machines consist of, all permissions, the schedules that machines refer to, and each child cluster, with the kubeconfig in its
-    Secret. A strict dry run of each machine's objects finds typos in their specs. The command changes nothing.
+    The command checks the API server, the CRDs and Deployments of 5-Spot, the leader, the admission
+    policies, the specs and conditions of the machines, Cluster API and the kinds that machines consist of,
+    all permissions, the schedules that machines refer to, and each child cluster, with the kubeconfig in its
+    Secret. A strict dry run of each machine's objects finds typos in their specs. The command changes
+    nothing.
 
-    Run it as an administrator. It checks the permissions of the account in the controller's Deployment. If there is no Deployment, it checks
-    yours. With --as, it checks those of that user.
+    Run it as an administrator. It checks the permissions of the account in the controller's Deployment. If
+    there is no Deployment, it checks yours. With --as, it checks those of that user.
 
-    The controller reads the Secrets with the kubeconfigs of child clusters, and no others. After you have created machines, grant
-    access to these Secrets:
+    The controller reads the Secrets with the kubeconfigs of child clusters, and no others. After you have
+    created machines, grant access to these Secrets:
 
     5spot doctor --print-roles | kubectl apply -f -
 
@@ -102,7 +105,7 @@ def command(
     findings = [finding for section in found for finding in section.findings]
     if output == "text":
         click.echo(_summary(findings))
-    if any(finding.level is Level.FAILED for finding in findings):
+    if any(finding.level is Grade.FAILED for finding in findings):
         raise click.exceptions.Exit(1)
 
 
@@ -114,19 +117,13 @@ def _lines(section: "Section") -> Iterator[str]:
             yield f"        fix: {finding.fix}"
 
 
-def _summary(findings: list[Finding]) -> str:
-    wrong = sum(finding.level is Level.FAILED for finding in findings)
-    doubtful = sum(finding.level is Level.WARNING for finding in findings)
+def _summary(findings: list[Diagnosis]) -> str:
+    wrong = sum(finding.level is Grade.FAILED for finding in findings)
+    doubtful = sum(finding.level is Grade.WARNING for finding in findings)
     if not wrong and not doubtful:
         return f"{counted(len(findings), 'check')}, nothing to do"
     return f"{counted(len(findings), 'check')}: {wrong} failed, {counted(doubtful, 'warning')}"
 
 
-def _entry(section: "Section", finding: Finding) -> dict[str, Any]:
-    return {
-        "section": section.title,
-        "level": finding.level.value,
-        "subject": finding.subject,
-        "message": finding.message,
-        "fix": finding.fix,
-    }
+def _entry(section: "Section", finding: Diagnosis) -> dict[str, Any]:
+    return {"section": section.title, **finding_as_json(finding)}

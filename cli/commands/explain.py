@@ -1,6 +1,8 @@
 """`5spot explain`: why a machine is up or down."""
 
-from collections.abc import Callable, Iterator
+import shutil
+import sys
+from collections.abc import Callable, Iterator, Sequence
 from datetime import datetime
 from typing import TYPE_CHECKING
 
@@ -8,7 +10,8 @@ import attrs
 import click
 
 from fivespot.cli.fleets import PATH, file_options, load_fleet, require_sound
-from fivespot.cli.options.cluster import ClusterAccess, acting_as_option, cluster_options
+from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
+from fivespot.cli.options.election import lease_options
 from fivespot.cli.options.groups import group_options
 from fivespot.cli.options.instants import TIME, ZONE, follow_clock, instant_of, present
 from fivespot.cli.options.objects import MACHINE
@@ -17,18 +20,22 @@ from fivespot.cli.output import clock, columns, echo_json, instant_or_null, outp
 from fivespot.cli.simulation.verdicts import verdict_text
 from fivespot.cli.terminal import progress
 from fivespot.cli.trees import tree_as_lines
+from fivespot.cli.views.words import warn_unchecked
 from fivespot.core.api.codec import encode
-from fivespot.core.api.scheduled_machine import Decider, Reclaim, ReclaimState, Shutdown
-from fivespot.core.decision.manual_reclaim import release_command
-from fivespot.core.decision.notice import Notice
-from fivespot.core.decision.reclaim import repeats_of
+from fivespot.core.api.machine_status import Decider, Reclaim, ReclaimState, Shutdown
+from fivespot.core.decision.node.notice import Notice
+from fivespot.core.decision.reclaim.manual import release_command
+from fivespot.core.decision.reclaim.request import repeats_of
 from fivespot.core.explanation import Explanation, explain
 from fivespot.core.fleet import Fleet
 from fivespot.core.instant import format_instant
-from fivespot.core.names import OVERRIDE
+from fivespot.core.names import LEADER_LEASE, OVERRIDE
+from fivespot.core.reconcile.hosts import shares_host
 from fivespot.core.selection import Selection, UnknownMachine, one_called
-from fivespot.core.text import counted
+from fivespot.core.text import counted, one_line
 from fivespot.core.typed_time import TypedTime
+from fivespot.core.views.attention import holdups
+from fivespot.core.views.obstacles import Obstacles
 from fivespot.core.zones import zone
 
 if TYPE_CHECKING:
@@ -43,14 +50,14 @@ if TYPE_CHECKING:
 @click.option(
     "--at",
     type=TIME,
-    help="Compute the answers of all schedules for this time, such as 08:00, friday or 2026-03-04T19:00+01:00.  "
-    "[default: now, with the stored answers]",
+    help="Compute the answers of all schedules for this time, such as 08:00, "
+    "friday or 2026-03-04T19:00+01:00.  [default: now, with the stored answers]",
 )
 @click.option("--display-tz", type=ZONE, help="Time zone of the local times.  [default: the provider's]")
 @output_option("table", "json")
-@cluster_options
-@acting_as_option
+@cluster_and_user_options
 @group_options
+@lease_options(LEADER_LEASE)
 def command(
     selection: Selection,
     paths: tuple[str, ...],
@@ -60,128 +67,151 @@ def command(
     output: str,
     cluster: ClusterAccess,
     allowed: "AllowedGroups",
+    lease_name: str | None,
+    lease_namespace: str,
 ) -> None:
     """Explain why a machine is up or down: which rule decides, and what the controller waits for.
 
-    MACHINE is desk-7, sm/desk-7 or NAMESPACE/desk-7. Without PATH, -f and -k, the command reads the cluster. A composite is shown as
-    a tree, down to the cause of its answer.
+    MACHINE is desk-7, sm/desk-7 or NAMESPACE/desk-7. Without PATH, -f and -k, the command reads the cluster.
+    A composite is shown as a tree, down to the cause of its answer.
 
-    Without --at, the command uses the stored status: the published answer of the provider, and the last status of the machine.
-    In files, it computes the answer of a schedule that has no status. With --at, it computes all answers.
+    Without --at, the command uses the stored status: the published answer of the provider, and the last
+    status of the machine. In files, it computes the answer of a schedule that has no status. With --at, it
+    computes all answers.
     """
     paths += more_paths
-    fleet = load_fleet(paths, allowed) if paths else _from_cluster(cluster, selection, allowed)
+    if paths:
+        fleet, obstacles = load_fleet(paths, allowed), Obstacles()
+    else:
+        fleet, obstacles = _from_cluster(cluster, selection, allowed, (lease_namespace, lease_name))
     require_sound(fleet, paths, "explained")
     try:
         machine = one_called(fleet, selection.full_names()[0])
     except UnknownMachine as error:
         raise click.BadParameter(str(error), param_hint="'MACHINE'") from error
+    neighbours = [it for it in fleet.machines if it is not machine and shares_host(machine.view, it.view)]
     fleet = attrs.evolve(fleet, machines=(machine,))
     when = instant_of(at, "--at", fleet, display_tz=display_tz) if at is not None else present()
-    found = explain(fleet, machine.key, when, stored=at is None)
+    explained = explain(
+        attrs.evolve(fleet, machines=(machine, *neighbours)), machine.key, when, stored=at is None
+    )
+    # In files, a missing or old status says nothing about the controller.
+    found = () if paths else (*obstacles.no_leader, *holdups(fleet, present()))
+    warnings = [one_line(f"{each.subject}: {each.message}") for each in found]
+    if paths and machine.paused_by:
+        warnings.append(f"paused by {machine.paused_by}, so it neither joins nor leaves")
+    warn_unchecked(obstacles.unchecked)
     if output == "json":
-        echo_json(_as_json(found))
+        echo_json(_as_json(explained) | {"warnings": warnings})
     else:
-        click.echo("\n".join(_as_lines(found, display_tz or found.timezone)))
+        lines = list(_as_lines(explained, display_tz or explained.timezone, warnings))
+        click.echo("\n".join([*lines, "", lines[0]] if _scrolls(lines) else lines))
 
 
-def _from_cluster(cluster: ClusterAccess, selection: Selection, allowed: "AllowedGroups") -> Fleet:
+def _scrolls(lines: Sequence[str]) -> bool:
+    """Return whether the first line, which is the answer, would leave the screen of a terminal."""
+    width, height = shutil.get_terminal_size()
+    # A prompt may take two rows.
+    return sys.stdout.isatty() and sum(-(-len(line) // width) or 1 for line in lines) > height - 2
+
+
+def _from_cluster(
+    cluster: ClusterAccess, selection: Selection, allowed: "AllowedGroups", lease: tuple[str, str | None]
+) -> tuple[Fleet, Obstacles]:
     import asyncio  # noqa: PLC0415 - files need no client
 
     from fivespot.adapters.kube.client.fleet import read_fleet  # noqa: PLC0415
+    from fivespot.adapters.kube.doctor.obstacles import read_obstacles  # noqa: PLC0415
 
-    async def read() -> Fleet:
+    async def read() -> tuple[Fleet, Obstacles]:
         async with await cluster.connect() as gateway:
             with progress("reading the cluster"):
                 fleet = await read_fleet(gateway, selection, allowed)
+                obstacles = await read_obstacles(gateway, fleet.machines, *lease)
                 await follow_clock(gateway)
-                return fleet
+                return fleet.with_pauses(obstacles.pauses), obstacles
 
     return asyncio.run(read())
 
 
-def _as_lines(found: Explanation, timezone: str) -> Iterator[str]:
+def _as_lines(explained: Explanation, timezone: str, warnings: Sequence[str]) -> Iterator[str]:
     local = zone(timezone)
 
     def instant(at: datetime) -> str:
         at = at.replace(microsecond=0)
-        away = at - found.at
-        far = f"in {span(away)}" if at > found.at else f"{span(-away)} ago" if at < found.at else "now"
+        away = at - explained.at
+        far = (
+            f"in {span(away)}" if at > explained.at else f"{span(-away)} ago" if at < explained.at else "now"
+        )
         return f"{format_instant(at)} ({clock(at, local)}), {far}"
 
-    yield f"{found.machine} should be {'up' if found.target.up else 'down'}: {found.target.why}"
+    yield f"{explained.machine} should be {'up' if explained.target.up else 'down'}: {explained.target.why}"
     yield ""
+    tree, phase, waiting = explained.tree, explained.phase, explained.waiting
     facts = [
-        ("at", f"{format_instant(found.at)} ({clock(found.at, local)}, {local.key})"),
-        ("phase", _phase(found)),
-        ("provider", _provider(found)),
-        ("", found.tree.why if found.tree and found.verdict.resolved and not found.tree.members else ""),
-        ("", f"since {instant(found.since)}" if found.since is not None else ""),
-        ("last answer", _last_answer(found)),
-        ("next", _next(found, instant(found.until) if found.until is not None else None)),
-        ("controller", "" if found.waiting == found.target.why else found.waiting or "has nothing to do"),
-        *_notice(found.notice, instant),
-        *_removal(found.stored.shutdown, instant),
-        *_reclaim(found.stored.reclaim, instant),
+        ("at", f"{format_instant(explained.at)} ({clock(explained.at, local)}, {local.key})"),
+        (
+            "phase",
+            "unknown: it has no status" if phase is None else f"{phase.value}, according to its status",
+        ),
+        ("provider", _provider(explained)),
+        ("", tree.why if tree and explained.verdict.resolved and not tree.members else ""),
+        ("", f"since {instant(explained.since)}" if explained.since is not None else ""),
+        ("last answer", _last_answer(explained)),
+        ("next", _next(explained, instant(explained.until) if explained.until is not None else None)),
+        ("controller", "" if waiting == explained.target.why else waiting or "has nothing to do"),
+        *(("warning", text) for text in warnings),
+        *_notice(explained.notice, instant),
+        *_removal(explained.stored.shutdown, instant),
+        *_reclaim(explained.stored.reclaim, instant),
         *(
             ("" if number else "node agent", f'"{program.entry}" {program.reason}')
-            for number, program in enumerate(found.programs)
+            for number, program in enumerate(explained.programs)
         ),
+        ("" if explained.programs else "node agent", "an unlock or a login" if explained.on_unlock else ""),
     ]
     yield from columns([fact for fact in facts if fact[1]], indent="  ")
     yield ""
-    if found.tree is not None and found.tree.members:
-        yield from (f"  {line}" for line in tree_as_lines(found.tree))
+    if tree is not None and tree.members:
+        yield from (f"  {line}" for line in tree_as_lines(tree))
         yield ""
     yield "  The first of these that applies decides:"
-    rows = []
-    decided = False
-    for step in found.steps:
-        mark = "=>" if step.decides and not decided else "  "
-        rows.append((mark, step.decider.value, step.text))
-        decided = decided or step.decides
+    first = next((step for step in explained.steps if step.decides), None)
+    rows = [("=>" if step is first else "  ", step.decider.value, step.text) for step in explained.steps]
     yield from columns(rows, indent="  ")
 
 
-def _phase(found: Explanation) -> str:
-    return (
-        f"{found.phase.value}, according to its status"
-        if found.phase is not None
-        else "unknown: it has no status"
-    )
-
-
-def _provider(found: Explanation) -> str:
-    verdict = found.verdict
-    if not found.provider:
+def _provider(explained: Explanation) -> str:
+    verdict = explained.verdict
+    if not explained.provider:
         return verdict.message
-    said = f"{found.provider}: {verdict_text(found)}"
+    said = f"{explained.provider}: {verdict_text(explained)}"
     if not verdict.resolved:
         return f"{said}: {verdict.message}"
-    return f"{said}, {'computed for this instant' if found.computed else 'according to its status'}"
+    return f"{said}, {'computed for this instant' if explained.computed else 'according to its status'}"
 
 
-def _last_answer(found: Explanation) -> str:
+def _last_answer(explained: Explanation) -> str:
     """Return the last answer in status. It counts while the provider has none."""
-    if found.held is None:
+    if explained.held is None:
         return ""
-    answer = "active" if found.held else "inactive"
-    answer += f", from {found.held_from}" if found.held_from else ""
-    return f"{answer}; it counts now" if found.target.decider is Decider.HELD else answer
+    answer = "active" if explained.held else "inactive"
+    answer += f", from {explained.held_from}" if explained.held_from else ""
+    return f"{answer}; it counts now" if explained.target.decider is Decider.HELD else answer
 
 
-def _next(found: Explanation, instant: str | None) -> str:
+def _next(explained: Explanation, instant: str | None) -> str:
     """Return what will change the decision, and when."""
-    provider = found.provider or "the provider"
-    if found.target.decider is Decider.RECLAIM:
-        namespace, _, name = found.machine.partition("/")
-        when = ", ".join(filter(None, ("at the next window" if found.rejoin else None, instant)))
+    provider = explained.provider or "the provider"
+    if explained.target.decider is Decider.RECLAIM:
+        namespace, _, name = explained.machine.partition("/")
+        when = ", ".join(filter(None, ("at the next window" if explained.rejoin else None, instant)))
         by_itself = f"released {when}, or " if when else "released "
         return f"{by_itself}with: {release_command(namespace, name)}"
-    if instant is not None and found.target.decider is Decider.OVERRIDE:
+    if instant is not None and explained.target.decider is Decider.OVERRIDE:
         return f"{provider} decides again {instant}"
     if instant is not None:
-        return f"{'down' if found.target.up else 'up'} {instant}"
+        return f"{'down' if explained.target.up else 'up'} {instant}"
     return {
         Decider.DELETED: "nothing: it is being deleted",
         Decider.KILL_SWITCH: "when spec.killSwitch is set to false",
@@ -189,9 +219,10 @@ def _next(found: Explanation, instant: str | None) -> str:
         Decider.CLUSTER_DELETING: "nothing: its Cluster is being deleted",
         Decider.OVERRIDE: f"when the annotation {OVERRIDE} is removed",
         Decider.PROVIDER: f"unknown: {provider} announces no change",
-        Decider.HELD: f"when {provider} {'stops changing its answer' if found.verdict.resolved else 'can be read again'}",
+        Decider.HELD: f"when {provider} "
+        f"{'stops changing its answer' if explained.verdict.resolved else 'can be read again'}",
         Decider.NEVER_RESOLVED: f"when {provider} can be read",
-    }[found.target.decider]
+    }[explained.target.decider]
 
 
 def _notice(notice: Notice | None, instant: Callable[[datetime], str]) -> Iterator[tuple[str, str]]:
@@ -208,10 +239,8 @@ def _notice(notice: Notice | None, instant: Callable[[datetime], str]) -> Iterat
 def _removal(shutdown: Shutdown | None, instant: Callable[[datetime], str]) -> Iterator[tuple[str, str]]:
     if shutdown is None:
         return
-    begun = (
-        f", since {instant(shutdown.started_at)}" if shutdown.started_at is not None else ", not started yet"
-    )
-    yield "removal", f"{shutdown.manner.value}{begun}"
+    begun = "not started yet" if shutdown.started_at is None else f"since {instant(shutdown.started_at)}"
+    yield "removal", f"{shutdown.manner.value}, {begun}"
     if shutdown.drained_at is not None:
         yield "", f"drained {instant(shutdown.drained_at)}"
     elif shutdown.drain_deadline is not None:
@@ -235,38 +264,39 @@ def _reclaim(reclaim: Reclaim | None, instant: Callable[[datetime], str]) -> Ite
         yield "", f"a repeated reclaim: rejoinAfter is doubled {counted(repeats, 'time')}, up to 24h"
 
 
-def _as_json(found: Explanation) -> dict[str, object]:
-    shutdown, reclaim = found.stored.shutdown, found.stored.reclaim
+def _as_json(explained: Explanation) -> dict[str, object]:
+    shutdown, reclaim = explained.stored.shutdown, explained.stored.reclaim
     return {
-        "machine": found.machine,
-        "at": format_instant(found.at),
-        "up": found.target.up,
-        "decidedBy": found.target.decider.value,
-        "why": found.target.why,
-        "until": instant_or_null(found.until),
-        "manner": None if found.target.up else found.target.manner.value,
-        "chain": [{"step": s.decider.value, "decides": s.decides, "text": s.text} for s in found.steps],
-        "provider": found.provider,
-        "tree": found.tree and attrs.asdict(found.tree),
-        "verdict": verdict_text(found),
-        "verdictMessage": found.verdict.message,
-        "verdictSince": instant_or_null(found.since),
-        "verdictComputed": found.computed,
-        "nextTransition": instant_or_null(found.next_transition),
-        "held": found.held,
-        "heldFrom": found.held_from,
-        "phase": found.phase.value if found.phase is not None else None,
-        "waiting": found.waiting,
+        "machine": explained.machine,
+        "at": format_instant(explained.at),
+        "up": explained.target.up,
+        "decidedBy": explained.target.decider.value,
+        "why": explained.target.why,
+        "until": instant_or_null(explained.until),
+        "manner": None if explained.target.up else explained.target.manner.value,
+        "chain": [{"step": s.decider.value, "decides": s.decides, "text": s.text} for s in explained.steps],
+        "provider": explained.provider,
+        "tree": explained.tree and attrs.asdict(explained.tree),
+        "verdict": verdict_text(explained),
+        "verdictMessage": explained.verdict.message,
+        "verdictSince": instant_or_null(explained.since),
+        "verdictComputed": explained.computed,
+        "nextTransition": instant_or_null(explained.next_transition),
+        "held": explained.held,
+        "heldFrom": explained.held_from,
+        "phase": explained.phase.value if explained.phase is not None else None,
+        "waiting": explained.waiting,
         "shutdown": encode(shutdown) if shutdown is not None else None,
         "reclaim": encode(reclaim) if reclaim is not None else None,
-        "rejoin": found.rejoin.value if found.rejoin is not None else None,
-        "notice": found.notice
+        "rejoin": explained.rejoin.value if explained.rejoin is not None else None,
+        "notice": explained.notice
         and {
-            "leavesAt": instant_or_null(found.notice.leaves_at),
-            "taintAt": instant_or_null(found.notice.taint_at),
+            "leavesAt": instant_or_null(explained.notice.leaves_at),
+            "taintAt": instant_or_null(explained.notice.taint_at),
         },
         "programs": [
             {"entry": program.entry, "list": program.destination.value, "pattern": program.pattern}
-            for program in found.programs
+            for program in explained.programs
         ],
+        **({"onUnlock": True} if explained.on_unlock else {}),
     }

@@ -2,7 +2,7 @@
 
 import os
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import BinaryIO, Final
 
 import attrs
@@ -17,13 +17,43 @@ from fivespot.cli.terminal import progress
 from fivespot.core import zones
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.fleet import Fleet
-from fivespot.core.inventory.columns import COLUMNS, REQUIRED
+from fivespot.core.inventory.columns import COLUMNS
+from fivespot.core.inventory.labels import inherited_columns, without_own_labels
 from fivespot.core.inventory.manifests import manifests_of
-from fivespot.core.inventory.pattern import Pattern, default_pattern, for_cluster, pattern_in, with_value
-from fivespot.core.inventory.sheet import MAX_BYTES, Row, column_name, read_sheet
+from fivespot.core.inventory.notes import cell_notes
+from fivespot.core.inventory.pattern import (
+    FleetPattern,
+    default_pattern,
+    for_cluster,
+    pattern_in,
+    with_value,
+    without_state,
+)
+from fivespot.core.inventory.reservation import DISK, MEMORY, SIZE, with_reservation
+from fivespot.core.inventory.sheet import MAX_BYTES, Sheet, column_name, filled_columns, read_sheet
+from fivespot.core.inventory.spelling import label_key
+from fivespot.core.inventory.taint import TAINT, is_registered, is_tainted, with_taint
+from fivespot.core.linting.reservation import reserves_memory
 from fivespot.core.text import counted, listed
 
 _K0S_VERSION: Final = re.compile(r"v[0-9]+\.[0-9]+\.[0-9]+(-[a-z]+\.[0-9]+)?\+k0s\.[0-9]+")
+
+
+def _size(_context: click.Context, _option: click.Parameter, text: str | None) -> str | None:
+    if text is not None and not SIZE.fullmatch(text):
+        raise click.BadParameter(f"{text!r}: write a size above 0 with Mi, Gi or Ti, such as 8Gi")
+    return text
+
+
+def _mapping(_context: click.Context, _option: click.Parameter, texts: Sequence[str]) -> dict[str, str]:
+    mapped: dict[str, str] = {}
+    for text in texts:
+        column, _, heading = map(column_name, text.partition("="))
+        if not column or not heading:
+            raise click.BadParameter(f"{text!r}: write COLUMN=HEADING, such as address=DNSHostName")
+        if mapped.setdefault(column, heading) != heading:
+            raise click.BadParameter(f"{text!r}: {column} is {mapped[column]} already; remove one")
+    return mapped
 
 
 @click.command("init")
@@ -43,7 +73,8 @@ _K0S_VERSION: Final = re.compile(r"v[0-9]+\.[0-9]+\.[0-9]+(-[a-z]+\.[0-9]+)?\+k0
     "--like",
     type=PATH,
     metavar="FILE",
-    help="Copy the first machine of this file, and its schedules there.  [default: k0smotron over SSH, at night and at weekends]",
+    help="Copy the first machine of this file, and its schedules there.  [default: k0smotron over SSH, "
+    "at night and at weekends]",
 )
 @click.option(
     "--timezone", type=ZONE, help="Time zone of the schedule; not with --like.  [default: this computer's]"
@@ -60,6 +91,33 @@ _K0S_VERSION: Final = re.compile(r"v[0-9]+\.[0-9]+\.[0-9]+(-[a-z]+\.[0-9]+)?\+k0
     metavar="COLUMN",
     help="Make this column a label of the machines, for `-l floor=2`. May be repeated.  [default: none]",
 )
+@click.option(
+    "--column",
+    "mapped",
+    multiple=True,
+    metavar="COLUMN=HEADING",
+    callback=_mapping,
+    help="Read a column from another heading, such as 'name=Asset Tag'. An unknown column becomes a label. "
+    "May be repeated.  [default: none]",
+)
+@click.option(
+    "--taint",
+    is_flag=True,
+    help=f"Give the Nodes the taint {TAINT}, so that only pods that tolerate it run there.  [default: no]",
+)
+@click.option(
+    "--reserve-memory",
+    metavar="SIZE",
+    callback=_size,
+    help="Memory that the kubelet keeps for the owner, such as 8Gi; less than the smallest host has.  "
+    "[default: that of --like; else none]",
+)
+@click.option(
+    "--reserve-disk",
+    metavar="SIZE",
+    callback=_size,
+    help="The same for the kubelet's disk, such as 50Gi.  [default: that of --like; else none]",
+)
 @group_options
 @output_option("yaml", "json")
 @kustomize_option
@@ -71,12 +129,17 @@ def command(
     timezone: str | None,
     k0s_version: str | None,
     label_columns: tuple[str, ...],
+    mapped: Mapping[str, str],
+    taint: bool,
+    reserve_memory: str | None,
+    reserve_disk: str | None,
     allowed: AllowedGroups,
     output: str,
 ) -> None:
     """Print a schedule, and a machine for each row of a sheet.
 
-    SHEET is a CSV file, or - for standard input. It needs the columns name and address. These are optional:
+    SHEET is a CSV file, or - for standard input. It needs the columns name and address, or their
+    headings in an export of NetBox, Active Directory or Snipe-IT. These are optional:
 
     \b
       namespace   instead of --namespace
@@ -98,21 +161,36 @@ def command(
         pattern = for_cluster(pattern, cluster)
     if namespace is not None:
         pattern = attrs.evolve(pattern, machine=with_value(pattern.machine, "metadata.namespace", namespace))
-    used = [*COLUMNS, *map(column_name, label_columns)]
-    rows = read_sheet(sheet.read(MAX_BYTES + 1), sheet.name, REQUIRED, used)
-    notes += _unused_columns(rows, used, label_columns)
+    if taint:
+        pattern = attrs.evolve(pattern, machine=with_taint(pattern.machine))
+    if sizes := {name: size for name, size in ((MEMORY, reserve_memory), (DISK, reserve_disk)) if size}:
+        pattern = attrs.evolve(pattern, machine=with_reservation(pattern.machine, sizes))
+    notes += _taint_notes(pattern) + _memory_notes(pattern)
+    labels = [*dict.fromkeys([*map(column_name, label_columns), *(it for it in mapped if it not in COLUMNS)])]
+    inherited = [column_name(key) for key in pattern.machine["metadata"].get("labels", {})]
+    read = read_sheet(sheet.read(MAX_BYTES + 1), sheet.name, mapped, [*COLUMNS, *labels, *inherited])
+    rows = read.rows
+    labels += [name for name in inherited_columns(pattern, rows) if name not in labels]
+    _require_labels(read, labels)
+    if like is not None:
+        pattern, label_notes = without_own_labels(pattern, rows, labels)
+        notes += label_notes + _copy_notes(pattern)
+    notes += _column_notes(read, labels)
     if like is None and any("programs" in row.cells for row in rows):
         notes.append("programs give a host back only if it runs the node agent; see docs/agent.md")
     with progress(f"writing {counted(len(rows), 'machine')}"):
-        found, problems = manifests_of(
-            rows, pattern, file=sheet.name, label_columns=label_columns, allowed=allowed
+        manifests, problems = manifests_of(
+            rows, pattern, file=sheet.name, label_columns=labels, allowed=allowed
         )
         require_no_problems(problems, "printed")
-        echo_manifests(found, output)
+        echo_manifests(manifests, output)
+    notes += cell_notes(rows, labels)
     click.echo(f"{counted(len(rows), 'machine')} " + "\n".join(notes), err=True)
 
 
-def _default(cluster: str | None, timezone: str | None, version: str | None) -> tuple[Pattern, list[str]]:
+def _default(
+    cluster: str | None, timezone: str | None, version: str | None
+) -> tuple[FleetPattern, list[str]]:
     """Return the default pattern, and what the user must know about it."""
     if cluster is None:
         raise click.UsageError("--cluster is missing: 5spot init hosts.csv --cluster NAME")
@@ -120,17 +198,14 @@ def _default(cluster: str | None, timezone: str | None, version: str | None) -> 
     pattern = default_pattern(cluster, timezone)
     notes = [f"for nights and weekends in {timezone}; see their week with `5spot simulate FILE`"]
     if version is None:
-        return pattern, [
-            *notes,
-            "each join installs the newest k0s; set --k0s-version to that of the cluster",
-        ]
+        notes.append("each join installs the newest k0s; set --k0s-version to that of the cluster")
+        return pattern, notes
     if not _K0S_VERSION.fullmatch(version):
         raise click.BadParameter(
             f"{version!r}: write a version such as v1.37.2+k0s.0", param_hint="'--k0s-version'"
         )
-    return attrs.evolve(
-        pattern, machine=with_value(pattern.machine, "spec.bootstrapSpec.spec.version", version)
-    ), notes
+    machine = with_value(pattern.machine, "spec.bootstrapSpec.spec.version", version)
+    return attrs.evolve(pattern, machine=machine), notes
 
 
 def _local_zone() -> str:
@@ -139,31 +214,73 @@ def _local_zone() -> str:
     return name if name in zones.names() else zones.DEFAULT
 
 
-def _like(path: str, allowed: AllowedGroups) -> tuple[Pattern, list[str]]:
+def _like(path: str, allowed: AllowedGroups) -> tuple[FleetPattern, list[str]]:
     documents, problems = load_documents([path])
     fleet = Fleet.from_documents(documents, problems, allowed)
     require_sound(fleet, [path], "printed")
-    pattern = pattern_in([one.body for one in documents], fleet, path)
+    pattern, state = without_state(pattern_in([one.body for one in documents], fleet, path))
     name, spec = pattern.machine["metadata"]["name"], pattern.machine["spec"]
     notes = [f"like {name}"]
     if not pattern.providers:
         notes.append(
             f"{path} lacks {spec['schedule']['kind']} {spec['schedule']['name']}, so the output does, too"
         )
-    if re.search(
-        rf"\b{re.escape(name)}\b", str(with_value(pattern.machine, COLUMNS["address"].field, "")["spec"])
-    ):
-        notes.append(
-            f"its spec contains {name}, and so do the copies; for a key of each host, add the column ssh_secret"
-        )
+    if state:
+        notes.append(f"not copied, also not to {name} itself: {', '.join(state)}")
+    if unshared := pattern.unshared:
+        notes.append(f"the machines of {path} differ in {listed(unshared, 20)}; the copies follow {name}")
     return pattern, notes
 
 
-def _unused_columns(rows: Sequence[Row], used: Sequence[str], label_columns: Sequence[str]) -> list[str]:
-    filled = {name for row in rows for name in row.cells}
-    for name in label_columns:
-        if column_name(name) not in filled:
+def _copy_notes(pattern: FleetPattern) -> list[str]:
+    return [
+        f"its spec contains {word}, and so do the copies; for a key of each host, add the column ssh_secret"
+        for word in pattern.repeated
+    ]
+
+
+def _taint_notes(pattern: FleetPattern) -> list[str]:
+    if not is_tainted(pattern.machine) and not is_registered(pattern.machine):
+        return ["with --taint, only pods that ask for lent machines run on them"]
+    notes = [
+        f"pods must tolerate {TAINT}; see docs/borrowers.md",
+        "CoreDNS does not tolerate it, so keep one worker without taints in the cluster",
+    ]
+    if not is_registered(pattern.machine):
+        kind = pattern.machine["spec"]["bootstrapSpec"]["kind"]
+        notes.append(
+            f"the {kind} lacks the taint, so a pod may come first; "
+            f"start the kubelet with --register-with-taints={TAINT}"
+        )
+    return notes
+
+
+def _memory_notes(pattern: FleetPattern) -> list[str]:
+    spec = pattern.machine["spec"]
+    if (spec.get("reclaim") or {}).get("ownerFirst") or reserves_memory(spec["bootstrapSpec"]):
+        return []
+    return ["pods may take all memory of a host; --reserve-memory keeps some for its owner"]
+
+
+def _require_labels(sheet: Sheet, labels: Sequence[str]) -> None:
+    filled = filled_columns(sheet.rows)
+    keys: dict[str, str] = {}
+    for name in labels:
+        if name not in filled:
             message = f"{name!r}: no such column has a value; there are {listed(filled, 20)}"
             raise click.BadParameter(message, param_hint="'--label'")
-    unused = filled.difference(used)
-    return [f"ignored columns: {listed(unused, 20)}; --label COLUMN makes one a label"] if unused else []
+        if (first := keys.setdefault(label_key(name), name)) != name:
+            message = f"{first!r} and {name!r} become one label; rename one with --column KEY=HEADING"
+            raise click.BadParameter(message, param_hint="'--label'")
+
+
+def _column_notes(sheet: Sheet, labels: Sequence[str]) -> list[str]:
+    # A misspelt column becomes a label, so the note says which it is.
+    notes = [
+        f"{'' if column in COLUMNS else 'the label '}{column} is read from the column {heading}"
+        for column, heading in sheet.sources.items()
+    ]
+    filled = filled_columns(sheet.rows)
+    if unused := filled.difference(COLUMNS, labels, sheet.sources.values()):
+        notes.append(f"ignored columns: {listed(unused, 20)}; --label COLUMN makes one a label")
+    return notes

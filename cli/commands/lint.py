@@ -46,8 +46,9 @@ def command(
 
     PATH is a file, a folder with everything below it, or - for standard input.
 
-    Each finding names the file, line, object and field. An error means that a cluster refuses the object. A warning means that the
-    cluster accepts it, but the effect may surprise you. A note explains how 5-Spot reads a value, and needs no action.
+    Each finding names the file, line, object and field. An error means that a cluster refuses the object. A
+    warning means that the cluster accepts it, but the effect may surprise you. A note explains how 5-Spot
+    reads a value, and needs no action.
 
     Exit status: 0 without errors, 1 with errors or if PATH has no object of 5-Spot.
     """
@@ -57,7 +58,7 @@ def command(
     instant = instant_of(at, "--at", fleet)
     with progress("checking manifests"):
         # Check all namespaces: machines in two of them may have the same host.
-        findings = [finding for finding in lint(whole, at=instant) if _concerns(finding, namespace)]
+        findings = [finding for finding in lint(whole, at=instant) if finding.concerns(namespace)]
     if output == "json":
         echo_json([_as_json(finding) for finding in findings])
     else:
@@ -69,11 +70,6 @@ def command(
     click.echo(f"{told}; a cluster accepts {sound}", err=True)
     if counts[Level.ERROR] or (strict and counts[Level.WARNING]):
         click.get_current_context().exit(1)
-
-
-def _concerns(finding: Finding, namespace: str | None) -> bool:
-    """Return whether a finding may be about this namespace. That of a broken document is unknown."""
-    return namespace is None or "/" not in finding.object or f" {namespace}/" in finding.object
 
 
 def _as_json(finding: Finding) -> dict[str, object]:

@@ -40,8 +40,8 @@ _IMAGE = re.compile(
 def command(image: str, node_agent: str | None, output: str, allowed: AllowedGroups) -> None:
     """Print the manifests that install 5-Spot, as YAML for `kubectl apply -f -`.
 
-    They are for the management cluster: the CRDs, the controller and the providers, with their permissions and
-    policies. The command needs no cluster, no Helm and no copy of the repository.
+    They are for the management cluster: the CRDs, the controller and the providers, with their permissions
+    and policies. The command needs no cluster, no Helm and no copy of the repository.
     """
     if not _IMAGE.fullmatch(image):
         message = f"{image!r} is not the name of an image: write REGISTRY/NAME:TAG, with NAME in lower case"

@@ -15,15 +15,16 @@ def command(paths: tuple[str, ...], output: str) -> None:
 
     PATH is a file, a folder with everything below it, or - for standard input.
 
-    In v1alpha1, the schedule is a part of the ScheduledMachine. Now it is an object of its own. Each machine gets a
-    TimeBasedSpotSchedule with its name.
+    In v1alpha1, the schedule is a part of the ScheduledMachine. Now it is an object of its own. Each machine
+    gets a TimeBasedSpotSchedule with its name.
 
-    A PrometheusSpotSchedule loses `tls` and `bearerTokenSecretRef`. The flags of `5spot provider run` that replace them and `url` are
-    printed on standard error.
+    A PrometheusSpotSchedule loses `tls` and `bearerTokenSecretRef`. The flags of `5spot provider run` that
+    replace them and `url` are printed on standard error.
 
     All other objects are printed as they are. Comments are lost.
 
-    If a cluster would refuse one of the objects, the command prints the reasons on standard error, and no manifest.
+    If a cluster would refuse one of the objects, the command prints the reasons on standard error, and no
+    manifest.
     """
     from fivespot.core.fleet import Fleet  # noqa: PLC0415
     from fivespot.core.migration import migrate, without_credentials  # noqa: PLC0415

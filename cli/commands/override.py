@@ -6,35 +6,34 @@ from collections.abc import Callable
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, Final
 
-import attrs
 import click
 
 from fivespot.cli.deprecated.flags import even_if_reverted_option, yes_option
 from fivespot.cli.machines import (
-    Outcome,
-    all_option,
+    MachineResult,
     change_each,
+    change_options,
     chosen_machines,
-    dry_run_option,
+    echo_notes,
     exit_if_failed,
     report,
     require_one_way,
     stronger_rule,
     subject,
 )
-from fivespot.cli.options.cluster import ClusterAccess, acting_as_option, cluster_options
+from fivespot.cli.options.cluster import ClusterAccess
 from fivespot.cli.options.instants import TIME, instant_of, present
 from fivespot.cli.options.objects import MACHINE
-from fivespot.cli.options.selection import machines_argument, selection_options
-from fivespot.cli.output import output_option
+from fivespot.cli.options.selection import machines_argument
 from fivespot.cli.terminal import progress
-from fivespot.core.api.codec import encode
+from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.decision.observation import MachineView
-from fivespot.core.decision.override import Override
+from fivespot.core.decision.want.override import Override
 from fivespot.core.errors import FivespotError
 from fivespot.core.fleet import Fleet
 from fivespot.core.instant import format_instant
-from fivespot.core.names import OVERRIDE, OVERRIDE_FIELD_MANAGER
+from fivespot.core.machine_changes import current_override, override_patch, shortens_off
+from fivespot.core.names import OVERRIDE_FIELD_MANAGER
 from fivespot.core.selection import Selection
 from fivespot.core.typed_time import TypedTime
 
@@ -71,16 +70,11 @@ def _state_argument(command: Callable[..., None]) -> Callable[..., None]:
 @click.option(
     "--until",
     type=TIME,
-    help="When the override ends, such as 08:00, friday, 2026-03-02T18:00+01:00 or 2h. Without a zone, the schedule's counts.  "
-    "[default: when you remove it with --clear]",
+    help="When the override ends, such as 08:00, friday, 2026-03-02T18:00+01:00 or 2h. "
+    "Without a zone, the schedule's counts.  [default: when you remove it with --clear]",
 )
 @click.option("--clear", is_flag=True, help="Remove the override.  [default: no]")
-@all_option
-@selection_options()
-@dry_run_option
-@output_option("text", "json")
-@cluster_options
-@acting_as_option
+@change_options
 @yes_option
 @even_if_reverted_option
 def command(
@@ -100,19 +94,21 @@ def command(
       5spot override -l floor=2 off --until 08:00
       5spot override --all -n floor-2 --clear
 
-    MACHINE is desk-7, sm/desk-7 or NAMESPACE/desk-7. The command sets the annotation 5spot.finos.org/override on each machine.
+    MACHINE is desk-7, sm/desk-7 or NAMESPACE/desk-7. The command sets the annotation 5spot.finos.org/override
+    on each machine, and names the override that it replaces. An `off` with several names, -l or --all never
+    shortens an `off`.
 
     `killSwitch`, `enabled: false`, a reclaim and a deletion have precedence over the override.
     """  # noqa: D301 - click keeps the lines after a backspace
     if clear and (state is not None or until is not None):
-        message = "--clear removes the override; use it without on, off and --until"
-        raise click.UsageError(message)
+        raise click.UsageError("--clear removes the override; use it without on, off and --until")
     if not clear and state is None:
         message = "write on, off or --clear after the machines, such as: 5spot override desk-7 on --until 2h"
         raise click.UsageError(message)
     require_one_way(selection, everything=everything)
+    many = len(selection.names) != 1
 
-    async def run() -> tuple[Fleet, list[Outcome]]:
+    async def run() -> tuple[Fleet, list[MachineResult]]:
         async with await cluster.connect(announce=True) as gateway:
             with progress("reading machines"):
                 fleet = await chosen_machines(gateway, selection, by_patch=not dry_run)
@@ -120,15 +116,16 @@ def command(
             override = None if clear else Override(active=state == "on", until=end)
             with progress("overriding machines"):
                 return fleet, await change_each(
-                    fleet, lambda one: replace_override(gateway, one, override, dry_run=dry_run)
+                    fleet, lambda one: replace_override(gateway, one, override, dry_run=dry_run, many=many)
                 )
 
     fleet, outcomes = asyncio.run(run())
-    if dry_run and output == "text" and len(selection.names) == 1 and outcomes[0].result != "failed":
+    if dry_run and output == "text" and not many and outcomes[0].result != "failed":
         from fivespot.cli.deprecated.override import echo_patch  # noqa: PLC0415 - not for --help
 
         echo_patch(fleet.machines[0].view, outcomes[0].details["patch"])
         click.echo(outcomes[0].message, err=True)
+        echo_notes(outcomes)
     else:
         report(outcomes, selection, output, dry_run=dry_run)
         exit_if_failed(outcomes)
@@ -141,8 +138,8 @@ async def _end(gateway: "Gateway", fleet: Fleet, until: TypedTime) -> datetime:
         namespaces = {machine.view.metadata.namespace for machine in fleet.machines}
         fleet = await with_providers(gateway, Fleet(machines=fleet.machines), namespaces)
         if fleet.problems:
-            message = f"{until.text!r} needs a zone, such as '{until.text} UTC', since the schedules cannot be read: {fleet.problems[0]}"
-            raise click.BadParameter(message, param_hint="'--until'")
+            message = f"{until.text!r} needs a zone, such as '{until.text} UTC', since the schedules"
+            raise click.BadParameter(f"{message} cannot be read: {fleet.problems[0]}", param_hint="'--until'")
     end, now = instant_of(until, "--until", fleet), present()
     if end <= now:
         message = f"{format_instant(end)} is not in the future: it is {format_instant(now)} now"
@@ -151,9 +148,16 @@ async def _end(gateway: "Gateway", fleet: Fleet, until: TypedTime) -> datetime:
 
 
 async def replace_override(
-    gateway: "Gateway", machine: MachineView, override: Override | None, *, dry_run: bool = False
-) -> Outcome:
+    gateway: "Gateway",
+    machine: MachineView,
+    override: Override | None,
+    *,
+    dry_run: bool = False,
+    many: bool = False,
+) -> MachineResult:
     """Replace the override of a machine, also one of the first release. None removes it.
+
+    If the machine is one of `many`, it keeps an `off` that lasts longer than the new `off`.
 
     Raises:
         FivespotError: a request failed, or the override cannot be removed.
@@ -161,41 +165,39 @@ async def replace_override(
     from fivespot.adapters.kube.client.fleet import patch_machine  # noqa: PLC0415 - not for --help
     from fivespot.cli.deprecated import override as deprecated  # noqa: PLC0415
 
+    old, note = current_override(machine, present()), ""
+    if old is not None and many and shortens_off(old, override):
+        override = old
+        note = f"{subject(machine)} keeps its longer override '{old}'; to shorten it, name only this machine"
+    elif old is not None and old != override:
+        verb = "remove" if override is None else "replace"
+        has, does = ("has", f"would {verb}") if dry_run else ("had", f"{verb}s")
+        note = f"{subject(machine)} {has} the override '{old}'; this command {does} it"
     undo = await deprecated.find_undo(gateway, machine)
     if undo.problem:
         if override is None:
-            message = f"nothing was changed: {undo.problem}"
-            raise FivespotError(message)
+            raise FivespotError(f"nothing was changed: {undo.problem}")
         click.echo(f"Warning: {undo.problem}", err=True)
-    # One patch for both: between two, the machine could join or leave.
-    value = str(override) if override else None
-    patch: dict[str, Any] = {"metadata": {"annotations": {OVERRIDE: value}}}
-    if undo.schedule is not None:
-        patch["spec"] = {"schedule": encode(undo.schedule)}
-        machine = attrs.evolve(machine, intent=attrs.evolve(machine.intent, schedule=undo.schedule))
-    changes = "spec" in patch or machine.metadata.annotations.get(OVERRIDE) != value
+    patch, changes = override_patch(machine, override, undo.schedule)
     if dry_run:
         for kind, meta in undo.deletions:
             click.echo(f"would delete {kind.name}/{meta.name}", err=True)
     else:
         await patch_machine(gateway, machine, patch, OVERRIDE_FIELD_MANAGER)
         await deprecated.delete_schedules(gateway, undo)
-    told = _told(machine, override, dry_run=dry_run)
-    return Outcome(machine.metadata.key, "changed" if changes else "unchanged", told, {"patch": patch})
+    told = _told(machine, override, undo.schedule or machine.intent.schedule, dry_run=dry_run)
+    return MachineResult(
+        machine.metadata.key, "changed" if changes else "unchanged", told, {"patch": patch}, note
+    )
 
 
-def _told(machine: MachineView, override: Override | None, *, dry_run: bool) -> str:
+def _told(
+    machine: MachineView, override: Override | None, own: ScheduleReference | None, *, dry_run: bool
+) -> str:
     """Return what applies now, until when, and which stronger rule decides instead."""
-    schedule = machine.intent.schedule
-    provider = schedule.label if schedule is not None else "its provider"
-    shown = subject(machine)
+    decides = f"{own.label if own is not None else 'its provider'} decides{stronger_rule(machine)}"
     if override is None:
-        text = f"{shown} {'would have' if dry_run else 'has'} no override: {provider} decides"
-    else:
-        end = (
-            f"until {format_instant(override.until)}"
-            if override.until is not None
-            else "until the override is removed (--clear)"
-        )
-        text = f"{shown} {'would be' if dry_run else 'is'} kept {'in' if override.active else 'out of'} the cluster {end}; then {provider} decides"
-    return f"{text}{stronger_rule(machine)}"
+        return f"{subject(machine)} {'would have' if dry_run else 'has'} no override: {decides}"
+    end = format_instant(override.until) if override.until else "the override is removed (--clear)"
+    kept = f"{'would be' if dry_run else 'is'} kept {'in' if override.active else 'out of'} the cluster"
+    return f"{subject(machine)} {kept} until {end}; then {decides}"

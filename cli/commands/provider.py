@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 import click
 
+from fivespot.adapters.options import setting
 from fivespot.cli.deprecated.flags import allow_local_prometheus_option
 from fivespot.cli.options.election import election_options
 from fivespot.cli.options.process import ProcessOptions, process_options
@@ -26,11 +27,10 @@ _FILE = click.Path(exists=True, dir_okay=False, path_type=Path)
 def _check_base_url(_context: click.Context, _option: click.Parameter, url: str | None) -> str | None:
     """Refuse what is not a base URL, without repeating it: it may contain a password."""
     if url is not None and not _BASE_URL.fullmatch(url):
-        message = (
+        raise click.BadParameter(
             "write the base URL of Prometheus (http or https) without credentials; "
             "to use a token, write it to a file and name the file with --prometheus-token-file"
         )
-        raise click.BadParameter(message)
     return url
 
 
@@ -47,43 +47,42 @@ def command() -> None:
 
 @command.command("run", short_help="Publish which schedules are active.")
 @click.argument("names", nargs=-1, type=click.Choice(_NAMES), metavar="[NAME]...")
-@click.option(
+@setting(
     "--prometheus-url",
     metavar="URL",
     callback=_check_base_url,
     envvar="FIVESPOT_PROMETHEUS_URL",
-    show_envvar=True,
-    help="Base URL of the Prometheus server for PrometheusSpotSchedules.  [default: none; these schedules are then not Ready]",
+    help="Base URL of the Prometheus server for PrometheusSpotSchedules.  [default: none; "
+    "these schedules are then not Ready]",
 )
-@click.option(
+@setting(
     "--prometheus-token-file",
     type=_FILE,
     metavar="FILE",
     envvar="FIVESPOT_PROMETHEUS_TOKEN_FILE",
-    show_envvar=True,
-    help="File with the bearer token for Prometheus. Every user who can create a PrometheusSpotSchedule can query all data that "
-    "this token can read.  [default: none]",
+    help="File with the bearer token for Prometheus. Every user who can create a PrometheusSpotSchedule can "
+    "query all data that this token can read.  [default: none]",
 )
-@click.option(
+@setting(
     "--prometheus-ca-file",
     type=_FILE,
     metavar="FILE",
     envvar="FIVESPOT_PROMETHEUS_CA_FILE",
-    show_envvar=True,
-    help="PEM file with the certificate authority of Prometheus.  [default: the certificate authorities of the system]",
+    help="PEM file with the certificate authority of Prometheus.  "
+    "[default: the certificate authorities of the system]",
 )
-@click.option(
+@setting(
     "--prometheus-tenant",
     metavar="ID",
     callback=_check_tenant,
     envvar="FIVESPOT_PROMETHEUS_TENANT",
-    show_envvar=True,
     help="Tenant in Mimir. It is sent in the header X-Scope-OrgID.  [default: none]",
 )
 @allow_local_prometheus_option
 @process_options
 @election_options(
-    f"{_LEASE}, with -NAME for each given NAME; for two or more NAMEs, add the Lease to deploy/providers/rbac.yaml"
+    f"{_LEASE}, with -NAME for each given NAME; for two or more NAMEs, "
+    "add the Lease to deploy/providers/rbac.yaml"
 )
 def run(
     names: tuple[str, ...],
@@ -96,18 +95,20 @@ def run(
 ) -> None:
     """Publish in the status of each schedule whether it is active. The command runs until you stop it.
 
-    NAME is time-based, capital-markets, manual, composite or prometheus. These are the providers for TimeBasedSpotSchedule,
-    CapitalMarketsSchedule, ManualSpotSchedule, CompositeSpotSchedule and PrometheusSpotSchedule. Without NAME, all of them run.
+    NAME is time-based, capital-markets, manual, composite or prometheus. These are the providers for
+    TimeBasedSpotSchedule, CapitalMarketsSchedule, ManualSpotSchedule, CompositeSpotSchedule and
+    PrometheusSpotSchedule. Without NAME, all of them run.
 
-    If the providers cannot start, the command exits with status 1 and a message. Possible causes: there is no kubeconfig, the API
-    server does not respond, or the CRD of a schedule is not installed.
+    If the providers cannot start, the command exits with status 1 and a message. Possible causes: there is no
+    kubeconfig, the API server does not respond, or the CRD of a schedule is not installed.
 
-    After the start, the providers retry if the API server does not respond or if a permission is missing. The log names the verb
-    and the resource to grant. After SIGTERM or Ctrl-C, they shut down gracefully, and the command exits with status 0.
+    After the start, the providers retry if the API server does not respond or if a permission is missing. The
+    log names the verb and the resource to grant. After SIGTERM or Ctrl-C, they shut down gracefully, and the
+    command exits with status 0.
 
-    You can run several replicas. Among replicas with the same NAMEs, only the leader publishes. The others are standbys. A leader
-    that loses the Lease stops at once and exits with status 1. A leader that shuts down gracefully releases the Lease, and a
-    standby takes over at once.
+    You can run several replicas. Among replicas with the same NAMEs, only the leader publishes. The others
+    are standbys. A leader that loses the Lease stops at once and exits with status 1. A leader that shuts
+    down gracefully releases the Lease, and a standby takes over at once.
     """
     if (prometheus_token_file or prometheus_ca_file) and not (prometheus_url or "").startswith("https:"):
         message = "--prometheus-token-file and --prometheus-ca-file need --prometheus-url with https"
@@ -116,7 +117,7 @@ def run(
         raise click.UsageError("--prometheus-tenant needs --prometheus-url")
     from fivespot._version import BUILT  # noqa: PLC0415 - only when it runs
     from fivespot.adapters.clock import SystemClock  # noqa: PLC0415
-    from fivespot.adapters.kube.control.provider.controller import provider_controllers  # noqa: PLC0415
+    from fivespot.adapters.kube.control.provider.controller import ProviderController  # noqa: PLC0415
     from fivespot.adapters.kube.runtime.manager import Process, lead  # noqa: PLC0415
     from fivespot.adapters.prometheus.client import Prometheus  # noqa: PLC0415
 
@@ -134,14 +135,17 @@ def run(
             else nullcontext()
         )
         async with client as prometheus:
-            controllers = provider_controllers(
-                chosen,
-                running.gateway,
-                SystemClock(),
-                clock_trusted_from=BUILT,
-                run_query=prometheus.run if prometheus else None,
-                metrics=running.metrics,
-            )
+            controllers = [
+                ProviderController(
+                    running.gateway,
+                    SystemClock(),
+                    of,
+                    clock_trusted_from=BUILT,
+                    run_query=prometheus.run if prometheus else None,
+                    metrics=running.metrics,
+                )
+                for of in chosen
+            ]
             all_of_them = len(chosen) == len(PROVIDER_KINDS)
             lease = _LEASE if all_of_them else "-".join([_LEASE, *(of.name for of in chosen)])
             await lead(running, controllers, election=election, default_name=lease, component="provider")

@@ -2,40 +2,35 @@
 
 import asyncio
 import contextlib
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 import attrs
 import click
 
 from fivespot.cli.machines import (
-    Outcome,
-    all_option,
+    MachineResult,
     change_each,
+    change_options,
     chosen_machines,
-    dry_run_option,
     exit_if_failed,
     report,
     require_one_way,
     stronger_rule,
     subject,
 )
-from fivespot.cli.options.cluster import ClusterAccess, acting_as_option, cluster_options
+from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
 from fivespot.cli.options.instants import present
 from fivespot.cli.options.selection import machines_argument, selection_options
 from fivespot.cli.output import columns, echo_json, instant_or_null, output_option
 from fivespot.cli.terminal import progress
 from fivespot.core.agent.node import request_patch
-from fivespot.core.decision import messages
-from fivespot.core.decision.manual_reclaim import (
-    ReclaimedMachine,
-    node_to_ask,
-    reclaimed,
-    release_command,
-)
 from fivespot.core.decision.observation import MachineView
+from fivespot.core.decision.reclaim import messages
+from fivespot.core.decision.reclaim.manual import ReclaimedMachine, node_to_ask, reclaimed, release_command
 from fivespot.core.errors import FivespotError
 from fivespot.core.fleet import Fleet
 from fivespot.core.instant import format_instant
+from fivespot.core.machine_changes import current_override, needs_request
 from fivespot.core.names import RECLAIM_FIELD_MANAGER, RECLAIM_RELEASE
 from fivespot.core.selection import Selection
 from fivespot.core.text import one_line
@@ -43,10 +38,12 @@ from fivespot.core.text import one_line
 if TYPE_CHECKING:
     from fivespot.adapters.kube.client.gateway import Gateway
 
+_UNTIL: Final = {True: "next window", False: "you release it"}
+
 
 @click.group("reclaim")
 def command() -> None:
-    """Take machines out of their cluster at once, release them afterwards, and list the reclaimed machines."""
+    """Take machines out of their cluster at once, release them, and list the reclaimed machines."""
 
 
 @command.command("request", short_help="Take machines out of their cluster at once.")
@@ -64,12 +61,7 @@ def command() -> None:
     is_flag=True,
     help="Needed with several names, -l or --all.  [default: only list these machines]",
 )
-@all_option
-@selection_options()
-@dry_run_option
-@output_option("text", "json")
-@cluster_options
-@acting_as_option
+@change_options
 @click.option(
     "--child-kubeconfig",
     type=click.Path(exists=True, dir_okay=False),
@@ -79,7 +71,8 @@ def command() -> None:
 @click.option(
     "--child-context",
     metavar="NAME",
-    help="Context of the cluster that the machine has joined.  [default: that of --context, or the current context of --child-kubeconfig]",
+    help="Context of the cluster that the machine has joined.  "
+    "[default: that of --context, or the current context of --child-kubeconfig]",
 )
 def request(
     selection: Selection,
@@ -98,11 +91,11 @@ def request(
       5spot reclaim request desk-7 --reason trading --child-context floor-2
       5spot reclaim request -l row=3 --yes --child-context floor-2
 
-    The controller deletes the pods without their grace period, and ignores PodDisruptionBudgets. The machine stays out until it
-    is released.
+    The controller deletes the pods without their grace period, and ignores PodDisruptionBudgets. The machine
+    stays out until it is released.
 
-    If deploy/node-agent is installed, you must be in the group 5spot:reclaimers of the child cluster. --as and --as-group
-    apply to both clusters.
+    If deploy/node-agent is installed, you must be in the group 5spot:reclaimers of the child cluster. --as
+    and --as-group apply to both clusters.
     """  # noqa: D301 - click keeps the lines after a backspace
     require_one_way(selection, everything=everything)
     joined = attrs.evolve(cluster, context=child_context or cluster.context)
@@ -111,7 +104,7 @@ def request(
     many = len(selection.names) != 1
     unconfirmed = many and not yes and not dry_run
 
-    async def run() -> list[Outcome]:
+    async def run() -> list[MachineResult]:
         async with contextlib.AsyncExitStack() as stack:
             child = management = await stack.enter_async_context(await cluster.connect(announce=True))
             if joined != cluster:
@@ -133,39 +126,33 @@ def request(
 
 async def _request(
     child: "Gateway", machine: MachineView, reason: str, *, many: bool, dry_run: bool
-) -> Outcome:
+) -> MachineResult:
     """Write the request on the machine's Node. Among many, a machine that is out already is no failure."""
     from fivespot.adapters.kube.client.errors import Invalid, NotFound  # noqa: PLC0415 - not for --help
     from fivespot.adapters.kube.client.resources import NODES  # noqa: PLC0415
 
-    key, stored = machine.metadata.key, machine.status
-    if many and (reclaimed(machine) or not (stored.node_ref or stored.machine_ref)):
-        return Outcome(
-            key, "unchanged", f"{subject(machine)} is out of its cluster already, or is leaving it"
-        )
+    key, shown = machine.metadata.key, subject(machine)
+    if many and not needs_request(machine):
+        return MachineResult(key, "unchanged", f"{shown} is out of its cluster already, or is leaving it")
     name, uid = node_to_ask(machine)
     if not dry_run:
         patch = request_patch(uid, reason, present())
         try:
             await child.merge_patch(NODES, None, name, patch, field_manager=RECLAIM_FIELD_MANAGER)
         except (NotFound, Invalid) as error:
-            message = (
+            raise FivespotError(
                 f"this cluster does not have the Node {name} of {key}; "
                 "name the cluster that the machine has joined with --child-context or --child-kubeconfig"
-            )
-            raise FivespotError(message) from error
-    told = f"{subject(machine)} {'would' if dry_run else 'will'} leave its cluster: {reason}"
-    return Outcome(key, "changed", told, {"node": name})
+            ) from error
+    told = f"{shown} {'would' if dry_run else 'will'} leave its cluster: {reason}"
+    old = current_override(machine, present())
+    note = f"{shown} has the override '{old}'; a reclaim has precedence over it" if old and old.active else ""
+    return MachineResult(key, "changed", told, {"node": name}, note)
 
 
 @command.command("release", short_help="Let reclaimed machines join their cluster again.")
 @machines_argument
-@all_option
-@selection_options()
-@dry_run_option
-@output_option("text", "json")
-@cluster_options
-@acting_as_option
+@change_options
 def release(
     selection: Selection, everything: bool, dry_run: bool, output: str, cluster: ClusterAccess
 ) -> None:
@@ -179,7 +166,7 @@ def release(
     """  # noqa: D301 - click keeps the lines after a backspace
     require_one_way(selection, everything=everything)
 
-    async def run() -> list[Outcome]:
+    async def run() -> list[MachineResult]:
         async with await cluster.connect(announce=True) as gateway:
             with progress("releasing machines"):
                 fleet = await chosen_machines(gateway, selection)
@@ -190,40 +177,40 @@ def release(
     exit_if_failed(outcomes)
 
 
-async def _release(gateway: "Gateway", machine: MachineView, *, dry_run: bool) -> Outcome:
+async def _release(gateway: "Gateway", machine: MachineView, *, dry_run: bool) -> MachineResult:
     from fivespot.adapters.kube.client.fleet import patch_machine  # noqa: PLC0415 - not for --help
 
     key, shown, out = machine.metadata.key, subject(machine), reclaimed(machine)
     if out is None:
-        return Outcome(key, "unchanged", f"{shown} has no reclaim: nothing to release")
+        return MachineResult(key, "unchanged", f"{shown} has no reclaim: nothing to release")
     if dry_run:
-        return Outcome(key, "changed", f"{shown} would be released from its reclaim: {out.reason}")
+        return MachineResult(key, "changed", f"{shown} would be released from its reclaim: {out.reason}")
     patch = {"metadata": {"annotations": {RECLAIM_RELEASE: out.release}}}
     machine = await patch_machine(gateway, machine, patch, RECLAIM_FIELD_MANAGER)
     if out.leaving:
         told = "is still leaving its cluster; the release takes effect after that"
     else:
         told = f"is released: it joins its cluster when its schedule is active{stronger_rule(machine)}"
-    return Outcome(key, "changed", f"{shown} {told}")
+    return MachineResult(key, "changed", f"{shown} {told}", note=f"{shown} was reclaimed: {out.reason}")
 
 
 @command.command("status", short_help="List the reclaimed machines.")
 @machines_argument
 @selection_options("all namespaces")
 @output_option("table", "json")
-@cluster_options
-@acting_as_option
+@cluster_and_user_options
 def status(selection: Selection, output: str, cluster: ClusterAccess) -> None:
-    """List the reclaimed machines, with the reason, start and end of each reclaim, and the command that releases the machine."""
+    """List the reclaimed machines, with the reason, start and end of each reclaim, and the command that
+    releases the machine.
+    """
+    wanted = attrs.evolve(selection, all_namespaces=not selection.scope())
 
     async def listed() -> Fleet:
         from fivespot.adapters.kube.client.fleet import read_machines  # noqa: PLC0415 - not for --help
 
         async with await cluster.connect() as gateway:
             with progress("reading machines"):
-                return await read_machines(
-                    gateway, attrs.evolve(selection, all_namespaces=not selection.scope())
-                )
+                return await read_machines(gateway, wanted)
 
     fleet = asyncio.run(listed())
     for problem in fleet.problems:
@@ -254,23 +241,14 @@ def _print_table(found: list[ReclaimedMachine]) -> None:
             "leaving" if out.leaving else "out",
             out.reason,
             format_instant(out.since.replace(microsecond=0)),
-            format_instant(out.until)
-            if out.until
-            else "next window"
-            if out.next_window
-            else "you release it",
+            format_instant(out.until) if out.until else _UNTIL[out.next_window],
             release_command(out.namespace, out.name),
         )
         for out in found
     ]
-    if rows:
-        head = ("MACHINE", "STATE", "REASON", "SINCE", "UNTIL", "RELEASE WITH")
-        click.echo("\n".join(columns([head, *rows])))
-    else:
-        click.echo("No machine is reclaimed.")
+    head = ("MACHINE", "STATE", "REASON", "SINCE", "UNTIL", "RELEASE WITH")
+    click.echo("\n".join(columns([head, *rows])) if rows else "No machine is reclaimed.")
     for out in found:
         if out.running_pods:
-            click.echo(
-                f"{out.namespace}/{out.name}: {one_line(messages.running_until_reset(out.running_pods))}",
-                err=True,
-            )
+            running = one_line(messages.running_until_reset(out.running_pods))
+            click.echo(f"{out.namespace}/{out.name}: {running}", err=True)

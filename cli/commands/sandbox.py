@@ -29,20 +29,23 @@ if TYPE_CHECKING:
     "--to",
     "end",
     type=TIME,
-    help="End after this duration, or at this time of the sandbox.  [default: until you quit; 1d without a terminal]",
+    help="End after this duration, or at this time of the sandbox.  [default: until you quit; "
+    "1d without a terminal]",
 )
 @click.option(
     "--speed",
     type=click.FloatRange(min=1, max=100_000),
     metavar="NUMBER",
-    help="How much faster than real time the sandbox runs.  [default: 600; without a terminal, time jumps to the next event]",
+    help="How much faster than real time the sandbox runs.  [default: 600; without a terminal, "
+    "time jumps to the next event]",
 )
 @click.option(
     "--write-kubeconfig",
     "kubeconfig",
     type=click.Path(dir_okay=False, path_type=Path),
     metavar="FILE",
-    help="Write the kubeconfig for kubectl to this new file. It is deleted at the end.  [default: a temporary file]",
+    help="Write the kubeconfig for kubectl to this new file. It is deleted at the end.  "
+    "[default: a temporary file]",
 )
 @group_options
 def command(
@@ -55,20 +58,22 @@ def command(
 ) -> None:
     """Run 5-Spot on a cluster in this process, with your manifests.
 
-    PATH is a file, a folder with everything below it, or - for standard input. The command applies the objects to an API server that
-    it contains, and runs the same controllers as `5spot controller run` and `5spot provider run`. Cluster API and the hosts are
-    simulated. kubectl works, and nothing leaves this machine.
+    PATH is a file, a folder with everything below it, or - for standard input. The command applies the
+    objects to an API server that it contains, and runs the same controllers as `5spot controller run` and
+    `5spot provider run`. Cluster API and the hosts are simulated. kubectl works, and nothing leaves this
+    machine.
 
     Without PATH, it runs the examples of the package: a day with a reclaim and the outage of a provider.
 
-    On a terminal, the command shows a live table until you quit. Otherwise it runs one day in a few seconds, and tells what happened.
+    On a terminal, the command shows a live table until you quit. Otherwise it runs one day in a few seconds,
+    and tells what happened.
 
-    Exit status: 0 if the command succeeds, 1 if a cluster would refuse an object in PATH or if a machine did not do what its schedule
-    says, 2 if the command line is wrong.
+    Exit status: 0 if the command succeeds, 1 if a cluster would refuse an object in PATH or if a machine did
+    not do what its schedule says, 2 if the command line is wrong.
     """
     from fivespot.cli.sandbox import demo  # noqa: PLC0415 - only when it runs
     from fivespot.cli.sandbox.controllers import Manifests  # noqa: PLC0415
-    from fivespot.cli.sandbox.run import Options, run  # noqa: PLC0415
+    from fivespot.cli.sandbox.run import SandboxOptions, run  # noqa: PLC0415
     from fivespot.core.fleet import Fleet  # noqa: PLC0415
     from fivespot.core.simulation.script.reading import read_script  # noqa: PLC0415
 
@@ -86,9 +91,8 @@ def command(
         begin, script = demo.START, [*demo.SCRIPT]
     length = instant_of(end, "--to", fleet, after=begin) - begin if end else None
     if length is not None and length < timedelta():
-        message = "the end is before the start; check --from and --to"
-        raise click.UsageError(message)
-    options = Options(
+        raise click.UsageError("the end is before the start; check --from and --to")
+    options = SandboxOptions(
         start=begin,
         length=length,
         speed=speed,

@@ -21,11 +21,13 @@ from fivespot.cli.terminal import progress
 from fivespot.cli.views.pictures import PICTURES, print_picture
 from fivespot.core.explanation import answers, verdicts
 from fivespot.core.fleet import Fleet
+from fivespot.core.names import PAUSED
 from fivespot.core.selection import Selection, UnknownMachine
 from fivespot.core.simulation.delays import Delays
 from fivespot.core.simulation.run import simulate
 from fivespot.core.simulation.script.reading import read_script
 from fivespot.core.simulation.unknown_answers import unknown_answers
+from fivespot.core.text import listed
 from fivespot.core.typed_time import TypedTime
 
 if TYPE_CHECKING:
@@ -49,14 +51,15 @@ _OF_A_RUN = {
 @click.option(
     "--at",
     type=TIME,
-    help="Show only this instant: whether each machine should be up, what each provider answers, and until when.  "
-    "[default: simulate from --from to --to]",
+    help="Show only this instant: whether each machine should be up, what each provider answers, and until "
+    "when.  [default: simulate from --from to --to]",
 )
 @click.option(
     "--script",
     type=PATH,
     metavar="FILE",
-    help="What if? A list of events: reclaims, releases, edits, outages and answers of providers.  [default: none]",
+    help="What if? A list of events: reclaims, releases, edits, outages and answers of providers.  "
+    "[default: none]",
 )
 @click.option("--display-tz", type=ZONE, help="Time zone of the local times.  [default: each provider's]")
 @output_option("table", *PICTURES, "json", "yaml", default_help="calendar on a terminal, else table")
@@ -66,7 +69,8 @@ _OF_A_RUN = {
     type=MACHINE,
     multiple=True,
     metavar="NAME",
-    help="Simulate only this machine: NAME, sm/NAME or NAMESPACE/NAME. May be repeated.  [default: all machines]",
+    help="Simulate only this machine: NAME, sm/NAME or NAMESPACE/NAME. May be repeated.  "
+    "[default: all machines]",
 )
 @selection_options("all namespaces")
 @click.option(
@@ -106,12 +110,12 @@ def command(
 ) -> None:
     """Simulate machines and schedules, and show every phase change with its cause.
 
-    PATH is a file, a folder with everything below it, or - for standard input. The command reads the same YAML and JSON as kubectl,
-    and also the output of `kubectl get fivespot -A -o yaml`. If the objects have a status, the simulation starts from it. The
-    controller decides with the same code.
+    PATH is a file, a folder with everything below it, or - for standard input. The command reads the same
+    YAML and JSON as kubectl, and also the output of `kubectl get fivespot -A -o yaml`. If the objects have a
+    status, the simulation starts from it. The controller decides with the same code.
 
-    A TIME is now, 08:00, friday, 2026-03-02, 2026-03-04T19:00+01:00, or a DURATION such as 90s, 1h30m or 7d. Without a zone, that of
-    the schedules counts. docs/simulate.schema.json describes the JSON output.
+    A TIME is now, 08:00, friday, 2026-03-02, 2026-03-04T19:00+01:00, or a DURATION such as 90s, 1h30m or 7d.
+    Without a zone, that of the schedules counts. docs/simulate.schema.json describes the JSON output.
 
     \b
     A script is a YAML list of events (docs/simulating.md):
@@ -121,20 +125,21 @@ def command(
       - {at: thursday 05:00, unreadable: tbss/nights, for: 3h}
       - {at: friday 19:00, answer: pss/idle, active: true}
 
-    Exit status: 0 if the command succeeds, 1 if a cluster would refuse an object in PATH or the script is refused, 2 if the command
-    line is wrong. After an error, nothing is simulated.
+    Exit status: 0 if the command succeeds, 1 if a cluster would refuse an object in PATH or the script is
+    refused, 2 if the command line is wrong. After an error, nothing is simulated.
     """  # noqa: D301 - click's mark for a paragraph that is not wrapped
     from fivespot.adapters.files.script import open_script  # noqa: PLC0415 - the YAML reader is not for --help
 
     _refuse_beside_at(ctx, at)
     if script == "-" and "-" in paths:
-        message = "--script and PATH cannot both be standard input; put one into a file"
-        raise click.UsageError(message)
+        raise click.UsageError("--script and PATH cannot both be standard input; put one into a file")
     # Refuse a wrong range before a large fleet is read, unless the range depends on the fleet.
     known = None if start.needs_zone or end.needs_zone else time_range(start, end, Fleet(), display_tz)
     whole = load_fleet(paths, allowed)
     require_sound(whole, paths, "simulated")
     fleet = _selected(whole, selection)
+    if paused := [each.key for each in fleet.machines if PAUSED in each.view.metadata.annotations]:
+        _warn((f"the annotation {PAUSED} keeps {listed(paused)} from joining or leaving",))
     if at is not None:
         instant = instant_of(at, "--at", fleet, display_tz=display_tz)
         _warn(unknown_answers(fleet))
@@ -160,12 +165,10 @@ def command(
 
 def _refuse_beside_at(ctx: click.Context, at: TypedTime | None) -> None:
     if at is not None and ctx.params["output"] in PICTURES:
-        message = f"-o {ctx.params['output']} and --at exclude each other; use --from"
-        raise click.UsageError(message)
+        raise click.UsageError(f"-o {ctx.params['output']} and --at exclude each other; use --from")
     for name, option in _OF_A_RUN.items():
         if at is not None and ctx.get_parameter_source(name) is not ParameterSource.DEFAULT:
-            message = f"{option} and --at exclude each other; remove one of them"
-            raise click.UsageError(message)
+            raise click.UsageError(f"{option} and --at exclude each other; remove one of them")
 
 
 def _selected(whole: Fleet, selection: Selection) -> Fleet:
@@ -174,8 +177,7 @@ def _selected(whole: Fleet, selection: Selection) -> Fleet:
     except UnknownMachine as error:
         raise click.BadParameter(str(error), param_hint="'--only'") from error
     if not fleet.machines and (selection.selector or not fleet.providers):
-        message = "no machine is selected; check -n and -l"
-        raise click.ClickException(message)
+        raise click.ClickException("no machine is selected; check -n and -l")
     return fleet
 
 

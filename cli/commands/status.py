@@ -8,7 +8,9 @@ from typing import Final
 import click
 
 from fivespot.adapters.kube.client.fleet import read_fleet
-from fivespot.cli.options.cluster import ClusterAccess, acting_as_option, cluster_options
+from fivespot.adapters.kube.doctor.obstacles import read_obstacles
+from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
+from fivespot.cli.options.election import lease_options
 from fivespot.cli.options.groups import group_options
 from fivespot.cli.options.instants import ZONE, follow_clock, present
 from fivespot.cli.options.selection import machines_argument, selection_options
@@ -17,13 +19,14 @@ from fivespot.cli.terminal import progress
 from fivespot.cli.views.status_screen import StatusScreen
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.errors import FivespotError
+from fivespot.core.names import LEADER_LEASE
 from fivespot.core.selection import Selection
 from fivespot.core.text import listed
 from fivespot.core.views.overview import Overview, of_cluster
 
 _REFRESH_SECONDS: Final = 2.0
 _REST: Final = 5
-"""--watch waits at least this many times as long as a refresh took, so that a large fleet does not load the server."""
+"""--watch waits at least so many times as long as a refresh took, so that a large fleet spares the server."""
 
 
 @click.command("status")
@@ -34,9 +37,9 @@ _REST: Final = 5
 )
 @click.option("--display-tz", type=ZONE, help="Time zone of the times.  [default: that of most machines]")
 @output_option("text", "json", "html")
-@cluster_options
-@acting_as_option
+@cluster_and_user_options
 @group_options
+@lease_options(LEADER_LEASE)
 def command(
     selection: Selection,
     watch: bool,
@@ -44,23 +47,27 @@ def command(
     output: str,
     cluster: ClusterAccess,
     allowed: AllowedGroups,
+    lease_name: str | None,
+    lease_namespace: str,
 ) -> None:
     """Show the fleet of a cluster: totals, what needs attention and its remedy, and the next changes.
 
     -o html prints a page with the present and the next seven days: `5spot status -A -o html > week.html`.
 
-    The command only reads. Its exit status is 0 even if something needs attention; `5spot doctor` checks more, and fails then.
+    The command only reads. Its exit status is 0 even if something needs attention; `5spot doctor` checks
+    more, and fails then.
     """
     if watch and output == "html":
-        message = "--watch and -o html exclude each other; remove one of them"
-        raise click.UsageError(message)
+        raise click.UsageError("--watch and -o html exclude each other; remove one of them")
 
     async def run() -> None:
         async with await cluster.connect() as gateway:
 
             async def read() -> Overview:
                 await follow_clock(gateway)
-                return of_cluster(await read_fleet(gateway, selection, allowed), present())
+                fleet = await read_fleet(gateway, selection, allowed)
+                obstacles = await read_obstacles(gateway, fleet.machines, lease_namespace, lease_name)
+                return of_cluster(fleet, present(), obstacles)
 
             with progress("reading the cluster"):
                 first = await read()
@@ -80,10 +87,9 @@ def command(
 
 def _scope(selection: Selection, default: str) -> str:
     """Return where the machines are from: `namespace floor-2 with team=rates`."""
-    found = {key.rpartition("/")[0] for key in selection.full_names(default)} or {
-        selection.scope(default) or ""
-    }
-    where = "all namespaces" if "" in found else f"namespace{'s' * (len(found) > 1)} {listed(found)}"
+    named = {key.rpartition("/")[0] for key in selection.full_names(default)}
+    scopes = named or {selection.scope(default) or ""}
+    where = "all namespaces" if "" in scopes else f"namespace{'s' * (len(scopes) > 1)} {listed(scopes)}"
     return f"{where} with {selection.selector}" if selection.selector else where
 
 

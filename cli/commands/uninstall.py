@@ -1,18 +1,18 @@
 """`5spot uninstall`: let every machine go, and leave it in its cluster."""
 
 import asyncio
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import click
 
-from fivespot.cli.options.cluster import ClusterAccess, acting_as_option, cluster_options
+from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
 from fivespot.cli.options.selection import require_one_scope, selection_options
 from fivespot.cli.output import columns, echo_json, output_option
 from fivespot.cli.terminal import progress
 from fivespot.core.api.kinds import SCHEDULED_MACHINE
-from fivespot.core.names import FINALIZER, ORPHAN
+from fivespot.core.machine_changes import finalizer_patch, propagation, reset_warning, what_stays
 from fivespot.core.selection import Selection
-from fivespot.core.text import counted, listed
+from fivespot.core.text import counted, listed, one_line
 
 if TYPE_CHECKING:
     from fivespot.adapters.kube.client.gateway import Gateway
@@ -33,14 +33,16 @@ _KEEP = "Keep 5-Spot and its CRDs: deleting them removes all remaining machines 
 )
 @selection_options("all namespaces", labels=False)
 @output_option("table", "json")
-@cluster_options
-@acting_as_option
+@cluster_and_user_options
 def command(yes: bool, selection: Selection, output: str, cluster: ClusterAccess) -> None:
-    """Delete all ScheduledMachines, but leave their machines in the clusters, as `kubectl delete --cascade=orphan` does.
+    """Delete all ScheduledMachines, but leave their machines in the clusters, as `kubectl delete
+    --cascade=orphan` does.
 
-    Run this command before you delete the CRDs. If you delete the CRDs first, every machine leaves its cluster.
+    Run this command before you delete the CRDs. If you delete the CRDs first, every machine leaves its
+    cluster.
 
-    The command also removes the finalizers, so it works without a running controller.
+    The command also removes the finalizers, so it works without a running controller. It warns of each
+    host that has missed its reset, or may miss it.
     """
     require_one_scope(selection)
 
@@ -50,23 +52,26 @@ def command(yes: bool, selection: Selection, output: str, cluster: ClusterAccess
             resource = await gateway.resolve(kind.group, kind.name, kind.version)
             machines = list((await gateway.list(resource, namespace)).each())
             count = counted(len(machines), "ScheduledMachine")
+            # Before the deletion: it removes the conditions, also if the command fails afterwards.
+            for machine in machines:
+                if warning := reset_warning(machine):
+                    click.echo(f"warning: {_name(machine)}: {one_line(warning)}", err=True)
             if not yes:
-                return (
-                    machines,
-                    f"Nothing was changed. --yes deletes {count}; what stays is in the last column.",
-                )
+                summary = f"Nothing was changed. --yes deletes {count}; what stays is in the last column."
+                return machines, summary
             with progress(f"deleting {count}"):
                 for machine in machines:
                     await _release(gateway, resource, machine)
-                await _wait(
-                    gateway, resource, namespace, {machine["metadata"]["uid"] for machine in machines}
-                )
+                await _wait(gateway, resource, namespace, {each["metadata"]["uid"] for each in machines})
             return machines, f"{count} deleted\n{await _next_step(gateway, resource)}"
 
     machines, summary = asyncio.run(uninstall())
-    rows = [(_name(machine), _phase(machine), _stays(machine)) for machine in machines]
+    rows = [(_name(machine), _phase(machine), what_stays(machine)) for machine in machines]
     if output == "json":
-        entries = [{"machine": name, "phase": phase, "stays": stays} for name, phase, stays in rows]
+        entries = [
+            {"machine": name, "phase": phase, "stays": stays, "warning": reset_warning(machine)}
+            for (name, phase, stays), machine in zip(rows, machines, strict=True)
+        ]
         echo_json({"dryRun": not yes, "machines": entries})
     elif rows:
         click.echo("\n".join(columns([("MACHINE", "PHASE", "WHAT STAYS"), *rows])))
@@ -74,7 +79,7 @@ def command(yes: bool, selection: Selection, output: str, cluster: ClusterAccess
 
 
 async def _next_step(gateway: "Gateway", resource: "Resource") -> str:
-    """Return the advice to delete the CRDs only if no namespace has a machine. A GitOps tool may have created some again."""
+    """Advise to delete the CRDs only if no namespace has a machine. GitOps may have created some again."""
     from fivespot.adapters.kube.client.errors import ApiError  # noqa: PLC0415 - not for --help
 
     try:
@@ -88,22 +93,14 @@ async def _next_step(gateway: "Gateway", resource: "Resource") -> str:
 
 
 async def _release(gateway: "Gateway", resource: "Resource", machine: "Object") -> None:
-    """Delete the object without its dependents, and remove our finalizer; the controller may do the same just now."""
+    """Delete the object without its dependents, and remove our finalizer. The controller may do so, too."""
     from fivespot.adapters.kube.client.errors import Conflict, NotFound  # noqa: PLC0415 - not for --help
 
     meta = machine["metadata"]
     namespace, name = meta["namespace"], meta["name"]
-    # A second deletion replaces the policy of the first. A machine that is leaving must not stay.
-    leaving = meta.get("deletionTimestamp") and ORPHAN not in meta.get("finalizers", ())
     try:
-        found = await gateway.delete(
-            resource, namespace, name, meta["uid"], propagation="Background" if leaving else "Orphan"
-        )
-        while found is not None and FINALIZER in (found["metadata"].get("finalizers") or []):
-            # Kubernetes' own finalizer stays until no dependent names the object as its owner.
-            kept = [entry for entry in found["metadata"]["finalizers"] if entry != FINALIZER]
-            version = found["metadata"]["resourceVersion"]
-            patch = {"metadata": {"resourceVersion": version, "finalizers": kept}}
+        found = await gateway.delete(resource, namespace, name, meta["uid"], propagation=propagation(machine))
+        while found is not None and (patch := finalizer_patch(found)):
             try:
                 found = await gateway.merge_patch(resource, namespace, name, patch)
             except Conflict:
@@ -114,7 +111,7 @@ async def _release(gateway: "Gateway", resource: "Resource", machine: "Object") 
 
 
 async def _wait(gateway: "Gateway", resource: "Resource", namespace: str | None, uids: set[str]) -> None:
-    """Return when the objects are gone. If the CRD were deleted before that, their machines would leave their clusters.
+    """Return when the objects are gone. Before that, deleting the CRD would remove their machines.
 
     Raises:
         click.ClickException: some still exist after a minute.
@@ -125,11 +122,11 @@ async def _wait(gateway: "Gateway", resource: "Resource", namespace: str | None,
         if not left:
             return
         await asyncio.sleep(1)
-    message = (
-        f"{counted(len(left), 'ScheduledMachine still exists', 'ScheduledMachines still exist')}, such as {_name(left[0])}: Kubernetes' garbage collector has not "
-        "released their machines. Do not delete the CRDs before it has; run this command again"
+    count = counted(len(left), "ScheduledMachine still exists", "ScheduledMachines still exist")
+    raise click.ClickException(
+        f"{count}, such as {_name(left[0])}: Kubernetes' garbage collector has not released their machines. "
+        "Do not delete the CRDs before it has; run this command again"
     )
-    raise click.ClickException(message)
 
 
 def _name(machine: "Object") -> str:
@@ -138,14 +135,3 @@ def _name(machine: "Object") -> str:
 
 def _phase(machine: "Object") -> str:
     return str((machine.get("status") or {}).get("phase") or "-")
-
-
-def _stays(machine: "Object") -> str:
-    """Return which objects of a machine stay when its ScheduledMachine is deleted."""
-    status: dict[str, Any] = machine.get("status") or {}
-    capi, node = status.get("machineRef"), status.get("nodeRef")
-    if machine["metadata"].get("deletionTimestamp"):
-        return "nothing, unless its earlier deletion had --cascade=orphan"
-    if not capi:
-        return "nothing: it is not in a cluster"
-    return f"Machine {capi['name']}" + (f" with Node {node['name']}" if node else "")

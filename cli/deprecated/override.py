@@ -16,18 +16,18 @@ from fivespot.core.names import MACHINE_API_VERSION, MACHINE_KIND
 
 
 async def find_undo(gateway: Gateway, machine: MachineView) -> Undo:
-    """Return how to remove the override. A user who may not read schedules can still override other machines."""
-    found, unreadable = {}, ""
+    """Return how to remove the override. A user who cannot read schedules can still override others."""
+    schedules, unreadable = {}, ""
     for kind in KINDS:
         try:
-            found[kind] = await gateway.get(
+            schedules[kind] = await gateway.get(
                 resource_of(kind), machine.metadata.namespace, schedule_name(machine)
             )
         except NotFound:
             continue
         except ApiError as error:
             unreadable = unreadable or str(error)
-    return plan_undo(machine, found, unreadable)
+    return plan_undo(machine, schedules, unreadable)
 
 
 async def delete_schedules(gateway: Gateway, undo: Undo) -> None:

@@ -1,18 +1,16 @@
 """The options that name a cluster and a user. `adapters/kube/client/config` reads the kubeconfig."""
 
 import functools
-from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, Final, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Final, cast
 
 import attrs
 import click
 
+from fivespot.adapters.options import F, setting
 from fivespot.cli.terminal import without_progress
 
 if TYPE_CHECKING:
     from fivespot.adapters.kube.client.gateway import Gateway
-
-F = TypeVar("F", bound=Callable[..., Any])
 
 
 @attrs.frozen
@@ -33,7 +31,7 @@ class ClusterAccess:
         """Return a client for the cluster.
 
         Args:
-            announce: print the context and the server on standard error, as every command that changes something must.
+            announce: print context and server on standard error, as every command that writes must.
 
         Raises:
             NoCluster: there is no kubeconfig, or it cannot be used.
@@ -64,31 +62,31 @@ def cluster_options(command: F) -> F:
     ) -> Any:
         return command(*args, cluster=ClusterAccess(kubeconfig, context, acting_as, as_group), **others)
 
-    context = click.option(
+    context = setting(
         "--context",
         metavar="NAME",
         envvar="FIVESPOT_CONTEXT",
-        show_envvar=True,
         help="Context in the kubeconfig.  [default: its current context]",
     )
-    kubeconfig = click.option(
+    kubeconfig = setting(
         "--kubeconfig",
         type=click.Path(exists=True, dir_okay=False),
         metavar="FILE",
         envvar="FIVESPOT_KUBECONFIG",
-        show_envvar=True,
-        help="Kubeconfig of the management cluster.  [default: as for kubectl: $KUBECONFIG, else ~/.kube/config, else the pod's ServiceAccount]",
+        help="Kubeconfig of the management cluster.  [default: as for kubectl: $KUBECONFIG, "
+        "else ~/.kube/config, else the pod's ServiceAccount]",
     )
     return kubeconfig(context(cast("F", gathered)))
 
 
-def acting_as_option(command: F) -> F:
-    """Add `--as` and `--as-group` to a command that has `cluster_options`."""
+def cluster_and_user_options(command: F) -> F:
+    """Add `cluster_options`, and `--as` and `--as-group`, which become a part of `cluster`."""
     user = click.option(
         "--as",
         "acting_as",
         metavar="USER",
-        help="Send all requests as this user. You need the permission to impersonate users.  [default: the user of the kubeconfig]",
+        help="Send all requests as this user. You need the permission to impersonate users.  "
+        "[default: the user of the kubeconfig]",
     )
     groups = click.option(
         "--as-group",
@@ -96,14 +94,14 @@ def acting_as_option(command: F) -> F:
         metavar="GROUP",
         help="A group of the user of --as. May be repeated.  [default: none]",
     )
-    return user(groups(command))
+    return cluster_options(user(groups(command)))
 
 
-local_child_option: Final = click.option(
+local_child_option: Final = setting(
     "--allow-local-child",
     is_flag=True,
     envvar="FIVESPOT_ALLOW_LOCAL_CHILD",
-    show_envvar=True,
-    help="Accept child clusters on loopback, link-local and metadata addresses, for tests and for installations on one machine.  [default: no]",
+    help="Accept child clusters on loopback, link-local and metadata addresses, "
+    "for tests and for installations on one machine.  [default: no]",
 )
 """For commands that connect to child clusters."""

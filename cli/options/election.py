@@ -2,10 +2,11 @@
 
 import functools
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, TypeVar, cast
+from typing import TYPE_CHECKING, Any
 
 import click
 
+from fivespot.adapters.options import F, setting, with_options
 from fivespot.cli.options.instants import SECONDS
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import SYSTEM_NAMESPACE
@@ -14,29 +15,19 @@ if TYPE_CHECKING:
     from fivespot.adapters.kube.runtime.election.election_state import Timing
 
 
-F = TypeVar("F", bound=Callable[..., Any])
-
-
 def lease_options(default_name: str) -> Callable[[F], F]:
-    """Add `--lease-name` and `--lease-namespace` to a command.
-
-    Args:
-        default_name: the default that the help shows for the name of the Lease.
-    """
-    name = click.option(
+    """Add `--lease-name` and `--lease-namespace`. The help shows `default_name` as the name's default."""
+    name = setting(
         "--lease-name",
         metavar="NAME",
         envvar="LEASE_NAME",
-        show_envvar=True,
         help=f"Name of the Lease.  [default: {default_name}]",
     )
-    namespace = click.option(
+    namespace = setting(
         "--lease-namespace",
         metavar="NAMESPACE",
         default=SYSTEM_NAMESPACE,
-        show_default=True,
         envvar="POD_NAMESPACE",
-        show_envvar=True,
         help="Namespace of the Lease.",
     )
     return lambda command: name(namespace(command))
@@ -50,14 +41,12 @@ def election_options(default_name: str) -> Callable[[F], F]:
     """
 
     def seconds(flag: str, default: float, of_finos: str, text: str) -> Callable[[F], F]:
-        return click.option(
+        return setting(
             f"--{flag}",
             type=SECONDS,
             metavar="SECONDS",
             default=default,
-            show_default=True,
             envvar=[f"FIVESPOT_{flag.upper().replace('-', '_')}", of_finos],
-            show_envvar=True,
             help=text,
         )
 
@@ -69,13 +58,12 @@ def election_options(default_name: str) -> Callable[[F], F]:
             expose_value=False,
             callback=_refuse_shares,
         ),
-        click.option(
+        setting(
             "--leader-elect/--no-leader-elect",
             default=True,
-            show_default=True,
             envvar="ENABLE_LEADER_ELECTION",
-            show_envvar=True,
-            help="Elect a leader among the replicas. Only the holder of the Lease acts; the others are standbys.",
+            help="Elect a leader among the replicas. Only the holder of the Lease acts; "
+            "the others are standbys.",
         ),
         lease_options(default_name),
         seconds(
@@ -120,10 +108,7 @@ def election_options(default_name: str) -> Callable[[F], F]:
             )
             return command(election=election, **others)
 
-        found: Any = gathered
-        for option in reversed(options):
-            found = option(found)
-        return cast("F", found)
+        return with_options(gathered, *options)
 
     return decorate
 
@@ -135,8 +120,8 @@ def _refuse_shares(_context: click.Context, _option: click.Parameter, value: str
     """
     if value is not None and value.strip() not in ("", "1"):
         message = (
-            f"{value} is refused: replicas do not share the machines, because one leader handles up to 10,000; "
-            "unset the variable, and run replicas with leader election"
+            f"{value} is refused: replicas do not share the machines, because one leader handles up to "
+            "10,000; unset the variable, and run replicas with leader election"
         )
         raise click.BadParameter(message, param_hint="'OPERATOR_INSTANCE_COUNT'")
 

@@ -1,33 +1,31 @@
-"""The options `--bootstrap-group` and `--infrastructure-group`: the API groups whose kinds machines may use."""
+"""`--bootstrap-group` and `--infrastructure-group`: the API groups whose kinds machines may use."""
 
 import functools
 from collections.abc import Callable
-from typing import Any, TypeVar, cast
+from typing import Any
 
 import click
 
+from fivespot.adapters.options import F, setting, with_options
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import BOOTSTRAP_GROUPS, INFRASTRUCTURE_GROUPS
 
-F = TypeVar("F", bound=Callable[..., Any])
-
 
 def _option(of: str, default: tuple[str, ...]) -> Callable[[F], F]:
-    return click.option(
+    return setting(
         f"--{of}-group",
         f"{of}_groups",
         multiple=True,
         metavar="GROUP",
         default=default,
-        show_default=True,
         envvar=f"FIVESPOT_{of.upper()}_GROUPS",
-        show_envvar=True,
-        help=f"API group whose kinds may be the {of} object of a machine. It replaces the default groups. May be repeated.",
+        help=f"API group whose kinds may be the {of} object of a machine. It replaces the default groups. "
+        "May be repeated.",
     )
 
 
 def group_options(command: F) -> F:
-    """Add both options to a command, which gets them as `allowed` (AllowedGroups). Refuse an invalid group."""
+    """Add both options to a command, which gets them as `allowed` (AllowedGroups). Refuse invalid groups."""
 
     @functools.wraps(command)
     def gathered(
@@ -42,5 +40,5 @@ def group_options(command: F) -> F:
             raise click.BadParameter(message, param_hint=f"'--{error.field}-group'") from error
         return command(*args, allowed=allowed, **others)
 
-    found = _option("infrastructure", INFRASTRUCTURE_GROUPS)(cast("F", gathered))
-    return _option("bootstrap", BOOTSTRAP_GROUPS)(found)
+    bootstrap: Callable[[F], F] = _option("bootstrap", BOOTSTRAP_GROUPS)
+    return with_options(gathered, bootstrap, _option("infrastructure", INFRASTRUCTURE_GROUPS))

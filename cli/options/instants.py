@@ -57,7 +57,7 @@ def instant_of(
     after: datetime | None = None,
     display_tz: str | None = None,
 ) -> datetime:
-    """Return the instant of a TIME option. If the text lacks the date or the zone, print the instant on standard error.
+    """Return the instant of a TIME option. If it lacks date or zone, print the instant on standard error.
 
     Args:
         typed: the value of the option.

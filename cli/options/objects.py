@@ -10,7 +10,7 @@ from fivespot.core.names import MACHINE_GROUP
 
 _KINDS: Final = ("sm", "scheduledmachine", "scheduledmachines")
 _LONGEST: Final = 63
-"""The CRD refuses longer names of machines, because they become label values. Namespaces have the same limit."""
+"""The CRD refuses longer machine names, because they become label values. Namespaces have the same limit."""
 
 
 def _is_machine_kind(text: str) -> bool:
@@ -43,7 +43,7 @@ class ObjectName(click.ParamType[str]):
         return name
 
 
-class Machine(ObjectName):
+class MachineName(ObjectName):
     """`NAME` or `NAMESPACE/NAME`, each also after `sm/`. The value is without `sm/`."""
 
     name = "machine"
@@ -59,6 +59,6 @@ class Machine(ObjectName):
         return "/".join([*namespace, super().convert(name, param, ctx)])
 
 
-MACHINE: Final = Machine("a machine", _LONGEST)
+MACHINE: Final = MachineName("a machine", _LONGEST)
 OBJECT: Final = ObjectName("an object", int(OBJECT_NAME.max_length or 0))
 NAMESPACE: Final = ObjectName("a namespace", _LONGEST, dots=False)

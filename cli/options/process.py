@@ -3,18 +3,18 @@
 import functools
 import os
 from collections.abc import Callable, Mapping
-from typing import TYPE_CHECKING, Any, TypeVar, cast
+from typing import TYPE_CHECKING, Any
 
 import attrs
 import click
 from click.core import ParameterSource
 
+from fivespot.adapters.options import F, setting, with_options
 from fivespot.cli.options.cluster import ClusterAccess, cluster_options
 
 if TYPE_CHECKING:
     from fivespot.adapters.telemetry.logs import Format
 
-F = TypeVar("F", bound=Callable[..., Any])
 _METRICS_PORT, _HEALTH_PORT = 8080, 8081
 _RUST_LEVELS = {
     "trace": "debug",
@@ -45,49 +45,42 @@ class ProcessOptions:
 
 
 def process_options(command: F) -> F:
-    """Add `--kubeconfig`, `--log-level`, `--metrics-port` and so on to a command, which gets them as `process`."""
+    """Add `--kubeconfig`, `--log-level`, `--metrics-port` and so on. The command gets them as `process`."""
 
     def port(flag: str, default: int, variable: str, shown: str) -> Callable[[F], F]:
-        return click.option(
+        return setting(
             flag,
             type=click.IntRange(0, 65535),
             metavar="PORT",
             envvar=variable,
-            show_envvar=True,
             callback=lambda _context, _option, given: _port(given, default),
             help=f"Serve {shown} on this port; 0 turns it off.  [default: {default} in a pod, else 0]",
         )
 
     options = (
-        click.option(
+        setting(
             "--log-level",
             type=click.Choice(["debug", "info", "warning", "error"]),
             default="info",
-            show_default=True,
             envvar="FIVESPOT_LOG_LEVEL",
-            show_envvar=True,
             callback=_or_rust_variable("RUST_LOG", _RUST_LEVELS),
             help="Lowest level of the messages to log on standard error.",
         ),
-        click.option(
+        setting(
             "--log-format",
             type=click.Choice(["auto", "text", "json"]),
             default="auto",
-            show_default=True,
             envvar="FIVESPOT_LOG_FORMAT",
-            show_envvar=True,
             callback=_or_rust_variable("RUST_LOG_FORMAT", {"json": "json", "text": "text"}),
             help="Format of the log; auto is text on a terminal, else JSON.",
         ),
         port("--metrics-port", _METRICS_PORT, "METRICS_PORT", "/metrics"),
         port("--health-port", _HEALTH_PORT, "HEALTH_PORT", "/healthz and /readyz"),
-        click.option(
+        setting(
             "--bind-address",
             metavar="ADDRESS",
             default="0.0.0.0",  # noqa: S104 - a kubelet and a Prometheus ask from outside
-            show_default=True,
             envvar="FIVESPOT_BIND_ADDRESS",
-            show_envvar=True,
             help="Address on which the metrics port and the health port listen.",
         ),
     )
@@ -97,16 +90,13 @@ def process_options(command: F) -> F:
         process = {field.name: given.pop(field.name) for field in attrs.fields(ProcessOptions)}
         return command(process=ProcessOptions(**process), **given)
 
-    found: Any = gathered
-    for option in reversed(options):
-        found = option(found)
-    return cluster_options(cast("F", found))
+    return with_options(gathered, cluster_options, *options)
 
 
 def _or_rust_variable(
     variable: str, values: Mapping[str, str]
 ) -> Callable[[click.Context, click.Parameter, str], str]:
-    """Return a callback that replaces an option's default by a variable of finos/5-spot, such as `info,kube=warn`.
+    """Return a callback that replaces an option's default by a finos/5-spot variable, like `info,kube=warn`.
 
     Unknown values are no error, because the variable may be meant for another program.
     """
@@ -122,7 +112,7 @@ def _or_rust_variable(
 
 
 def _port(given: int | None, in_a_pod: int) -> int | None:
-    """Return the port to listen on. There is a default only in a pod: elsewhere, two processes may share one machine."""
+    """Return the port. Only a pod has a default: elsewhere, two processes may share a machine."""
     if given is None:
         return in_a_pod if "KUBERNETES_SERVICE_HOST" in os.environ else None
     return given or None

@@ -2,16 +2,15 @@
 
 import functools
 from collections.abc import Callable
-from typing import Any, TypeVar, cast
+from typing import Any
 
 import click
 
+from fivespot.adapters.options import F, with_options
 from fivespot.cli.options.objects import MACHINE, NAMESPACE
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.labels import parse_selector
 from fivespot.core.selection import Selection
-
-F = TypeVar("F", bound=Callable[..., Any])
 
 
 def machines_argument(command: F) -> F:
@@ -22,12 +21,25 @@ def machines_argument(command: F) -> F:
 def selection_options(
     default: str = "the namespace of the context", *, labels: bool = True
 ) -> Callable[[F], F]:
-    """Add `-n`, `-A` and `-l` to a command. It gets them as `selection`, with the names in its parameter `machines`.
+    """Add `-n`, `-A` and `-l` to a command. It gets them as `selection`, with the names in `machines`.
 
     Args:
         default: where the command looks without `-n` and `-A`; for the help.
         labels: whether to add `-l`.
     """
+    shown = f"Namespace of the machines.  [default: {default}]"
+    namespace = click.option("--namespace", "-n", type=NAMESPACE, metavar="NAME", help=shown)
+    everywhere = click.option(
+        "--all-namespaces", "-A", is_flag=True, help="Look in all namespaces.  [default: see --namespace]"
+    )
+    selector = click.option(
+        "--selector",
+        "-l",
+        multiple=True,
+        metavar="LABELS",
+        help="Only the machines with these labels, such as floor=2,team!=rates. If repeated, all apply.  "
+        "[default: any labels]",
+    )
 
     def decorate(command: F) -> F:
         @functools.wraps(command)
@@ -36,34 +48,18 @@ def selection_options(
             namespace: str | None,
             all_namespaces: bool,
             machines: tuple[str, ...] | str = (),
-            selector: str | None = None,
+            selector: tuple[str, ...] = (),
             **others: Any,
         ) -> Any:
             names = (machines,) if isinstance(machines, str) else machines
+            joined = ",".join(map(_checked, selector)) or None
             selection = Selection(
-                names=names, namespace=namespace, all_namespaces=all_namespaces, selector=selector
+                names=names, namespace=namespace, all_namespaces=all_namespaces, selector=joined
             )
             _check(selection)
             return command(*args, selection=selection, **others)
 
-        found = cast("F", gathered)
-        if labels:
-            found = click.option(
-                "--selector",
-                "-l",
-                metavar="LABELS",
-                help="Only the machines with these labels, such as floor=2,team!=rates.  [default: any labels]",
-            )(found)
-        found = click.option(
-            "--all-namespaces", "-A", is_flag=True, help="Look in all namespaces.  [default: see --namespace]"
-        )(found)
-        return click.option(
-            "--namespace",
-            "-n",
-            type=NAMESPACE,
-            metavar="NAME",
-            help=f"Namespace of the machines.  [default: {default}]",
-        )(found)
+        return with_options(gathered, namespace, everywhere, *([selector] if labels else []))
 
     return decorate
 
@@ -71,19 +67,20 @@ def selection_options(
 def require_one_scope(selection: Selection) -> None:
     """Refuse `-n` with `-A`. A command that changes machines must not ignore `-n`, as those that read do."""
     if selection.namespace and selection.all_namespaces:
-        message = "-n and -A exclude each other; remove one of them"
-        raise click.UsageError(message)
+        raise click.UsageError("-n and -A exclude each other; remove one of them")
 
 
 def _check(selection: Selection) -> None:
     scope = selection.scope()
     for key in selection.full_names():
         if scope and not key.startswith(f"{scope}/"):
-            message = f"{key} is not in namespace {scope}; leave out -n"
-            raise click.UsageError(message)
+            raise click.UsageError(f"{key} is not in namespace {scope}; leave out -n")
+
+
+def _checked(selector: str) -> str:
     try:
         # An empty selector is refused, too: an unset variable of a script must not select all machines.
-        if selection.selector is not None:
-            parse_selector(selection.selector)
+        parse_selector(selector)
     except InvalidSpec as error:
         raise click.BadParameter(f"{error.value!r}: {error.remedy}", param_hint="'--selector'") from error
+    return selector

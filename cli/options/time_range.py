@@ -2,25 +2,21 @@
 
 from collections.abc import Callable
 from datetime import datetime, timedelta
-from typing import Any, TypeVar
 
 import click
 
+from fivespot.adapters.options import F, setting
 from fivespot.cli.options.instants import TIME, instant_of
 from fivespot.core.fleet import Fleet
 from fivespot.core.instant import format_instant
 from fivespot.core.simulation.run import MAX_LENGTH
 from fivespot.core.typed_time import TypedTime
 
-F = TypeVar("F", bound=Callable[..., Any])
-
 
 def range_options(start_help: str, end_help: str) -> Callable[[F], F]:
     """Add `--from` and `--to` to a command, which gets them as `start` and `end`."""
-    start = click.option(
-        "--from", "--start", "start", type=TIME, default="now", show_default=True, help=start_help
-    )
-    end = click.option("--to", "--for", "end", type=TIME, default="7d", show_default=True, help=end_help)
+    start = setting("--from", "--start", "start", type=TIME, default="now", help=start_help)
+    end = setting("--to", "--for", "end", type=TIME, default="7d", help=end_help)
     return lambda command: start(end(command))
 
 
@@ -32,6 +28,5 @@ def time_range(
     until = instant_of(end, "--to", fleet, after=begin, display_tz=display_tz)
     if not timedelta() < until - begin <= MAX_LENGTH:
         how = "after" if until <= begin else f"at most {MAX_LENGTH.days} days (ten years) after"
-        message = f"--to {format_instant(until)} must be {how} --from {format_instant(begin)}"
-        raise click.UsageError(message)
+        raise click.UsageError(f"--to {format_instant(until)} must be {how} --from {format_instant(begin)}")
     return begin, until

@@ -1,1 +1,1 @@
-"""What `5spot sandbox` runs and shows: `running.py` the controllers, `story.py` lines of text, `table.py` a live table."""
+"""`5spot sandbox`: `controllers.py` runs the controllers, `story.py` shows lines, `table.py` a live table."""

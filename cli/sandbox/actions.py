@@ -1,4 +1,4 @@
-"""What the keys of the live table do to the selected machine. All of it is a request that kubectl could send, too."""
+"""What the keys of the live table do to the selected machine. kubectl could send the same requests."""
 
 from collections.abc import Mapping
 from typing import Any, Final
@@ -8,8 +8,8 @@ from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import NODES, Object, Resource
 from fivespot.adapters.kube.runtime.watch_state import Key
 from fivespot.core.agent.node import request_patch
-from fivespot.core.decision.manual_reclaim import node_to_ask, reclaimed
 from fivespot.core.decision.reading import read_machine
+from fivespot.core.decision.reclaim.manual import node_to_ask, reclaimed
 from fivespot.core.names import PROVIDER_GROUP, RECLAIM_RELEASE
 from fivespot.core.ports import Clock
 
@@ -19,7 +19,7 @@ _PROGRAM: Final = "java"
 class Actions:
     """Sends the requests. Each method returns a sentence about what it did.
 
-    All of them raise FivespotError if the machine is not in a state for that, or if the server refuses the request.
+    All raise FivespotError if the machine is not in a state for that, or if the server refuses the request.
     """
 
     def __init__(self, gateway: Gateway, clock: Clock) -> None:
@@ -29,8 +29,8 @@ class Actions:
 
     async def start_program(self, key: Key) -> str:
         """Request a reclaim, as the node agent does when the owner starts a program."""
-        found = read_machine(await self._gateway.get(MACHINES, *key))
-        node, uid = node_to_ask(found)
+        machine = read_machine(await self._gateway.get(MACHINES, *key))
+        node, uid = node_to_ask(machine)
         patch = request_patch(uid, f"process-match: {_PROGRAM}", self._clock.now())
         await self._gateway.merge_patch(NODES, None, node, patch)
         return f"the owner of {key[1]} has started {_PROGRAM}"

@@ -15,7 +15,7 @@ import click
 from fivespot.adapters.apiserver.errors import Refused
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.control.machine.controller import MachineController
-from fivespot.adapters.kube.control.provider.controller import provider_controllers
+from fivespot.adapters.kube.control.provider.controller import ProviderController
 from fivespot.adapters.kube.runtime.manager import Controller, no_election
 from fivespot.adapters.sandbox.cluster import Cluster, cluster, run_stand_ins
 from fivespot.adapters.sandbox.virtual_time import VirtualClock
@@ -111,14 +111,17 @@ async def sandbox(
 async def _work(
     gateway: Gateway, others: Gateway, clock: VirtualClock, allowed: AllowedGroups, delays: Delays
 ) -> None:
-    """Run the controllers of `5spot controller run` and `5spot provider run`, and the stand-ins, until cancelled."""
+    """Run the stand-ins and the controllers of `5spot controller run` and `provider run` until cancelled."""
     # No resync: a virtual week would spend most of its time on a thousand of them.
     controllers: list[Controller] = [
         MachineController(
             gateway, clock, policy=_POLICY, allowed=allowed, allow_local_child=True, resync=None
         ),
         # The user chooses the time, so every time is right.
-        *provider_controllers(PROVIDER_KINDS, gateway, clock, clock_trusted_from=_BEGIN, resync=None),
+        *(
+            ProviderController(gateway, clock, of, clock_trusted_from=_BEGIN, resync=None)
+            for of in PROVIDER_KINDS
+        ),
     ]
     async with asyncio.TaskGroup() as group:
         for controller in controllers:
@@ -135,8 +138,7 @@ def _written(file: Path | None, text: str) -> Iterator[Path]:
         try:
             handle = os.open(file, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
         except FileExistsError as error:
-            message = f"{file} exists; name a new file with --write-kubeconfig"
-            raise click.ClickException(message) from error
+            raise click.ClickException(f"{file} exists; name a new file with --write-kubeconfig") from error
         except OSError as error:
             raise click.FileError(str(file), error.strerror or str(error)) from error
         stack.callback(file.unlink, missing_ok=True)

@@ -1,4 +1,4 @@
-"""The day of `5spot sandbox` without PATH: the examples of the package, a reclaim, and the outage of a provider."""
+"""The day of `5spot sandbox` without PATH: the package's examples, a reclaim, and a provider's outage."""
 
 import asyncio
 from collections.abc import Callable, Iterable
@@ -22,13 +22,8 @@ SCRIPT: Final = (
 
 def examples() -> tuple[str, ...]:
     """Return the paths of the example manifests."""
-    return tuple(
-        sorted(
-            str(file)
-            for file in (files("fivespot") / "data" / "examples").iterdir()
-            if file.name.endswith(".yaml")
-        )
-    )
+    folder = files("fivespot") / "data" / "examples"
+    return tuple(sorted(str(file) for file in folder.iterdir() if file.name.endswith(".yaml")))
 
 
 async def play(

@@ -6,7 +6,7 @@ from typing import Final
 
 import attrs
 
-from fivespot.adapters.apiserver.store import Change, Store
+from fivespot.adapters.apiserver.store import Revision, Store
 from fivespot.core.api.kinds import SCHEDULED_MACHINE
 from fivespot.core.decision.phase import Phase
 
@@ -25,11 +25,7 @@ class PhaseChange:
 
 @attrs.define
 class Phases:
-    """The phases of all machines so far.
-
-    Attributes:
-        seen: the phases of each machine with the instants at which they began, in order.
-    """
+    """The phases so far. `seen` has those of each machine, in order, with the instants of their starts."""
 
     _now: Callable[[], datetime]
     _report: Callable[[PhaseChange], None]
@@ -42,15 +38,13 @@ class Phases:
     def hours_active(self, end: datetime) -> float:
         """Return the hours in phase Active until `end`, of all machines together."""
         active = timedelta()
-        for found in self.seen.values():
-            ends = [*(at for at, _ in found[1:]), end]
-            active += sum(
-                (until - at for (at, phase), until in zip(found, ends, strict=True) if phase is Phase.ACTIVE),
-                timedelta(),
-            )
+        for phases in self.seen.values():
+            for (at, phase), (until, _) in zip(phases, [*phases[1:], (end, None)], strict=True):
+                if phase is Phase.ACTIVE:
+                    active += until - at
         return active / timedelta(hours=1)
 
-    def _changed(self, change: Change) -> None:
+    def _changed(self, change: Revision) -> None:
         if change.resource != MACHINES or change.new is None:
             return
         before = ((change.old or {}).get("status") or {}).get("phase")

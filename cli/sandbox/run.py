@@ -25,7 +25,8 @@ from fivespot.core.fleet import Fleet
 from fivespot.core.instant import later
 from fivespot.core.simulation.delays import Delays
 from fivespot.core.simulation.deviations import deviations
-from fivespot.core.simulation.run import Run, simulate
+from fivespot.core.simulation.results import Run
+from fivespot.core.simulation.run import simulate
 from fivespot.core.simulation.schedules import Providers
 from fivespot.core.simulation.script.events import ScriptEvent
 from fivespot.core.text import counted
@@ -38,7 +39,7 @@ _DELAYS: Final = Delays()
 
 
 @attrs.frozen(kw_only=True)
-class Options:
+class SandboxOptions:
     """The options of `5spot sandbox`.
 
     Attributes:
@@ -56,7 +57,7 @@ class Options:
     script: tuple[ScriptEvent, ...] = ()
 
 
-def run(options: Options, manifests: Manifests) -> int:
+def run(options: SandboxOptions, manifests: Manifests) -> int:
     """Run a sandbox, and return the exit status."""
     clock = VirtualClock(options.start)
     on_terminal = sys.stdin.isatty() and sys.stdout.isatty()
@@ -64,7 +65,9 @@ def run(options: Options, manifests: Manifests) -> int:
     return run_loop(lambda: (_shown if on_terminal else _told)(options, manifests, clock, selector), selector)
 
 
-async def _shown(options: Options, manifests: Manifests, clock: VirtualClock, selector: IdleSelector) -> int:
+async def _shown(
+    options: SandboxOptions, manifests: Manifests, clock: VirtualClock, selector: IdleSelector
+) -> int:
     """Show the live table until the user quits, or as long as wanted."""
     end = later(options.start, options.length) if options.length is not None else None
     async with sandbox(clock, manifests, options.kubeconfig, _DELAYS) as here:
@@ -83,7 +86,9 @@ async def _shown(options: Options, manifests: Manifests, clock: VirtualClock, se
     return 0
 
 
-async def _told(options: Options, manifests: Manifests, clock: VirtualClock, selector: IdleSelector) -> int:
+async def _told(
+    options: SandboxOptions, manifests: Manifests, clock: VirtualClock, selector: IdleSelector
+) -> int:
     """Run a day, or as long as wanted, and print what happens."""
     begun, end = time.monotonic(), later(options.start, options.length or _DAY)
     expected = simulate(manifests.fleet, start=options.start, end=end, delays=_DELAYS, script=options.script)
@@ -105,7 +110,7 @@ async def _told(options: Options, manifests: Manifests, clock: VirtualClock, sel
     return _judge(expected, phases) if options.speed is None else 0
 
 
-def _introduce(here: Sandbox, options: Options) -> None:
+def _introduce(here: Sandbox, options: SandboxOptions) -> None:
     click.echo(
         "5-Spot's controllers run on a cluster in this process. Cluster API and the hosts are simulated."
     )
@@ -130,11 +135,7 @@ def _signalled() -> asyncio.Event:
 async def _until(
     clock: VirtualClock, selector: IdleSelector, end: datetime | None, here: Sandbox, *work: Awaitable[object]
 ) -> None:
-    """Do some work until a part of it ends, or the clock reaches the end.
-
-    Raises:
-        BaseException: a controller, or a part of the work, has failed.
-    """
+    """Work until a part ends, or the clock reaches the end. Raise the error of a controller or a part."""
     tasks: list[asyncio.Future[Any]] = [
         asyncio.ensure_future(part) for part in (*work, *([clock.sleep_until(end)] if end else []))
     ]
@@ -159,7 +160,7 @@ def _timezones(fleet: Fleet) -> dict[str, str]:
 
 def _totals(expected: Run, phases: Phases, seconds: float) -> str:
     active = phases.hours_active(expected.end)
-    changes = sum(len(found) for found in phases.seen.values())
+    changes = sum(len(seen) for seen in phases.seen.values())
     return (
         f"\n{counted(len(expected.machines), 'machine')}: {hours(active)} in the cluster in total, "
         f"{counted(changes, 'change')}. It took {seconds:.0f} s."
@@ -169,12 +170,12 @@ def _totals(expected: Run, phases: Phases, seconds: float) -> str:
 def _judge(expected: Run, phases: Phases) -> int:
     """Print the machines that did not do what their schedules say. Return the exit status."""
     settled = later(expected.start, _DELAYS.provision + _DELAYS.join + _TOLERANCE)
-    found = deviations(expected, phases.seen, settled=settled, tolerance=_TOLERANCE)
-    if not found:
+    deviating = deviations(expected, phases.seen, settled=settled, tolerance=_TOLERANCE)
+    if not deviating:
         click.echo("Every machine did what its schedule says.")
         return 0
-    for deviation in found[:_SHOWN]:
+    for deviation in deviating[:_SHOWN]:
         click.echo(str(deviation), err=True)
-    if len(found) > _SHOWN:
-        click.echo(f"and {counted(len(found) - _SHOWN, 'more machine')}", err=True)
+    if len(deviating) > _SHOWN:
+        click.echo(f"and {counted(len(deviating) - _SHOWN, 'more machine')}", err=True)
     return 1

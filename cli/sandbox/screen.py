@@ -12,7 +12,7 @@ from typing import Final
 
 from rich.live import Live
 
-from fivespot.adapters.apiserver.store import Change
+from fivespot.adapters.apiserver.store import Revision
 from fivespot.adapters.kube.runtime.watch_state import Key
 from fivespot.adapters.sandbox.virtual_time import IdleSelector, VirtualClock
 from fivespot.adapters.sandbox.workloads import EVENTS
@@ -81,7 +81,7 @@ class Screen:
         """Add a line below the table."""
         self._view.told.append(f"{self._clock.now():%H:%M}  {text}")
 
-    def _changed(self, change: Change) -> None:
+    def _changed(self, change: Revision) -> None:
         if change.resource == EVENTS and change.new is not None:
             regarding = change.new.get("regarding") or {}
             note = change.new.get("note") or ""

@@ -10,6 +10,7 @@ import attrs
 import click
 
 from fivespot.cli.sandbox.phases import PhaseChange
+from fivespot.core.decision.cluster_api.messages import waiting_for_node
 from fivespot.core.decision.phase import Phase
 from fivespot.core.instant import format_instant, later
 from fivespot.core.ports import Clock
@@ -27,7 +28,7 @@ def names_by_kind(documents: Iterable[Mapping[str, Any]]) -> str:
     for document in documents:
         name = (document.get("metadata") or {}).get("name") or "without a name"
         kinds.setdefault(document["kind"], []).append(name)
-    return "; ".join(f"{kind} {listed(set(found))}" for kind, found in kinds.items())
+    return "; ".join(f"{kind} {listed(set(names))}" for kind, names in kinds.items())
 
 
 @attrs.define
@@ -71,7 +72,9 @@ class Story:
         groups: dict[tuple[str, Phase, str], list[PhaseChange]] = {}
         for change in self._together:
             name = change.machine.partition("/")[2]
-            why = change.message.replace(f" of Machine {name}", "").replace(f" {name}", "")
+            why = change.message.replace(waiting_for_node(name), "waiting for the Node").replace(
+                f" {name}", ""
+            )
             timezone = self.timezones.get(change.machine, "UTC")
             groups.setdefault((timezone, change.phase, why), []).append(change)
         self._together.clear()

@@ -71,24 +71,24 @@ class View:
     def key(self) -> Key | None:
         """Return namespace and name of the selected machine; None if there is no machine."""
         self.select(0)
-        found = self.machines()
-        return found[self.selected][0] if found else None
+        machines = self.machines()
+        return machines[self.selected][0] if machines else None
 
     def render(self, now: datetime, width: int, height: int) -> RenderableType:
         """Return the screen for a terminal of this size."""
-        found = self.machines()
-        self.selected = min(self.selected, max(0, len(found) - 1))
-        lines = max(_TOLD // 2, min(_TOLD, height - _FRAME - len(found)))
+        machines = self.machines()
+        self.selected = min(self.selected, max(0, len(machines) - 1))
+        lines = max(_TOLD // 2, min(_TOLD, height - _FRAME - len(machines)))
         space = max(1, height - _FRAME - lines)
-        first = max(0, min(self.selected - space // 2, len(found) - space))
+        first = max(0, min(self.selected - space // 2, len(machines) - space))
         rate = "paused" if not self.speed else f"{self.speed:g} times as fast as real time"
         shown = f"{now:%a} {format_instant(now.replace(microsecond=0))}"
-        rows = found[first : first + space]
+        rows = machines[first : first + space]
         told = [*[""] * lines, *self.told][-lines:]
         return Group(
             Text.assemble(("5-Spot sandbox  ", "bold"), (shown, "bold cyan"), f"  {rate}"),
-            _totals(found, f"; rows {first + 1}-{first + len(rows)}" if len(rows) < len(found) else ""),
-            self._table(rows, first, now, width, _names([key for key, _ in found], width // 3)),
+            _totals(machines, f"; rows {first + 1}-{first + len(rows)}" if len(rows) < len(machines) else ""),
+            self._table(rows, first, now, width, _names([key for key, _ in machines], width // 3)),
             "",
             *(Text(one_line(line), no_wrap=True, overflow="ellipsis", style="dim") for line in told),
             "",
@@ -114,7 +114,7 @@ class View:
         table.add_column("WHY", ratio=1, **shared)
         table.add_column("NEXT CHANGE", **shared)
         for place, (key, item) in enumerate(rows, first):
-            status = item.get("status") or {}
+            status = _status(item)
             phase = status.get("phase")
             table.add_row(
                 names[key],
@@ -127,14 +127,13 @@ class View:
 
     def _next(self, item: Object, now: datetime, *, wide: bool) -> str:
         """Return when the answer of the provider changes, in its own time zone."""
-        if not (at := (item.get("status") or {}).get("nextTransition")):
+        if not (at := _status(item).get("nextTransition")):
             return ""
         schedule, instant = item["spec"]["schedule"], parse_instant(at)
         kind, home = kind_of(schedule["apiVersion"], schedule["kind"]), item["metadata"]["namespace"]
         provider = self.store.get(f"{kind.plural}.{kind.group}", (home, schedule["name"])) if kind else None
-        timezone = ((provider or {}).get("status") or {}).get("effectiveTimezone") or self.timezones.get(
-            f"{home}/{item['metadata']['name']}", "UTC"
-        )
+        fallback = self.timezones.get(f"{home}/{item['metadata']['name']}", "UTC")
+        timezone = _status(provider or {}).get("effectiveTimezone") or fallback
         local = f"{instant.astimezone(zone(timezone)):%a %H:%M} {timezone}"
         # Seconds would change too fast to read.
         left = timedelta(minutes=(instant - now) // _MINUTE)
@@ -149,33 +148,31 @@ def _names(keys: Sequence[Key], room: int) -> dict[Key, str]:
     return {key: name if len(name) <= room else f"…{name[1 - room :]}" for key, name in whole.items()}
 
 
+def _status(item: Object) -> Object:
+    return item.get("status") or {}
+
+
 def _provider_fault(item: Object) -> str:
     """Return the reason why the provider of a machine cannot be read; empty if it can."""
-    conditions = (item.get("status") or {}).get("conditions") or ()
-    return next(
-        (
-            one["reason"]
-            for one in conditions
-            if (one["type"], one["status"]) == (SPOT_SCHEDULE_RESOLVED, "False")
-        ),
-        "",
-    )
+    for one in _status(item).get("conditions") or ():
+        if (one["type"], one["status"]) == (SPOT_SCHEDULE_RESOLVED, "False"):
+            return str(one["reason"])
+    return ""
 
 
 def _why(item: Object) -> Text:
     # The kind of the provider would fill the column.
-    message = one_line((item.get("status") or {}).get("message") or "").replace(
-        f"{item['spec']['schedule']['kind']}/", ""
-    )
+    message = one_line(_status(item).get("message") or "").replace(f"{item['spec']['schedule']['kind']}/", "")
     fault = _provider_fault(item)
     return Text.assemble((f"{fault}: " if fault else "", "red"), message)
 
 
 def _totals(machines: Sequence[tuple[Key, Object]], rows: str) -> Text:
-    phases = Counter((item.get("status") or {}).get("phase") or "new" for _, item in machines)
+    phases = Counter(_status(item).get("phase") or "new" for _, item in machines)
     broken = sum(bool(_provider_fault(item)) for _, item in machines)
     return Text.assemble(
-        f"{counted(len(machines), 'machine')}: {', '.join(f'{count} {phase}' for phase, count in sorted(phases.items()))}",
+        f"{counted(len(machines), 'machine')}: "
+        f"{', '.join(f'{count} {phase}' for phase, count in sorted(phases.items()))}",
         (f"; {broken} with a broken provider" if broken else "", "red"),
         rows,
         no_wrap=True,

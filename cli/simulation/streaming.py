@@ -1,4 +1,4 @@
-"""Print JSON or YAML one machine at a time. For a large fleet, the whole text would take hundreds of megabytes."""
+"""Print JSON or YAML one machine at a time. The whole text of a large fleet takes hundreds of megabytes."""
 
 import json
 from collections.abc import Iterable, Mapping

@@ -1,21 +1,17 @@
 """Print a run: every change of each machine."""
 
+import functools
 from collections.abc import Callable, Iterator
-from datetime import datetime, timedelta
+from datetime import datetime, timedelta, tzinfo
 
 import attrs
 import click
 
-from fivespot.cli.output import (
-    clock,
-    columns,
-    hours,
-    span,
-)
+from fivespot.cli.output import clock, columns, hours, span
 from fivespot.cli.simulation.streaming import echo_with_machines, entry_text
 from fivespot.core.instant import format_instant
 from fivespot.core.simulation.as_json import as_json, story_as_json
-from fivespot.core.simulation.run import MachineStory, ProviderStory, Run
+from fivespot.core.simulation.results import MachineStory, ProviderStory, Run
 from fivespot.core.text import counted
 from fivespot.core.views.causes import short_cause
 from fivespot.core.zones import zone
@@ -51,15 +47,14 @@ def print_script(run: Run, display_tz: str | None) -> None:
 
 def _texts(run: Run, render: Callable[[MachineStory], str]) -> Iterator[str]:
     """Yield the text of each machine. Render it once for each group, and put in the names."""
-    last = {id(group[-1]) for group in run.groups}
-    texts: dict[str, str] = {}
+    group_of = {id(story): group for group in run.groups for story in group}
+    texts: dict[int, str] = {}
     for story in run.machines:
-        shared = story.representative
-        if shared.name not in texts:
-            texts[shared.name] = render(shared)
-        text = texts.pop(shared.name) if id(story) in last else texts[shared.name]
-        # The placeholder is not printable, so YAML has it in quotes, and names such as `007` and `no` stay text.
-        yield text.replace(shared.name, story.name)
+        group = group_of[id(story)]
+        if story is group[0]:
+            texts[id(group)] = render(story.representative)
+        # YAML has a placeholder in quotes, so names such as `007` and `no` stay text.
+        yield story.with_names(texts.pop(id(group)) if story is group[-1] else texts[id(group)])
 
 
 def _summary(run: Run, display_tz: str | None) -> list[str]:
@@ -83,7 +78,8 @@ def _story_as_lines(
     named = f"{story.provider[0]}/{story.provider[2]}" if story.provider else "no provider"
     where = f"({timezone})" if timezone is not None else "(not among the documents)"
     local = zone(display_tz or timezone or "UTC")
-    ends = [*(change.at for change in story.changes[1:]), end]
+    changes = story.changes
+    ends = [*(change.at for change in changes[1:]), end]
     rows = [
         (
             change.at,
@@ -91,7 +87,7 @@ def _story_as_lines(
             span(until - change.at) + ("+" if until is end else ""),
             short_cause(change, named),
         )
-        for change, until in zip(story.changes, ends, strict=True)
+        for change, until in zip(changes, ends, strict=True)
     ]
     rows += [
         (
@@ -103,7 +99,7 @@ def _story_as_lines(
         for notice in story.notices
     ]
     rows.sort(key=lambda row: row[0])
-    table = [(format_instant(at), clock(at, local), *cells) for at, *cells in rows]
+    table = [(*_times(at, local), *cells) for at, *cells in rows]
     up = f"{hours(story.hours_active)} up, {counted(story.transitions, 'change')}"
     return [
         f"{story.namespace}/{story.name}  {named} {where}  {up}",
@@ -112,13 +108,17 @@ def _story_as_lines(
     ]
 
 
+@functools.lru_cache(maxsize=4096)
+def _times(at: datetime, local: tzinfo) -> tuple[str, str]:
+    return format_instant(at), clock(at, local)
+
+
 def _answers_as_lines(story: ProviderStory, display_tz: str | None) -> list[str]:
     """Return the table of a provider's answers, for a fleet without machines."""
     local = zone(display_tz or story.timezone)
     rows = [
         (
-            format_instant(interval.start),
-            clock(interval.start, local),
+            *_times(interval.start, local),
             _SAYS[interval.active],
             span(interval.end - interval.start),
         )

@@ -5,11 +5,7 @@ from typing import Any
 
 import click
 
-from fivespot.cli.output import (
-    clock,
-    columns,
-    instant_or_null,
-)
+from fivespot.cli.output import clock, columns, instant_or_null
 from fivespot.cli.simulation.streaming import echo_with_machines, entry_text
 from fivespot.core.explanation import STORED, Answer, Explanation
 from fivespot.core.instant import format_instant

@@ -10,7 +10,7 @@ from fivespot.cli.output import span
 from fivespot.cli.terminal import console
 from fivespot.cli.views.symbols import SYMBOLS, legend
 from fivespot.cli.views.words import amount, day_name, moment, name_ranges
-from fivespot.core.simulation.run import Run
+from fivespot.core.simulation.results import Run
 from fivespot.core.text import counted
 from fivespot.core.views.half_hours import Cell, Row, rows
 from fivespot.core.views.timelines import Timeline, machine_hours, main_zone, timelines

@@ -8,15 +8,16 @@ from rich.text import Text
 
 from fivespot.cli.output import columns
 from fivespot.cli.views.words import amount, day_name, moment, name_ranges
+from fivespot.core.calendar.intervals import Interval
 from fivespot.core.instant import format_instant
 from fivespot.core.text import counted, one_line
 from fivespot.core.views.difference import ChangedDay, Difference
-from fivespot.core.views.spans import Span
 from fivespot.core.zones import zone
 
 _HEADINGS: Final = ("Day", "Machines", "Gained", "Lost", "When")
 _FEW: Final = 2
 """The reasons of a direction, and the times of a day, on a terminal."""
+_LABELS: Final = 5
 _MANY: Final = 10
 """The same in markdown. A comment on GitHub has at most 65,536 characters."""
 
@@ -28,7 +29,10 @@ def as_text(found: Difference) -> Iterator[Text]:
             yield Text(f"{counted(len(machines), 'machine')} would {verb} right now:", f"bold {style}")
             yield from (Text(f"  {names}: {why}") for names, why in _by_reason(machines, _FEW))
     if not found.leaving and not found.joining:
-        yield Text("No machine would leave or join right now.", "bold")
+        yield Text(f"{_no_machine(found)}.", "bold")
+    for title, machines in _conditional(found):
+        yield Text(f"{title}:", "bold yellow")
+        yield from (Text(f"  {names}: {why}") for names, why in _by_reason(machines, _FEW))
     yield Text()
     yield Text(_range(found))
     yield Text(_hours(found), "bold")
@@ -51,7 +55,10 @@ def as_markdown(found: Difference) -> Iterator[str]:
             yield f"### {counted(len(machines), 'machine')} would {verb} right now"
             yield from (f"- {_code(names)}: {_code(why)}" for names, why in _by_reason(machines, _MANY))
     if not found.leaving and not found.joining:
-        yield "### No machine would leave or join right now"
+        yield f"### {_no_machine(found)}"
+    for title, machines in _conditional(found):
+        yield f"### {title}"
+        yield from (f"- {_code(names)}: {_code(why)}" for names, why in _by_reason(machines, _MANY))
     yield from ("", f"**{_hours(found)}**, {_range(found)}")
     if found.days:
         yield ""
@@ -74,6 +81,8 @@ def as_json(found: Difference) -> dict[str, Any]:
         "differs": found.differs,
         "leaveNow": [{"machine": key, "why": why} for key, why in found.leaving.items()],
         "joinNow": [{"machine": key, "why": why} for key, why in found.joining.items()],
+        "afterPause": [{"machine": key, "why": why} for key, why in found.after_pause.items()],
+        "possible": [{"machine": key, "why": why} for key, why in found.possible.items()],
         "hoursBefore": round(found.hours_before, 4),
         "hoursAfter": round(found.hours_after, 4),
         **_gain_as_json(found),
@@ -92,7 +101,8 @@ def as_json(found: Difference) -> dict[str, Any]:
         "added": found.added,
         "removed": found.removed,
         "edited": found.edited,
-        "warnings": found.warnings,
+        "labels": [{"machine": key, "change": text} for key, text in found.relabelled.items()],
+        "warnings": (*found.guesses, *found.warnings),
     }
 
 
@@ -100,7 +110,7 @@ def _gain_as_json(found: Difference | ChangedDay) -> dict[str, float]:
     return {"hoursGained": round(found.hours_gained, 4), "hoursLost": round(found.hours_lost, 4)}
 
 
-def _spans_as_json(spans: Sequence[Span]) -> list[dict[str, str]]:
+def _spans_as_json(spans: Sequence[Interval]) -> list[dict[str, str]]:
     return [{"from": format_instant(start), "to": format_instant(end)} for start, end in spans]
 
 
@@ -115,6 +125,19 @@ def _by_reason(machines: Mapping[str, str], limit: int) -> Iterator[tuple[str, s
         found[limit - 1 :] = [("other reasons; see -o json", others)]
     for why, keys in found:
         yield name_ranges(keys, 3 * limit), one_line(why, 200)
+
+
+def _no_machine(found: Difference) -> str:
+    return f"No machine {'is certain to' if found.possible else 'would'} leave or join right now"
+
+
+def _conditional(found: Difference) -> Iterator[tuple[str, Mapping[str, str]]]:
+    for machines, words in (
+        (found.after_pause, "would follow the change only after a pause"),
+        (found.possible, "may change, depending on an answer that cannot be foreseen"),
+    ):
+        if machines:
+            yield f"{counted(len(machines), 'machine')} {words}", machines
 
 
 def _range(found: Difference) -> str:
@@ -135,7 +158,8 @@ def _row(changed: ChangedDay, limit: int) -> tuple[str, ...]:
     day, local = changed.day, zone(changed.day.timezone)
     spans = sorted([*((span, "+") for span in changed.gained), *((span, "-") for span in changed.lost)])
     times = [
-        f"{sign}{start.astimezone(local):%H:%M}..{'24:00' if end == day.end else format(end.astimezone(local), '%H:%M')}"
+        f"{sign}{start.astimezone(local):%H:%M}.."
+        + ("24:00" if end == day.end else f"{end.astimezone(local):%H:%M}")
         for (start, end), sign in spans[:limit]
     ]
     return (
@@ -151,9 +175,13 @@ def _remarks(found: Difference, limit: int, quoted: Callable[[str], str]) -> Ite
     for title, names in (("Added", found.added), ("Removed", found.removed), ("Edited", found.edited)):
         if names:
             yield f"{title}: {quoted(one_line(name_ranges(names, limit)))}"
-    yield from (f"Warning: {quoted(one_line(text))}" for text in found.warnings[:limit])
+    for keys, change in _by_reason(found.relabelled, max(limit, _LABELS)):
+        yield f"Labels of {quoted(keys)}: {quoted(change)}"
+    yield from (
+        f"Warning: {quoted(one_line(text))}" for text in (*found.guesses[:_MANY], *found.warnings[:limit])
+    )
     if len(found.warnings) > limit:
-        yield f"-o json has all {len(found.warnings)} warnings"
+        yield f"-o json has all {len(found.guesses) + len(found.warnings)} warnings"
 
 
 def _code(text: str) -> str:

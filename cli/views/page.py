@@ -19,7 +19,7 @@ from fivespot.core.zones import zone
 
 
 def print_page(overview: Overview, display_tz: str | None, scope: str = "") -> None:
-    """Print the page. Its zone is that of most machines, or `display_tz`. `scope` says which part of a cluster it shows."""
+    """Print the page in `display_tz`, or the zone of most machines. `scope` names the part of a cluster."""
     timezone = display_tz or main_zone(overview.groups)
     data, capacity = PageData(overview, timezone), overview.capacity()
     peak_at, peak = max(capacity, key=lambda step: step[1])
@@ -51,24 +51,16 @@ def _totals(
     average = hours / ((overview.end - overview.start) / timedelta(hours=1))
     share = average / (machines or 1)
     yield "Machine-hours", f"{hours:,.0f}", f"as much as {average:,.1f} full-time machines"
-    yield (
-        "Machines",
-        f"{machines:,}",
-        f"on {counted(len({group.provider for group in overview.groups}), 'schedule')}, lent {share:.0%} of the time",
-    )
+    schedules = counted(len({group.provider for group in overview.groups}), "schedule")
+    yield "Machines", f"{machines:,}", f"on {schedules}, lent {share:.0%} of the time"
     others = (
         f"{count:,} {each.value}"
         for each in Activity
         if (count := overview.totals.get(each)) and each is not Activity.LENT
     )
     lent = overview.totals.get(Activity.LENT, 0)
-    yield (
-        f"Lent at {overview.start.astimezone(zone(timezone)):%H:%M}"
-        if overview.live
-        else "Lent at the start",
-        f"{lent:,}",
-        ", ".join(others) or ("all machines" if lent else ""),
-    )
+    at = f"{overview.start.astimezone(zone(timezone)):%H:%M}" if overview.live else "the start"
+    yield f"Lent at {at}", f"{lent:,}", ", ".join(others) or ("all machines" if lent else "")
     yield "Most lent at once", f"{peak:,}", f"first on {moment(peak_at, timezone)}" if peak else ""
 
 

@@ -1,17 +1,16 @@
 """The data that templates/page.js draws. It has names, times and messages, and no spec."""
 
 from collections.abc import Hashable, Iterator
-from datetime import datetime, timedelta
+from datetime import datetime
 from typing import Any, Final
 
 from fivespot.cli.views.words import amount, name_ranges
 from fivespot.core.explanation import Explanation
 from fivespot.core.text import one_line
 from fivespot.core.views.activity import Activity, activity_of
-from fivespot.core.views.days import local_days
+from fivespot.core.views.days import local_days, offsets
 from fivespot.core.views.overview import Overview
 from fivespot.core.views.timelines import Period, Timeline
-from fivespot.core.zones import zone
 
 
 def style_of(activity: Activity) -> str:
@@ -27,7 +26,7 @@ _LONGEST_TEXT: Final = 400
 
 
 class PageData:
-    """Encodes an overview. A value that many groups have is stored once in `shared`, and they refer to it by index."""
+    """Encodes an overview. A value of many groups is stored once in `shared`, and they have its index."""
 
     def __init__(self, overview: Overview, timezone: str) -> None:
         self._overview = overview
@@ -51,7 +50,7 @@ class PageData:
             "start": self.seconds(overview.start),
             "end": self.seconds(overview.end),
             "ticks": list(self._ticks()),
-            "offsets": list(self._offsets()),
+            "offsets": [(self.seconds(at), offset.total_seconds()) for at, offset in offsets(self._days)],
             "activities": NAMES_OF_STYLES,
             "groups": groups,
             "shared": list(self._shared),
@@ -96,19 +95,10 @@ class PageData:
         }
 
     def _ticks(self) -> Iterator[tuple[int, int, str, str]]:
-        """Yield the start, the end and the two labels of each column. In a long run, a column has several days."""
+        """Yield the start, the end and the two labels of each column. A column may have several days."""
         size = -(-len(self._days) // _TICKS)
         for index in range(0, len(self._days), size):
             days = self._days[index : index + size]
             first = days[0].date
             labels = (f"{first:%a}", f"{first:%d %b}") if size == 1 else ("from", f"{first:%d %b}")
             yield self.seconds(days[0].start), self.seconds(days[-1].end), *labels
-
-    def _offsets(self) -> Iterator[tuple[int, float]]:
-        """Yield the zone's offset from UTC in seconds: at the left end, and from each clock change on."""
-        last = None
-        for day in self._days:
-            for at in day.local_steps() if day.clock_change else [day.start.astimezone(zone(day.timezone))]:
-                if (offset := at.utcoffset() or timedelta()) != last:
-                    yield self.seconds(at), offset.total_seconds()
-                    last = offset

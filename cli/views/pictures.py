@@ -3,7 +3,7 @@
 from typing import Final
 
 from fivespot.core.fleet import Fleet
-from fivespot.core.simulation.run import Run
+from fivespot.core.simulation.results import Run
 
 PICTURES: Final = ("calendar", "html")
 

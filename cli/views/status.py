@@ -11,8 +11,8 @@ from rich.text import Text
 
 from fivespot.cli.output import columns, span
 from fivespot.cli.views.symbols import legend
-from fivespot.cli.views.words import amount, moment, name_ranges
-from fivespot.core.doctor.checks import Finding, Level
+from fivespot.cli.views.words import amount, finding_as_json, moment, name_ranges
+from fivespot.core.doctor.checks import Diagnosis, Grade
 from fivespot.core.instant import format_instant
 from fivespot.core.text import counted, one_line
 from fivespot.core.views.activity import Activity
@@ -21,7 +21,7 @@ from fivespot.core.views.timelines import machine_hours, main_zone
 
 _CHANGES: Final = 5
 _INDENT: Final = " " * 8
-_LEVELS: Final = {Level.FAILED: ("FAIL", "bold red"), Level.WARNING: ("warn", "yellow")}
+_LEVELS: Final = {Grade.FAILED: ("FAIL", "bold red"), Grade.WARNING: ("warn", "yellow")}
 _MINUTE: Final = timedelta(minutes=1)
 
 
@@ -33,28 +33,37 @@ def as_text(overview: Overview, display_tz: str | None, scope: str, width: int) 
         (f"{machines} in {scope}", "bold"), f", {moment(overview.start, timezone)} ({timezone})"
     )
     if overview.fleet.machines:
-        totals = (
-            (each, f"{count} {each.value}") for each in Activity if (count := overview.totals.get(each))
-        )
+        totals = [(it, f"{count} {it.value}") for it in Activity if (count := overview.totals.get(it))]
         yield legend(totals, width)
-        yield Text(
-            f"{amount(machine_hours(overview.groups))} machine-hours to be lent in the next {FORECAST.days} days"
-        )
+        hours = amount(machine_hours(overview.groups))
+        yield Text(f"{hours} machine-hours to be lent in the next {FORECAST.days} days")
     if overview.fleet.machines or overview.attention:
         yield Text()
-        yield from _attention(overview.attention, width)
+        yield from _attention(overview, width)
         yield Text()
         yield from _next_changes(overview, timezone)
 
 
-def _attention(findings: Sequence[Finding], width: int) -> Iterator[Text]:
-    yield Text("Needs attention", "bold") if findings else Text("Nothing needs attention.", "green")
+def _attention(overview: Overview, width: int) -> Iterator[Text]:
+    if overview.attention:
+        yield Text("Needs attention", "bold")
+        yield from _findings(overview.attention, width)
+    if overview.unchecked:
+        yield Text("Unknown" if overview.attention else "No problem was found, but this is unknown", "bold")
+        yield from _findings(overview.unchecked, width, ("?   ", "dim"))
+    if not overview.attention and not overview.unchecked:
+        yield Text("Nothing needs attention.", "green")
+
+
+def _findings(
+    findings: Sequence[Diagnosis], width: int, mark: tuple[str, str] | None = None
+) -> Iterator[Text]:
     for finding in findings:
         message = one_line(f"{finding.subject}: {finding.message}")
         lines = textwrap.wrap(
             message, max(width - len(_INDENT), 1), break_long_words=False, break_on_hyphens=False
         )
-        yield Text.assemble("  ", _LEVELS[finding.level], "  ", f"\n{_INDENT}".join(lines))
+        yield Text.assemble("  ", mark or _LEVELS[finding.level], "  ", f"\n{_INDENT}".join(lines))
         # The remedy stays on one line, so that its command can be copied.
         yield Text(f"{_INDENT}fix: {one_line(finding.fix)}", "cyan")
 
@@ -69,11 +78,8 @@ def _next_changes(overview: Overview, timezone: str) -> Iterator[Text]:
         )
         for change in islice(overview.next_changes(), _CHANGES)
     ]
-    yield (
-        Text("Next changes", "bold")
-        if rows
-        else Text(f"No change is foreseen in the next {FORECAST.days} days.")
-    )
+    nothing = f"No change is foreseen in the next {FORECAST.days} days."
+    yield Text("Next changes", "bold") if rows else Text(nothing)
     yield from map(Text, columns(rows, indent="  "))
 
 
@@ -84,10 +90,8 @@ def as_json(overview: Overview) -> dict[str, Any]:
         "machines": len(overview.fleet.machines),
         "totals": {_camel_case(each.value): overview.totals.get(each, 0) for each in Activity},
         "hoursForecast": round(machine_hours(overview.groups), 4),
-        "attention": [
-            {"level": each.level.value, "subject": each.subject, "message": each.message, "fix": each.fix}
-            for each in overview.attention
-        ],
+        "attention": [*map(finding_as_json, overview.attention)],
+        "unchecked": [*map(finding_as_json, overview.unchecked)],
         "nextChanges": [
             {
                 "at": format_instant(each.at),

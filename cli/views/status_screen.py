@@ -1,4 +1,4 @@
-"""Where `5spot status` prints. With --watch, a terminal is drawn again, and a pipe gets each status that has changed."""
+"""Where `5spot status` prints. With --watch, a terminal is drawn again, and a pipe gets each new status."""
 
 import contextlib
 from collections.abc import Iterator
@@ -27,7 +27,7 @@ class StatusScreen:
 
     @contextlib.contextmanager
     def refreshing(self) -> Iterator[None]:
-        """During the block, each text replaces the one before, if the terminal can do that. The last one stays."""
+        """During the block, each text replaces the one before, if the terminal can. The last one stays."""
         if self._output == "text" and self._console.is_interactive:
             self._live = Live(
                 console=self._console,
@@ -46,7 +46,7 @@ class StatusScreen:
     def show(self, overview: Overview) -> None:
         """Print an overview, unless only its time differs from the last one in a pipe."""
         self._text = Text("\n").join(as_text(overview, self._display_tz, self._scope, self._console.width))
-        facts = (overview.totals, overview.attention, next(overview.next_changes(), None))
+        facts = (overview.totals, overview.attention, overview.unchecked, next(overview.next_changes(), None))
         if self._live is not None:
             self._live.update(self._text, refresh=True)
         elif facts == self._printed:

@@ -1,9 +1,13 @@
-"""Dates, hours and lists of machines, as all views write them."""
+"""Dates, hours, lists of machines and warnings, as all views write them."""
 
-from collections.abc import Collection
+from collections.abc import Collection, Iterable
 from datetime import date, datetime
 from typing import Final
 
+import click
+
+from fivespot.core.doctor.checks import Diagnosis
+from fivespot.core.text import one_line
 from fivespot.core.zones import zone
 
 _SHORTEST_RANGE: Final = 3
@@ -26,7 +30,7 @@ def amount(hours: float) -> str:
 
 
 def name_ranges(names: Collection[str], limit: int = 3) -> str:
-    """Return at most `limit` names or ranges of names without a gap: `desk-01..06, desk-08, lab-1..3 and 9 more`."""
+    """Return at most `limit` names or ranges without a gap: `desk-01..06, desk-08, lab-1..3 and 9 more`."""
     runs: list[tuple[str, list[str]]] = []
     for stem, digits in sorted(map(_split, names), key=lambda each: (each[0], len(each[1]), each[1])):
         last = runs[-1][1][-1] if runs and runs[-1][0] == stem else ""
@@ -42,6 +46,22 @@ def name_ranges(names: Collection[str], limit: int = 3) -> str:
             parts += [(stem + digits, 1) for digits in numbers]
     more = sum(count for _, count in parts[limit:])
     return ", ".join(text for text, _ in parts[:limit]) + (f" and {more:,} more" if more else "")
+
+
+def finding_as_json(finding: Diagnosis) -> dict[str, str]:
+    """Return one finding for scripts."""
+    return {
+        "level": finding.level.value,
+        "subject": finding.subject,
+        "message": finding.message,
+        "fix": finding.fix,
+    }
+
+
+def warn_unchecked(findings: Iterable[Diagnosis]) -> None:
+    """Print a warning on standard error for each check that could not be made."""
+    for each in findings:
+        click.echo(f"warning: {each.subject}: {one_line(each.message)}", err=True)
 
 
 def _split(name: str) -> tuple[str, str]:

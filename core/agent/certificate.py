@@ -9,22 +9,18 @@ _USER: Final = b"system:node:"
 _COMMON_NAME: Final = re.compile(
     rb"\x06\x03\x55\x04\x03[\x0c\x13](?:([\x00-\x7f])|\x81(.)|\x82(..))(?=" + _USER + rb")", re.DOTALL
 )
-"""In DER: the identifier 2.5.4.3, the tag of a UTF8String or PrintableString, and the three forms of its length.
+"""In DER: the identifier 2.5.4.3, the tag of a UTF8String or PrintableString, and its three length forms.
 
 The standard library has no public reader of certificates, and the static file cannot load a compiled one.
 """
 
 
 def node_name_in(pem: bytes) -> str:
-    """Return NAME if the first certificate is for the user `system:node:NAME`; else an empty text.
-
-    Raises:
-        ValueError: the certificate is damaged.
-    """
+    """Return NAME if the first certificate is for `system:node:NAME`, else "". Damage raises ValueError."""
     first = _PEM.search(pem)
     der = base64.b64decode(first[1]) if first else b""
-    found = _COMMON_NAME.search(der)
-    if found is None:
+    match = _COMMON_NAME.search(der)
+    if match is None:
         return ""
-    length = int.from_bytes(b"".join(found.groups(b"")))
-    return der[found.end() : found.end() + length].removeprefix(_USER).decode()
+    length = int.from_bytes(b"".join(match.groups(b"")))
+    return der[match.end() : match.end() + length].removeprefix(_USER).decode()

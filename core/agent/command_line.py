@@ -1,7 +1,7 @@
 """Search a text in the command line of a process: its arguments, joined by blanks.
 
-A program has several paths: the one that started it, its executable, and links to that. A text that begins with the
-program may use any of them.
+A program has several paths: the one that started it, its executable, and links to that. A text that begins
+with the program may use any of them.
 """
 
 import re
@@ -31,7 +31,7 @@ class CommandLine:
 def command_line(
     argv: tuple[bytes, ...], paths: Iterable[bytes], fold: Callable[[bytes], bytes], *, mentions_only: bool
 ) -> CommandLine:
-    """Return the forms of a command line. `paths` lead to its executable, and `fold` is applied to every text."""
+    """Return the forms of a command line. `paths` lead to its executable, and `fold` applies to all texts."""
     line = fold(b" ".join(argv))
     arguments = line[len(fold(argv[0])) :] if argv else b""
     by_path = {fold(path): fold(path) + arguments for path in paths}
@@ -64,8 +64,8 @@ class TextSearch:
         )
 
     def _begins_in(self, path: bytes, line: bytes) -> bool:
-        found = self._bounded.search(line, 0, len(path) + len(self._text))
-        if found is None or found.start() >= len(path):
+        match = self._bounded.search(line, 0, len(path) + len(self._text))
+        if match is None or match.start() >= len(path):
             return False
         # A folder such as /usr/local/ also contains k0s, which runs whenever the host is lent.
-        return found.end() >= len(path) or not is_runtime(basename(path))
+        return match.end() >= len(path) or not is_runtime(basename(path))

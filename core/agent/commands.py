@@ -6,7 +6,7 @@ from datetime import timedelta
 
 import attrs
 
-from fivespot.core.agent.config import AgentConfig
+from fivespot.core.agent.config import ON_UNLOCK, AgentConfig
 from fivespot.core.agent.patterns import ARGV_PREFIX, Pattern, read_entry, why_no_name
 from fivespot.core.agent.toml_lines import quoted
 
@@ -23,7 +23,7 @@ class Destination(enum.Enum):
 
 
 @attrs.frozen(kw_only=True)
-class Origin:
+class EntryPattern:
     """The pattern that one entry of `killIfCommands` becomes.
 
     Attributes:
@@ -39,56 +39,58 @@ class Origin:
     reason: str
 
 
-def origins(entries: Iterable[str]) -> tuple[Origin, ...]:
+def origins(entries: Iterable[str]) -> tuple[EntryPattern, ...]:
     """Return the pattern of each entry, in order. Blanks around an entry are ignored."""
     return tuple(_origin(entry) for entry in entries)
 
 
-def config_from(found: Sequence[Origin], base: AgentConfig | None = None) -> AgentConfig:
+def config_from(entries: Sequence[EntryPattern], base: AgentConfig | None = None) -> AgentConfig:
     """Return `base` (by default the agent's defaults) with the patterns of these entries."""
     return attrs.evolve(
         base or AgentConfig(),
-        match_commands=_patterns(found, Destination.COMMAND),
-        match_argv_substrings=_patterns(found, Destination.ARGUMENT),
-        programs=tuple(map(read_entry, _patterns(found, Destination.PROGRAM))),
+        match_commands=_patterns(entries, Destination.COMMAND),
+        match_argv_substrings=_patterns(entries, Destination.ARGUMENT),
+        programs=tuple(map(read_entry, _patterns(entries, Destination.PROGRAM))),
     )
 
 
-def render(config: AgentConfig, found: Sequence[Origin] = ()) -> str:
-    """Return the text of `reclaim.toml`. Parsing it returns `config`. Its comments explain the pattern of each entry."""
+def render(config: AgentConfig, entries: Sequence[EntryPattern] = ()) -> str:
+    """Return a `reclaim.toml` that parses to `config`. Its comments explain each entry's pattern."""
     out = []
-    if found:
+    if entries:
         out.append(
             "# Generated from spec.killIfCommands of the ScheduledMachine. The controller reverts changes."
         )
     out += [
         f"# Left out: {quoted(each.entry)} {each.reason}."
-        for each in found
+        for each in entries
         if each.destination is Destination.NOWHERE
     ]
-    out += _list(Destination.COMMAND, config.match_commands, found)
-    out += _list(Destination.ARGUMENT, config.match_argv_substrings, found)
+    out += _list(Destination.COMMAND, config.match_commands, entries)
+    out += _list(Destination.ARGUMENT, config.match_argv_substrings, entries)
     if config.programs:
-        out += _list(Destination.PROGRAM, [pattern.entry for pattern in config.programs], found)
+        out += _list(Destination.PROGRAM, [pattern.entry for pattern in config.programs], entries)
     out.append(f"poll_interval_ms = {config.poll_interval // timedelta(milliseconds=1)}")
     out.append(f"scope = {quoted(config.scope.value)}")
     out.append(f"ignore_case = {'true' if config.ignore_case else 'false'}")
     if config.request_group != AgentConfig().request_group:
         out.append(f"request_group = {quoted(config.request_group)}")
+    if config.on_unlock:
+        out.append(ON_UNLOCK)
     return "\n".join(out) + "\n"
 
 
-def _origin(entry: str) -> Origin:
+def _origin(entry: str) -> EntryPattern:
     pattern = read_entry(entry)
     if pattern.fault:
         reason = f"cannot be looked for: {pattern.fault}"
-        return Origin(entry=entry, destination=Destination.NOWHERE, pattern=pattern.text, reason=reason)
+        return EntryPattern(entry=entry, destination=Destination.NOWHERE, pattern=pattern.text, reason=reason)
     if pattern.qualifiers:
         destination, text = Destination.PROGRAM, pattern.entry
     else:
         destination = Destination.ARGUMENT if pattern.in_command_line else Destination.COMMAND
         text = pattern.text
-    return Origin(entry=entry, destination=destination, pattern=text, reason=_meaning(pattern))
+    return EntryPattern(entry=entry, destination=destination, pattern=text, reason=_meaning(pattern))
 
 
 def _meaning(pattern: Pattern) -> str:
@@ -102,11 +104,11 @@ def _meaning(pattern: Pattern) -> str:
     return f"{meaning}; such programs never count" if pattern.exception else meaning
 
 
-def _patterns(found: Sequence[Origin], destination: Destination) -> tuple[str, ...]:
-    return tuple(dict.fromkeys(each.pattern for each in found if each.destination is destination))
+def _patterns(entries: Sequence[EntryPattern], destination: Destination) -> tuple[str, ...]:
+    return tuple(dict.fromkeys(each.pattern for each in entries if each.destination is destination))
 
 
-def _list(destination: Destination, patterns: Sequence[str], found: Sequence[Origin]) -> Iterator[str]:
+def _list(destination: Destination, patterns: Sequence[str], found: Sequence[EntryPattern]) -> Iterator[str]:
     if not patterns:
         yield f"{destination.value} = []"
         return

@@ -15,6 +15,9 @@ from fivespot.core.errors import InvalidSpec
 
 DEFAULT_PATH: Final = "/etc/5spot/reclaim.toml"
 
+ON_UNLOCK: Final = "on_unlock = true"
+"""The last line of a generated file, if the machine has `spec.reclaim.onUnlock`."""
+
 MAX_PATTERNS: Final = 100
 MAX_BYTES: Final = 2**20
 """A larger file is refused; 100 patterns of 256 bytes are a fortieth of that."""
@@ -58,13 +61,14 @@ class AgentConfig:
     """What the agent looks for, and how.
 
     Attributes:
-        match_commands: names of programs; each is compared with everything that names the program of a process.
+        match_commands: names of programs; each is compared with all that names the program of a process.
         match_argv_substrings: texts to search in the command line.
         programs: patterns of any form, as in `spec.killIfCommands`.
         poll_interval: how often /proc is read if the kernel does not report new programs.
         scope: which processes count.
         ignore_case: whether `Java` and `java` are the same, for all patterns.
         request_group: name or number of the group that may run `5spot-agent request`.
+        on_unlock: whether an unlock or a login at a desktop session requests the machine back.
     """
 
     match_commands: tuple[str, ...] = ()
@@ -74,6 +78,7 @@ class AgentConfig:
     scope: Scope = Scope.HOST
     ignore_case: bool = False
     request_group: str = "fivespot"
+    on_unlock: bool = False
 
     @property
     def patterns(self) -> tuple[Pattern, ...]:
@@ -97,16 +102,12 @@ class AgentConfig:
 
     @property
     def armed(self) -> bool:
-        """Whether there is any pattern that requests the machine back."""
-        return bool(self.looks_for)
+        """Whether anything requests the machine back: a pattern, or an unlock."""
+        return bool(self.looks_for) or self.on_unlock
 
 
 def parse(data: bytes) -> AgentConfig:
-    """Read a configuration file. A repeated pattern counts once.
-
-    Raises:
-        InvalidConfig: the file is not TOML, or has an invalid key or value.
-    """
+    """Read a configuration, each pattern once. Raise InvalidConfig for invalid TOML, keys or values."""
     text = _text(data)
     file = _File(_document(text), lines(text))
     file.refuse_unknown_keys()
@@ -120,6 +121,7 @@ def parse(data: bytes) -> AgentConfig:
         scope=file.scope("scope"),
         ignore_case=file.flag("ignore_case"),
         request_group=file.group("request_group"),
+        on_unlock=file.flag("on_unlock"),
     )
 
 
@@ -181,34 +183,34 @@ class _File:
             raise self.refused(key, f"{len(entries)} patterns", remedy, entry=entry)
 
     def interval(self, key: str) -> timedelta:
-        found = self.document.get(key)
-        if found is None:
+        value = self.document.get(key)
+        if value is None:
             return AgentConfig().poll_interval
-        if type(found) is not int or not 0 < found <= MAX_INTERVAL // timedelta(milliseconds=1):
-            raise self.refused(key, found, "write a whole number of milliseconds from 1 to 3600000")
-        return timedelta(milliseconds=found)
+        if type(value) is not int or not 0 < value <= MAX_INTERVAL // timedelta(milliseconds=1):
+            raise self.refused(key, value, "write a whole number of milliseconds from 1 to 3600000")
+        return timedelta(milliseconds=value)
 
     def scope(self, key: str) -> Scope:
-        found = self.document.get(key, Scope.HOST)
-        if not isinstance(found, str) or found not in list(Scope):
-            raise self.refused(key, found, 'write "host" (all but pods) or "all"')
-        return Scope(found)
+        value = self.document.get(key, Scope.HOST)
+        if not isinstance(value, str) or value not in list(Scope):
+            raise self.refused(key, value, 'write "host" (all but pods) or "all"')
+        return Scope(value)
 
     def group(self, key: str) -> str:
-        found = self.document.get(key, AgentConfig().request_group)
-        if type(found) not in (str, int) or not re.fullmatch(r"\w[\w .@$-]{0,255}", str(found)):
-            raise self.refused(key, found, 'write the name or the number of a group, such as "users"')
-        return str(found)
+        value = self.document.get(key, AgentConfig().request_group)
+        if type(value) not in (str, int) or not re.fullmatch(r"\w[\w .@$-]{0,255}", str(value)):
+            raise self.refused(key, value, 'write the name or the number of a group, such as "users"')
+        return str(value)
 
     def flag(self, key: str) -> bool:
-        found = self.document.get(key, False)
-        if not isinstance(found, bool):
-            raise self.refused(key, found, "write true or false, without quotes")
-        return found
+        value = self.document.get(key, False)
+        if not isinstance(value, bool):
+            raise self.refused(key, value, "write true or false, without quotes")
+        return value
 
 
 def _command(text: str) -> Pattern:
-    """Read an entry of `match_commands`. A prefix counts there, too: as a name, `exact:code` would never match."""
+    """Read an entry of `match_commands`. A prefix counts, too: as a name, `exact:code` would never match."""
     pattern = read_entry(text)
     return pattern if pattern.qualifiers else Pattern(text)
 
@@ -218,4 +220,4 @@ _LISTS: Final[Mapping[str, Callable[[str], Pattern]]] = {
     "match_argv_substrings": lambda text: Pattern(text, in_command_line=True),
     "programs": read_entry,
 }
-_KEYS = (*_LISTS, "poll_interval_ms", "scope", "ignore_case", "request_group")
+_KEYS = (*_LISTS, "poll_interval_ms", "scope", "ignore_case", "request_group", "on_unlock")

@@ -1,7 +1,9 @@
 """The keys of an agent's ConfigMap.
 
-Agents of 3cd6df6 refuse a file with the key `programs`, and would then watch for nothing. So such a file has a key of
-its own, and `reclaim.toml` has a wider list that every agent reads (ADR/0049).
+Agents of 3cd6df6 refuse a file with the key `programs`, and would then watch for nothing. So such a file has
+a key of its own, and `reclaim.toml` has a wider list that every agent reads (ADR/0049).
+
+Agents up to 16b439c refuse `on_unlock`, too. In the ConfigMap, that line is a comment (ADR/0057).
 """
 
 import functools
@@ -11,14 +13,17 @@ from typing import Any, Final
 import attrs
 
 from fivespot.core.agent.commands import render
-from fivespot.core.agent.config import AgentConfig, InvalidConfig, parse
+from fivespot.core.agent.config import ON_UNLOCK, AgentConfig, InvalidConfig, parse
 from fivespot.core.names import AGENT_CONFIG_KEY
 
 FULL_KEY: Final = "reclaim-v2.toml"
+_PLAIN: Final = f"\n{ON_UNLOCK}\n"
+_COMMENTED: Final = f"\n# For agents that know this key: {ON_UNLOCK}\n"
 
 
 def data_for(text: str) -> dict[str, str]:
     """Return the `data` of the ConfigMap for the text of a configuration."""
+    text = text.replace(_PLAIN, _COMMENTED)
     config = _parsed(text)
     if config is None or not config.programs:
         return {AGENT_CONFIG_KEY: text}
@@ -29,15 +34,14 @@ def data_for(text: str) -> dict[str, str]:
 def text_in(data: Mapping[str, Any]) -> str:
     """Return the configuration in the `data` of a ConfigMap; empty if there is none.
 
-    The full text counts only while `reclaim.toml` agrees with it: after a rollback, an older controller updates only
-    that key.
+    The full text counts only while `reclaim.toml` agrees with it: after a rollback, an older controller
+    updates only that key.
     """
     common, full = data.get(AGENT_CONFIG_KEY), data.get(FULL_KEY)
     if not isinstance(common, str):
         return ""
-    if isinstance(full, str) and (config := _parsed(full)) and widened(config) == _parsed(common):
-        return full
-    return common
+    agrees = isinstance(full, str) and (config := _parsed(full)) and widened(config) == _parsed(common)
+    return str(full if agrees else common).replace(_COMMENTED, _PLAIN)
 
 
 def widened(config: AgentConfig) -> AgentConfig:

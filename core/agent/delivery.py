@@ -12,7 +12,7 @@ _ROUNDING: Final = 1.0
 _AT_ONCE: Final = 0.25
 """Seconds for the read that a match causes. A Node that this read finds counts as there at the match."""
 _KUBELET_START: Final = 600.0
-"""Seconds that a match waits for the kubelet after a boot. If none reports, the Node is left over, and the host is not lent."""
+"""Seconds that a match waits for the kubelet after a boot. Without it, the Node is left over and not lent."""
 
 
 @attrs.frozen(kw_only=True)
@@ -24,7 +24,7 @@ class Match:
         executable: for the owner; empty for a request by hand.
         at: by the host's wall clock.
         uptime: seconds since the boot, including those of a suspend.
-        uid: of the Node at the last read before the match; empty if there was no Node, None if there was no read.
+        uid: of the Node at the last read before the match; empty without a Node, None without a read.
     """
 
     reason: str
@@ -35,7 +35,7 @@ class Match:
 
 
 def was_lent(match: Match, node: NodeState, uptime: float) -> bool:
-    """Whether the Node existed at the time of the match. This compares two durations, so the host's clock may be wrong."""
+    """Whether the Node existed at the match. This compares two durations, so our clock may be wrong."""
     waited = uptime - match.uptime
     if match.uid:
         return match.uid == node.uid or waited <= node.age - _ROUNDING
@@ -47,7 +47,7 @@ def awaits_kubelet(
 ) -> bool:
     """Whether to keep a match, because the Node still has the id of the previous boot.
 
-    `online_since` is the uptime at the first read after the last failure. Before that, the kubelet could not report either.
+    `online_since`: the uptime at the first read after the last failure. Until then, no kubelet could report.
     """
     after_report = attrs.evolve(node.identity, boot_id=host.boot_id)
     waited = uptime - max(match.uptime, online_since)

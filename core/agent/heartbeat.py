@@ -1,4 +1,4 @@
-"""The heartbeat of a node agent: an annotation of its Node with a digest of its list, and the time of its host.
+"""A node agent's heartbeat: an annotation of its Node with a digest of its list, and the time of its host.
 
 The time only makes each value a new one. No program compares it with another clock (ADR/0048).
 """
@@ -16,10 +16,11 @@ from fivespot.core.names import AGENT_HEARTBEAT
 RENEW_AFTER: Final = 120.0
 """Seconds between two heartbeats."""
 _OWNER_FIRST: Final = "owner-first"
+_LOGIND: Final = {True: "logind", False: "no-logind"}
 
 
 def list_digest(config: AgentConfig) -> str:
-    """Return a digest of the patterns. Their order, comments and other keys do not count: the file may be written by hand.
+    """Return a digest of the patterns, without order, comments and other keys: the file may be handwritten.
 
     Agents and controllers of different releases have to agree on it.
     """
@@ -29,11 +30,7 @@ def list_digest(config: AgentConfig) -> str:
 
 @functools.lru_cache(maxsize=256)
 def file_digest(text: str) -> str:
-    """Return the digest that an agent with this `reclaim.toml` reports.
-
-    Raises:
-        InvalidConfig: an agent refuses the file.
-    """
+    """Return the digest that an agent with this `reclaim.toml` reports, or raise InvalidConfig as it does."""
     return list_digest(parse(text.encode()))
 
 
@@ -48,8 +45,25 @@ def digest_in(value: str) -> str:
 
 
 def marked(digest: str, *, owner_first: bool) -> str:
-    """Return the digest for a heartbeat, and a word after it if the owner has precedence over the pods of the host."""
+    """Return the digest for a heartbeat, and a word after it if the owner has precedence over pods."""
     return f"{digest} {_OWNER_FIRST}" if owner_first else digest
+
+
+def with_logind(digest: str, *, reached: bool | None) -> str:
+    """Return the digest, and a word after it on whether the agent reaches logind; None: it does not try."""
+    return digest if reached is None else f"{digest} {_LOGIND[reached]}"
+
+
+def has_logind(value: str) -> bool | None:
+    """Return what a value of the annotation says about logind, as in `with_logind`."""
+    return next((reached for reached, word in _LOGIND.items() if word in value.split()), None)
+
+
+@functools.lru_cache(maxsize=256)
+def confirmation(text: str, *, owner_first: bool) -> str:
+    """Return the marked digest of a healthy agent with this `reclaim.toml`, or raise InvalidConfig."""
+    config = parse(text.encode())
+    return marked(with_logind(list_digest(config), reached=config.on_unlock or None), owner_first=owner_first)
 
 
 def marked_digest_in(value: str) -> str:
@@ -63,5 +77,5 @@ def is_owner_first(value: str) -> bool:
 
 
 def heartbeat_patch(uid: str, digest: str, at: datetime) -> dict[str, Any]:
-    """Return the merge patch that renews the heartbeat. The API server refuses it for a Node with another uid."""
+    """Return the merge patch that renews the heartbeat. The server refuses it for a Node with another uid."""
     return {"metadata": {"uid": uid, "annotations": {AGENT_HEARTBEAT: heartbeat(digest, at)}}}

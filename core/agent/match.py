@@ -1,8 +1,8 @@
-"""Decide whether a process matches a pattern of the configuration. Pure, on bytes: process names may not be text.
+"""Decide whether a process matches a configured pattern. Pure, on bytes: process names may not be text.
 
-A command pattern is compared with everything that *names the program*: the executable, `comm`, and the operand of an
-interpreter. It is not searched in other arguments: `grep java` and `vim java.txt` are not java. An argv pattern is
-searched in the command line, but not in arguments that are about other programs.
+A command pattern is compared with everything that *names the program*: the executable, `comm`, and the
+operand of an interpreter. It is not searched in other arguments: `grep java` and `vim java.txt` are not java.
+An argv pattern is searched in the command line, but not in arguments that are about other programs.
 """
 
 import enum
@@ -31,7 +31,7 @@ COMM_BYTES = 15
 """Bytes of a program's name that the kernel keeps (TASK_COMM_LEN, without the NUL)."""
 
 _MAX_NESTING = 4
-"""Interpreters that start each other, such as `env sh`. Real command lines have fewer, and the loop must end."""
+"""Interpreters that start each other, such as `env sh`. Real ones have fewer, and the loop must end."""
 
 
 class Field(enum.StrEnum):
@@ -69,7 +69,7 @@ class Undecided:
     """Not known yet: the process is in the middle of an exec, or was not read completely. Read it again."""
 
 
-Answer = Hit | Miss | Undecided
+MatchResult = Hit | Miss | Undecided
 
 MISS = Miss()
 UNDECIDED = Undecided()
@@ -86,8 +86,8 @@ class Matcher:
 
     def __init__(self, config: AgentConfig) -> None:
         self.config = config
-        self._wanted = _groups([pattern for pattern in config.patterns if not pattern.exception])
-        self._exceptions = _groups([pattern for pattern in config.patterns if pattern.exception])
+        self._wanted, self._exceptions = _lists(config.patterns)
+        self._for_windows = _lists([attrs.evolve(pattern, ignore_case=True) for pattern in config.patterns])
         self._paths: dict[bytes, list[bytes]] = {}
         for pattern in config.patterns:
             if pattern.text.startswith("/"):
@@ -97,18 +97,18 @@ class Matcher:
     def possible_links(self, facts: ProcessFacts) -> list[bytes]:
         """Return the paths in patterns that belong in `facts.links` if they lead to the executable.
 
-        They have the name by which the process was started. `/usr/bin/vi` may be a link to busybox, which is also `ls`.
+        They have the name that started the process. `/usr/bin/vi` may link to busybox, which is also `ls`.
         """
         if not self._paths or facts.exe is None:
             return []
         names = {facts.comm, *map(basename, facts.argv[:1])}
         return [path for name in names for path in self._paths.get(name, ())]
 
-    def match(self, facts: ProcessFacts, itself: Itself = NOBODY, *, announced: bool = False) -> Answer:
+    def match(self, facts: ProcessFacts, itself: Itself = NOBODY, *, announced: bool = False) -> MatchResult:
         """Return whether a process matches.
 
-        A miss needs neither `cgroup` nor `lineage`. A hit without `cgroup` is undecided, and so is one without `lineage` if the
-        agent has no cgroup of its own.
+        A miss needs neither `cgroup` nor `lineage`. A hit without `cgroup` is undecided, and so is one
+        without `lineage` if the agent has no cgroup of its own.
 
         Args:
             facts: the process.
@@ -119,7 +119,8 @@ class Matcher:
         if excluded is not None:
             return Miss(excluded)
         in_exec = facts.in_exec and not announced
-        hit = _first_hit(self._wanted, facts, comm_is_old=in_exec)
+        wanted, exceptions = self._for_windows if facts.is_of_windows else (self._wanted, self._exceptions)
+        hit = _first_hit(wanted, facts, comm_is_old=in_exec)
         if hit is None:
             return UNDECIDED if in_exec else MISS
         if facts.cgroup is None or (facts.lineage is None and itself.needs_lineage):
@@ -128,10 +129,8 @@ class Matcher:
             return Miss(Exclusion.AGENT)
         if self.config.scope is Scope.HOST and facts.in_pod:
             return Miss(Exclusion.POD)
-        if self._exceptions and in_exec:
-            return UNDECIDED  # an exception may be in the arguments
-        if _first_hit(self._exceptions, facts, comm_is_old=False):
-            return Miss(Exclusion.EXCEPTION)
+        if exceptions and (spared := _spared(exceptions, facts)):
+            return spared
         executable = undeleted(facts.exe or facts.comm).decode(errors="backslashreplace")
         return attrs.evolve(hit, executable=one_line(executable))
 
@@ -191,11 +190,11 @@ class _Group:
     def _by_word(self, exe: bytes, operands: Sequence[bytes]) -> Hit | None:
         for field, path in ((Field.EXE_WORD, exe), *((Field.OPERAND_WORD, operand) for operand in operands)):
             folded = self._fold(path)
-            found = (self._in_paths and self._in_paths.search(folded)) or (
+            match = (self._in_paths and self._in_paths.search(folded)) or (
                 self._in_names and self._in_names.search(basename(folded))
             )
-            if found:
-                return Hit(self._commands[found.group()], field)
+            if match:
+                return Hit(self._commands[match.group()], field)
         return None
 
     def _by_argument(self, facts: ProcessFacts, exe: bytes) -> Hit | None:
@@ -207,8 +206,24 @@ class _Group:
 
     def words_in(self, argument: bytes) -> Iterator[str]:
         for words in (self._in_paths, self._in_names):
-            for found in words.finditer(self._fold(argument)) if words else ():
-                yield self._commands[found.group()]
+            for match in words.finditer(self._fold(argument)) if words else ():
+                yield self._commands[match.group()]
+
+
+def _spared(exceptions: Sequence[_Group], facts: ProcessFacts) -> Miss | Undecided | None:
+    """Return the answer for a process that an exception matches, or may match; None if it counts."""
+    if facts.in_exec and not facts.is_dead:
+        return UNDECIDED  # an exception may be in the arguments
+    if _first_hit(exceptions, facts, comm_is_old=False):
+        return Miss(Exclusion.EXCEPTION)
+    # A program that has ended and left nothing running does not need the machine.
+    return Miss(Exclusion.UNREAD) if facts.is_dead and not facts.argv and not facts.has_orphan else None
+
+
+def _lists(patterns: Sequence[Pattern]) -> tuple[list[_Group], list[_Group]]:
+    """Return the groups of wanted programs, and those of exceptions."""
+    wanted = [pattern for pattern in patterns if not pattern.exception]
+    return _groups(wanted), _groups([pattern for pattern in patterns if pattern.exception])
 
 
 def _groups(patterns: Sequence[Pattern]) -> list[_Group]:
@@ -239,36 +254,36 @@ def _words(patterns: Sequence[bytes]) -> re.Pattern[bytes] | None:
 
 
 def names_of(facts: ProcessFacts) -> tuple[bytes, list[bytes]]:
-    """Return the path of the executable (empty: unknown), and the programs that it runs as an interpreter, in order."""
+    """Return the executable's path (empty: unknown), and the programs that it interprets, in order."""
     exe = undeleted(facts.exe) if facts.exe is not None else _claimed(facts.argv)
     operands: list[bytes] = []
     argv, name = facts.argv, interpreter(basename(exe))
     while name in INTERPRETERS and len(operands) < _MAX_NESTING:
-        found = started(name, argv)
-        if found.operand is None:
+        program = started(name, argv)
+        if program.operand is None:
             break
-        operands.append(found.operand)
-        argv, name = found.argv, interpreter(basename(found.operand))
+        operands.append(program.operand)
+        argv, name = program.argv, interpreter(basename(program.operand))
     return exe, operands
 
 
 def _claimed(argv: tuple[bytes, ...]) -> bytes:
-    """Return the path in the first argument, if the executable is unknown. Titles such as `nginx: worker` are not paths."""
+    """Return the path in the first argument, if the executable is unknown. `nginx: worker` is no path."""
     first = argv[0] if argv else b""
     return b"" if any(byte <= ord(" ") for byte in first) else first.removeprefix(b"-")
 
 
 def mentions_only(facts: ProcessFacts, exe: bytes) -> bool:
-    """Return whether the arguments are about other programs, as for `sudo`, `less`, `kubectl`, `sh -c`, `busybox vi`."""
+    """Whether the arguments name other programs, as for `sudo`, `less`, `kubectl`, `sh -c`, `busybox vi`."""
     name = basename(exe)
     kind = interpreter(name)
     if kind not in INTERPRETERS:
         return only_mentions(name, facts.comm)
-    found = started(kind, facts.argv)
+    program = started(kind, facts.argv)
     if is_shell(kind):
-        return found.from_code
+        return program.from_code
     return only_mentions(kind, facts.comm) or (
-        kind == b"busybox" and found.operand is not None and _applet_mentions(found.operand, found.argv)
+        kind == b"busybox" and program.operand is not None and _applet_mentions(program.operand, program.argv)
     )
 
 

@@ -1,4 +1,4 @@
-"""Entries of a list of programs that do not match what their author means, such as `java*` and `java, excel`."""
+"""Entries of a program list that do not match what their author means, such as `java*` and `java, excel`."""
 
 import difflib
 import functools
@@ -20,23 +20,23 @@ _QUOTE: Final = re.compile(r"""(?<!\w)["']|["'](?!\w)|\\(?=[ .])""")
 
 @functools.lru_cache(maxsize=256)
 def mistakes(entries: tuple[str, ...]) -> tuple[tuple[int, str], ...]:
-    """Return the index of each doubtful entry, with its mistake and the remedy. Any text is valid after `argv:`."""
+    """Return each doubtful entry's index, mistake and remedy. Any text is valid after `argv:`."""
     patterns = [read_entry(entry) for entry in entries]
     exceptions = [pattern for pattern in patterns if pattern.exception]
-    found = []
+    doubtful = []
     for index, (entry, pattern) in enumerate(zip(entries, patterns, strict=True)):
         if pattern.fault:
-            found.append((index, f"the node agent leaves this entry out: {pattern.fault}"))
+            doubtful.append((index, f"the node agent leaves this entry out: {pattern.fault}"))
         elif ARGV_PREFIX not in entry and (why := _mistake(pattern)[0]):
             better = " and ".join(map(quoted, _corrected(pattern))) or "the name of each program"
-            found.append((index, f"{why}; write {better}"))
+            doubtful.append((index, f"{why}; write {better}"))
         elif not pattern.exception and any(_cancels(exception, pattern) for exception in exceptions):
-            found.append(
+            doubtful.append(
                 (index, "an exception has the same text, so this entry never counts; remove the exception")
             )
     if entries and exceptions == patterns:
-        found.append((0, "the list has only exceptions, so no program counts; add the owner's programs"))
-    return tuple(found)
+        doubtful.append((0, "the list has only exceptions, so no program counts; add the owner's programs"))
+    return tuple(doubtful)
 
 
 def _cancels(exception: Pattern, pattern: Pattern) -> bool:

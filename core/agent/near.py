@@ -16,7 +16,7 @@ class Nearness(enum.StrEnum):
     CASE = "case"
     """Its name differs from the pattern only in upper and lower case."""
     TRUNCATED = "15-byte truncation"
-    """Its `comm`, which the kernel cuts, is the beginning of a longer pattern, and no full name confirms the match."""
+    """Its `comm`, which the kernel cuts, begins a longer pattern, and no full name confirms the match."""
     WRAPPER = "wrapper"
     """It starts the program, or mentions it in shell code. The program itself matches when it runs."""
     POD = "inside a pod"

@@ -89,7 +89,7 @@ def node_state(node: Mapping[str, Any], server_time: datetime | None = None) -> 
 def request_patch(uid: str, reason: str, at: datetime, resource_version: str = "") -> dict[str, Any]:
     """Return the merge patch that requests the machine back.
 
-    The API server refuses the patch if the Node has another uid: it is a new Node, and the request was for the old one. With a
+    The API server refuses the patch if the Node has another uid: the request was for the old Node. With a
     `resource_version`, it also refuses it if the Node has changed since: it may carry a request already.
     """
     annotations = {
@@ -113,7 +113,7 @@ def identity_problem(name: str, host: HostIdentity, node: HostIdentity) -> str:
     ):
         if here.lower() != there.lower() and (required or (here and there)):
             return (
-                f"Node {name} is not this host: its status.nodeInfo.{field} is {there or 'empty'}, and this host has "
-                f"{here or 'none'}; set --node-name (after a boot, wait until the kubelet reports)"
+                f"Node {name} is not this host: its status.nodeInfo.{field} is {there or 'empty'}, and this "
+                f"host has {here or 'none'}; set --node-name (after a boot, wait until the kubelet reports)"
             )
     return ""

@@ -10,6 +10,7 @@ from fivespot.core.agent.config import AgentConfig
 from fivespot.core.agent.delivery import Match
 from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.process import ProcessFacts
+from fivespot.core.agent.units import PROGRAM
 from fivespot.core.text import one_line
 
 LAST_RESORT: Final = (
@@ -46,18 +47,34 @@ class Loan:
 
 
 def status_lines(
-    loan: Loan, config: AgentConfig, zone: tzinfo | None = None, *, hangs: bool = False
+    loan: Loan, config: AgentConfig, zone: tzinfo | None = None, *, hangs: bool = False, no_logind: str = ""
 ) -> Iterator[str]:
-    """Yield the lines of `5spot-agent status`. Times are in `zone`, by default that of the host."""
+    """Yield the lines of `5spot-agent status`. Times are in `zone`, by default that of the host.
+
+    `no_logind` is why the agent would notice no unlock; empty if it would.
+    """
     yield _lent(loan)
     if hangs:
-        yield "The agent hangs, so no program gives it back now. Use `sudo 5spot-agent request`."
-    else:
-        yield f"These programs {'should ' if loan.runs_kubernetes else ''}give it back: {', '.join(config.looks_for) or 'none'}."
+        yield f"The agent hangs, so no program gives it back now. Use `sudo {PROGRAM} request`."
+    elif config.looks_for or not config.on_unlock:
+        yield (
+            f"These programs {'should ' if loan.runs_kubernetes else ''}give it back: "
+            f"{', '.join(config.looks_for) or 'none'}."
+        )
     if config.exceptions:
         yield f"These do not count: {', '.join(config.exceptions)}."
+    if config.on_unlock and no_logind:
+        yield f"Unlocking the screen does not give it back now: {one_line(no_logind)}."
+    elif config.on_unlock:
+        yield (
+            f"Logging in at the desktop {'should give' if loan.runs_kubernetes else 'gives'} it back. "
+            "So does unlocking the screen, if your desktop reports its lock."
+        )
     if loan.match is not None and loan.match.executable:
-        yield f"The program that matched: {loan.match.executable}, on {loan.match.at.astimezone(zone):%Y-%m-%d at %H:%M:%S}."
+        yield (
+            f"The program that matched: {loan.match.executable}, "
+            f"on {loan.match.at.astimezone(zone):%Y-%m-%d at %H:%M:%S}."
+        )
     yield from _request(loan)
 
 
@@ -75,11 +92,14 @@ def request_lines(loan: Loan) -> list[str]:
 
 
 def refusal(caller: ProcessFacts | None, *, is_root: bool, is_member: bool, group: str) -> str:
-    """Return why a process may not request the machine back; empty if it may. An ending process does not show its pod."""
+    """Return why a process may not request the machine back, or "". An ending process hides its pod."""
     if caller is None or caller.cgroup is None or caller.is_dead or caller.in_pod:
         return "Only a program of the host may request this machine back, not one in a pod."
     if not (is_root or is_member):
-        return f"Only root and members of the group {group} may request this machine back. Use sudo, or ask your IT department."
+        return (
+            f"Only root and members of the group {group} may request this machine back. Use sudo, "
+            "or ask your IT department."
+        )
     return ""
 
 
@@ -103,12 +123,18 @@ def _request(loan: Loan) -> Iterator[str]:
     if loan.node is not None and loan.node.requested:
         asked = f"The request to give it back ({one_line(loan.node.reason, 100) or 'no reason'})"
         if loan.node.cordoned:
-            yield f"{asked} is under way: the cluster starts no more work here, but the machine has not left yet."
+            yield (
+                f"{asked} is under way: the cluster starts no more work here, "
+                "but the machine has not left yet."
+            )
         else:
             yield f"{asked} is unanswered. An answer should take only seconds."
         yield LAST_RESORT
     elif loan.undelivered:
-        yield "The request to give it back is unanswered: it has not reached the cluster. The agent keeps trying."
+        yield (
+            "The request to give it back is unanswered: it has not reached the cluster. "
+            "The agent keeps trying."
+        )
         yield LAST_RESORT
     elif loan.runs_kubernetes:
         yield "The agent cannot ask for it back now."

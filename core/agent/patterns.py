@@ -16,7 +16,7 @@ EXCEPT: Final = "except:"
 EXACT: Final = "exact:"
 NOCASE: Final = "nocase:"
 ARGV_PREFIX: Final = "argv:"
-"""The last prefix of an entry. All that follows is text to search in the command line, whatever it looks like."""
+"""The last prefix of an entry. The rest is text to search in the command line, whatever it looks like."""
 
 _QUALIFIERS: Final = re.compile(rf"(?:(?:{EXCEPT}|{EXACT}|{NOCASE})\s*)*")
 _BLANK: Final = re.compile(r"\s")
@@ -65,12 +65,15 @@ class Pattern:
         if size > MAX_PATTERN_BYTES:
             return f"it has {size} bytes; write at most {MAX_PATTERN_BYTES}"
         if self.in_command_line and size < MIN_ARGV_BYTES:
-            return f"it has {size} bytes and is found in nearly every command line; write at least {MIN_ARGV_BYTES}"
+            return (
+                f"it has {size} bytes and is found in nearly every command line; "
+                f"write at least {MIN_ARGV_BYTES}"
+            )
         return ""
 
 
 def read_entry(entry: str) -> Pattern:
-    """Return the pattern of an entry, which may have a `fault`. Blanks around the entry and after a prefix are ignored."""
+    """Return an entry's pattern, which may have a `fault`. Blanks around it and after a prefix are cut."""
     rest = _QUALIFIERS.sub("", entry.strip(), count=1)
     qualifiers = entry.strip().removesuffix(rest)
     text = rest.removeprefix(ARGV_PREFIX).strip()
@@ -84,7 +87,7 @@ def read_entry(entry: str) -> Pattern:
 
 
 def why_no_name(text: str) -> str:
-    """Return why a text does not count as the name of a program, such as `contains a slash`; empty if it does."""
+    """Return why a text is no program's name, such as `contains a slash`; empty if it does."""
     if "/" in text:
         return "contains a slash"
     if _BLANK.search(text):

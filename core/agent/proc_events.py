@@ -1,6 +1,6 @@
 """Messages of the kernel's process connector: bytes to events. See linux/cn_proc.h and linux/connector.h.
 
-Each datagram has one message: a netlink header, a connector header, and a process event in the byte order of the machine.
+Each datagram has one message: a netlink header, a connector header, and a process event in native byte order.
 """
 
 import struct
@@ -72,8 +72,8 @@ def decode(message: bytes) -> Event | None:
 def subscription(number: int, *, listen: bool) -> bytes:
     """Return the message that starts or ends the events of this socket; the kernel answers it with an `Ack`.
 
-    It does not select kinds of events: with exec events alone, the reader wakes up later, and misses short-lived
-    programs.
+    It does not select kinds of events: with exec events alone, the reader wakes up later, and misses
+    short-lived programs.
     """
     action = _KIND.pack(_LISTEN if listen else _IGNORE)
     length = _NETLINK.size + _CONNECTOR.size + len(action)

@@ -5,7 +5,7 @@ import re
 
 import attrs
 
-from fivespot.core.agent.programs import INTERPRETERS, basename, interpreter
+from fivespot.core.agent.programs import INTERPRETERS, basename, interpreter, is_wine, undeleted
 
 UNIT = b"5spot-reclaim-agent.service"
 """The systemd unit that the agent runs as on a host."""
@@ -32,11 +32,13 @@ class ProcessFacts:
         cgroup: the text of /proc/PID/cgroup; empty without cgroups; None if it was not read.
         state: one letter, as in /proc/PID/stat.
         is_kernel_thread: whether it is the kernel's own.
-        started: its start in clock ticks since the boot. Together with the pid it identifies the process, since pids
-            are reused.
+        started: its start in clock ticks since the boot. Together with the pid it identifies the process,
+            since pids are reused.
         lineage: the pids of its parent, grandparent and so on; None if they were not read.
         links: the paths in patterns that are symbolic links to its executable.
         exiting: whether it has begun to end. It then loses its executable and its arguments.
+        group: its process group.
+        has_orphan: whether it has ended, and a child with another name still runs.
     """
 
     pid: int
@@ -51,6 +53,8 @@ class ProcessFacts:
     lineage: tuple[int, ...] | None = ()
     links: tuple[bytes, ...] = ()
     exiting: bool = False
+    group: int = 0
+    has_orphan: bool = False
 
     @property
     def is_dead(self) -> bool:
@@ -63,6 +67,12 @@ class ProcessFacts:
         return not self.argv and self.state in _MAY_BE_IN_EXEC and not self.is_kernel_thread
 
     @property
+    def is_of_windows(self) -> bool:
+        """Whether it is a program of Windows, where upper and lower case are the same."""
+        names, exe = (self.comm, *self.argv[:1]), undeleted(self.exe or b"")
+        return any(name[-4:].lower() == b".exe" for name in names) or is_wine(basename(exe))
+
+    @property
     def in_pod(self) -> bool:
         """Whether its cgroup belongs to a pod, seen from any cgroup namespace."""
         return self.cgroup is not None and is_pod_cgroup(self.cgroup)
@@ -71,8 +81,8 @@ class ProcessFacts:
 def is_pod_cgroup(text: bytes) -> bool:
     """Whether the text of /proc/PID/cgroup names a pod.
 
-    The component of the pod itself decides (`pod<uid>`, `kubepods-besteffort-pod<uid>.slice`), not `kubepods` above it:
-    a pod's private cgroup namespace shows its siblings as `/../../pod<uid>/...`.
+    The component of the pod itself decides (`pod<uid>`, `kubepods-besteffort-pod<uid>.slice`), not `kubepods`
+    above it: a pod's private cgroup namespace shows its siblings as `/../../pod<uid>/...`.
     """
     return b"pod" in text and any(
         _POD.fullmatch(component) for line in text.split(b"\n") for component in line.split(b"/")[1:]
@@ -107,7 +117,7 @@ class Itself:
 
     @property
     def needs_lineage(self) -> bool:
-        """Whether its children can only be recognized by their ancestors. In a cgroup of its own, the cgroup is enough."""
+        """Whether only their ancestors identify its children. In a cgroup of its own, the cgroup suffices."""
         return self.pid != 0 and self.cgroup is None
 
 
@@ -116,8 +126,8 @@ def exclusive_cgroup(own: bytes, first: bytes) -> bytes | None:
 
     Args:
         own: the text of /proc/self/cgroup.
-        first: the text of /proc/1/cgroup. If a path in it begins with `/..`, the agent has a cgroup namespace of its
-            own.
+        first: the text of /proc/1/cgroup. If a path in it begins with `/..`, the agent has a cgroup namespace
+            of its own.
     """
     components = {component for line in own.split(b"\n") for component in line.split(b"/")[1:]}
     apart = any(line.partition(b"/")[2].startswith(b"..") for line in first.split(b"\n"))
@@ -138,6 +148,7 @@ class Exclusion(enum.StrEnum):
     AGENT = "the agent itself"
     POD = "inside a pod"
     EXCEPTION = "exception"
+    UNREAD = "ended before its arguments were read"
 
 
 def excluded_by_nature(facts: ProcessFacts, *, announced: bool) -> Exclusion | None:
@@ -158,7 +169,7 @@ def excluded_by_nature(facts: ProcessFacts, *, announced: bool) -> Exclusion | N
 
 
 def is_agent(facts: ProcessFacts, itself: Itself) -> bool:
-    """Whether a process belongs to the agent: itself, a thread, an ancestor, a descendant, its cgroup, its executable."""
+    """Whether it is the agent's: itself, a thread, ancestor or descendant, its cgroup or executable."""
     return (
         (facts.pid, facts.started) in itself.family
         or (itself.pid != 0 and itself.pid in (facts.lineage or (facts.ppid,)))

@@ -1,7 +1,7 @@
 """Find the program that a command line runs behind a shell, `python -m`, `java -jar`, wine and others.
 
-Each interpreter has a grammar, from its manual page: which options take a value, which contain code instead of a
-program, and which name the program.
+Each interpreter has a grammar, from its manual page: which options take a value, which contain code instead
+of a program, and which name the program.
 """
 
 import re
@@ -65,16 +65,17 @@ _SHELLS = _words("sh bash dash ash zsh ksh mksh fish rbash")
 _PYTHON = Grammar(values=_words("-W -X --check-hash-based-pycs"), code=_words("-c"), names=_words("-m"))
 _JAVA = Grammar(
     values=_words(
-        "-cp -classpath --class-path -p --module-path --upgrade-module-path --add-modules --limit-modules --add-reads "
-        "--add-exports --add-opens --patch-module --enable-native-access --source -d --describe-module"
+        "-cp -classpath --class-path -p --module-path --upgrade-module-path --add-modules --limit-modules "
+        "--add-reads --add-exports --add-opens --patch-module --enable-native-access --source -d "
+        "--describe-module"
     ),
     names=_words("-m --module"),
     clustered=False,
 )
 _NODE = Grammar(
     values=_words(
-        "-r --require --import -C --conditions --loader --experimental-loader --env-file --title --icu-data-dir "
-        "--openssl-config --redirect-warnings --input-type --inspect-port"
+        "-r --require --import -C --conditions --loader --experimental-loader --env-file --title "
+        "--icu-data-dir --openssl-config --redirect-warnings --input-type --inspect-port"
     ),
     code=_words("-e --eval -p --print -pe"),
     clustered=False,
@@ -149,7 +150,7 @@ def started(name: bytes, argv: tuple[bytes, ...]) -> Started:
 
 
 def _started_by_wine(argv: tuple[bytes, ...]) -> Started:
-    """Return the Windows program. Wine rewrites its command line, so the program may come first or after the loaders."""
+    """Return the Windows program. Wine rewrites its command line, so it comes first or after the loaders."""
     for at, argument in enumerate(argv):
         if not argument.startswith(b"-") and not _WINE.fullmatch(basename(argument)):
             return Started(argument, argv[at:])
@@ -213,19 +214,21 @@ def _named(argv: tuple[bytes, ...], at: int, value: bytes) -> Started:
 
 
 _RUNTIMES = _words(
-    "containerd containerd-shim containerd-shim-runc-v1 containerd-shim-runc-v2 runc crun youki conmon crio cri-o "
-    "dockerd docker docker-proxy podman nerdctl ctr crictl buildkitd buildctl buildah skopeo kubelet kubectl k0s k3s"
+    "containerd containerd-shim containerd-shim-runc-v1 containerd-shim-runc-v2 runc crun youki conmon crio "
+    "cri-o dockerd docker docker-proxy podman nerdctl ctr crictl buildkitd buildctl buildah skopeo kubelet "
+    "kubectl k0s k3s"
 )
 _LAUNCHERS = _words(
-    "sudo doas su runuser env timeout nice ionice chrt taskset nohup setsid stdbuf time xargs parallel watch strace ltrace "
-    "gdb perf unshare nsenter chroot setpriv flock script screen tmux dbus-run-session dbus-launch systemd-run bwrap "
-    "flatpak snap snap-confine firejail gamemoderun xvfb-run start-stop-daemon"
+    "sudo doas su runuser env timeout nice ionice chrt taskset nohup setsid stdbuf time xargs parallel watch "
+    "strace ltrace gdb perf unshare nsenter chroot setpriv flock script screen tmux dbus-run-session "
+    "dbus-launch systemd-run bwrap flatpak snap snap-confine firejail gamemoderun xvfb-run start-stop-daemon"
 )
 _READERS = _words(
-    "vi vim view nvim vimdiff nano pico emacs emacs-gtk emacs-nox emacs-lucid emacsclient ed sed awk gawk mawk less more most bat cat tac head tail gedit "
-    "kate kwrite gnome-text-editor code codium subl grep egrep fgrep zgrep rg ag ack find fd locate ls stat file man diff "
-    "cp mv rm ln mkdir touch tar git ps pgrep pkill pidof top htop which whereis systemctl journalctl loginctl apt apt-get "
-    "dpkg dnf yum rpm pacman ssh scp sftp rsync curl wget"
+    "vi vim view nvim vimdiff nano pico emacs emacs-gtk emacs-nox emacs-lucid emacsclient ed sed awk gawk "
+    "mawk less more most bat cat tac head tail gedit kate kwrite gnome-text-editor code codium subl grep "
+    "egrep fgrep zgrep rg ag ack find fd locate ls stat file man diff cp mv rm ln mkdir touch tar git ps "
+    "pgrep pkill pidof top htop which whereis systemctl journalctl loginctl apt apt-get dpkg dnf yum rpm "
+    "pacman ssh scp sftp rsync curl wget"
 )
 
 _MENTIONING = _RUNTIMES | _LAUNCHERS | _READERS
@@ -245,6 +248,11 @@ def is_runtime(name: bytes) -> bool:
 def launches(name: bytes) -> bool:
     """Whether a program starts the one that its arguments name: sudo, timeout and their like."""
     return name in _LAUNCHERS
+
+
+def is_wine(name: bytes) -> bool:
+    """Whether this executable is a loader of Wine."""
+    return _WINE.fullmatch(name) is not None
 
 
 def is_shell(name: bytes) -> bool:

@@ -8,7 +8,8 @@ from collections.abc import Mapping
 
 _TOKEN = re.compile(
     r'(?P<string>"""(?:[^\\]|\\.)*?""""{0,2}|\'\'\'.*?\'\'\'\'{0,2}|"(?:[^"\\\n]|\\.)*"|\'[^\'\n]*\')'
-    r"|(?P<comment>#[^\n]*)|(?P<blank>[ \t\r]+)|(?P<newline>\n)|(?P<mark>[\[\]{},=])|(?P<bare>[^\s\[\]{},=#\"']+)",
+    r"|(?P<comment>#[^\n]*)|(?P<blank>[ \t\r]+)|(?P<newline>\n)"
+    r"|(?P<mark>[\[\]{},=])|(?P<bare>[^\s\[\]{},=#\"']+)",
     re.DOTALL,
 )
 _ESCAPE = re.compile(r"\\(?:u([0-9a-fA-F]{4})|U([0-9a-fA-F]{8})|([btnfre\"\\]))")
@@ -23,7 +24,7 @@ def lines(text: str) -> Mapping[Place, int]:
 
     A table (`[name]`) or a dotted key counts as its first name.
     """
-    found: dict[Place, int] = {}
+    numbers: dict[Place, int] = {}
     line, depth, entry = 1, 0, 0
     key: str | None = None
     in_value = in_table = False
@@ -34,20 +35,20 @@ def lines(text: str) -> Mapping[Place, int]:
         elif kind in {"string", "bare"}:
             if key is None and not in_table:
                 key = _plain(content) if kind == "string" else content.partition(".")[0]
-                found.setdefault((key, None), line)
+                numbers.setdefault((key, None), line)
             if key is not None and in_value and depth == 1:
-                found.setdefault((key, entry), line)
+                numbers.setdefault((key, entry), line)
         elif kind == "mark" and in_value:
             depth += (content in "[{") - (content in "]}")
             if key is not None and content in "[{" and depth == 2:  # noqa: PLR2004 - a list in the list is an entry
-                found.setdefault((key, entry), line)
+                numbers.setdefault((key, entry), line)
             entry = 0 if depth == 0 else entry + (content == "," and depth == 1)
         elif kind == "mark" and content == "=":
             in_value, entry = True, 0
         elif kind == "mark" and content == "]":
             in_table = True  # what follows a table's header is below it
         line += content.count("\n")
-    return found
+    return numbers
 
 
 def quoted(text: str) -> str:
@@ -55,8 +56,8 @@ def quoted(text: str) -> str:
     return '"' + re.sub(r'[\x00-\x1f\x7f-\x9f"\\\u2028\u2029]', _escaped, text) + '"'
 
 
-def _escaped(found: re.Match[str]) -> str:
-    character = found.group()
+def _escaped(match: re.Match[str]) -> str:
+    character = match.group()
     return f"\\{character}" if character in '"\\' else f"\\u{ord(character):04X}"
 
 
@@ -66,6 +67,6 @@ def _plain(string: str) -> str:
     return inner if string[0] == "'" else _ESCAPE.sub(_unescaped, inner)
 
 
-def _unescaped(found: re.Match[str]) -> str:
-    four, eight, named = found.groups()
+def _unescaped(match: re.Match[str]) -> str:
+    four, eight, named = match.groups()
     return _NAMED[named] if named else chr(int(four or eight, 16))

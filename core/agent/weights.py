@@ -1,6 +1,6 @@
 """The weights of control groups that give the owner's processes precedence over pods (ADR/0047).
 
-A weight counts only among siblings. On a scale where the host's services have 100, the pods get 1 and the owner 1000.
+A weight counts only among siblings. Where the host's services have 100, the pods get 1 and the owner 1000.
 """
 
 import enum
@@ -25,10 +25,10 @@ CPU_FILES: Final = ("cpu.weight", "cpu.shares")
 """Of cgroup v2 and v1."""
 IDLE: Final = "cpu.idle"
 PROPERTIES: Final = ("CPUWeight", "IOWeight")
-"""Of a slice. systemd writes the slice's files again from these, at each reload and each update by the kubelet."""
+"""Of a slice. systemd rewrites its files from these, at each reload and each update by the kubelet."""
 
 WANTED: Final[Mapping[Party, Mapping[str, int]]] = {
-    # The values for cgroup v1 are those that systemd computes from the properties. Others would be overwritten.
+    # cgroup v1's values are as systemd computes them from the properties. Others would be overwritten.
     Party.PODS: {
         "CPUWeight": 1,
         "IOWeight": 1,
@@ -45,7 +45,7 @@ WANTED: Final[Mapping[Party, Mapping[str, int]]] = {
 
 
 class Setting(NamedTuple):
-    """One file of a control group, or one property of its slice."""
+    """One file of a control group, one property of its slice, or one sysctl in its folder."""
 
     party: Party
     group: str
@@ -53,7 +53,7 @@ class Setting(NamedTuple):
 
 
 Values = Mapping[Setting, int | None]
-"""None is a property that is not set."""
+"""None is a property or a limit that is not set."""
 
 
 @attrs.frozen
@@ -64,16 +64,16 @@ class Changes:
     originals: Values
 
 
-def changes(found: Values, originals: Values, parties: frozenset[Party]) -> Changes:
+def changes(current: Values, originals: Values, parties: frozenset[Party]) -> Changes:
     """Return the changes that set the weights of `parties`, and restore those of the others.
 
-    If another program has changed a weight, its value is the one to restore. A weight that favours the owner more stays.
+    If another program has changed a weight, restore its value. A weight that favours the owner more stays.
     """
     writes: dict[Setting, int | None] = {}
     kept: dict[Setting, int | None] = {}
-    for setting, value in found.items():
+    for setting, value in current.items():
         wanted = WANTED[setting.party].get(setting.name)
-        if wanted is None or _is_idle(setting, found):
+        if wanted is None or _is_idle(setting, current):
             continue
         if value == wanted and setting in originals:
             (kept if setting.party in parties else writes)[setting] = originals[setting]
@@ -82,18 +82,18 @@ def changes(found: Values, originals: Values, parties: frozenset[Party]) -> Chan
     return Changes(writes, kept)
 
 
-def pods_yield(found: Values) -> bool:
+def pods_yield(current: Values) -> bool:
     """Whether there is a group of pods, and each one has a low weight for processor time."""
-    weights = [setting for setting in found if setting.party is Party.PODS and setting.name in CPU_FILES]
+    weights = [setting for setting in current if setting.party is Party.PODS and setting.name in CPU_FILES]
     return bool(weights) and all(
-        _is_idle(each, found) or _favours_owner(each, found[each]) for each in weights
+        _is_idle(each, current) or _favours_owner(each, current[each]) for each in weights
     )
 
 
 def parse_weight(text: str) -> int | None:
     """Return the number in a file or a property: `100`, or `default 100` above lines for single disks."""
     first = text.partition("\n")[0].removeprefix("default ")
-    # For a property that is not set, systemctl prints `[not set]`; old versions print the highest number of 64 bits.
+    # For an unset property, systemctl prints `[not set]`; old versions print the highest number of 64 bits.
     return int(first) if first.isdecimal() and int(first) != 2**64 - 1 else None
 
 
@@ -102,6 +102,6 @@ def _favours_owner(setting: Setting, value: int | None) -> bool:
     return value is not None and (value <= wanted if setting.party is Party.PODS else value >= wanted)
 
 
-def _is_idle(setting: Setting, found: Values) -> bool:
+def _is_idle(setting: Setting, current: Values) -> bool:
     """Whether this is the processor weight of a group with cpu.idle=1. The kernel refuses to change it."""
-    return setting.name in {*CPU_FILES, "CPUWeight"} and found.get(setting._replace(name=IDLE)) == 1
+    return setting.name in {*CPU_FILES, "CPUWeight"} and current.get(setting._replace(name=IDLE)) == 1

@@ -1,8 +1,8 @@
 """Check one manifest: would the cluster accept it, and if not, what has to change?
 
-It refuses what a server-side apply with strict field validation refuses, with messages for people. It also refuses what
-only the schedule engine can find: an unknown time zone, or a date in two overrides. It ignores the status, since
-applying a manifest does not set it. It reads no file and asks no cluster.
+It refuses what a server-side apply with strict field validation refuses, with messages for people. It also
+refuses what only the schedule engine can find: an unknown time zone, or a date in two overrides. It ignores
+the status, since applying a manifest does not set it. It reads no file and asks no cluster.
 """
 
 import difflib

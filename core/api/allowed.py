@@ -1,7 +1,7 @@
 """The API groups from which the bootstrap and infrastructure objects of machines may come.
 
-The controller creates these objects with its own permissions from a user's text, so the operator decides which groups
-are allowed. The CRD's schema and the controller both check it, from one `AllowedGroups`.
+The controller creates these objects with its own permissions from a user's text, so the operator decides
+which groups are allowed. The CRD's schema and the controller both check it, from one `AllowedGroups`.
 """
 
 import re
@@ -15,7 +15,7 @@ from fivespot.core.names import BOOTSTRAP_GROUPS, INFRASTRUCTURE_GROUPS
 
 VERSION_PATTERN: Final = "v[0-9][a-z0-9]{0,62}"
 GROUP_PATTERN: Final = r"[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)+"
-"""Groups with a dot. Those without one are built into Kubernetes, and no machine may create Deployments or Secrets."""
+"""Groups with a dot. The others are built in, and no machine may create Deployments or Secrets."""
 _GROUP: Final = re.compile(GROUP_PATTERN)
 _LONGEST: Final = 253
 _GUARDED: Final = ("rbac.authorization.k8s.io", "authentication.k8s.io", "admissionregistration.k8s.io")
@@ -76,7 +76,8 @@ def _of(template: Schema, groups: tuple[str, ...], what: str) -> Schema:
     bounds = Bounds(
         pattern=f"^({choice})/{VERSION_PATTERN}$",
         max_length=_LONGEST,
-        remedy=f"{what} kinds must come from {' or '.join(groups)}, with a version, such as {groups[0]}/v1beta1",
+        remedy=f"{what} kinds must come from {' or '.join(groups)}, with a version, "
+        f"such as {groups[0]}/v1beta1",
     )
     version = attrs.evolve(template.properties["apiVersion"], bounds=bounds)
     return attrs.evolve(template, properties={**template.properties, "apiVersion": version})

@@ -19,7 +19,8 @@ OBJECT_NAME: Final = Bounds(
     pattern=f"^{_SUBDOMAIN}$",
     min_length=1,
     max_length=253,
-    remedy="write an RFC 1123 name: lower case letters, digits, '-' and '.', at most 253 characters, with a letter or digit at both ends and around each '.'",
+    remedy="write an RFC 1123 name: lower case letters, digits, '-' and '.', at most 253 characters, "
+    "with a letter or digit at both ends and around each '.'",
 )
 KIND_NAME: Final = Bounds(
     pattern="^[A-Z][A-Za-z0-9]{0,62}$",
@@ -32,7 +33,8 @@ QUALIFIED_KEY: Final = Bounds(
     pattern=f"^({_SUBDOMAIN}/)?{_LABEL_NAME}$",
     min_length=1,
     max_length=_KEY_LENGTH,
-    remedy="write a qualified name such as example.com/role: an optional DNS prefix, '/', and at most 63 letters, digits, '-', '_' or '.', with a letter or digit at both ends",
+    remedy="write a qualified name such as example.com/role: an optional DNS prefix, '/', "
+    "and at most 63 letters, digits, '-', '_' or '.', with a letter or digit at both ends",
 )
 LABEL_VALUE: Final = Bounds(
     pattern=f"^({_LABEL_NAME})?$",
@@ -100,7 +102,7 @@ class OwnerReference:
 
 
 NO_TEXTS: Final[Mapping[str, str]] = {}
-"""The labels or annotations of most objects. They share it, because ten thousand machines have a hundred thousand of them."""
+"""The labels or annotations of most objects. It is shared: ten thousand machines have a hundred thousand."""
 
 
 @attrs.frozen(kw_only=True)
@@ -131,7 +133,7 @@ class Metadata:
 
 
 MESSAGE_LENGTH: Final = 4096
-"""Characters of a condition's message. The CRD allows more, but refuses the whole status for one message above its limit."""
+"""Characters of a condition's message. The CRD allows more; above its limit, it refuses the whole status."""
 
 
 def in_brief(message: str, limit: int = MESSAGE_LENGTH) -> str:

@@ -1,4 +1,4 @@
-"""The duration grammar of the API: ASCII digits and one of `s`, `m`, `h`; at most 24 h; 0 means no time at all."""
+"""The API's durations: ASCII digits and one of `s`, `m`, `h`; at most 24 h; 0 means no time at all."""
 
 import functools
 import re
@@ -47,11 +47,7 @@ class Duration:
 
     @classmethod
     def parse(cls, text: object) -> "Duration":
-        """Read a duration.
-
-        Raises:
-            InvalidSpec: when it is not in the grammar or is longer than 24 h; the field is left empty.
-        """
+        """Read a duration. Raise InvalidSpec, without a field, if it is malformed or above 24 h."""
         if not isinstance(text, str):
             raise InvalidSpec("", text, REMEDY)
         return _parse(text)

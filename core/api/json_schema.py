@@ -26,21 +26,21 @@ def json_schema(kind: Kind) -> dict[str, Any]:
 
 
 def _strict(schema: Schema, of_crd: Mapping[str, Any], *, optional: bool = False) -> dict[str, Any]:
-    """Return the CRD's schema without the extensions of Kubernetes, and without the fields that it lists only to refuse them."""
-    found = {key: value for key, value in of_crd.items() if not key.startswith("x-kubernetes-")}
+    """Return the CRD's schema without Kubernetes' extensions and the fields that it lists only to refuse."""
+    strict = {key: value for key, value in of_crd.items() if not key.startswith("x-kubernetes-")}
     if schema.type is Type.OBJECT:
-        listed = found["properties"]
-        found["properties"] = {
+        listed = strict["properties"]
+        strict["properties"] = {
             name: _strict(child, listed[name], optional=name not in schema.required)
             for name, child in schema.properties.items()
         }
-        found["additionalProperties"] = False
+        strict["additionalProperties"] = False
     elif schema.item is not None:
         key = "items" if schema.type is Type.ARRAY else "additionalProperties"
-        found[key] = _strict(schema.item, found[key], optional=schema.type is Type.MAP)
+        strict[key] = _strict(schema.item, strict[key], optional=schema.type is Type.MAP)
     if optional:
         # The API server drops a field that is null.
-        found["type"] = [found["type"], "null"]
-        if "enum" in found:
-            found["enum"] = [*found["enum"], None]
-    return found
+        strict["type"] = [strict["type"], "null"]
+        if "enum" in strict:
+            strict["enum"] = [*strict["enum"], None]
+    return strict

@@ -11,17 +11,11 @@ from fivespot.core.api.openapi import openapi
 from fivespot.core.api.scheduled_machine import ScheduledMachine
 from fivespot.core.api.schedules import CapitalMarketsSpec, TimeBasedSpec
 from fivespot.core.api.schema import Schema, Type, schema_of
-from fivespot.core.names import (
-    MACHINE_GROUP,
-    MACHINE_KIND,
-    MACHINE_VERSION,
-    PROVIDER_GROUP,
-    PROVIDER_VERSION,
-)
+from fivespot.core.names import MACHINE_GROUP, MACHINE_KIND, MACHINE_VERSION, PROVIDER_GROUP, PROVIDER_VERSION
 
 
 @attrs.frozen(kw_only=True)
-class Column:
+class PrinterColumn:
     """A column of `kubectl get`. Only `-o wide` shows one that is `wide`."""
 
     name: str
@@ -45,7 +39,7 @@ class Kind:
     plural: str
     short: str
     model: type
-    columns: tuple[Column, ...]
+    columns: tuple[PrinterColumn, ...]
     allowed: AllowedGroups | None = None
 
     @property
@@ -73,10 +67,10 @@ def _schema(model: type, allowed: AllowedGroups | None) -> Schema:
     )
 
 
-_AGE: Final = Column(name="Age", path=".metadata.creationTimestamp", type="date")
+_AGE: Final = PrinterColumn(name="Age", path=".metadata.creationTimestamp", type="date")
 
 
-def _provider(name: str, plural: str, short: str, spec: type, *between: Column) -> Kind:
+def _provider(name: str, plural: str, short: str, spec: type, *between: PrinterColumn) -> Kind:
     return Kind(
         group=PROVIDER_GROUP,
         version=PROVIDER_VERSION,
@@ -85,16 +79,16 @@ def _provider(name: str, plural: str, short: str, spec: type, *between: Column) 
         short=short,
         model=spec,
         columns=(
-            Column(name="Active", path=".status.active", type="boolean"),
+            PrinterColumn(name="Active", path=".status.active", type="boolean"),
             *between,
-            Column(name="NextTransition", path=".status.nextTransitionTime"),
+            PrinterColumn(name="NextTransition", path=".status.nextTransitionTime"),
             _AGE,
         ),
     )
 
 
-_ENABLED: Final = Column(name="Enabled", path=".spec.enabled", type="boolean")
-_TIMEZONE: Final = Column(name="Timezone", path=".spec.timezone")
+_ENABLED: Final = PrinterColumn(name="Enabled", path=".spec.enabled", type="boolean")
+_TIMEZONE: Final = PrinterColumn(name="Timezone", path=".spec.timezone")
 
 SCHEDULED_MACHINE: Final = Kind(
     group=MACHINE_GROUP,
@@ -105,17 +99,17 @@ SCHEDULED_MACHINE: Final = Kind(
     model=ScheduledMachine,
     allowed=DEFAULT_GROUPS,
     columns=(
-        Column(name="Phase", path=".status.phase"),
-        Column(name="Ready", path=".status.ready", type="boolean"),
-        Column(name="InSchedule", path=".status.inSchedule", type="boolean"),
-        Column(name="Enabled", path=".spec.enabled", type="boolean"),
-        Column(name="Schedule", path=".spec.schedule.kind"),
-        Column(name="Reason", path=".status.decidedBy"),
-        Column(name="Next", path=".status.nextTransition"),
-        Column(name="KillSwitch", path=".spec.killSwitch", type="boolean"),
+        PrinterColumn(name="Phase", path=".status.phase"),
+        PrinterColumn(name="Ready", path=".status.ready", type="boolean"),
+        PrinterColumn(name="InSchedule", path=".status.inSchedule", type="boolean"),
+        PrinterColumn(name="Enabled", path=".spec.enabled", type="boolean"),
+        PrinterColumn(name="Schedule", path=".spec.schedule.kind"),
+        PrinterColumn(name="Reason", path=".status.decidedBy"),
+        PrinterColumn(name="Next", path=".status.nextTransition"),
+        PrinterColumn(name="KillSwitch", path=".spec.killSwitch", type="boolean"),
         _AGE,
-        Column(name="ScheduleName", path=".spec.schedule.name", wide=True),
-        Column(name="Node", path=".status.nodeRef.name", wide=True),
+        PrinterColumn(name="ScheduleName", path=".spec.schedule.name", wide=True),
+        PrinterColumn(name="Node", path=".status.nodeRef.name", wide=True),
     ),
 )
 TIME_BASED: Final = _provider(
@@ -217,6 +211,6 @@ def crd(kind: Kind) -> dict[str, Any]:
     }
 
 
-def _column(column: Column) -> dict[str, Any]:
+def _column(column: PrinterColumn) -> dict[str, Any]:
     priority = {"priority": 1} if column.wide else {}
     return {"name": column.name, "type": column.type, "jsonPath": column.path, **priority}

@@ -1,7 +1,7 @@
 """The API server's checks of `metadata`, as a model with bounds.
 
-`admission.py` uses it for files. No CRD contains it, since a CRD may not constrain metadata. The rules are those of
-`ValidateObjectMeta` in k8s.io/apimachinery.
+`admission.py` uses it for files. No CRD contains it, since a CRD may not constrain metadata. The rules are
+those of `ValidateObjectMeta` in k8s.io/apimachinery.
 """
 
 from collections.abc import Mapping
@@ -70,7 +70,8 @@ class ManifestMetadata:
         bounds=Bounds(
             pattern="^[a-z0-9]([a-z0-9-]*[a-z0-9])?$",
             max_length=63,
-            remedy="write an RFC 1123 label: at most 63 lower case letters, digits and '-', with a letter or digit at both ends",
+            remedy="write an RFC 1123 label: at most 63 lower case letters, digits and '-', "
+            "with a letter or digit at both ends",
         ),
     )
     labels: Mapping[str, str] = prop(

@@ -19,14 +19,14 @@ _KEYWORDS = (
 
 def openapi(schema: Schema) -> dict[str, Any]:
     """Return the OpenAPI schema, with its keys in a stable order."""
-    found: dict[str, Any] = {}
+    node: dict[str, Any] = {}
     if schema.description:
-        found["description"] = schema.description
-    found.update(_of_type(schema))
-    found.update(_of_bounds(schema.bounds))
+        node["description"] = schema.description
+    node.update(_of_type(schema))
+    node.update(_of_bounds(schema.bounds))
     if schema.default is not None:
-        found["default"] = schema.default
-    return found
+        node["default"] = schema.default
+    return node
 
 
 def _of_type(schema: Schema) -> dict[str, Any]:
@@ -46,10 +46,10 @@ def _of_object(schema: Schema) -> dict[str, Any]:
     # The server silently drops fields that are not in the schema. To be refused, a field has to be in it.
     for name in schema.bounds.forbidden:
         properties[name] = {"description": "Refused.", "type": "string", "maxLength": 253}
-    found: dict[str, Any] = {"type": "object", "properties": properties}
+    node: dict[str, Any] = {"type": "object", "properties": properties}
     if schema.required:
-        found["required"] = list(schema.required)
-    return found
+        node["required"] = list(schema.required)
+    return node
 
 
 def forbidden_rule(name: str) -> Rule:
@@ -65,24 +65,20 @@ def forbidden_rule(name: str) -> Rule:
 
 
 def _of_bounds(bounds: Bounds) -> dict[str, Any]:
-    found: dict[str, Any] = {}
-    for attribute, keyword in _KEYWORDS:
-        value = getattr(bounds, attribute)
-        if value is not None:
-            found[keyword] = value
+    node = {keyword: value for name, keyword in _KEYWORDS if (value := getattr(bounds, name)) is not None}
     if bounds.enum:
-        found["enum"] = list(bounds.enum)
+        node["enum"] = list(bounds.enum)
     if bounds.map_keys:
-        found["x-kubernetes-list-type"] = "map"
-        found["x-kubernetes-list-map-keys"] = list(bounds.map_keys)
+        node["x-kubernetes-list-type"] = "map"
+        node["x-kubernetes-list-map-keys"] = list(bounds.map_keys)
     rules = (*bounds.rules, *(forbidden_rule(name) for name in bounds.forbidden))
     if rules:
-        found["x-kubernetes-validations"] = [_of_rule(rule) for rule in rules]
-    return found
+        node["x-kubernetes-validations"] = [_of_rule(rule) for rule in rules]
+    return node
 
 
 def _of_rule(rule: Rule) -> dict[str, Any]:
-    found: dict[str, Any] = {"rule": rule.cel, "message": rule.remedy}
+    stated: dict[str, Any] = {"rule": rule.cel, "message": rule.remedy}
     if rule.field:
-        found["fieldPath"] = f".{rule.field}"
-    return found
+        stated["fieldPath"] = f".{rule.field}"
+    return stated

@@ -1,4 +1,4 @@
-"""Keep large embedded specs as compressed JSON. As dicts and lists, they take up to 25 times the size of their JSON."""
+"""Keep large embedded specs as compressed JSON. As dicts and lists, they are up to 25 times as large."""
 
 import json
 import zlib
@@ -7,7 +7,7 @@ from typing import Any, Final
 
 import attrs
 
-from fivespot.core.api.scheduled_machine import EmbeddedTemplate, ScheduledMachineSpec
+from fivespot.core.api.machine_spec import EmbeddedTemplate, ScheduledMachineSpec
 
 _SMALL: Final = 1024
 """Bytes of JSON up to which a spec is not compressed."""

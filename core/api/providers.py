@@ -8,7 +8,7 @@ import attrs
 
 from fivespot.core.api.common import MOST_CONDITIONS, Condition
 from fivespot.core.api.duration import Duration
-from fivespot.core.api.scheduled_machine import ScheduleReference
+from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.api.schema import Bounds, Rule, prop, rules
 from fivespot.core.deprecated.prometheus import DeprecatedServerFields
 from fivespot.core.instant import parse_instant
@@ -58,7 +58,8 @@ _COMPOSITIONS: Final = ("allOf", "anyOf", "not", "firstOf")
 
 @rules(
     Rule(
-        cel="[has(self.allOf), has(self.anyOf), has(self.not), has(self.firstOf)].filter(given, given).size() == 1",
+        cel="[has(self.allOf), has(self.anyOf), has(self.not), has(self.firstOf)]"
+        ".filter(given, given).size() == 1",
         holds=lambda value: sum(value.get(name) is not None for name in _COMPOSITIONS) == 1,
         remedy="write exactly one of allOf, anyOf, not, firstOf",
     ),
@@ -120,7 +121,8 @@ class PrometheusSpec(DeprecatedServerFields):
         wire="for",
     )
     on_empty: OnEmpty = prop(
-        "If the query returns no sample, as when scraping fails: machines leave (Inactive, the default), or stay as they are (Hold).",
+        "If the query returns no sample, as when scraping fails: machines leave (Inactive, the default), "
+        "or stay as they are (Hold).",
         default=OnEmpty.INACTIVE,
     )
 

@@ -9,8 +9,8 @@ from fivespot.core.api.schema import Schema, Type
 def without_nulls(schema: Schema, value: Any) -> Any:
     """Return a copy of `value` without null fields, since null means absent.
 
-    Nulls in lists stay, so that validation refuses them. Objects of type OPEN are not changed either. A value of
-    another type than the schema's is returned as it is.
+    Nulls in lists stay, so that validation refuses them. Objects of type OPEN are not changed either. A value
+    of another type than the schema's is returned as it is.
     """
     return _pruned(schema, value, unknown=True)
 

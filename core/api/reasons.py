@@ -1,233 +1,340 @@
-"""Types and reasons of conditions, and reasons of Events, each with its meaning.
+"""The types of conditions, and each reason with its severity, its meaning and its remedy (ADR/0054).
 
-`docs/api.md` is generated from these tables.
+`decision/status/judge.py` applies this table, and `docs/api.md` is generated from it.
 """
 
 from collections.abc import Mapping
-from typing import Final
+from enum import IntEnum
+from typing import Any, Final
 
+import attrs
+
+
+class Severity(IntEnum):
+    """How much a reason needs a person. Each severity also has the effects of those before it."""
+
+    ROUTINE = 0
+    WARNING = 1
+    """Its Event is a Warning, and `status` and `doctor` list it."""
+    FAULT = 2
+    """AsWanted is False, and the gauge of faults counts it."""
+    FAILURE = 3
+    """`doctor` fails."""
+
+
+@attrs.frozen
+class Reason:
+    """A row of the table. `event` and `on` are the intended exceptions from its severity.
+
+    Attributes:
+        remedy: what to do. `{machine}` stands for `sm/NAME -n NAMESPACE`.
+        event: the type of its Events, if the severity suggests the other one.
+        on: by type of condition, a lower severity that the reason has there.
+    """
+
+    severity: Severity
+    meaning: str
+    remedy: str = ""
+    event: str = ""
+    on: Mapping[str, Severity] = attrs.field(factory=dict)
+
+
+CONDITION_TYPES: Final[dict[str, str]] = {}
+PROVIDER_REASONS: Final[dict[str, str]] = {}
+REASONS: Final[dict[str, Reason]] = {}
+_UNKNOWN: Final = Reason(Severity.WARNING, "a reason of another release", "use `5spot` of that release")
+
+
+def row_of(reason: str) -> Reason:
+    """Return the row of a machine's reason. A reason that this release does not know is never routine."""
+    return REASONS.get(reason, _UNKNOWN)
+
+
+def event_type(reason: str) -> str:
+    """Return Normal or Warning."""
+    row = row_of(reason)
+    return row.event or ("Normal" if row.severity is Severity.ROUTINE else "Warning")
+
+
+def _type(name: str, meaning: str) -> str:
+    CONDITION_TYPES[name] = meaning
+    return name
+
+
+def _provider(name: str, meaning: str) -> str:
+    PROVIDER_REASONS[name] = meaning
+    return name
+
+
+def _reason(name: str, *row: Any, **exceptions: Any) -> str:
+    REASONS[name] = Reason(*row, **exceptions)
+    return name
+
+
+_ROUTINE, _WARNING, _FAULT, _FAILURE = Severity
+
+# fmt: off
 # Types of conditions
-READY: Final = "Ready"
-AS_WANTED: Final = "AsWanted"
-SCHEDULED: Final = "Scheduled"
-SPOT_SCHEDULE_RESOLVED: Final = "SpotScheduleResolved"
-MACHINE_READY: Final = "MachineReady"
-REFERENCES_VALID: Final = "ReferencesValid"
-NODE_TAINTED: Final = "NodeTainted"
-CHILD_CLUSTER_REACHABLE: Final = "ChildClusterReachable"
-RECLAIM_HONOURED: Final = "ReclaimHonoured"
-STATUS_STORED: Final = "StatusStored"
-HOST_UNIQUE: Final = "HostUnique"
-AGENT_PROJECTED: Final = "AgentProjected"
-AGENT_READY: Final = "AgentReady"
-SPEC_ACCEPTED: Final = "SpecAccepted"
-HOST_RESET: Final = "HostReset"
-PROGRESSING: Final = "Progressing"
-RETURNED_ON_TIME: Final = "ReturnedOnTime"
+READY: Final = _type("Ready", "whether the machine is Active with a Ready Node; if not, the reason says why")
+AS_WANTED: Final = _type("AsWanted",
+    "True if the machine is in or out as wanted, Unknown on the way there, False during a fault")
+SCHEDULED: Final = _type("Scheduled", "whether the machine should exist now, and who decides it")
+SPOT_SCHEDULE_RESOLVED: Final = _type("SpotScheduleResolved", "whether the provider's answer can be read")
+MACHINE_READY: Final = _type("MachineReady", "how far the CAPI Machine and its Node are")
+REFERENCES_VALID: Final = _type("ReferencesValid",
+    "whether the spec is valid, and the objects that it refers to can be read")
+NODE_TAINTED: Final = _type("NodeTainted",
+    "whether the taints of `nodeTaints`, `notice` and `requireAgent` are on the Node; only if there are any")
+CHILD_CLUSTER_REACHABLE: Final = _type("ChildClusterReachable",
+    "whether the child cluster can be reached; between two windows, only if it cannot")
+AGENT_PROJECTED: Final = _type("AgentProjected",
+    "whether the node agent's ConfigMap and label are in the child cluster; "
+    "only with `killIfCommands` or `reclaim.onUnlock`")
+AGENT_READY: Final = _type("AgentReady",
+    "whether a node agent on the host watches for the present `killIfCommands` and `reclaim.onUnlock`; "
+    "only while there is a Node")
+RECLAIM_HONOURED: Final = _type("ReclaimHonoured",
+    "False while a reclaim request is on a Node whose machine has no emergency path")
+HOST_UNIQUE: Final = _type("HostUnique",
+    "False while another ScheduledMachine or infrastructure object of the namespace has the same host")
+SPEC_ACCEPTED: Final = _type("SpecAccepted",
+    "whether the API server accepts the three objects of the machine in a strict dry run")
+HOST_RESET: Final = _type("HostReset",
+    "False after the removal of a host that could not be reached, until it joins again")
+PROGRESSING: Final = _type("Progressing",
+    "only during a wait: True for its first ten minutes, then False with the cause and a command")
+RETURNED_ON_TIME: Final = _type("ReturnedOnTime",
+    "False while the host is still lent after `status.returnDeadline`")
+STATUS_STORED: Final = _type("StatusStored", "False while the API server drops fields of this status")
+OWNER_FIRST: Final = _type("OwnerFirst", "False while `spec.reclaim.ownerFirst` is not in force on the host")
+OVERRIDE_VALID: Final = _type("OverrideValid",
+    "True while an override has not ended, False while its annotation has an invalid value")
+NODE_REMOVED: Final = _type("NodeRemoved",
+    "Unknown while a Node without a Machine is drained; False while nothing proves that it is ours")
 
-CONDITION_TYPES: Final[Mapping[str, str]] = {
-    READY: "whether the machine is Active with a Ready Node; if not, the reason says why",
-    AS_WANTED: "True if the machine is in or out as wanted, Unknown on the way there, False during a fault",
-    SCHEDULED: "whether the machine should exist now, and who decides it",
-    SPOT_SCHEDULE_RESOLVED: "whether the provider's answer can be read",
-    MACHINE_READY: "how far the CAPI Machine and its Node are",
-    REFERENCES_VALID: "whether the spec is valid, and the objects that it refers to can be read",
-    NODE_TAINTED: "whether `nodeTaints` and the taints of `notice` and `requireAgent` are on the Node; only while some are wanted or recorded",
-    CHILD_CLUSTER_REACHABLE: "whether the child cluster can be reached; only while a machine exists",
-    AGENT_PROJECTED: "whether the node agent's ConfigMap and label are in the child cluster; only with `killIfCommands`",
-    AGENT_READY: "whether a node agent on the host watches for the present `killIfCommands`; only while there is a Node",
-    RECLAIM_HONOURED: "False while a reclaim request is on a Node whose machine has no emergency path",
-    HOST_UNIQUE: "False while another ScheduledMachine of the namespace has the same host",
-    SPEC_ACCEPTED: "whether the API server accepts the three objects of the machine in a strict dry run",
-    HOST_RESET: "False after the removal of a host that could not be reached, until it joins again",
-    PROGRESSING: "only during a wait: True for its first ten minutes, then False with the cause and a command",
-    RETURNED_ON_TIME: "False while the host is still lent after `status.returnDeadline`",
-    STATUS_STORED: "False while the API server drops fields of this status",
-}
+# Reasons of a machine's conditions and Events
+RECONCILE_SUCCEEDED: Final = _reason("ReconcileSucceeded", _ROUTINE,
+    "the machine is Active, and its Node is Ready")
+_reason(MACHINE_READY, _ROUTINE, "the Node is Ready")
+RESOLVED: Final = _reason("Resolved", _ROUTINE, "the object could be read, and is valid")
+APPLIED: Final = _reason("Applied", _ROUTINE,
+    "the taints, or the node agent's ConfigMap and label, are in place")
+PROVISIONING: Final = _reason("Provisioning", _ROUTINE,
+    "the machine is being created, or its Node has not joined yet")
+NO_NODE_YET: Final = _reason("NoNodeYet", _ROUTINE, "there is no Node yet, or none with a provider id")
+WAITING_FOR_SLOT: Final = _reason("WaitingForSlot", _ROUTINE,
+    "the limit `--max-provisioning` or `--max-draining` is reached")
+SCHEDULE_ACTIVE: Final = _reason("ScheduleActive", _ROUTINE, "the machine should exist")
+SCHEDULE_INACTIVE: Final = _reason("ScheduleInactive", _ROUTINE,
+    "the provider is inactive, an override says off, or the Cluster is being deleted")
+SCHEDULE_DISABLED: Final = _reason("ScheduleDisabled", _ROUTINE, "`spec.enabled` is false")
+AWAITING_SCHEDULE: Final = _reason("AwaitingSchedule", _ROUTINE,
+    "the provider has never had an answer that could be read")
+GRACE_PERIOD_ACTIVE: Final = _reason("GracePeriodActive", _ROUTINE, "a graceful removal has begun")
+NODE_DRAINING: Final = _reason("NodeDraining", _ROUTINE, "pods are being evicted")
+NODE_DRAINED: Final = _reason("NodeDrained", _ROUTINE, "the Node is empty")
+MACHINE_DELETED: Final = _reason("MachineDeleted", _ROUTINE,
+    "the Machine is being deleted, or does not exist")
+DRY_RUN_PASSED: Final = _reason("DryRunPassed", _ROUTINE, "the API server would create the three objects")
+AGENT_WATCHING: Final = _reason("AgentWatching", _ROUTINE,
+    "the node agent has scanned the host for the present list, and renews its heartbeat")
+AGENT_STARTING: Final = _reason("AgentStarting", _ROUTINE,
+    "the controller waits for a heartbeat with the present list")
+RECLAIM_REQUEST_STALE: Final = _reason("ReclaimRequestStale", _ROUTINE,
+    "a reclaim request from before this machine existed was cleared")
+LEAVING_SOON: Final = _reason("LeavingSoon", _ROUTINE,
+    "the time of `spec.notice` has begun: the Node takes no new pods")
+ORPHAN_ADOPTED: Final = _reason("OrphanAdopted", _ROUTINE,
+    "a Machine of 5-Spot that was missing from status was adopted")
 
-# Reasons of conditions
-RECONCILE_SUCCEEDED: Final = "ReconcileSucceeded"
-MACHINE_CREATION_FAILED: Final = "MachineCreationFailed"
-MACHINE_MISSING: Final = "MachineMissing"
-MACHINE_DELETED: Final = "MachineDeleted"
-MACHINE_DELETION_FAILED: Final = "MachineDeletionFailed"
-PROVISIONING: Final = "Provisioning"
-PROVISIONING_TIMED_OUT: Final = "ProvisioningTimedOut"
-SCHEDULE_ACTIVE: Final = "ScheduleActive"
-SCHEDULE_INACTIVE: Final = "ScheduleInactive"
-SCHEDULE_DISABLED: Final = "ScheduleDisabled"
-AWAITING_SCHEDULE: Final = "AwaitingSchedule"
-GRACE_PERIOD_ACTIVE: Final = "GracePeriodActive"
-NODE_DRAINING: Final = "NodeDraining"
-NODE_DRAINED: Final = "NodeDrained"
-NODE_DRAIN_TIMED_OUT: Final = "NodeDrainTimedOut"
-NODE_DRAIN_FAILED: Final = "NodeDrainFailed"
-KILL_SWITCH_ACTIVATED: Final = "KillSwitchActivated"
-EMERGENCY_RECLAIM: Final = "EmergencyReclaim"
-EMERGENCY_RECLAIM_DISABLED_SCHEDULE: Final = "EmergencyReclaimDisabledSchedule"
-RESOLVED: Final = "Resolved"
-PROVIDER_CRD_NOT_INSTALLED: Final = "ProviderCRDNotInstalled"
-PROVIDER_NOT_FOUND: Final = "ProviderNotFound"
-STATUS_ACTIVE_MISSING: Final = "StatusActiveMissing"
-PROVIDER_NOT_READY: Final = "ProviderNotReady"
-PROVIDER_STALE: Final = "ProviderStale"
-PROVIDER_UNREADABLE: Final = "ProviderUnreadable"
-PROVIDER_UNSTEADY: Final = "ProviderUnsteady"
-REFERENCES_INVALID: Final = "ReferencesInvalid"
-PERMISSION_DENIED: Final = "PermissionDenied"
-KUBECONFIG_MISSING: Final = "KubeconfigMissing"
-KUBECONFIG_REJECTED: Final = "KubeconfigRejected"
-CHILD_CLUSTER_UNREACHABLE: Final = "ChildClusterUnreachable"
-WAITING_FOR_SLOT: Final = "WaitingForSlot"
-WAITING_FOR_PREVIOUS: Final = "WaitingForPrevious"
-NAME_CONFLICT: Final = "NameConflict"
-PAUSED: Final = "Paused"
-APPLIED: Final = "Applied"
-NO_NODE_YET: Final = "NoNodeYet"
-NODE_NOT_READY: Final = "NodeNotReady"
-NODE_NOT_FOUND: Final = "NodeNotFound"
-PATCH_FAILED: Final = "PatchFailed"
-TAINT_OWNERSHIP_CONFLICT: Final = "TaintOwnershipConflict"
-RECLAIM_NOT_ENABLED: Final = "ReclaimNotEnabled"
-FINALIZER_CLEANUP_TIMED_OUT: Final = "FinalizerCleanupTimedOut"
-CRD_OUTDATED: Final = "CRDOutdated"
-HOST_SHARED: Final = "HostShared"
-HOST_UNREACHABLE: Final = "HostUnreachable"
-MACHINE_UNHEALTHY: Final = "MachineUnhealthy"
-DRY_RUN_PASSED: Final = "DryRunPassed"
-DRY_RUN_REFUSED: Final = "DryRunRefused"
-DRY_RUN_UNANSWERED: Final = "DryRunUnanswered"
-UNKNOWN_FIELDS: Final = "UnknownFields"
-AGENT_WATCHING: Final = "AgentWatching"
-AGENT_STARTING: Final = "AgentStarting"
-AGENT_NOT_SEEN: Final = "AgentNotSeen"
-AGENT_SILENT: Final = "AgentSilent"
-AGENT_OUTDATED: Final = "AgentOutdated"
-STALLED: Final = "Stalled"
-LENT_TOO_LONG: Final = "LentTooLong"
+# A person asked for these. The Event is a Warning, because work is stopped without a drain.
+KILL_SWITCH_ACTIVATED: Final = _reason("KillSwitchActivated", _ROUTINE, "`spec.killSwitch` is true",
+    event="Warning")
+EMERGENCY_RECLAIM: Final = _reason("EmergencyReclaim", _ROUTINE,
+    "the owner wants the host back: a reclaim is in progress", event="Warning")
 
-# Reasons of Events alone
-RAPID_RE_RECLAIM: Final = "RapidReReclaim"
-RECLAIM_REQUEST_STALE: Final = "ReclaimRequestStale"
-LEAVING_SOON: Final = "LeavingSoon"
-OVERRIDE_IGNORED: Final = "OverrideIgnored"
-NODE_RETURNED: Final = "NodeReturned"
-DRAIN_BLOCKED: Final = "DrainBlocked"
-ORPHAN_ADOPTED: Final = "OrphanAdopted"
+PODS_DISRUPTED: Final = _reason("PodsDisrupted", _ROUTINE,
+    "only as an Event in the child cluster, on a Job or other owner: 5-Spot has ended its pods on a Node",
+    event="Warning")
+# A person may have asked for this, or `kubectl replace` has done it.
+OVERRIDE_REMOVED: Final = _reason("OverrideRemoved", _ROUTINE,
+    "only as an Event: the annotation of an override was removed before its end", event="Warning")
+
+# Waits that may be intended, or end by themselves. Their Events are Normal.
+PAUSED: Final = _reason("Paused", _WARNING,
+    "Cluster API is paused for this machine; the message names the paused object",
+    "unpause the object that the message names", event="Normal")
+WAITING_FOR_PREVIOUS: Final = _reason("WaitingForPrevious", _WARNING,
+    "an object of the previous machine still exists", "if this lasts, read the conditions of that object",
+    event="Normal")
+HOST_SHARED: Final = _reason("HostShared", _WARNING,
+    "another machine has the same host, and only one joins at a time; the message names it",
+    "correct the address, unless they are meant to take turns", event="Normal")
+
+EMERGENCY_RECLAIM_DISABLED_SCHEDULE: Final = _reason("EmergencyReclaimDisabledSchedule", _WARNING,
+    "kept out of the cluster after a reclaim; routine if the hold ends by itself",
+    "5spot reclaim release {machine}")
+RAPID_RE_RECLAIM: Final = _reason("RapidReReclaim", _WARNING,
+    "reclaimed for the third time within ten minutes", "ask the owner, or shorten the window")
+STATUS_OUTDATED: Final = _reason("StatusOutdated", _WARNING,
+    "only in `status` and `doctor`: the status is older than the spec, an override or the schedule's answer",
+    "if this lasts, read the controller's log")
+OVERRIDE_IGNORED: Final = _reason("OverrideIgnored", _WARNING,
+    "the annotation `5spot.finos.org/override` has an invalid value", "set it again with `5spot override`")
+DRY_RUN_UNANSWERED: Final = _reason("DryRunUnanswered", _WARNING,
+    "the dry run got no answer; it blocks nothing, and is repeated",
+    "do the webhooks of Cluster API and its providers run?")
+JOIN_RETRIED: Final = _reason("JoinRetried", _WARNING,
+    "only in `status` and `doctor`: the host has failed to join, and its Machine was replaced",
+    "check that the host is switched on, and accepts the SSH key")
+MACHINE_MISSING: Final = _reason("MachineMissing", _WARNING,
+    "the Machine was deleted, but not by 5-Spot; it is created again", "the audit log names the user")
+MACHINE_UNHEALTHY: Final = _reason("MachineUnhealthy", _WARNING,
+    "a MachineHealthCheck asks for the remediation of the Machine; it is replaced",
+    "if this happens again, check the host")
+DRAIN_BLOCKED: Final = _reason("DrainBlocked", _WARNING, "a PodDisruptionBudget blocks the drain",
+    "make room for the pods on other Nodes, or correct the budget")
+NODE_DRAIN_TIMED_OUT: Final = _reason("NodeDrainTimedOut", _WARNING,
+    "the drain timed out while pods or volumes were left",
+    "make room for the pods on other Nodes, or set `onDrainTimeout` to Force")
+HOST_UNREACHABLE: Final = _reason("HostUnreachable", _WARNING,
+    "the host did not answer when its Machine was deleted, so it has probably missed its reset",
+    "leave the host switched on until its window ends")
+NODE_RETURNED: Final = _reason("NodeReturned", _WARNING,
+    "a Node came back without its Machine; if it is provably ours, it is cordoned, drained and deleted",
+    "if the Node stays and is not in use, delete it")
+OWNER_NOT_FIRST: Final = _reason("OwnerNotFirst", _WARNING,
+    "`spec.reclaim.ownerFirst` is set, but the pods on the host lack the low weight or the memory limit",
+    "if the agent was installed by hand, run `5spot-agent install --owner-first`; see docs/owner-first.md")
+
+# Most fleets have a host that is switched off on most days, so `doctor` does not fail for these.
+PROVISIONING_TIMED_OUT: Final = _reason("ProvisioningTimedOut", _FAULT,
+    "no Node after 15 minutes, or when a MachineHealthCheck gives up; the host is off or unreachable, "
+    "or its Node has no provider id",
+    "check that the host is switched on and reachable")
+NODE_NOT_READY: Final = _reason("NodeNotReady", _FAULT, "the Node is not Ready",
+    "check that the host is switched on, and that its kubelet runs")
+NODE_NOT_FOUND: Final = _reason("NodeNotFound", _FAULT,
+    "the CAPI Machine names a Node that is not in the child cluster",
+    "was it deleted, or does the kubeconfig belong to another cluster?")
+AGENT_NOT_SEEN: Final = _reason("AgentNotSeen", _FAULT,
+    "no heartbeat after four minutes: the node agent does not run, or is too old to send one",
+    "install or upgrade the agent, and check that its pod has its image")
+AGENT_SILENT: Final = _reason("AgentSilent", _FAULT,
+    "the node agent has not renewed its heartbeat for three minutes",
+    "on the host, run `systemctl status 5spot-reclaim-agent` and `5spot-agent check`")
+AGENT_OUTDATED: Final = _reason("AgentOutdated", _FAULT,
+    "after four minutes, the node agent still watches for another list, or ignores `reclaim.onUnlock`",
+    "read the log of its pod; in an installation by hand, update `reclaim.toml`")
+AGENT_WITHOUT_LOGIND: Final = _reason("AgentWithoutLogind", _FAULT,
+    "`spec.reclaim.onUnlock` is set, but the node agent cannot reach logind",
+    "on the host, run `systemctl status dbus systemd-logind` and `5spot-agent check`")
+
+# `doctor` repeats the dry run, and fails if its own result keeps the machine from joining.
+DRY_RUN_REFUSED: Final = _reason("DryRunRefused", _FAULT,
+    "the API server would refuse an object; the controller still tries to create it",
+    "correct the spec, or the rule of the cluster that refuses it")
+UNKNOWN_FIELDS: Final = _reason("UnknownFields", _FAULT,
+    "`bootstrapSpec.spec` or `infrastructureSpec.spec` has a field that its kind does not know",
+    "correct the spec")
+
+PROVIDER_UNSTEADY: Final = _reason("ProviderUnsteady", _FAULT,
+    "the provider changes its answer too often; the machine leaves, but does not join until it is steady",
+    "make the input of the provider steadier")
+TAINT_OWNERSHIP_CONFLICT: Final = _reason("TaintOwnershipConflict", _FAULT,
+    "the Node has a taint of the same key and effect, with another value that 5-Spot did not set",
+    "remove it from the Node, or from `spec.nodeTaints`")
+RECLAIM_NOT_ENABLED: Final = _reason("ReclaimNotEnabled", _FAULT,
+    "a reclaim request on a machine with neither `killIfCommands` nor `reclaim`",
+    "set `spec.reclaim`, or give the host back with `5spot override`")
+
+LENT_TOO_LONG: Final = _reason("LentTooLong", _FAILURE, "the host should be back with its owner, and is not",
+    "check that the controller runs and nothing is paused; `spec.killSwitch: true` ends it without a drain")
+STALLED: Final = _reason("Stalled", _FAILURE,
+    "a wait has lasted for ten minutes; the message has the cause and a command",
+    "run the command in the message")
+REFERENCES_INVALID: Final = _reason("ReferencesInvalid", _FAILURE,
+    "the spec is invalid, or an object that it names is not served or could not be read",
+    "correct the spec, or install what it names")
+NAME_CONFLICT: Final = _reason("NameConflict", _FAILURE,
+    "an object of this name exists already, and does not belong to the ScheduledMachine",
+    "delete that object, or use another name")
+PERMISSION_DENIED: Final = _reason("PermissionDenied", _FAILURE,
+    "a permission is missing; the message has the verb and the resource",
+    "grant the permission to the controller")
+CRD_OUTDATED: Final = _reason("CRDOutdated", _FAILURE,
+    "the installed CRD of ScheduledMachine is older than the controller; the message has the command",
+    "install the CRDs of this version")
+KUBECONFIG_MISSING: Final = _reason("KubeconfigMissing", _FAILURE,
+    "the Secret with the child cluster's kubeconfig, or its key, does not exist",
+    "create the Secret, or correct `spec.kubeconfigSecretRef`")
+KUBECONFIG_REJECTED: Final = _reason("KubeconfigRejected", _FAILURE,
+    "the child cluster's kubeconfig is refused; the message names the field",
+    "correct the kubeconfig in the Secret")
+MACHINE_CREATION_FAILED: Final = _reason("MachineCreationFailed", _FAILURE,
+    "an object could not be created, or its provider reports a failure",
+    "correct the cause that the message quotes")
+MACHINE_DELETION_FAILED: Final = _reason("MachineDeletionFailed", _FAILURE, "an object could not be deleted",
+    "correct the cause that the message quotes")
+NODE_DRAIN_FAILED: Final = _reason("NodeDrainFailed", _FAILURE,
+    "an eviction failed, and not because of a PodDisruptionBudget",
+    "correct the cause that the message quotes")
+FINALIZER_CLEANUP_TIMED_OUT: Final = _reason("FinalizerCleanupTimedOut", _FAILURE,
+    "a removal takes too long; the message names what it waits for",
+    "read the conditions of that object, and check the host")
+PROVIDER_CRD_NOT_INSTALLED: Final = _reason("ProviderCRDNotInstalled", _FAILURE,
+    "the API server does not serve the provider's kind", "correct the kind, or install its CRD")
+PROVIDER_NOT_FOUND: Final = _reason("ProviderNotFound", _FAILURE, "the provider object does not exist",
+    "create it, or correct spec.schedule")
+STATUS_ACTIVE_MISSING: Final = _reason("StatusActiveMissing", _FAILURE,
+    "`status.active` of the provider is neither true nor false",
+    "see its conditions, and whether its controller is running")
+PROVIDER_NOT_READY: Final = _reason("ProviderNotReady", _FAILURE,
+    "the provider has the condition Ready with another status than True",
+    "see its conditions, and whether its controller is running")
+PROVIDER_UNREADABLE: Final = _reason("ProviderUnreadable", _FAILURE, "the provider could not be read",
+    "give the controller permission to read it")
+# On Ready, the provider may only be seconds late.
+PROVIDER_STALE: Final = _reason("ProviderStale", _FAILURE,
+    "the provider has not answered for the latest change of its spec, or its announced change is overdue",
+    "see its conditions, and whether its controller is running", on={READY: _WARNING})
+# A machine runs although its agent cannot be set up.
+PATCH_FAILED: Final = _reason("PatchFailed", _FAILURE, "an object could not be changed",
+    "correct the cause that the message quotes", on={AGENT_PROJECTED: _FAULT})
+# Elsewhere than on ChildClusterReachable, the Cluster is being deleted, or a watch is starting.
+CHILD_CLUSTER_UNREACHABLE: Final = _reason("ChildClusterUnreachable", _FAILURE,
+    "the child cluster does not answer, or was deleted",
+    "check its API server, and the network between the clusters",
+    on={READY: _WARNING, AGENT_READY: _WARNING, AGENT_PROJECTED: _WARNING})
 
 # Reasons of a provider's Ready
-WINDOW_OPEN: Final = "WindowOpen"
-WINDOW_CLOSED: Final = "WindowClosed"
-SESSION_OPEN: Final = "SessionOpen"
-SESSION_CLOSED: Final = "SessionClosed"
-SWITCHED_ON: Final = "SwitchedOn"
-SWITCHED_OFF: Final = "SwitchedOff"
-EXPIRED: Final = "Expired"
-MEMBERS_ACTIVE: Final = "MembersActive"
-MEMBERS_INACTIVE: Final = "MembersInactive"
-MEMBER_UNRESOLVED: Final = "MemberUnresolved"
-QUERY_TRUE: Final = "QueryTrue"
-QUERY_FALSE: Final = "QueryFalse"
-QUERY_EMPTY: Final = "QueryEmpty"
-QUERY_FAILED: Final = "QueryFailed"
-QUERY_UNUSABLE: Final = "QueryUnusable"
-PROMETHEUS_NOT_CONFIGURED: Final = "PrometheusNotConfigured"
-REFERENCE_CYCLE: Final = "ReferenceCycle"
-REFERENCES_TOO_DEEP: Final = "ReferencesTooDeep"
-WINDOW_OPENED: Final = "WindowOpened"
-INVALID_SPEC: Final = "InvalidSpec"
-CLOCK_UNTRUSTED: Final = "ClockUntrusted"
-
-PROVIDER_REASONS: Final[Mapping[str, str]] = {
-    WINDOW_OPEN: "a window, or an hour, of the schedule is open",
-    WINDOW_CLOSED: "no window, or hour, is open; as an Event of any provider: its answer has become inactive",
-    WINDOW_OPENED: "as an Event of any provider: its answer has become active",
-    SESSION_OPEN: "a session of the market is open",
-    SESSION_CLOSED: "no session of the market is open",
-    SWITCHED_ON: "a person has set it to active",
-    SWITCHED_OFF: "a person has set it to inactive",
-    EXPIRED: "not Ready: it has no answer on purpose, after `until` with `then: Abstain`",
-    MEMBERS_ACTIVE: "the members make it active",
-    MEMBERS_INACTIVE: "the members make it inactive",
-    MEMBER_UNRESOLVED: "not Ready: it needs the answer of a member that has none",
-    REFERENCE_CYCLE: "not Ready: the references form a cycle; the message names it",
-    REFERENCES_TOO_DEEP: "not Ready: composites are nested too deeply",
-    QUERY_TRUE: "a sample of the query is not zero",
-    QUERY_FALSE: "all samples are zero, or there is none",
-    QUERY_EMPTY: "not Ready: there is no sample, and `onEmpty` is Hold",
-    QUERY_FAILED: "not Ready: Prometheus did not answer, or returned an error; the message says which",
-    QUERY_UNUSABLE: "not Ready: the result is neither true nor false: NaN, a wrong type, or incomplete",
-    PROMETHEUS_NOT_CONFIGURED: "not Ready: the provider was started without `--prometheus-url`, or the schedule names another server or credentials",
-    INVALID_SPEC: "not Ready: the spec is refused; the message has the field and the remedy",
-    CLOCK_UNTRUSTED: "not Ready: the controller's clock is before the day on which it was built",
-}
-
-REASONS: Final[Mapping[str, str]] = {
-    RECONCILE_SUCCEEDED: "the machine is Active, and its Node is Ready",
-    MACHINE_READY: "the Node is Ready",
-    PROVISIONING: "the machine is being created, or its Node has not joined yet",
-    PROVISIONING_TIMED_OUT: "no Node after 15 minutes; the host is off or unreachable, or its Node has no provider id",
-    MACHINE_CREATION_FAILED: "an object could not be created, or its provider reports a failure",
-    MACHINE_MISSING: "the Machine was deleted, but not by 5-Spot; it is created again",
-    MACHINE_DELETED: "the Machine is being deleted, or does not exist",
-    MACHINE_DELETION_FAILED: "an object could not be deleted",
-    SCHEDULE_ACTIVE: "the machine should exist",
-    SCHEDULE_INACTIVE: "the provider is inactive, an override says off, or the Cluster is being deleted",
-    SCHEDULE_DISABLED: "`spec.enabled` is false",
-    AWAITING_SCHEDULE: "the provider has never had an answer that could be read",
-    GRACE_PERIOD_ACTIVE: "a graceful removal has begun",
-    NODE_DRAINING: "pods are being evicted",
-    NODE_DRAINED: "the Node is empty",
-    NODE_DRAIN_TIMED_OUT: "the drain timed out while pods or volumes were left",
-    NODE_DRAIN_FAILED: "an eviction failed, and not because of a PodDisruptionBudget",
-    KILL_SWITCH_ACTIVATED: "`spec.killSwitch` is true",
-    EMERGENCY_RECLAIM: "the owner wants the host back: a reclaim is in progress",
-    EMERGENCY_RECLAIM_DISABLED_SCHEDULE: "kept out of the cluster after a reclaim; the message has the command that releases the machine",
-    RESOLVED: "the object could be read, and is valid",
-    PROVIDER_CRD_NOT_INSTALLED: "the API server does not serve the provider's kind",
-    PROVIDER_NOT_FOUND: "the provider object does not exist",
-    STATUS_ACTIVE_MISSING: "`status.active` of the provider is neither true nor false",
-    PROVIDER_NOT_READY: "the provider has the condition Ready with another status than True",
-    PROVIDER_STALE: "the provider has not answered for the latest change of its spec, or its announced change is overdue",
-    PROVIDER_UNREADABLE: "the provider could not be read",
-    PROVIDER_UNSTEADY: "the provider changes its answer too often; the machine leaves, but does not join until the answer is steady",
-    REFERENCES_INVALID: "the spec is invalid, or an object that it names is not served or could not be read",
-    PERMISSION_DENIED: "a permission is missing; the message has the verb and the resource",
-    KUBECONFIG_MISSING: "the Secret with the child cluster's kubeconfig, or its key, does not exist",
-    KUBECONFIG_REJECTED: "the child cluster's kubeconfig is refused; the message names the field",
-    CHILD_CLUSTER_UNREACHABLE: "the child cluster does not answer, or was deleted",
-    WAITING_FOR_SLOT: "the limit `--max-provisioning` or `--max-draining` is reached",
-    WAITING_FOR_PREVIOUS: "an object of the previous machine still exists",
-    NAME_CONFLICT: "an object of this name exists already, and does not belong to the ScheduledMachine",
-    PAUSED: "Cluster API is paused for this machine; the message names the paused object",
-    APPLIED: "the taints, or the node agent's ConfigMap and label, are in place",
-    NO_NODE_YET: "there is no Node yet, or none with a provider id",
-    NODE_NOT_READY: "the Node is not Ready",
-    NODE_NOT_FOUND: "the CAPI Machine names a Node that is not in the child cluster: was it deleted, or does the kubeconfig belong to another cluster?",
-    PATCH_FAILED: "an object could not be changed",
-    TAINT_OWNERSHIP_CONFLICT: "the Node has a taint of the same key and effect that 5-Spot did not set",
-    RECLAIM_NOT_ENABLED: "a reclaim request on a machine with neither `killIfCommands` nor `reclaim`",
-    FINALIZER_CLEANUP_TIMED_OUT: "a removal takes too long; the message names what it waits for",
-    HOST_SHARED: "two ScheduledMachines have the same host, and take turns; the message names the other one",
-    CRD_OUTDATED: "the installed CRD of ScheduledMachine is older than the controller; the message has the command",
-    HOST_UNREACHABLE: "the host did not answer when its Machine was deleted, so it has probably missed its reset",
-    MACHINE_UNHEALTHY: "a MachineHealthCheck asks for the remediation of the Machine; it is replaced",
-    DRY_RUN_PASSED: "the API server would create the three objects",
-    DRY_RUN_REFUSED: "the API server would refuse an object; the controller tries to create it all the same",
-    DRY_RUN_UNANSWERED: "the dry run got no answer; it blocks nothing, and is repeated",
-    UNKNOWN_FIELDS: "`bootstrapSpec.spec` or `infrastructureSpec.spec` has a field that its kind does not know",
-    AGENT_WATCHING: "the node agent has scanned the host for the present list, and renews its heartbeat",
-    AGENT_STARTING: "the controller waits for a heartbeat with the present list",
-    AGENT_NOT_SEEN: "no heartbeat after four minutes: the node agent does not run, or is too old to send one",
-    AGENT_SILENT: "the node agent has not renewed its heartbeat for three minutes",
-    AGENT_OUTDATED: "after four minutes, the node agent still watches for another list",
-    STALLED: "a wait has lasted for ten minutes; the message has the cause and a command",
-    LENT_TOO_LONG: "the host should be back with its owner, and is not",
-    RAPID_RE_RECLAIM: "reclaimed for the third time within ten minutes",
-    RECLAIM_REQUEST_STALE: "a reclaim request from before this machine existed was cleared",
-    LEAVING_SOON: "the time of `spec.notice` has begun: the Node takes no new pods",
-    OVERRIDE_IGNORED: "the annotation `5spot.finos.org/override` has an invalid value",
-    NODE_RETURNED: "a Node came back without its Machine; it is cordoned, drained and deleted",
-    DRAIN_BLOCKED: "a PodDisruptionBudget blocks the drain",
-    ORPHAN_ADOPTED: "a Machine of 5-Spot that was missing from status was adopted",
-}
+WINDOW_OPEN: Final = _provider("WindowOpen", "a window, or an hour, of the schedule is open")
+WINDOW_CLOSED: Final = _provider("WindowClosed",
+    "no window, or hour, is open; as an Event of any provider: its answer has become inactive")
+WINDOW_OPENED: Final = _provider("WindowOpened", "as an Event of any provider: its answer has become active")
+SESSION_OPEN: Final = _provider("SessionOpen", "a session of the market is open")
+SESSION_CLOSED: Final = _provider("SessionClosed", "no session of the market is open")
+SWITCHED_ON: Final = _provider("SwitchedOn", "a person has set it to active")
+SWITCHED_OFF: Final = _provider("SwitchedOff", "a person has set it to inactive")
+EXPIRED: Final = _provider("Expired",
+    "not Ready: it has no answer on purpose, after `until` with `then: Abstain`")
+MEMBERS_ACTIVE: Final = _provider("MembersActive", "the members make it active")
+MEMBERS_INACTIVE: Final = _provider("MembersInactive", "the members make it inactive")
+MEMBER_UNRESOLVED: Final = _provider("MemberUnresolved",
+    "not Ready: it needs the answer of a member that has none")
+REFERENCE_CYCLE: Final = _provider("ReferenceCycle",
+    "not Ready: the references form a cycle; the message names it")
+REFERENCES_TOO_DEEP: Final = _provider("ReferencesTooDeep", "not Ready: composites are nested too deeply")
+QUERY_TRUE: Final = _provider("QueryTrue", "a sample of the query is not zero")
+QUERY_FALSE: Final = _provider("QueryFalse", "all samples are zero, or there is none")
+QUERY_EMPTY: Final = _provider("QueryEmpty", "not Ready: there is no sample, and `onEmpty` is Hold")
+QUERY_FAILED: Final = _provider("QueryFailed",
+    "not Ready: Prometheus did not answer, or returned an error; the message says which")
+QUERY_UNUSABLE: Final = _provider("QueryUnusable",
+    "not Ready: the result is neither true nor false: NaN, a wrong type, or incomplete")
+PROMETHEUS_NOT_CONFIGURED: Final = _provider("PrometheusNotConfigured",
+    "not Ready: the provider has no `--prometheus-url`, or the schedule names another server or credentials")
+INVALID_SPEC: Final = _provider("InvalidSpec",
+    "not Ready: the spec is refused; the message has the field and the remedy")
+CLOCK_UNTRUSTED: Final = _provider("ClockUntrusted",
+    "not Ready: the controller's clock is before the day on which it was built")

@@ -1,4 +1,4 @@
-"""Write the API reference as Markdown, from the schema tree of the CRDs. It returns text and writes no file."""
+"""Write the API reference as Markdown, from the schema tree of the CRDs. It writes no file."""
 
 import json
 from collections.abc import Iterable, Iterator, Sequence
@@ -11,24 +11,36 @@ from fivespot.core.api.providers import ProviderStatus
 from fivespot.core.api.schema import Bounds, Rule, Schema, Type, schema_of, walk
 
 _Row = Sequence[str]
+# Where the page first has a rule, or the fields of an object: the section and the path.
+_Seen = dict[object, tuple[str, str]]
+# A shorter rule is repeated: that is easier to read than a reference.
+_LONG_RULE: Final = 80
 
 _INTRODUCTION: Final = """\
-All kinds of 5-Spot, with all of their fields. The API server and `5spot lint` check the rules. In a path, `[]` means each entry of a list or a
-mapping. Fields marked *required* must be set. All others are optional, and null means the same as a missing field.
+All kinds of 5-Spot, with all of their fields. The API server and `5spot lint` check the rules. \
+In a path, `[]` means each entry of a list or a
+mapping. Fields marked *required* must be set. All others are optional, \
+and null means the same as a missing field.
 
-A duration is a whole number and one of `s`, `m`, `h`, at most `24h`, such as `90s`. An instant is written as in RFC 3339, with an offset.
+A duration is a whole number and one of `s`, `m`, `h`, at most `24h`, such as `90s`. \
+An instant is written as in RFC 3339, with an offset.
 """
 
 _CONTRACT: Final = f"""\
-Machines can refer to any object of the group `{names.PROVIDER_GROUP}`. The kinds above come with 5-Spot. The CRD of a provider must have a status
+Machines can refer to any object of the group `{names.PROVIDER_GROUP}`. The kinds above come with 5-Spot. \
+The CRD of a provider must have a status
 subresource. 5-Spot reads only these fields:
 
 | field | need | meaning |
 | --- | --- | --- |
-| `status.active` | required | boolean: whether machines that refer to this provider should be in their cluster now |
+| `status.active` | required | \
+boolean: whether machines that refer to this provider should be in their cluster now |
 | `status.conditions[type=Ready].status` | recommended | if it exists and is not `True`, `active` is ignored |
-| `status.observedGeneration` | recommended | if it is lower than `metadata.generation`, `active` is stale and is ignored |
-| `status.lastTransitionTime`, `status.nextTransitionTime` | recommended | an announced change never makes a provider [unsteady](providers.md#a-provider-that-changes-its-answer-too-often); a host that is still lent 5 minutes after the announced end is reported |
+| `status.observedGeneration` | recommended | \
+if it is lower than `metadata.generation`, `active` is stale and is ignored |
+| `status.lastTransitionTime`, `status.nextTransitionTime` | recommended | an announced change \
+never makes a provider [unsteady](providers.md#a-provider-that-changes-its-answer-too-often); \
+a host that is still lent 5 minutes after the announced end is reported |
 
 While a machine's provider has no valid answer, the last valid answer counts. The providers of 5-Spot publish:
 """
@@ -38,7 +50,10 @@ _NAMES: Final[Sequence[tuple[str, str]]] = (
     (names.CLUSTER_LABEL, "label on the same, for Cluster API"),
     (
         names.CREATED_FROM,
-        "annotation on a Machine and its bootstrap and infrastructure objects: digests of the spec that they were created from",
+        (
+            "annotation on a Machine and its bootstrap and infrastructure objects: "
+            "digests of the spec that they were created from"
+        ),
     ),
     (
         names.TEMPLATE_KEYS,
@@ -60,11 +75,17 @@ _NAMES: Final[Sequence[tuple[str, str]]] = (
     (names.CORDONED_BY, "annotation on a Node: 5-Spot has cordoned it"),
     (
         names.RECLAIM_RELEASE,
-        "annotation on a ScheduledMachine: its value is that of `status.reclaim.observedAt`, and releases the machine after this reclaim",
+        (
+            "annotation on a ScheduledMachine: its value is that of `status.reclaim.observedAt`, "
+            "and releases the machine after this reclaim"
+        ),
     ),
     (
         names.OVERRIDE,
-        "annotation on a ScheduledMachine: `on`, `off`, or either with an end (`on until 2026-03-02T18:00:00Z`), whatever the provider says",
+        (
+            "annotation on a ScheduledMachine: `on`, `off`, "
+            "or either with an end (`on until 2026-03-02T18:00:00Z`), whatever the provider says"
+        ),
     ),
     (names.PAUSED, "annotation on a ScheduledMachine or Machine: nothing is created, drained or deleted"),
     (names.DRAIN, "label on a pod: with `skip`, a drain does not evict it"),
@@ -86,24 +107,42 @@ _RESERVED: Final = (
 def api_reference() -> str:
     """Return the whole page."""
     parts = ["# API reference", _INTRODUCTION.rstrip(), _kinds()]
-    parts.extend(_kind(kind) for kind in KINDS)
+    seen: _Seen = {}
+    parts.extend(_kind(kind, seen) for kind in KINDS)
     parts.append("## What a provider publishes")
     parts.append(_CONTRACT.rstrip())
-    parts.append(_fields("status", schema_of(ProviderStatus), with_rules=False))
-    parts.append(_table(("reason of `Ready`", "meaning"), _code(reasons.PROVIDER_REASONS.items())))
+    parts.append(_status(_described("status", schema_of(ProviderStatus), "", seen)))
+    parts.append("The reasons of `Ready`:")
+    parts.append(_terms(reasons.PROVIDER_REASONS.items()))
     parts.append("## Reserved keys")
     parts.extend(f"{title}: {', '.join(f'`{key}`' for key in keys)}." for title, keys in _RESERVED)
     parts.append("## Names")
-    parts.append(_table(("name", "what it is"), _code(_NAMES)))
+    parts.append(_terms(_NAMES))
     parts.append("## Conditions of a ScheduledMachine")
-    parts.append(_table(("type", "meaning"), _code(reasons.CONDITION_TYPES.items())))
+    parts.append(_terms(reasons.CONDITION_TYPES.items()))
     parts.append("## Reasons of conditions and Events")
-    parts.append(_table(("reason", "meaning"), _code(reasons.REASONS.items())))
+    parts.append("[troubleshooting.md](troubleshooting.md#severities) says what each severity does.")
+    rows = [*map(_reason, reasons.REASONS)]
+    parts.append(_table(("reason", "severity", "meaning", "remedy"), [row for row in rows if row[3]]))
+    parts.append("These reasons are routine, and need no remedy:")
+    parts.append(_terms(_routine(row) for row in rows if not row[3]))
     return "\n\n".join(parts) + "\n"
 
 
-def _code(rows: Iterable[tuple[str, str]]) -> list[_Row]:
-    return [(f"`{name}`", text) for name, text in rows]
+def _reason(name: str) -> _Row:
+    row = reasons.REASONS[name]
+    severity = [row.severity.name.lower(), *(f"{it.name.lower()} on `{on}`" for on, it in row.on.items())]
+    event = f"; its Event is {row.event}" if row.event else ""
+    return f"`{name}`", ", ".join(severity) + event, row.meaning, row.remedy.format(machine="sm/NAME")
+
+
+def _routine(row: _Row) -> tuple[str, str]:
+    name, severity, meaning, _ = row
+    return name.strip("`"), meaning + severity.removeprefix("routine")
+
+
+def _terms(meanings: Iterable[tuple[str, str]]) -> str:
+    return "\n".join(f"* `{name}`: {text}" for name, text in meanings)
 
 
 def _kinds() -> str:
@@ -119,7 +158,7 @@ def _kinds() -> str:
     return _table(("kind", "group and version", "plural", "short"), rows)
 
 
-def _kind(kind: Kind) -> str:
+def _kind(kind: Kind, seen: _Seen) -> str:
     schema = kind.schema
     parts = [f"## {kind.name}", schema.description]
     columns = (f"{column.name} (with `-o wide`)" if column.wide else column.name for column in kind.columns)
@@ -127,38 +166,64 @@ def _kind(kind: Kind) -> str:
     name_rules = [_stated(rule) for rule in schema.bounds.rules if rule.field == "metadata.name"]
     if name_rules:
         parts.append(f"The name of the object: {'; '.join(name_rules)}.")
-    parts.append(_fields("spec", schema.properties["spec"], with_rules=True, above=schema))
+    fields = _described("spec", schema.properties["spec"], kind.name, seen, above=schema)
+    parts.append(_table(("field", "type", "default", "rule", "what it is"), list(fields)))
     if kind is SCHEDULED_MACHINE:
         parts.append("Only the controller writes the status.")
-        parts.append(_fields("status", schema.properties["status"], with_rules=False))
+        parts.append(_status(_described("status", schema.properties["status"], kind.name, seen)))
     else:
         parts.append("Its status is [what every provider publishes](#what-a-provider-publishes).")
     return "\n\n".join(parts)
 
 
-def _fields(root: str, schema: Schema, *, with_rules: bool, above: Schema | None = None) -> str:
-    """Return the table of all fields below `root`. `above` may have further rules about them."""
+def _status(rows: Iterable[_Row]) -> str:
+    return _table(("field", "type", "what it is"), [(row[0], row[1], row[4]) for row in rows])
+
+
+def _described(
+    root: str, schema: Schema, section: str, seen: _Seen, above: Schema | None = None
+) -> Iterator[_Row]:
+    """Yield the rows of the fields below `root`. Fields and long rules in `seen` become references."""
+
+    def earlier(key: object, path: str) -> str:
+        there, first = seen.setdefault(key, (section, path))
+        if there != section:
+            return f"`{first}` of [{there}](#{there.lower()})"
+        return "" if first == path else f"`{first}`"
+
+    rows = _rows(root, schema, above)
+    referred: tuple[str, ...] = ()
+    for path, (kind, default, rule, text) in rows.items():
+        if path.startswith(referred):
+            continue
+        inside = (f"{path}.", f"{path}[]")
+        fields = tuple((at.removeprefix(path), row) for at, row in rows.items() if at.startswith(inside))
+        if same_fields := fields and earlier(fields, path):
+            referred += inside
+        same_rule = root == "spec" and len(rule) > _LONG_RULE and earlier(rule, path)
+        said = f"{text} Fields as in {same_fields}." if same_fields else text
+        yield f"`{path}`", kind, default, f"as for {same_rule}" if same_rule else rule, said
+
+
+def _rows(root: str, schema: Schema, above: Schema | None) -> dict[str, tuple[str, str, str, str]]:
+    """Return type, default, rule and description by path. `above` may have further rules."""
     outer = [(rule.field, rule) for rule in (above.bounds.rules if above else ())]
     outer += [
         (f"{path}.{rule.field}", rule) for path, node in walk(schema, root) for rule in node.bounds.rules
     ]
     required = set(_required(root, schema))
-    rows = []
+    rows = {}
     for path, node in walk(schema, root):
-        if path == root and not (with_rules and _rules(node)):
+        if path == root and not _rules(node):
             continue
-        if path.endswith("[]") and node.type in {Type.STRING, Type.INTEGER, Type.BOOLEAN}:
-            continue  # the row of its list has its rules
+        if path.endswith("[]") and (root == "status" or node.type is not Type.OBJECT):
+            continue  # the row of its list describes it
         rule = "; ".join(
             dict.fromkeys([*_rules(node), *(_stated(rule) for field, rule in outer if field == path)])
         )
         default = "*required*" if path in required else _default(node)
-        row = (f"`{path}`", _type(node), default, rule, _line(node.description))
-        rows.append(row if with_rules else (row[0], row[1], row[4]))
-    header = (
-        ("field", "type", "default", "rule", "what it is") if with_rules else ("field", "type", "what it is")
-    )
-    return _table(header, rows)
+        rows[path] = (_type(node), default, rule, _line(node.description))
+    return rows
 
 
 def _required(path: str, schema: Schema) -> Iterator[str]:
@@ -173,14 +238,14 @@ def _stated(rule: Rule | Bounds) -> str:
 
 def _rules(node: Schema) -> list[str]:
     bounds = node.bounds
-    found = [_stated(bounds) if bounds.pattern else _words(node)]
-    found += [_stated(rule) for rule in bounds.rules if not rule.field]
+    rules = [_stated(bounds) if bounds.pattern else _words(node)]
+    rules += [_stated(rule) for rule in bounds.rules if not rule.field]
     if _type(node) in ("duration", "instant"):
-        found = [text for text in found if text != found[0]]  # the introduction has their grammar
-    found += [f"no `{name}`" for name in bounds.forbidden]
+        rules = [text for text in rules if text != rules[0]]  # the introduction has their grammar
+    rules += [f"no `{name}`" for name in bounds.forbidden]
     if node.item is not None and node.item.type is not Type.OBJECT and (each := _rules(node.item)):
-        found.append(f"each value: {', '.join(each)}")
-    return [text for text in dict.fromkeys(found) if text]
+        rules.append(f"each value: {', '.join(each)}")
+    return [text for text in dict.fromkeys(rules) if text]
 
 
 def _words(node: Schema) -> str:

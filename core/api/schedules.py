@@ -1,7 +1,7 @@
 """The specs of the two schedule kinds: hours, windows and dates.
 
-The schedule engine reads these models. Only the engine can refuse an unknown time zone, or a date in two overrides. The
-object then has `Ready=False` with reason InvalidSpec.
+The schedule engine reads these models. Only the engine can refuse an unknown time zone, or a date in two
+overrides. The object then has `Ready=False` with reason InvalidSpec.
 """
 
 from typing import Final
@@ -14,8 +14,7 @@ from fivespot.core.api.schema import Bounds, Rule, prop, rules
 MAX_ENTRIES: Final = 1000
 """Sessions, windows, holidays, early closes and overrides: the limit of each list."""
 MAX_DATES: Final = 300
-"""Entries of one override's `dates`; a range `a/b` counts once. The API server limits the cost of rules, and one rule
-checks the order of each range in each override."""
+"""Entries of an override's `dates` (a range is one). The server limits the cost of checking each range."""
 MAX_NAME_LENGTH: Final = 253
 """Characters of an override's `name`."""
 _RANGE_LENGTH: Final = 21
@@ -23,7 +22,7 @@ _RANGE_LENGTH: Final = 21
 BLANKS: Final = "\t\n\v\f\r "
 """Characters that are ignored around day and hour tokens."""
 
-# RE2 (Go) and Python's `re` read these patterns alike: they are anchored, without classes such as `\d` and lookaround.
+# RE2 (Go) and Python's `re` read these patterns alike: anchored, without classes like `\d` and lookaround.
 _CLOCK: Final = "([01][0-9]|2[0-3]):[0-5][0-9]"
 
 
@@ -49,8 +48,8 @@ HOURS: Final = _tokens(
 )
 START: Final = Bounds(pattern=f"^{_CLOCK}$", max_length=5, remedy="write HH:MM, 00:00 to 23:59")
 END: Final = Bounds(pattern=f"^({_CLOCK}|24:00)$", max_length=5, remedy="write HH:MM, 00:00 to 24:00")
-# A pattern that matches only dates that exist. A CEL rule over every date of a thousand overrides would exceed the
-# server's cost limit. The year 0 is excluded: Go has it, Python has not.
+# A pattern that matches only dates that exist. A CEL rule over every date of a thousand overrides would
+# exceed the server's cost limit. The year 0 is excluded: Go has it, Python has not.
 _YEAR: Final = "([0-9]{3}[1-9]|[0-9]{2}[1-9]0|[0-9][1-9]00|[1-9]000)"
 _LEAP_YEAR: Final = "([0-9]{2}(0[48]|[2468][048]|[13579][26])|(0[48]|[2468][048]|[13579][26])00)"
 _DAY_OF_MONTH: Final = (
@@ -66,7 +65,8 @@ _DATE: Final = Bounds(
 _DATES: Final = Bounds(
     pattern=f"^{_REAL_DATE}(/{_REAL_DATE})?$",
     max_length=_RANGE_LENGTH,
-    remedy='write real dates as YYYY-MM-DD or YYYY-MM-DD/YYYY-MM-DD, in quotes, such as "2026-12-24/2026-12-26"',
+    remedy="write real dates as YYYY-MM-DD or YYYY-MM-DD/YYYY-MM-DD, in quotes, "
+    'such as "2026-12-24/2026-12-26"',
     rules=(
         Rule(
             cel="size(self) < 21 || self.substring(0, 10) <= self.substring(11)",
@@ -108,7 +108,7 @@ class Window(OverrideWindow):
 
 
 @attrs.frozen(kw_only=True)
-class Override:
+class DateOverride:
     """Dates with other windows, or on which the usual windows start later or end earlier."""
 
     dates: tuple[str, ...] = prop(
@@ -181,7 +181,7 @@ class _DatedSpec:
         default=(),
         bounds=_at_most(MAX_ENTRIES, _DATES),
     )
-    overrides: tuple[Override, ...] = prop(
+    overrides: tuple[DateOverride, ...] = prop(
         "Dates with other windows.", default=(), bounds=_at_most(MAX_ENTRIES)
     )
     valid_from: str | None = prop(

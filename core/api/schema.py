@@ -1,8 +1,8 @@
 """Descriptions and bounds for the fields of attrs models, and the schema tree of a model.
 
-Each bound is written once, with `prop` on a field or `@rules` on a class. The CRD's OpenAPI schema (`openapi.py`), the
-API reference (`reference.py`) and the validator (`validate.py`) all read the tree, so they cannot disagree. Each CEL
-rule has a Python version beside it; the parity test compares the two on a real API server.
+Each bound is written once, with `prop` on a field or `@rules` on a class. The CRD's OpenAPI schema
+(`openapi.py`), the API reference (`reference.py`) and the validator (`validate.py`) all read the tree, so
+they cannot disagree. Each CEL rule has a Python twin; the parity test compares them on a real API server.
 """
 
 import enum
@@ -20,8 +20,8 @@ from fivespot.core.api.duration import Duration
 
 _META = "fivespot"
 
-# The server's check of `format: date-time` accepts odd texts (any character before the fraction, an offset of 99
-# hours), and refuses the year 0. This pattern accepts the same texts as `core/instant.py`.
+# The server's check of `format: date-time` accepts odd texts (any character before the fraction, an offset of
+# 99 hours), and refuses the year 0. This pattern accepts the same texts as `core/instant.py`.
 _INSTANT: Mapping[str, Any] = {
     "format": "date-time",
     "pattern": (
@@ -43,7 +43,7 @@ class Rule:
         remedy: what to do if the value breaks the rule; also the server's message.
         states: the rule for the API reference, if it is not the remedy without "write".
         field: path below the value that the message should name, empty for the value itself.
-        transition: whether the rule compares with the stored object. Files are not checked against such rules.
+        transition: whether the rule compares with the stored object. Files are not checked against these.
     """
 
     cel: str
@@ -58,7 +58,7 @@ class Rule:
 class Bounds:
     """The limits of a value beyond its type. Patterns are anchored, and mean the same in RE2 and in Python.
 
-    `removed` has the fields of earlier versions, each with its remedy. They are not part of the CRD. `states` is as in `Rule`.
+    `removed` has earlier versions' fields, which the CRD lacks, with their remedies. `states`: see `Rule`.
     """
 
     pattern: str | None = None
@@ -101,15 +101,15 @@ def prop(
 ) -> Any:
     """Return an attrs field with its description and bounds.
 
-    `default` is the Python default; `server_default` the JSON value that the API server fills in when the field is
-    absent (the Python default must mean the same). `wire` overrides the camelCase name.
+    `default` is the Python default; `server_default` the JSON value that the API server fills in when the
+    field is absent (the Python default must mean the same). `wire` overrides the camelCase name.
     """
     meta = _Prop(description=description, bounds=bounds, wire=wire, default=server_default)
     return attrs.field(default=default, kw_only=True, metadata={_META: meta})
 
 
 def rules(*given: Rule, removed: Mapping[str, str] | None = None) -> Callable[[type], type]:
-    """Return a class decorator that adds rules about the whole object, and `Bounds.removed`, to an attrs model."""
+    """Return a decorator that adds rules about the whole object, and `Bounds.removed`, to an attrs model."""
 
     def mark(cls: type) -> type:
         cls.__fivespot_bounds__ = Bounds(rules=given, removed=removed or {})  # type: ignore[attr-defined]
@@ -210,8 +210,7 @@ def _of_scalar(hint: Any, bounds: Bounds) -> Schema:
         )
     kinds = {str: Type.STRING, int: Type.INTEGER, bool: Type.BOOLEAN}
     if hint not in kinds:
-        message = f"no schema for {hint!r}"
-        raise TypeError(message)
+        raise TypeError(f"no schema for {hint!r}")
     return Schema(type=kinds[hint], bounds=bounds)
 
 
@@ -231,9 +230,9 @@ def json_path(parent: str, name: str | int) -> str:
 
 def walk(schema: Schema, path: str = "") -> Sequence[tuple[str, Schema]]:
     """Return every node of the tree with its path, parents first. `[]` means the items of a list or map."""
-    found = [(path, schema)]
+    nodes = [(path, schema)]
     for name, child in schema.properties.items():
-        found.extend(walk(child, json_path(path, name)))
+        nodes.extend(walk(child, json_path(path, name)))
     if schema.item is not None:
-        found.extend(walk(schema.item, f"{path}[]"))
-    return found
+        nodes.extend(walk(schema.item, f"{path}[]"))
+    return nodes

@@ -1,7 +1,7 @@
 """Validate a document as the API server does, but with messages for people.
 
-It uses the schema tree from which the CRDs are generated. The parity test lists the rules that only one of the two
-checks.
+It uses the schema tree from which the CRDs are generated. The parity test lists the rules that only one of
+the two checks.
 """
 
 import functools
@@ -40,8 +40,8 @@ def _checker(schema: Schema) -> _Check:
         for holds, remedy in limits:
             if not holds(value):
                 return [InvalidSpec(path, value, bounds.remedy or remedy)]
-        if below is not None and (found := below(value, path)):
-            return found
+        if below is not None and (errors := below(value, path)):
+            return errors
         # Rules may rely on types and bounds, as in CEL, so they are checked last.
         return [_refused_by(rule, value, path) for rule in rules if not rule.holds(value)] if rules else ()
 
@@ -57,29 +57,29 @@ def _below(schema: Schema) -> _Check | None:
 
 
 def _entries(schema: Schema, check: _Check, value: Any, path: str) -> list[InvalidSpec]:
-    found, is_list = list(_repeated(schema.bounds, value, path)), isinstance(value, list)
+    errors, is_list = list(_repeated(schema.bounds, value, path)), isinstance(value, list)
     for key, item in enumerate(value) if is_list else value.items():
         if is_list or item is not None:
-            found += check(item, json_path(path, key))
-    return found
+            errors += check(item, json_path(path, key))
+    return errors
 
 
 def _properties(
     schema: Schema, children: Mapping[str, _Check], value: Mapping[str, Any], path: str
 ) -> list[InvalidSpec]:
-    found = []
+    errors = []
     for name in schema.required:
         # The server fills in defaults before it checks for missing fields.
         if value.get(name) is None and schema.properties[name].default is None:
             remedy = advice.for_missing(schema.properties[name])
-            found.append(InvalidSpec(json_path(path, name), None, remedy))
+            errors.append(InvalidSpec(json_path(path, name), None, remedy))
     for name, item in value.items():
         check = children.get(name)
         if check is None and name not in schema.bounds.forbidden:
-            found.append(InvalidSpec(json_path(path, name), item, advice.for_unknown(name, schema, value)))
+            errors.append(InvalidSpec(json_path(path, name), item, advice.for_unknown(name, schema, value)))
         elif check is not None and item is not None:
-            found += check(item, json_path(path, name))
-    return found
+            errors += check(item, json_path(path, name))
+    return errors
 
 
 def _refused_by(rule: Rule, value: Any, path: str) -> InvalidSpec:

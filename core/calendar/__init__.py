@@ -1,1 +1,1 @@
-"""Turn the sessions of an exchange, or the events of a calendar file, into the spec of a schedule, and compare the two."""
+"""Turn an exchange's sessions, or a calendar file's events, into a schedule's spec, and compare the two."""

@@ -12,8 +12,8 @@ _DATE_LINE: Final = (time(10), time(12))
 def day_meant(at: date, home: tzinfo) -> date:
     """Return the day of an all-day series that an UNTIL, an EXDATE or a RECURRENCE-ID names.
 
-    Exchange writes the day's first instant in UTC, and Google its last second. The author's zone may be another than `home`,
-    so the nearest midnight counts. A time that is midnight in no zone, or in two, counts at `home`.
+    Exchange writes the day's first instant in UTC, and Google its last second. The author's zone may not be
+    `home`, so the nearest midnight counts. A midnight of no zone, or of two, counts at `home`.
     """
     if not isinstance(at, datetime):
         return at
@@ -36,14 +36,14 @@ def _ends_day(at: date) -> bool:
 
 
 def instant_meant(at: date, zone: tzinfo, clock: time) -> datetime:
-    """Return the instant that a value of a series with times names. It takes the zone and the time of day that it lacks."""
+    """Return the instant that a value of a timed series names. It takes the zone and time of day it lacks."""
     if not isinstance(at, datetime):
         return datetime.combine(at, clock, zone)
     return at if at.tzinfo else at.replace(tzinfo=zone)
 
 
 def whole_minutes(start: datetime, end: datetime, home: tzinfo) -> tuple[datetime, datetime]:
-    """Return the whole minutes that an event touches, in UTC. An end at 23:59, in its own zone or at `home`, is midnight."""
+    """Return the UTC minutes that an event touches. An end at 23:59, in its zone or `home`, is midnight."""
     until_midnight = _LAST_MINUTE in (end.time(), end.astimezone(home).time())
     start, end = start.astimezone(UTC), end.astimezone(UTC)
     if start >= end:

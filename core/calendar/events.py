@@ -21,13 +21,7 @@ _MOMENT: Final = timedelta(microseconds=1)
 
 @attrs.frozen(order=True)
 class CalendarEvent:
-    """One occurrence of an event.
-
-    Attributes:
-        start: UTC.
-        end: UTC, half-open.
-        name: may be empty.
-    """
+    """One occurrence of an event, from `start` to before `end`, in UTC. `name` may be empty."""
 
     start: datetime
     end: datetime
@@ -86,8 +80,8 @@ def spec_of_events(calendar: EventCalendar, *, alone: bool = True) -> dict[str, 
         entry = change(shape, usual)
         if not alone and not calendar.active and entry.get("windows"):
             remedy = (
-                "an override closes a day's morning, its evening or all of it; make it one of these, write the day's "
-                "windows by hand, or take a schedule of the events alone (--name)"
+                "an override closes a day's morning, its evening or all of it; make it one of these, "
+                "write the day's windows by hand, or take a schedule of the events alone (--name)"
             )
             raise InvalidSpec(day.isoformat(), _shown(events, calendar.zone), remedy)
         name = one_line(
@@ -96,10 +90,10 @@ def spec_of_events(calendar: EventCalendar, *, alone: bool = True) -> dict[str, 
         changes.append((day, {**({"name": name} if name else {}), **entry}))
     windows = [{"days": ["mon-sun"], **window(hours)} for hours in usual]
     spec = {"timezone": str(calendar.zone), "windows": windows, "overrides": overrides(changes)}
-    if found := differences(TIME_BASED, spec, calendar.open(), calendar.known()):
-        day = found[0].start.astimezone(calendar.zone).date()
+    if mismatches := differences(TIME_BASED, spec, calendar.open(), calendar.known()):
+        day = mismatches[0].start.astimezone(calendar.zone).date()
         remedy = "the clock reads these minutes twice, so no window can say which; move the event by an hour"
-        shown = f"{_shown(by_day[day], calendar.zone) or 'an event'}: {found[0]}, and should not be"
+        shown = f"{_shown(by_day[day], calendar.zone) or 'an event'}: {mismatches[0]}, and should not be"
         raise InvalidSpec(day.isoformat(), shown, remedy)
     return spec
 
@@ -133,6 +127,7 @@ def _shape(day: date, events: list[CalendarEvent], calendar: EventCalendar) -> S
 def _shown(events: Iterable[CalendarEvent], zone: ZoneInfo) -> str:
     """Return names and times for an error message."""
     return ", ".join(
-        f"{event.name or 'an event'} from {event.start.astimezone(zone).isoformat()} to {event.end.astimezone(zone).isoformat()}"
+        f"{event.name or 'an event'} from {event.start.astimezone(zone).isoformat()} to "
+        f"{event.end.astimezone(zone).isoformat()}"
         for event in events
     )

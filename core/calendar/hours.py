@@ -10,7 +10,7 @@ from fivespot.core.errors import InvalidSpec
 
 DAY_MINUTES: Final = 24 * 60
 Hours = tuple[int, int]
-"""Start and end of a window, in minutes of the local clock after midnight. A negative start is on the evening before."""
+"""Start and end of a window, in minutes after local midnight. A negative start is on the evening before."""
 Shape = tuple[Hours, ...]
 """The windows of one day, in order; empty: closed."""
 
@@ -52,7 +52,7 @@ def _cut(shape: Shape, *, open: int = -DAY_MINUTES, close: int = 2 * DAY_MINUTES
 
 
 def overrides(changes: Iterable[tuple[date, dict[str, Any]]]) -> list[dict[str, Any]]:
-    """Return the entries of `spec.overrides`. Days with the same change share an entry, up to the limit of dates.
+    """Return the entries of `spec.overrides`. Days changed alike share an entry, up to the limit of dates.
 
     Args:
         changes: days in order, and the entry of each without `dates`.
@@ -70,8 +70,8 @@ def overrides(changes: Iterable[tuple[date, dict[str, Any]]]) -> list[dict[str, 
 
 def _ranges(days: Iterable[date]) -> list[str]:
     """Return the dates as a spec writes them, three and more consecutive days as `first/last`."""
-    found: list[str] = []
+    ranges: list[str] = []
     for start, end in merged((day.toordinal(), day.toordinal() + 1) for day in days):
         edges = [date.fromordinal(day).isoformat() for day in (start, end - 1)]
-        found += ["/".join(edges)] if end - start > len(edges) else edges[: end - start]
-    return found
+        ranges += ["/".join(edges)] if end - start > len(edges) else edges[: end - start]
+    return ranges

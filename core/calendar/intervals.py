@@ -1,8 +1,10 @@
 """Intervals of time, and where a schedule differs from those in which it should be open."""
 
-from collections.abc import Iterable, Mapping
+from bisect import bisect_left, bisect_right
+from collections.abc import Iterable, Mapping, Sequence
 from datetime import UTC, date, datetime, timedelta
-from itertools import pairwise
+from itertools import chain, pairwise
+from operator import itemgetter
 from typing import Any, TypeVar
 from zoneinfo import ZoneInfo
 
@@ -18,30 +20,44 @@ E = TypeVar("E", datetime, int)
 
 def merged(intervals: Iterable[tuple[E, E]]) -> list[tuple[E, E]]:
     """Return the union in order. Intervals that touch become one, and those without length are dropped."""
-    found: list[tuple[E, E]] = []
+    joined: list[tuple[E, E]] = []
     for start, end in sorted(intervals):
-        if found and start <= found[-1][1]:
-            found[-1] = (found[-1][0], max(found[-1][1], end))
+        if joined and start <= joined[-1][1]:
+            joined[-1] = (joined[-1][0], max(joined[-1][1], end))
         elif start < end:
-            found.append((start, end))
-    return found
+            joined.append((start, end))
+    return joined
 
 
 def gaps(intervals: Iterable[tuple[E, E]], start: E, end: E) -> list[tuple[E, E]]:
-    """Return the parts from `start` to `end` that no interval covers. The intervals are merged, and lie between the two."""
-    found: list[tuple[E, E]] = []
-    for begins, ends in intervals:
+    """Return the parts from `start` to `end` that no interval covers. The intervals are merged and within."""
+    uncovered: list[tuple[E, E]] = []
+    for begins, ends in chain(intervals, [(end, end)]):
         if start < begins:
-            found.append((start, begins))
+            uncovered.append((start, begins))
         start = ends
-    if start < end:
-        found.append((start, end))
-    return found
+    return uncovered
 
 
 def clipped(intervals: Iterable[Interval], start: datetime, end: datetime) -> list[Interval]:
     """Return the parts of the intervals that lie between `start` and `end`."""
     return [(max(a, start), min(b, end)) for a, b in intervals if a < end and b > start]
+
+
+def within(intervals: Sequence[Interval], start: datetime, end: datetime) -> list[Interval]:
+    """Return the same as `clipped` for merged intervals, without reading them all."""
+    first, last = bisect_right(intervals, start, key=itemgetter(1)), bisect_left(intervals, (end,))
+    return clipped(intervals[first:last], start, end)
+
+
+def without(intervals: Iterable[Interval], others: Sequence[Interval]) -> list[Interval]:
+    """Return the parts of the intervals that none of the merged others covers."""
+    return [gap for start, end in intervals for gap in gaps(within(others, start, end), start, end)]
+
+
+def hours_of(intervals: Iterable[Interval]) -> float:
+    """Return the total length in hours."""
+    return sum((end - start for start, end in intervals), timedelta()) / timedelta(hours=1)
 
 
 def days(first: date, last: date) -> Iterable[date]:
@@ -50,7 +66,7 @@ def days(first: date, last: date) -> Iterable[date]:
 
 
 def span(first: date, last: date, zone: ZoneInfo) -> Interval:
-    """Return the interval from the midnight at which `first` begins to the one at which `last` ends, in a zone."""
+    """Return the interval from the start of the day `first` to the end of `last`, in a zone."""
     begins, ends = (
         datetime(day.year, day.month, day.day, tzinfo=zone) for day in (first, last + timedelta(days=1))
     )
@@ -58,7 +74,7 @@ def span(first: date, last: date, zone: ZoneInfo) -> Interval:
 
 
 @attrs.frozen
-class Difference:
+class Mismatch:
     """An interval in which a schedule and its source disagree.
 
     Attributes:
@@ -78,7 +94,7 @@ class Difference:
 
 def differences(
     kind: str, spec: Mapping[str, Any], wanted: Iterable[Interval], known: Interval
-) -> list[Difference]:
+) -> list[Mismatch]:
     """Return where a schedule is not open as wanted, in order.
 
     Args:
@@ -96,11 +112,11 @@ def differences(
         for edge in (interval.start, interval.end)
     }
     should = {edge for interval in wanted for edge in interval}
-    found: list[Difference] = []
+    mismatches: list[Mismatch] = []
     active = wants = False
     for start, end in pairwise(sorted(opens | should)):
         active ^= start in opens
         wants ^= start in should
         if active is not wants:
-            found.append(Difference(start, end, active))
-    return found
+            mismatches.append(Mismatch(start, end, active))
+    return mismatches

@@ -9,6 +9,8 @@ from fivespot.core.calendar.intervals import Interval, clipped, days, gaps, merg
 from fivespot.core.calendar.sessions import SessionCalendar
 from fivespot.core.errors import InvalidSpec
 
+REACH: Final = timedelta(days=2)
+"""How far from its day a session with its margins can reach."""
 _DAY: Final = timedelta(days=1)
 _WEEK: Final = timedelta(weeks=1)
 _MINUTE: Final = timedelta(minutes=1)
@@ -42,7 +44,7 @@ class Margins:
 
 
 def around_sessions(calendar: SessionCalendar, margins: Margins, *, active: bool) -> SessionCalendar:
-    """Return a calendar that is open during the sessions and their margins; or, if not `active`, at all other times.
+    """Return a calendar that is open during the sessions and margins; if not `active`, at all other times.
 
     Raises:
         InvalidSpec: it would never be open.
@@ -50,12 +52,13 @@ def around_sessions(calendar: SessionCalendar, margins: Margins, *, active: bool
     if active and not margins:
         return calendar
     zone, sessions = calendar.zone, dict(calendar.sessions)
-    # The days beside the range are unknown, and their margins may reach into it. Take them from the nearest week.
+    # Margins of the days beside the range may reach into it. Take an unknown day from the nearest week.
     for day, shift in ((calendar.first - _DAY, -_WEEK), (calendar.last + _DAY, _WEEK)):
-        sessions[day] = tuple((start + shift, end + shift) for start, end in sessions.get(day - shift, ()))
+        usual = tuple((start + shift, end + shift) for start, end in sessions.get(day - shift, ()))
+        sessions.setdefault(day, usual)
     found = {}
     for day in days(calendar.first, calendar.last):
-        near = (one for other in days(day - 2 * _DAY, day + 2 * _DAY) for one in sessions.get(other, ()))
+        near = (one for other in days(day - REACH, day + REACH) for one in sessions.get(other, ()))
         whole = span(day, day, zone)
         taken = clipped(merged(map(margins.around, near)), *whole)
         if opens := taken if active else gaps(taken, *whole):

@@ -36,8 +36,8 @@ class SessionCalendar:
     def known(self) -> Interval:
         """Return the interval in which the exchange has no other sessions than these.
 
-        If sessions begin on the evening before, the session after the last day may begin on the evening of the last
-        day.
+        If sessions begin on the evening before, the session after the last day may begin on the evening of
+        the last day.
         """
         start, end = span(self.first, self.last, self.zone)
         leads = (
@@ -70,8 +70,8 @@ def spec_of_sessions(calendar: SessionCalendar) -> dict[str, Any]:
         spec["holidays"] = holidays
     if changed := overrides((day, change(shape, week[day.weekday()])) for day, shape in odd.items() if shape):
         spec["overrides"] = changed
-    if found := differences(CAPITAL_MARKETS, spec, calendar.open(), calendar.known()):
-        shown = ", ".join(map(str, found[:_SHOWN]))
+    if mismatches := differences(CAPITAL_MARKETS, spec, calendar.open(), calendar.known()):
+        shown = ", ".join(map(str, mismatches[:_SHOWN]))
         raise InvalidSpec("windows", shown, "the grammar cannot say these days as they are; take other years")
     return spec
 
@@ -80,8 +80,8 @@ def hours_of(day: date, interval: Interval, zone: ZoneInfo) -> Hours:
     """Return a session of `day` in minutes of the local clock.
 
     Raises:
-        InvalidSpec: no window can express it. An edge has seconds, it begins before the evening before, or it is too
-            long.
+        InvalidSpec: no window can express it. An edge has seconds, it begins before the evening before, or it
+            is too long.
     """
     local = [edge.astimezone(zone) for edge in interval]
     shown = "/".join(edge.isoformat() for edge in local)
@@ -92,7 +92,7 @@ def hours_of(day: date, interval: Interval, zone: ZoneInfo) -> Hours:
         return 0 if edge == begins else minute_of(day, edge, shown)
 
     start, end = ((edge.date() - day).days * DAY_MINUTES + minute(edge) for edge in local)
-    # A window whose end is not later than its start ends on the next day. One from the evening before ends on its day.
+    # A window whose end is not after its start ends the next day. One from the eve ends on its own day.
     latest = DAY_MINUTES if start < 0 else start + DAY_MINUTES
     if not -DAY_MINUTES <= start < DAY_MINUTES or not max(start + 1, 0) <= end <= latest:
         remedy = "a window begins on its day or the evening before, and ends within a day"

@@ -1,16 +1,16 @@
 """Decide what to do about one machine. All functions are pure.
 
-Start with `decide` in `decide.py`. It takes an `Observation` and returns a `Decision`: the new status, actions, Events, and when to
-requeue the machine. It uses:
+Start with `decide.py`: an `Observation` goes in, and a `Decision` comes out. Between them, a `context.py` is
+built and a `plan.py` is made. Each folder answers one question, and has its wording in a `messages.py`:
 
-* `verdict.py`: the provider's answer; `override.py`: the user's override; `reclaim.py`: the owner's request
-* `target.py`: whether the machine is wanted, what decides that, and how fast it must leave
-* `ownership.py`, `nodes.py`: which objects and which Node are the machine's
-* `context.py`: all of this in one value
-* `up/`: create the machine and keep it up to date; `down/`: remove it; `leftovers/`: what an earlier Machine has left
-* `phase.py`, `status/`: the phase, the conditions and Events
-* `messages.py`: the wording of conditions and Events
+* `reading/`: what do the API objects say? It converts them to the parts of an observation.
+* `want/`: is the machine wanted, what decides that, and how fast must it leave?
+* `reclaim/`: has the owner taken the host back, and until when?
+* `node/`: what does its Node need: taints, notice and agent while it is lent, and a drain when it leaves?
+* `cluster_api/`: which objects are created (`up/`) or deleted (`down/`), and what have earlier Machines left?
+* `status/`: what do the conditions, Events and metrics report?
 
-Around `decide`: `reading/` converts API objects to the parts of an observation, `needs.py` says which to read, and `memory.py`
-carries an `outcome.py` to the next one. `caps.py` and `urgency.py` order the machines that wait.
+`want/`, `reclaim/` and `node/` hold for any way of lending: they import nothing of `cluster_api/`, and delete
+no Machine and no Node. `lending.py` says whether a host is lent, and whether its owner waits.
+Values that live for one decision are not frozen, for speed.
 """

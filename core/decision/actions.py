@@ -1,7 +1,7 @@
 """The actions on a cluster, as values, and the `Decision` that contains them.
 
-Every action is idempotent. If it depends on what was read, it carries a uid or resourceVersion. So it does no harm if it is
-performed late, twice, or after a change.
+Every action is idempotent. If it depends on what was read, it carries a uid or resourceVersion. So it does no
+harm if it is performed late, twice, or after a change.
 """
 
 from collections.abc import Mapping
@@ -12,7 +12,8 @@ from typing import Any, Final, TypeAlias
 import attrs
 
 from fivespot.core.api.common import ObjectReference
-from fivespot.core.api.scheduled_machine import ReclaimedNode, ScheduledMachineStatus, Taint
+from fivespot.core.api.machine_status import ReclaimedNode, ScheduledMachineStatus, Taint
+from fivespot.core.api.reasons import event_type
 from fivespot.core.decision.observation import FoundTaint
 from fivespot.core.names import RECLAIM_REASON, RECLAIM_REQUESTED, RECLAIM_REQUESTED_AT
 
@@ -64,7 +65,7 @@ class CopyHold:
 
 @attrs.frozen(kw_only=True)
 class UnblockDeletion:
-    """Let the deletion of the infrastructure object finish: set its finalizers, or the Secret with its SSH key."""
+    """Let the deletion of the infrastructure object finish: set its finalizers, or its SSH Secret."""
 
     target: ObjectReference
     resource_version: str
@@ -73,8 +74,17 @@ class UnblockDeletion:
 
 
 @attrs.frozen(kw_only=True)
+class ForgetHost:
+    """Remove the address from our RemoteMachine, so that its deletion resets no host. `user` has the host."""
+
+    target: ObjectReference
+    resource_version: str
+    user: str
+
+
+@attrs.frozen(kw_only=True)
 class AdoptOwner:
-    """Make the ScheduledMachine the owner of an object without one, or correct the owner's uid after a restore."""
+    """Make the ScheduledMachine the owner of an object without one, or correct its uid after a restore."""
 
     role: Role
     target: ObjectReference
@@ -83,7 +93,7 @@ class AdoptOwner:
 
 @attrs.frozen(kw_only=True)
 class Create:
-    """Create one of the three objects by POST. If the name is taken: success if that object is ours, else a conflict.
+    """Create one of the three objects by POST. A taken name is a conflict, unless that object is ours.
 
     With `strict`, the API server refuses unknown fields instead of dropping them.
     """
@@ -121,7 +131,7 @@ class LabelMachine:
 
 @attrs.frozen(kw_only=True)
 class Cordon:
-    """Make the Node unschedulable, with a mark that shows that the cordon is ours."""
+    """Make the Node unschedulable, mark the cordon as ours, and remove the label `hours-left`."""
 
     node: str
     resource_version: str
@@ -147,12 +157,12 @@ class SetTaints:
 
 
 @attrs.frozen(kw_only=True)
-class SetLeavesAt:
-    """Set the label that says when the Node leaves its cluster; None removes it."""
+class SetLabels:
+    """Set the labels by which work selects the Node; None removes one."""
 
     node: str
     uid: str
-    value: str | None
+    labels: Mapping[str, str | None] = attrs.field(hash=False)
 
 
 @attrs.frozen(kw_only=True)
@@ -182,24 +192,47 @@ class LabelNode:
     agent: bool = True
 
 
+class Cause(Enum):
+    """Why a pod is ended. The values are those of the counter's label."""
+
+    SCHEDULE = "schedule"
+    OPERATOR = "operator"
+    REPLACEMENT = "replacement"
+    LEFT_OVER = "left_over"
+    DRAIN_TIMEOUT = "drain_timeout"
+    RECLAIM = "reclaim"
+    KILL_SWITCH = "kill_switch"
+
+
+@attrs.frozen(kw_only=True)
+class Disruption:
+    """What the author of a pod learns about its end. `about` is the pod's controller, else the pod."""
+
+    cause: Cause
+    message: str
+    about: ObjectReference
+
+
 @attrs.frozen(kw_only=True)
 class EvictPod:
-    """Evict a pod through the Eviction API, which honours PodDisruptionBudgets. `grace_seconds` None keeps the pod's own."""
+    """Evict a pod, which honours PodDisruptionBudgets. `grace_seconds` None keeps the pod's own."""
 
     namespace: str
     name: str
     uid: str
     grace_seconds: int | None = None
+    why: Disruption | None = attrs.field(default=None, eq=False)
 
 
 @attrs.frozen(kw_only=True)
 class DeletePod:
-    """Delete a pod with the shortest grace period that its kubelet understands, because the owner needs the host now."""
+    """Give a pod the condition DisruptionTarget, as an eviction does, and delete it despite its budget."""
 
     namespace: str
     name: str
     uid: str
     grace_seconds: int = 0
+    why: Disruption | None = attrs.field(default=None, eq=False)
 
 
 @attrs.frozen(kw_only=True)
@@ -231,6 +264,7 @@ ManagementAction: TypeAlias = (
     | RemoveFinalizer
     | CopyHold
     | UnblockDeletion
+    | ForgetHost
     | AdoptOwner
     | Create
     | Delete
@@ -243,7 +277,7 @@ Action: TypeAlias = (
     | Cordon
     | Uncordon
     | SetTaints
-    | SetLeavesAt
+    | SetLabels
     | WriteAgentConfig
     | DeleteAgentConfig
     | LabelNode
@@ -255,7 +289,7 @@ Action: TypeAlias = (
 
 
 UPKEEP: Final = (
-    AddFinalizer, AdoptOwner, AnnotateMachine, LabelMachine, Cordon, Uncordon, SetTaints, SetLeavesAt,
+    AddFinalizer, AdoptOwner, AnnotateMachine, LabelMachine, Cordon, Uncordon, SetTaints, SetLabels,
     WriteAgentConfig, DeleteAgentConfig, LabelNode, CopyHold,
 )  # fmt: skip
 """Actions whose effect is recorded on the object itself, so that status need not be stored first."""
@@ -269,20 +303,20 @@ class Group:
     required: bool = True
 
 
-class Severity(Enum):
+class EventType(Enum):
     """The two types of Kubernetes Events."""
 
     NORMAL = "Normal"
     WARNING = "Warning"
 
 
-@attrs.frozen(kw_only=True)
+@attrs.frozen
 class Event:
-    """A Kubernetes Event for the ScheduledMachine."""
+    """A Kubernetes Event. For a machine, its severity follows from the reason."""
 
-    severity: Severity
     reason: str
     message: str
+    severity: EventType = attrs.Factory(lambda self: EventType(event_type(self.reason)), takes_self=True)
 
 
 @attrs.frozen(kw_only=True)
@@ -291,15 +325,16 @@ class Decision:
 
     Attributes:
         status: the complete new status. It is not written if it equals the stored one.
-        intent: whether the status must be stored before the actions start: a controller that takes over after a crash needs it, or it
-            has a warning that users must not miss. Otherwise the status only reports: it may be written after the actions, or not at
-            all if a later one replaces it.
+        intent: whether the status must be stored before the actions (unrelated to the class `Intent`): a
+            controller that takes over needs it, or it has a warning that users must not miss. Otherwise the
+            status only reports: it may be written after the actions, or not at all if a later one replaces
+            it.
         groups: the actions, in order.
         events: the Events to emit after the status was written.
         wake_at: when to requeue the machine, because time alone could change the decision; None for never.
-        confirm: parts to read live before `decide` is called again. If there are any, the decision has no actions.
+        confirm: parts to read live before `decide` is called again. With any, there are no actions.
         late_at: from when the host is lent too long, if nothing changes; None for never.
-        check_spec: whether to make a dry run of the spec when no other work waits, and to decide again with its result.
+        check_spec: whether to make a dry run of the spec when no other work waits, and then decide again.
     """
 
     status: ScheduledMachineStatus
@@ -313,5 +348,5 @@ class Decision:
 
     @property
     def only_annotates(self) -> bool:
-        """Whether the actions only annotate the Machine. Deprecated: `intent` alone orders the status and the actions."""
+        """Whether the actions only annotate the Machine. Deprecated: use `intent` to order the writes."""
         return all(isinstance(action, AnnotateMachine) for group in self.groups for action in group.actions)

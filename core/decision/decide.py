@@ -1,38 +1,25 @@
-"""`decide` returns what to do about one machine. It is deterministic, does no I/O, and accepts every observation."""
+"""Decide what to do about one machine: deterministic, without I/O, and for every observation."""
 
 from datetime import datetime
+from operator import attrgetter
 from typing import Final
 
 import attrs
 
-from fivespot.core.api.common import Metadata
-from fivespot.core.api.reasons import LENT_TOO_LONG
-from fivespot.core.api.scheduled_machine import Manner, ScheduledMachineStatus, Shutdown
-from fivespot.core.decision import verdict as verdicts
-from fivespot.core.decision.actions import (
-    UPKEEP,
-    AddFinalizer,
-    AdoptOwner,
-    Decision,
-    Event,
-    Group,
-    Role,
-    Severity,
-)
-from fivespot.core.decision.context import ReconcileContext, context_of
-from fivespot.core.decision.down.finalize import is_orphaned
-from fivespot.core.decision.down.removal import plan_down, reclaim_without_machine
-from fivespot.core.decision.hold_copy import copy_hold, restored_hold
-from fivespot.core.decision.knowledge import Absent, Present
-from fivespot.core.decision.leftovers.stray_nodes import with_stray_nodes_cordoned
-from fivespot.core.decision.observation import Observation, owned_by
-from fivespot.core.decision.ownership import has_no_controller, reference
+from fivespot.core.api.machine_status import Manner, ScheduledMachineStatus, Shutdown
+from fivespot.core.api.reasons import HOST_UNREACHABLE, LENT_TOO_LONG
+from fivespot.core.decision.actions import UPKEEP, AddFinalizer, Decision, Event, EventType, Group
+from fivespot.core.decision.cluster_api import build_context, lend
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.knowledge import Unknown
+from fivespot.core.decision.observation import Observation
 from fivespot.core.decision.plan import Plan, best_effort, required
 from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
-from fivespot.core.decision.reclaim import hold_until
-from fivespot.core.decision.spec_check import next_check
+from fivespot.core.decision.reclaim.hold_copy import copy_hold, has_outdated_copy, restored_hold
+from fivespot.core.decision.reclaim.request import hold_until
 from fivespot.core.decision.status.report import report
-from fivespot.core.decision.up.provisioning import plan_up
+from fivespot.core.decision.want import verdict as verdicts
+from fivespot.core.decision.want.override import Override
 from fivespot.core.instant import later, require_aware
 from fivespot.core.names import FINALIZER
 
@@ -42,11 +29,8 @@ _REPORTS: Final = frozenset(
     | {"return_deadline"}
 )
 """Status fields that only report. Their new values need not be stored before the actions."""
-_RELIED_ON: Final = tuple(
-    field.name for field in attrs.fields(ScheduledMachineStatus) if field.name not in {*_REPORTS, "shutdown"}
-)
-
-_OF_THE_MACHINE: Final = (
+_RELIED_ON: Final = attrgetter(*attrs.fields_dict(ScheduledMachineStatus).keys() - {*_REPORTS, "shutdown"})
+_OF_THE_MACHINE: Final = attrgetter(
     "machine_ref", "bootstrap_ref", "infrastructure_ref", "node_ref", "last_node", "provider_id", "reclaim",
 )  # fmt: skip
 """Status fields that cannot be derived again once the Machine and its Node are gone."""
@@ -63,61 +47,86 @@ def decide(observation: Observation, now: datetime, policy: Policy = DEFAULT_POL
     Raises:
         TypeError: `now` has no time zone.
     """
+    # The one place that chooses the way of lending. A way builds the context, and plans.
+    context_of, plan_for = build_context.context_of, lend.plan_for
     context = context_of(observation, require_aware(now), policy)
-    meta, status = context.machine.metadata, context.status
-    if meta.deleting and FINALIZER not in meta.finalizers:
-        return Decision(status=status)
-    first = _ownership_groups(context)
-    if first and observation.failure is None:
-        # Correct owner references first: the garbage collector deletes an object if no owner has the uid that it names.
-        return Decision(status=status, groups=first)
-    copy = None if meta.deleting or _frees_host_now(context) else copy_hold(context)
-    if copy is not None and copy.text is None:
-        # Only the annotation has a hold: status has lost it, or it is released.
-        if (hold := restored_hold(context)) is not None:
-            return Decision(status=attrs.evolve(status, reclaim=hold))
-        if observation.failure is None:
-            return Decision(status=status, groups=(best_effort(copy),))
-    if (begun := reclaim_without_machine(context)) is not None:
-        return begun
-    plan = plan_up(context) if context.target.up else plan_down(context)
-    if not is_orphaned(context):
-        plan = with_stray_nodes_cordoned(context, plan)
+    for step in _BEFORE_THE_PLAN:
+        if (decision := step(context)) is not None:
+            return decision
+    plan = plan_for(context)
+    if isinstance(plan, Decision):
+        return plan
     if plan.confirm:
-        return Decision(status=status, confirm=plan.confirm)
-    decision = _to_decision(context, plan, first)
-    # The copy waits for a step that writes no status: each of the two writes needs the present resourceVersion.
-    if copy is None or decision.status != status:
+        return Decision(status=context.status, confirm=plan.confirm)
+    return _with_hold_copied(context, _to_decision(context, plan))
+
+
+def _let_go(context: ReconcileContext) -> Decision | None:
+    """Do nothing about a deleted object that no longer has our finalizer."""
+    meta = context.machine.metadata
+    return Decision(status=context.status) if meta.deleting and FINALIZER not in meta.finalizers else None
+
+
+def _take_ownership(context: ReconcileContext) -> Decision | None:
+    """Correct owner references: the garbage collector deletes an object whose owner's uid does not exist."""
+    groups = _ownership_groups(context)
+    return Decision(status=context.status, groups=groups) if groups and context.obs.failure is None else None
+
+
+def _restore_hold(context: ReconcileContext) -> Decision | None:
+    """Store a hold that status has lost."""
+    hold = restored_hold(context)
+    if hold is None or _copy_must_wait(context):
+        return None
+    return Decision(status=attrs.evolve(context.status, reclaim=hold))
+
+
+def _remove_released_copy(context: ReconcileContext) -> Decision | None:
+    """Remove the copy of a released hold before status changes, or it would restore the hold."""
+    if not has_outdated_copy(context) or context.obs.failure is not None or _copy_must_wait(context):
+        return None
+    return Decision(status=context.status, groups=(best_effort(*copy_hold(context)),))
+
+
+_BEFORE_THE_PLAN: Final = (_let_go, _take_ownership, _restore_hold, _remove_released_copy)
+"""The first step that returns a decision ends the reconcile. If none does, the plan decides."""
+
+
+def _with_hold_copied(context: ReconcileContext, decision: Decision) -> Decision:
+    """Add the copy of a hold to a decision that writes no status: both writes need the resourceVersion."""
+    copy = copy_hold(context)
+    if not copy or _copy_must_wait(context) or decision.status != context.status:
         return decision
-    return attrs.evolve(decision, groups=(*decision.groups, best_effort(copy)))
+    return attrs.evolve(decision, groups=(*decision.groups, best_effort(*copy)))
 
 
-def _frees_host_now(context: ReconcileContext) -> bool:
-    """Whether an urgent removal has yet to delete the Machine. No bookkeeping may delay that."""
-    if context.target.manner is not Manner.NOW or isinstance(context.capi, Absent):
-        return False
-    return not isinstance(context.capi, Present) or not context.capi.value.metadata.deleting
+def _copy_must_wait(context: ReconcileContext) -> bool:
+    """Whether the object is deleted, or an urgent removal has yet to delete the Machine: that goes first."""
+    exists = isinstance(context.capi, Unknown) or context.running is not None
+    return context.machine.metadata.deleting or (exists and context.target.manner is Manner.NOW)
 
 
-def _to_decision(context: ReconcileContext, plan: Plan, first: tuple[Group, ...]) -> Decision:
-    """Return the decision for a plan. `first` is empty unless the last reconcile failed: then retry it before the plan."""
+def _to_decision(context: ReconcileContext, plan: Plan) -> Decision:
     if not plan.write_status:
         # The plan creates objects. The next reconcile sees them, and reports.
         wake_at = _earliest(context, plan, (verdicts.stale_until(context.verdict, context.now),))
         return Decision(status=context.status, intent=False, groups=plan.groups, wake_at=wake_at)
     made = report(context, plan)
-    # Save a write if the object is about to be deleted.
-    quiet = plan.clear and context.machine.metadata.deleting and context.obs.failure is None
+    # Save a write if the object is about to be deleted, unless it leaves a host behind that needs a reset.
+    last = plan.clear and context.machine.metadata.deleting and context.obs.failure is None
+    warns = last and any(event.reason == HOST_UNREACHABLE for event in made.events)
+    quiet = last and not warns
     status = context.status if quiet else made.status
-    check_at = next_check(context.obs, context.spec_check, context.now, wanted=context.target.up)
+    # If the last reconcile failed, `_take_ownership` has let the plan pass: retry both.
+    retried = _ownership_groups(context) if context.obs.failure is not None else ()
     return Decision(
         status=status,
-        intent=_store_status_first(context, plan, status, made.events),
-        groups=first + plan.groups if first else plan.groups,
+        intent=warns or _store_status_first(context, plan, status, made.events),
+        groups=retried + plan.groups,
         events=() if quiet else made.events,
-        wake_at=_earliest(context, plan, (*made.wakes, check_at)),
+        wake_at=_earliest(context, plan, (*made.wakes, context.check_at)),
         late_at=made.late_at,
-        check_spec=check_at is not None and check_at <= context.now,
+        check_spec=context.check_at is not None and context.check_at <= context.now,
     )
 
 
@@ -129,9 +138,9 @@ def _store_status_first(
         return True
     if context.machine.intent.kill_switch:
         # A controller that takes over reads the kill switch again, and emits its Event.
-        return any(getattr(context.status, name) != getattr(status, name) for name in _OF_THE_MACHINE)
+        return _OF_THE_MACHINE(context.status) != _OF_THE_MACHINE(status)
     # The report of a late removal must not delay it further.
-    if any(event.severity is Severity.WARNING and event.reason != LENT_TOO_LONG for event in events):
+    if any(event.severity is EventType.WARNING and event.reason != LENT_TOO_LONG for event in events):
         return True
     lasting = any(not isinstance(action, UPKEEP) for group in plan.groups for action in group.actions)
     return lasting and status is not context.status and _is_relied_on(context.status, status)
@@ -139,13 +148,12 @@ def _store_status_first(
 
 def _is_relied_on(stored: ScheduledMachineStatus, new: ScheduledMachineStatus) -> bool:
     """Whether a controller that takes over after a crash needs the new status to decide correctly."""
-    return _removal(stored.shutdown) != _removal(new.shutdown) or any(
-        getattr(stored, name) != getattr(new, name) for name in _RELIED_ON
-    )
+    moved = stored.shutdown != new.shutdown and _removal(stored.shutdown) != _removal(new.shutdown)
+    return moved or _RELIED_ON(stored) != _RELIED_ON(new)
 
 
 def _removal(shutdown: Shutdown | None) -> Shutdown | None:
-    """Drop the fields that only report. Whether there were pods to stop matters; how many are left does not."""
+    """Drop the fields that only report. Whether there were pods to stop matters, but not their number."""
     if shutdown is None:
         return None
     pods = min(shutdown.remaining_pods or 0, 1)
@@ -158,41 +166,16 @@ def _earliest(context: ReconcileContext, plan: Plan, more: tuple[datetime | None
     steady = verdicts.steady_at(context.spot, context.policy.unsteady_window)
     hold = hold_until(context.machine) if context.status.reclaim is not None else None
     evictions = [later(entry.evicted_at, context.obs.clock_set_by) for entry in context.obs.returning]
-    now, found = context.now, None
-    for at in (*plan.wakes, *more, *evictions, overdue, steady, hold, context.target.until):
-        if at is not None and at > now and (found is None or at < found):
-            found = at
-    return found
+    override = context.facts.override
+    ends = override.until if isinstance(override, Override) else None
+    instants = filter(None, (*plan.wakes, *more, *evictions, overdue, steady, hold, ends))
+    return min([at for at in instants if at > context.now], default=None)
 
 
 def _ownership_groups(context: ReconcileContext) -> tuple[Group, ...]:
     """Return the groups that add a missing finalizer and correct owner references."""
     meta = context.machine.metadata
-    adoptions = _adoptions(context)
-    groups = (best_effort(*adoptions),) if adoptions else ()
+    groups = (best_effort(*context.adoptions),) if context.adoptions else ()
     if meta.deleting or FINALIZER in meta.finalizers:
         return groups
     return (*groups, required(AddFinalizer(resource_version=meta.resource_version)))
-
-
-def _adoptions(context: ReconcileContext) -> tuple[AdoptOwner, ...]:
-    meta = context.machine.metadata
-    found: list[AdoptOwner] = []
-    for role, known in (
-        (Role.MACHINE, context.capi),
-        (Role.INFRASTRUCTURE, context.infrastructure),
-        (Role.BOOTSTRAP, context.bootstrap),
-    ):
-        if isinstance(known, Present) and _needs_owner(known.value.metadata, meta):
-            version = known.value.metadata.resource_version
-            found.append(AdoptOwner(role=role, target=reference(known.value), resource_version=version))
-    return tuple(found)
-
-
-def _needs_owner(metadata: Metadata, machine: Metadata) -> bool:
-    """Whether an object needs the ScheduledMachine as its owner, or the owner's new uid after a restore."""
-    owner = owned_by(metadata, machine)
-    if owner is None:
-        # During a deletion, a missing owner means `--cascade=orphan`: Kubernetes must not delete the object.
-        return has_no_controller(metadata) and not machine.deleting
-    return owner.uid != machine.uid and bool(machine.uid)

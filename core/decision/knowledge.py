@@ -1,7 +1,7 @@
 """The result of reading an object: it is present, it is absent, or it could not be read.
 
-*Never treat `Unknown` as `Absent`.* After a 401, a 403, a time-out or an undecodable answer, the object may exist or not. So
-nothing is created, drained or deleted because of an `Unknown`.
+*Never treat `Unknown` as `Absent`.* After a 401, a 403, a time-out or an undecodable answer, the object may
+exist or not. So nothing is created, drained or deleted because of an `Unknown`.
 """
 
 from collections.abc import Sequence
@@ -24,8 +24,8 @@ class Absent:
     """The object does not exist.
 
     Attributes:
-        live: whether this comes from a live read, and not from a cache, which lags. Four steps require a live read: to remove the
-            finalizer, to clear references, to create again, and to skip the drain.
+        live: whether this comes from a live read, and not from a cache, which lags. Four steps require a live
+            read: to remove the finalizer, to clear references, to create again, and to skip the drain.
         why: for providers, the reason of the verdict (kind not served, or object not found).
     """
 
@@ -37,7 +37,7 @@ class Absent:
 class Unknown:
     """The object could not be read. `reason` is the reason for a condition, and `why` a sentence for people.
 
-    `served` is False if the API server serves no such kind. Objects may exist nevertheless: a CRD can stop serving them.
+    `served` is False if the API server serves no such kind. A CRD can stop serving objects that still exist.
     """
 
     reason: str
@@ -48,13 +48,13 @@ class Unknown:
 CHILD_OUT_OF_REACH: Final = frozenset(
     {"KubeconfigMissing", "KubeconfigRejected", "ChildClusterUnreachable", "PermissionDenied"}
 )
-"""With these reasons of an `Unknown`, the child cluster cannot be reached. With any other, the next read should succeed soon."""
+"""The reasons of an `Unknown` if the child cluster is out of reach. With others, a read should soon work."""
 
 Known: TypeAlias = Present[T] | Absent | Unknown
 
 
 def value_of(known: "Known[T] | None") -> T | None:
-    """Return the value if present, else None. Use this only where absent and unknown have the same consequence."""
+    """Return the value if present, else None. Use it only where absent and unknown have the same effect."""
     return known.value if isinstance(known, Present) else None
 
 

@@ -10,29 +10,20 @@ from typing import Any, Final
 
 import attrs
 
+from fivespot.core import names
 from fivespot.core.api.common import NO_TEXTS, Metadata, ObjectReference, OwnerReference
 from fivespot.core.api.duration import Duration
-from fivespot.core.api.scheduled_machine import (
+from fivespot.core.api.machine_spec import (
     DrainTimeout,
     Rejoin,
     ScheduledMachineSpec,
-    ScheduledMachineStatus,
     ScheduleReference,
     SecretKeyReference,
-    SpecCheck,
 )
+from fivespot.core.api.machine_status import ScheduledMachineStatus, SpecCheck
 from fivespot.core.decision.knowledge import Absent, Known
 from fivespot.core.deprecated.fields import DeprecatedObservationFields, kind_of_phrase
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.names import (
-    CORDONED_BY,
-    K0SMOTRON_MACHINE,
-    KUBECONFIG_SECRET_KEY,
-    KUBECONFIG_SECRET_SUFFIX,
-    MACHINE_KIND,
-    NODE_CLUSTER_NAMESPACE,
-    NODE_MACHINE,
-)
 
 _FIVE_MINUTES = Duration.parse("5m")
 
@@ -41,8 +32,9 @@ _FIVE_MINUTES = Duration.parse("5m")
 class Intent:
     """The fields of a spec that a removal needs, read even if the rest is invalid.
 
-    So a machine with an invalid spec can still be killed, reclaimed, disabled and deleted. Invalid time-outs get their defaults.
-    An invalid `kubeconfig_secret_ref` gets an empty name, not None: None means the default Secret, and perhaps another cluster.
+    So a machine with an invalid spec can still be killed, reclaimed, disabled and deleted. Invalid time-outs
+    get their defaults. An invalid `kubeconfig_secret_ref` gets an empty name: None means the default Secret,
+    and perhaps another cluster. `Decision.intent` is unrelated.
     """
 
     enabled: bool = True
@@ -59,18 +51,19 @@ class Intent:
 
     @property
     def kubeconfig_secret(self) -> tuple[str, str]:
-        """Name and key of the Secret with the kubeconfig: the one in the spec, else Cluster API's `<clusterName>-kubeconfig`."""
+        """Name and key of the kubeconfig's Secret: as in the spec, else `<clusterName>-kubeconfig`."""
         if (named := self.kubeconfig_secret_ref) is not None:
             return named.name, named.key
-        return f"{self.cluster_name}{KUBECONFIG_SECRET_SUFFIX}", KUBECONFIG_SECRET_KEY
+        return f"{self.cluster_name}{names.KUBECONFIG_SECRET_SUFFIX}", names.KUBECONFIG_SECRET_KEY
 
 
 @attrs.frozen(kw_only=True)
 class MachineView:
     """The ScheduledMachine. `spec` is None if it is invalid; then `problems` says why.
 
-    `made_of` has digests of the fields that a machine is created from, and `host` its address and port (`manifest.py`).
-    `digest` changes when the spec needs a new dry run.
+    `made_of` has digests of the fields that a machine is created from, and `host` its address and port
+    (`manifest.py`). `digest` changes when the spec needs a new dry run. `edited_at` is when a user last
+    wrote spec or annotations, by the API server's clock; None if unknown.
     """
 
     metadata: Metadata
@@ -81,6 +74,7 @@ class MachineView:
     made_of: str = ""
     host: str = ""
     digest: str = ""
+    edited_at: datetime | None = None
 
 
 @attrs.frozen(kw_only=True)
@@ -90,7 +84,7 @@ class ProviderView:
     Attributes:
         generation: `metadata.generation`; 0 if unknown.
         status: as found; None if there is none.
-        stale_since: when this controller first saw `observedGeneration` behind `generation`; None if it is not.
+        stale_since: when this controller first saw the status `stale`; None if it is not.
     """
 
     generation: int = 0
@@ -111,6 +105,7 @@ class ClusterView:
     paused: bool = False
     deleting: bool = False
     generation: int = 0
+    deleting_since: datetime | None = None
 
 
 @attrs.frozen(kw_only=True)
@@ -118,7 +113,7 @@ class CapiMachineView:
     """The CAPI Machine.
 
     Attributes:
-        failure: the failure that Cluster API has copied from a provider; empty if there is none. It is never cleared.
+        failure: the failure that Cluster API has copied from a provider, and never clears; empty for none.
         unhealthy: why a MachineHealthCheck asks us to replace the Machine; empty if none does.
         bootstrapped: whether it names its bootstrap data. No provider touches a host before that.
         paused_condition: whether Cluster API reports `Paused=True`.
@@ -162,6 +157,7 @@ class DependentView:
         done: whether its provider has delivered: the bootstrap data, or a provider id.
         failure: the failure that its provider reports now; empty if there is none.
         warning: an error that only a condition reports. It may pass, so it is shown, and decides nothing.
+        host: its address and port, like `MachineView.host`.
         access: only for a RemoteMachine whose deletion waits for k0smotron.
     """
 
@@ -172,6 +168,7 @@ class DependentView:
     failure: str = ""
     warning: str = ""
     access: HostAccess | None = None
+    host: str = ""
 
 
 @attrs.frozen(kw_only=True)
@@ -186,7 +183,12 @@ class FoundTaint:
 
 @attrs.frozen(kw_only=True)
 class NodeView:
-    """A Node. `reachable` is False when its kubelet stopped reporting (`Ready=Unknown`)."""
+    """A Node.
+
+    Attributes:
+        reachable: False when its kubelet stopped reporting (`Ready=Unknown`).
+        requested_at: when the API server stored its reclaim request; None without one, or if unknown.
+    """
 
     name: str
     uid: str
@@ -202,6 +204,7 @@ class NodeView:
     volumes_attached: tuple[str, ...] = ()
     kubelet_version: str = ""
     deleting: bool = False
+    requested_at: datetime | None = None
 
 
 @attrs.frozen(kw_only=True)
@@ -210,6 +213,7 @@ class PodView:
 
     Attributes:
         owner: its controller, as `kind/name`; empty if it has none.
+        controller: the same object, for an Event about it.
         daemon: whether a DaemonSet owns it.
         skips_drain: whether a label of Cluster API exempts it from graceful drains.
         forced: whether it is being deleted with a grace period of at most a second.
@@ -229,6 +233,7 @@ class PodView:
     deleting: bool = False
     grace_seconds: int = 30
     claims: tuple[str, ...] = ()
+    controller: OwnerReference | None = None
 
 
 @attrs.frozen(kw_only=True)
@@ -330,27 +335,30 @@ class Observation(DeprecatedObservationFields):
 
     Attributes:
         node: the Node in the child cluster with the Machine's provider id, or the one that the Machine names.
-        last_node: a Node that names this machine, else the one in `status.lastNode`; looked up only if no Machine of ours exists.
+        last_node: without a Machine of ours: a Node that names this machine, else `status.lastNode`.
         last_node_claimed: whether another CAPI Machine has the provider id of `last_node`.
         last_node_confirmed: whether `last_node` was read live for this decision.
         former_provider_id: that of our last CAPI Machine that this process has seen.
         pods: on `node`, else on `last_node`; listed only while a removal or an orphaned Node needs them.
-        agent_config: the ConfigMap of the node agent; looked up only if `killIfCommands` or a label asks for an agent.
+        agent_config: the node agent's ConfigMap; read only if the spec or a label asks for an agent.
         returning: pods that come back after each eviction, by owner.
         had_volumes: whether a pod that was seen during this drain had a PersistentVolumeClaim.
         volumes: those that the Node still has to detach; None until a decision asks for them.
         failure: that of the last reconcile. Its message must not change from retry to retry.
-        same_host: another ScheduledMachine of the namespace with the same host, as `namespace/name`; empty if there is none.
-        host_taken: why such a machine keeps this one from being created (`shared_host.py`); empty if none does.
+        same_host: another ScheduledMachine of the namespace with this host, as `namespace/name`, or empty.
+        host_taken: why such a machine keeps this one from being created (`reconcile/hosts.py`), or empty.
+        host_killed_by: the name of such a machine whose kill switch is on, or empty.
+        host_killed_at: when a user last wrote that machine; None if unknown.
+        host_users: the infrastructure objects of the namespace with the host of the spec or of our object.
         status_written_at: when this process last wrote the status; None if it has not.
         clock_set_by: how far the wall clock was changed since this process first saw the removal in progress.
         return_deadline: `status.returnDeadline` of the last decision, even if it could not be stored.
         pruned_fields: the status fields that the API server dropped at the last write.
         unclaimed_nodes: all Nodes that name this machine, and whose provider id no CAPI Machine has.
-        spec_check: a dry run that status does not have yet; absent without one. None if the caller makes no dry runs.
+        spec_check: a dry run that status does not have yet, or absent. None if the caller makes no dry runs.
         pooled_host: the host that a pool has reserved for the machine; None until a decision asks for it.
         pods_cached: whether `pods` come from a cache, which may lack some.
-        pods_stopped_at: when pods were deleted apart from the plan (`down/stop_work.py`); None if none were.
+        pods_stopped_at: when pods were deleted apart from the plan (`node/stop_work.py`); None if none were.
         machine_confirmed: whether `capi_machine` was read live for this decision.
         heartbeat: None if the caller does not measure its age; then each heartbeat counts as new.
     """
@@ -376,6 +384,9 @@ class Observation(DeprecatedObservationFields):
     failure: Failure | None = None
     same_host: str = ""
     host_taken: str = ""
+    host_killed_by: str = ""
+    host_killed_at: datetime | None = None
+    host_users: Known[tuple[DependentView, ...]] = Absent()
     capi_version: str = "v1beta2"
     status_written_at: datetime | None = None
     clock_set_by: timedelta = timedelta()
@@ -396,21 +407,21 @@ def owned_by(metadata: Metadata, machine: Metadata) -> OwnerReference | None:
     A restore from a backup keeps an owner's name, but not its uid.
     """
     for entry in metadata.owners:
-        if entry.kind == MACHINE_KIND and entry.name == machine.name:
+        if entry.kind == names.MACHINE_KIND and entry.name == machine.name:
             return entry
     return None
 
 
 def machine_named_by(node: NodeView) -> str:
-    """Return the machine that a Node names, as `namespace/name`; `/name` if the namespace is unknown, empty for none.
+    """Return the machine that a Node names: `namespace/name`, `/name` if the namespace is unknown, or empty.
 
-    Cluster API annotates the Node of a Machine, k0smotron labels it, and this controller marks a Node that it cordons.
+    Cluster API annotates the Node of a Machine, k0smotron labels it, and our cordon marks it.
     """
-    if name := node.annotations.get(NODE_MACHINE):
-        return f"{node.annotations.get(NODE_CLUSTER_NAMESPACE, '')}/{name}"
-    if name := node.labels.get(K0SMOTRON_MACHINE):
+    if name := node.annotations.get(names.NODE_MACHINE):
+        return f"{node.annotations.get(names.NODE_CLUSTER_NAMESPACE, '')}/{name}"
+    if name := node.labels.get(names.K0SMOTRON_MACHINE):
         return f"/{name}"
-    return node.annotations.get(CORDONED_BY, "")
+    return node.annotations.get(names.CORDONED_BY, "")
 
 
 def names_of(machine: Metadata) -> tuple[str, str]:

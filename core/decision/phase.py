@@ -1,7 +1,8 @@
 """The phase machine. docs/architecture.md has it as a diagram.
 
-A phase only reports. Each reconcile derives it from two things, and chooses no action by it: the `Goal` of the machine, and the
-`State` of its objects. So a machine cannot get stuck in a phase. `_PHASES` is the whole rule, but for two cases in `phase_of`.
+A phase only reports. Each reconcile derives it from two things, and chooses no action by it: the `Goal` of
+the machine, and the `Presence` of its objects. So a machine cannot get stuck in a phase. `_PHASES` is the
+whole rule, but for two cases in `phase_of`.
 """
 
 from collections.abc import Mapping
@@ -39,7 +40,7 @@ class Goal(Enum):
     WANTED = auto()
 
 
-class State(Enum):
+class Presence(Enum):
     """What exists of a machine. `up/` finds the first three, `down/` the last two."""
 
     JOINING = auto()
@@ -54,12 +55,16 @@ class State(Enum):
     """None of them."""
 
 
-_PHASES: Final[Mapping[Goal, Mapping[State, Phase]]] = {
-    Goal.WANTED: {State.JOINING: Phase.PENDING, State.JOINED: Phase.ACTIVE, State.FAILING: Phase.ERROR},
-    Goal.UNSCHEDULED: {State.LEAVING: Phase.SHUTTING_DOWN, State.GONE: Phase.INACTIVE},
-    Goal.DISABLED: {State.LEAVING: Phase.SHUTTING_DOWN, State.GONE: Phase.DISABLED},
-    Goal.RECLAIMED: {State.LEAVING: Phase.EMERGENCY_REMOVE, State.GONE: Phase.DISABLED},
-    Goal.KILLED: {State.LEAVING: Phase.SHUTTING_DOWN, State.GONE: Phase.TERMINATED},
+_PHASES: Final[Mapping[Goal, Mapping[Presence, Phase]]] = {
+    Goal.WANTED: {
+        Presence.JOINING: Phase.PENDING,
+        Presence.JOINED: Phase.ACTIVE,
+        Presence.FAILING: Phase.ERROR,
+    },
+    Goal.UNSCHEDULED: {Presence.LEAVING: Phase.SHUTTING_DOWN, Presence.GONE: Phase.INACTIVE},
+    Goal.DISABLED: {Presence.LEAVING: Phase.SHUTTING_DOWN, Presence.GONE: Phase.DISABLED},
+    Goal.RECLAIMED: {Presence.LEAVING: Phase.EMERGENCY_REMOVE, Presence.GONE: Phase.DISABLED},
+    Goal.KILLED: {Presence.LEAVING: Phase.SHUTTING_DOWN, Presence.GONE: Phase.TERMINATED},
 }
 
 
@@ -74,19 +79,19 @@ def goal_of(*, wanted: bool, killed: bool, reclaiming: bool, disabled: bool) -> 
     return Goal.WANTED if wanted else Goal.UNSCHEDULED
 
 
-def phase_of(goal: Goal, state: State | None, stored: str | None) -> str | None:
+def phase_of(goal: Goal, state: Presence | None, stored: str | None) -> str | None:
     """Return the new `status.phase`.
 
-    It stays as stored if the state is not known. Any goal has the state FAILING while a step of the controller keeps failing.
+    It stays as stored if the state is not known. With any goal, a step that keeps failing gives FAILING.
     """
     if state is None:
         return stored
-    return (Phase.ERROR if state is State.FAILING else _PHASES[goal][state]).value
+    return (Phase.ERROR if state is Presence.FAILING else _PHASES[goal][state]).value
 
 
 def may_follow(before: Phase | None, after: Phase) -> bool:
     """Whether one phase may follow another.
 
-    Goal and state can both change between two reconciles, so only one thing is impossible: that a reclaim ends without its hold.
+    Goal and state can both change between two reconciles. Only a reclaim cannot end without its hold.
     """
     return before is not Phase.EMERGENCY_REMOVE or after not in (Phase.PENDING, Phase.ACTIVE, Phase.INACTIVE)

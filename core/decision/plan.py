@@ -1,28 +1,26 @@
-"""The plan of one reconcile: the state of the machine, its reason, and the actions. `report.py` derives the status from it."""
+"""The plan of one reconcile: state, reason and actions. `status/report.py` derives the status from it."""
 
 from datetime import datetime
-from typing import TypeAlias
+from typing import NamedTuple
 
 import attrs
 
-from fivespot.core.api.scheduled_machine import (
-    LastNode,
-    NodeReference,
-    Provisioning,
-    Reclaim,
-    Shutdown,
-    Taint,
-)
+from fivespot.core.api.machine_status import LastNode, NodeReference, Provisioning, Reclaim, Shutdown, Taint
 from fivespot.core.decision.actions import Action, Event, Group, Part
-from fivespot.core.decision.phase import State
-
-ConditionState: TypeAlias = tuple[str, str, str]
-"""Status, reason and message of a condition."""
+from fivespot.core.decision.phase import Presence
 
 
-@attrs.frozen(kw_only=True)
+class ConditionState(NamedTuple):
+    """What a condition says. `status` is True, False or Unknown."""
+
+    status: str
+    reason: str
+    message: str
+
+
+@attrs.define(kw_only=True)
 class Taints:
-    """What status reports about the Node's taints: those that we applied, and the condition (None for no condition)."""
+    """What status reports about the Node's taints: those that we applied, and the condition, if any."""
 
     applied: tuple[Taint, ...]
     condition: ConditionState | None
@@ -30,25 +28,27 @@ class Taints:
 
 @attrs.define(kw_only=True, eq=False)
 class Plan:
-    """The result of one reconcile. Not frozen, for speed.
+    """The result of one reconcile.
 
     Attributes:
         state: None keeps the stored phase, for example because something could not be read.
         reason: the reason of the Ready condition.
         message: one sentence: the state of the machine, or what it waits for.
         remedy: the end of the message: how a user can end the wait. It is also shown if a step fails.
-        if_stalled: what a user can do if this wait lasts too long (`status/progress.py`); empty if the plan does not wait.
+        if_stalled: what a user can do if this wait lasts too long (`status/progress.py`); empty if no wait.
         clear: whether to clear references, Node, provider id and taints, because nothing exists.
         shutdown, reclaim, provisioning, last_node, node_ref: the new values of these parts of status.
-        machine_ready: the MachineReady condition; None for False with the reason and the message of this plan.
+        machine_ready: the MachineReady condition; None for False with this plan's reason and message.
+        node_removed: the NodeRemoved condition; None for no condition.
         scheduled: the message of the Scheduled condition; empty for the target's own sentence.
         taints: None keeps the stored taints and their condition.
+        replace: whether the Machine has to be removed now, although it is wanted.
         write_status: False leaves the write to the next reconcile, which has more to report.
         wakes: when to requeue the machine, because time alone could change the decision.
-        confirm: parts to read live before the next decision. If there are any, the rest of the plan is ignored.
+        confirm: parts to read live before the next decision. With any, the rest of the plan is ignored.
     """
 
-    state: State | None
+    state: Presence | None
     reason: str
     message: str
     remedy: str = ""
@@ -62,8 +62,10 @@ class Plan:
     last_node: LastNode | None = None
     node_ref: NodeReference | None = None
     machine_ready: ConditionState | None = None
+    node_removed: ConditionState | None = None
     scheduled: str = ""
     taints: Taints | None = None
+    replace: bool = False
     write_status: bool = True
     wakes: tuple[datetime, ...] = ()
     confirm: tuple[Part, ...] = ()

@@ -12,19 +12,22 @@ class Policy(DeprecatedPolicyFields):
     """Settings that apply to all machines.
 
     Attributes:
-        provisioning_timeout: if a new machine has no Node after this time, status reports it. Nothing is deleted.
-        usual_join: how long a host that has never joined holds a slot of --max-provisioning. Others hold it for twice the time of their
-            last join.
-        replace_after, replace_at_most: first and longest wait before a Machine whose provider reports a failure is replaced.
+        provisioning_timeout: when status reports that a new machine has no Node. Nothing is deleted.
+        usual_join: how long a host that has never joined holds a slot of --max-provisioning. Others hold it
+            for twice the time of their last join.
+        replace_after, replace_at_most: first and longest wait before a failed Machine is replaced.
         stalled_after: how long a wait may last before it is reported.
         cleanup_grace: how long after its deadline an unfinished removal is reported.
         error_after: how long the same step must fail before the phase is Error.
-        pod_stop_wait: how long the kubelet of a reclaimed Node keeps running after its pods were deleted, to end their containers.
+        pod_stop_wait: how long a reclaimed Node's kubelet gets to end the containers of deleted pods.
+        unmount_wait: how long after the deletion of its Machine a kubelet gets to report its unmounts.
+            Cluster API looks only every 20 seconds, so the host is reset up to 20 seconds later.
         rapid_reclaim_window: the third reclaim of a machine within this time is reported.
         next_transition_interval: shortest time between two writes of status if only `nextTransition` changes.
-        unsteady_window: if a provider changes its answer for the third time within this time, no machine joins until it has been the
-            same for as long.
+        unsteady_window: if a provider changes its answer for the third time within this time, no machine
+            joins until it has been the same for as long.
         agent_silent_after: how long the heartbeat of a node agent is valid; None for no limit.
+        label_hours: whether Nodes get the label with their hours. A simulation saves these steps.
         force_finalizer_on_timeout: whether to remove the finalizer if a removal cannot finish.
     """
 
@@ -41,6 +44,8 @@ class Policy(DeprecatedPolicyFields):
     unsteady_window: timedelta = timedelta(minutes=10)
     force_finalizer_on_timeout: bool = False
     agent_silent_after: timedelta | None = timedelta(minutes=3)
+    label_hours: bool = True
+    unmount_wait: timedelta = timedelta(seconds=30)
 
 
 DEFAULT_POLICY = Policy()

@@ -1,20 +1,17 @@
 """What a plan records in status about the Node and the reclaim."""
 
-from fivespot.core.api.scheduled_machine import (
-    LastNode,
-    NodeReference,
-    Reclaim,
-)
-from fivespot.core.decision import reclaim as reclaims
+from fivespot.core.api import reasons
+from fivespot.core.api.machine_status import LastNode, NodeReference, Reclaim
+from fivespot.core.decision.actions import Event
 from fivespot.core.decision.context import ReconcileContext
-from fivespot.core.decision.next_window import follow_provider
-from fivespot.core.decision.observation import (
-    NodeView,
-)
+from fivespot.core.decision.observation import NodeView
+from fivespot.core.decision.reclaim import request as reclaims
+from fivespot.core.decision.reclaim.messages import reclaim_in_progress, reclaimed_again
+from fivespot.core.decision.reclaim.next_window import follow_provider
 
 
 def node_reference(context: ReconcileContext, node: NodeView | None) -> NodeReference | None:
-    """Return the new `status.nodeRef`. A Node with a stale reclaim request is not recorded yet: after that, all requests count."""
+    """Return the new `status.nodeRef`. It waits while a request is stale: with it, all requests count."""
     stored = context.status.node_ref
     if node is None or context.stale is not None:
         return stored
@@ -43,3 +40,19 @@ def reclaim_record(context: ReconcileContext) -> Reclaim | None:
     if reclaims.is_released(context.machine, context.now):
         return reclaims.release(record)
     return follow_provider(context, record)
+
+
+def new_reclaim(context: ReconcileContext, request: reclaims.Request, node: NodeView) -> Reclaim:
+    """Return `status.reclaim` for a request that starts a reclaim now."""
+    received = reclaims.received_at(context.machine, node, context.now)
+    return reclaims.begin(request, context.status.reclaim, node, context.now, received)
+
+
+def reclaim_events(context: ReconcileContext, record: Reclaim) -> tuple[Event, ...]:
+    """Return the Events of a reclaim that begins."""
+    window = context.policy.rapid_reclaim_window
+    begun = Event(reasons.EMERGENCY_RECLAIM, reclaim_in_progress(record.reason))
+    if not reclaims.is_rapid(record, window):
+        return (begun,)
+    text = reclaimed_again(int(window.total_seconds() // 60))
+    return (begun, Event(reasons.RAPID_RE_RECLAIM, text))

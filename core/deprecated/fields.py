@@ -9,11 +9,7 @@ import attrs
 
 @attrs.frozen(kw_only=True)
 class DeprecatedPolicyFields:
-    """The deprecated settings.
-
-    Attributes:
-        agent_grace: how long a drained Node stays while `Observation.agent_present` is true.
-    """
+    """Deprecated. A drained Node stays for `agent_grace` while `Observation.agent_present` is true."""
 
     agent_grace: timedelta = attrs.field(default=timedelta(seconds=30), repr=False)
     _pods_to_machine: timedelta | None = attrs.field(default=None, repr=False)
@@ -37,7 +33,7 @@ class DeprecatedObservationFields:
     """The deprecated parts of an observation.
 
     Attributes:
-        agent_present: whether a removal waits `Policy.agent_grace` for the node agent. The controller never sets it.
+        agent_present: if a removal waits `Policy.agent_grace` for the agent. The controller never sets it.
     """
 
     agent_present: bool = attrs.field(default=False, repr=False)
@@ -47,5 +43,5 @@ E = TypeVar("E", bound=Enum)
 
 
 def kind_of_phrase(step: str, kinds: type[E]) -> E:
-    """Return `Failure.kind` for a program that was written before the field: the first kind whose words begin `step`."""
+    """Return `Failure.kind` for programs older than the field: the first kind whose words begin `step`."""
     return next(kind for kind in kinds if step.startswith(kind.value))

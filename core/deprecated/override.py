@@ -1,6 +1,6 @@
 """An override as the first release stored it: two schedules with the name `MACHINE-override`.
 
-The machine refers to the CompositeSpotSchedule. Its `firstOf` has the ManualSpotSchedule, and then the machine's own schedule.
+The machine refers to the CompositeSpotSchedule, whose `firstOf` has the ManualSpotSchedule, then its own.
 """
 
 from collections.abc import Mapping
@@ -11,8 +11,8 @@ import attrs
 from fivespot.core.api.codec import decode, decode_metadata
 from fivespot.core.api.common import Metadata
 from fivespot.core.api.kinds import COMPOSITE, MANUAL, Kind
+from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.api.providers import CompositeSpec
-from fivespot.core.api.scheduled_machine import ScheduleReference
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.names import OVERRIDE_OF
 
@@ -67,6 +67,6 @@ def plan_undo(machine: MachineView, found: Mapping[Kind, Mapping[str, Any]], unr
     else:
         return Undo()
     return Undo(
-        problem=f"sm/{machine.metadata.name} still has an override of an earlier release: spec.schedule is {current.label}, which {why}; "
-        "set spec.schedule to the machine's own schedule"
+        problem=f"sm/{machine.metadata.name} still has an override of an earlier release: "
+        f"spec.schedule is {current.label}, which {why}; set spec.schedule to the machine's own schedule"
     )

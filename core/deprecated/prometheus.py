@@ -1,6 +1,6 @@
 """The server that a PrometheusSpotSchedule of the first release names itself.
 
-Its URL is only compared with the operator's. The provider never connects to it, and reads no Secret (ADR/0028).
+Its URL is only compared with the operator's. The provider never calls it, and reads no Secret (ADR/0028).
 """
 
 import shlex
@@ -8,7 +8,7 @@ from typing import Final
 
 import attrs
 
-from fivespot.core.api.scheduled_machine import SecretKeyReference
+from fivespot.core.api.machine_spec import SecretKeyReference
 from fivespot.core.api.schema import Bounds, prop
 
 CREDENTIAL_FIELDS: Final = ("tls", "bearerTokenSecretRef")
@@ -43,23 +43,24 @@ class DeprecatedServerFields:
         default=None,
     )
     bearer_token_secret_ref: SecretKeyReference | None = prop(
-        "Deprecated: use the provider's `--prometheus-token-file`. With this field, the schedule is not Ready.",
+        "Deprecated: use the provider's `--prometheus-token-file`. With this field, "
+        "the schedule is not Ready.",
         default=None,
     )
 
     def flags(self) -> str:
         """Return the flags of `5spot provider run` that replace the fields; empty if no field is set."""
         tls = self.tls or PrometheusTls()
-        found = [f"--prometheus-url {shlex.quote(self.url)}"] if self.url else []
+        flags = [f"--prometheus-url {shlex.quote(self.url)}"] if self.url else []
         for flag, secret in (("token", self.bearer_token_secret_ref), ("ca", tls.ca_secret_ref)):
             if secret is not None:
-                found.append(f"--prometheus-{flag}-file FILE (key {secret.key} of Secret {secret.name})")
+                flags.append(f"--prometheus-{flag}-file FILE (key {secret.key} of Secret {secret.name})")
         if tls.server_name:
-            found.append(f"{tls.server_name} as the host in --prometheus-url")
-        return ", ".join(found)
+            flags.append(f"{tls.server_name} as the host in --prometheus-url")
+        return ", ".join(flags)
 
     def refusal(self, server: str = "") -> str:
-        """Return why the query is not sent to the operator's `server`, with the remedy; empty if it is sent."""
+        """Return why the query is not sent to the operator's `server`, with the remedy; else empty."""
         used = (self.tls not in (None, PrometheusTls()), self.bearer_token_secret_ref is not None)
         own = " and ".join(
             f"spec.{name}" for name, is_set in zip(CREDENTIAL_FIELDS, used, strict=True) if is_set

@@ -3,7 +3,7 @@
 from datetime import datetime
 from typing import Final
 
-from fivespot.core.api.scheduled_machine import Shutdown
+from fivespot.core.api.machine_status import Shutdown
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.observation import CapiMachineView
 from fivespot.core.instant import later
@@ -18,16 +18,17 @@ _BEFORE_DELETION: Final = (SKIP_REMEDIATION, EXCLUDE_NODE_DRAINING, EXCLUDE_VOLU
 def empty_marks(context: ReconcileContext, capi: CapiMachineView) -> tuple[str, ...]:
     """Return the annotations that a removal of the first release has set on the Machine.
 
-    They are empty, like those of most users. So they count as ours only on a Machine of that release, while a removal is stored, and
-    in the combinations that it wrote: `skip-remediation` for a drain, all three before the deletion.
+    They are empty, like those of most users. So they count as ours only on a Machine of that release, while a
+    removal is stored, and in the combinations that it wrote: `skip-remediation` for a drain, all three before
+    the deletion.
     """
-    found = capi.metadata.annotations
-    if context.status.shutdown is None or not found.get(CREATED_FROM, "").startswith(_FIRST_DIGEST):
+    present = capi.metadata.annotations
+    if context.status.shutdown is None or not present.get(CREATED_FROM, "").startswith(_FIRST_DIGEST):
         return ()
-    keys = _BEFORE_DELETION if all(key in found for key in _BEFORE_DELETION) else (SKIP_REMEDIATION,)
+    keys = _BEFORE_DELETION if all(key in present for key in _BEFORE_DELETION) else (SKIP_REMEDIATION,)
     template = context.machine.spec.machine_template if context.machine.spec else None
     wanted = template.annotations if template else {}
-    return tuple(key for key in keys if found.get(key) == "" and key not in wanted)
+    return tuple(key for key in keys if present.get(key) == "" and key not in wanted)
 
 
 def cancelled_shutdown(context: ReconcileContext, capi: CapiMachineView) -> Shutdown | None:

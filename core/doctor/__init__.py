@@ -1,1 +1,1 @@
-"""The rules of `5spot doctor`: what the machine controller needs of its clusters, and how to fix what is missing."""
+"""The rules of `5spot doctor`: what the controller needs of its clusters, and how to fix what is missing."""

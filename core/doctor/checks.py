@@ -10,10 +10,11 @@ import attrs
 
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.api.kinds import INSTALL_CRDS, Kind, crd
-from fivespot.core.api.scheduled_machine import ScheduleReference
-from fivespot.core.decision.knowledge import Absent, Known, Unknown, value_of
+from fivespot.core.api.machine_spec import ScheduleReference
+from fivespot.core.api.reasons import Severity, row_of
+from fivespot.core.decision.knowledge import Known, Unknown, value_of
 from fivespot.core.decision.observation import CapiMachineView, ClusterView, MachineView, ProviderView
-from fivespot.core.decision.verdict import overdue_at, verdict_of
+from fivespot.core.decision.want.verdict import overdue_at, verdict_of
 from fivespot.core.names import CAPI_GROUP
 from fivespot.core.text import counted, listed
 
@@ -25,10 +26,11 @@ _CLOCK_SKEW: Final = timedelta(seconds=30)
 
 ProviderKey = tuple[str, ScheduleReference]
 """Namespace, and reference in it."""
+Providers = Mapping[ProviderKey, Known[ProviderView]]
 
 
-class Level(Enum):
-    """The result of a check. A warning is something that works but is unusual, or that could not be checked."""
+class Grade(Enum):
+    """The result of a check. A warning is unusual, or could not be checked."""
 
     OK = "ok"
     WARNING = "warning"
@@ -36,7 +38,7 @@ class Level(Enum):
 
 
 @attrs.frozen
-class Finding:
+class Diagnosis:
     """One line of the report.
 
     Attributes:
@@ -45,45 +47,50 @@ class Finding:
         fix: what to do, often a command; empty if there is nothing to do.
     """
 
-    level: Level
+    level: Grade
     subject: str
     message: str
     fix: str = ""
 
 
-def ok(subject: str, message: str) -> Finding:
+def ok(subject: str, message: str) -> Diagnosis:
     """Return a finding that needs no action."""
-    return Finding(Level.OK, subject, message)
+    return Diagnosis(Grade.OK, subject, message)
 
 
-def warning(subject: str, message: str, fix: str) -> Finding:
+def warning(subject: str, message: str, fix: str) -> Diagnosis:
     """Return a finding that a person should know."""
-    return Finding(Level.WARNING, subject, message, fix)
+    return Diagnosis(Grade.WARNING, subject, message, fix)
 
 
-def failed(subject: str, message: str, fix: str) -> Finding:
+def failed(subject: str, message: str, fix: str) -> Diagnosis:
     """Return a finding that keeps the controller from working."""
-    return Finding(Level.FAILED, subject, message, fix)
+    return Diagnosis(Grade.FAILED, subject, message, fix)
 
 
-def shortened(findings: Iterable[Finding]) -> Iterator[Finding]:
+def level_of(severity: Severity) -> Grade:
+    """Return the level for a reason that is not routine."""
+    return Grade.FAILED if severity is Severity.FAILURE else Grade.WARNING
+
+
+def shortened(findings: Iterable[Diagnosis]) -> Iterator[Diagnosis]:
     """Return the first findings with each fix, and one that counts the others."""
-    alike: dict[tuple[Level, str], list[Finding]] = {}
+    alike: dict[tuple[Grade, str], list[Diagnosis]] = {}
     for finding in findings:
         alike.setdefault((finding.level, finding.fix), []).append(finding)
     for (level, _), found in alike.items():
-        yield from found if level is Level.OK else found[:_MANY]
-        if level is not Level.OK and (rest := len(found) - _MANY) > 0:
+        yield from found if level is Grade.OK else found[:_MANY]
+        if level is not Grade.OK and (rest := len(found) - _MANY) > 0:
             yield attrs.evolve(found[-1], message=f"and {rest} more like this")
 
 
-def kind_missing(kind: Kind, *, needed: bool) -> Finding:
-    """Check a kind of ours that the cluster does not serve. `needed` is False for a provider kind that no machine uses."""
+def kind_missing(kind: Kind, *, needed: bool) -> Diagnosis:
+    """Check a kind of ours that is not served. `needed` is False for a provider kind that no machine uses."""
     found = failed if needed else warning
     return found(kind.name, f"{kind.api_version} is not served", f"install the CRDs: {INSTALL_CRDS}")
 
 
-def kind_installed(kind: Kind, installed: Mapping[str, Any] | None) -> Finding:
+def kind_installed(kind: Kind, installed: Mapping[str, Any] | None) -> Diagnosis:
     """Compare an installed CRD with ours: the server drops fields that its schema lacks, without an error.
 
     Args:
@@ -92,16 +99,16 @@ def kind_installed(kind: Kind, installed: Mapping[str, Any] | None) -> Finding:
     """
     if installed is not None:
         wanted, found = _schema(crd(kind), kind.version), _schema(installed, kind.version)
-        lacking = list(_lacking(wanted, found, ""))
-        if lacking:
-            message = f"the installed CRD is of another version: it lacks {listed(lacking, _MANY)}, which the server drops from every object"
+        if lacking := list(_lacking(wanted, found, "")):
+            effect = f"it lacks {listed(lacking, _MANY)}, which the server drops from every object"
+            message = f"the installed CRD is of another version: {effect}"
             return failed(kind.name, message, f"install the CRDs of this version: {INSTALL_CRDS}")
         if kind.allowed is not None and (other := _other_groups(kind, kind.allowed, wanted, found)):
             return other
     return ok(kind.name, f"{kind.api_version} is served")
 
 
-def _other_groups(kind: Kind, allowed: AllowedGroups, wanted: Any, found: Any) -> Finding | None:
+def _other_groups(kind: Kind, allowed: AllowedGroups, wanted: Any, found: Any) -> Diagnosis | None:
     """Check whether the CRD allows the same API groups as this controller."""
     for template in ("bootstrapSpec", "infrastructureSpec"):
         if _pattern(wanted, template) != _pattern(found, template):
@@ -109,8 +116,10 @@ def _other_groups(kind: Kind, allowed: AllowedGroups, wanted: Any, found: Any) -
                 [f"--bootstrap-group {group}" for group in allowed.bootstrap]
                 + [f"--infrastructure-group {group}" for group in allowed.infrastructure]
             )
-            message = f"the installed CRD allows other API groups in spec.{template}.apiVersion than the options of this command"
-            fix = f"use the same --bootstrap-group and --infrastructure-group as the controller, or change the CRD: 5spot crds {options} | kubectl apply --server-side -f -"
+            field = f"spec.{template}.apiVersion"
+            message = f"the installed CRD allows other API groups in {field} than the options of this command"
+            same = "use the same --bootstrap-group and --infrastructure-group as the controller"
+            fix = f"{same}, or change the CRD: 5spot crds {options} | kubectl apply --server-side -f -"
             return warning(kind.name, message, fix)
     return None
 
@@ -143,7 +152,7 @@ def _lacking(wanted: Any, found: Any, path: str) -> Iterator[str]:
             yield from _lacking(schema, has[name], at)
 
 
-def leader(name: str, holder: str, renewed: datetime | None, lasts: timedelta, now: datetime) -> Finding:
+def leader(name: str, holder: str, renewed: datetime | None, lasts: timedelta, now: datetime) -> Diagnosis:
     """Check whether a controller leads.
 
     Args:
@@ -164,26 +173,19 @@ def leader(name: str, holder: str, renewed: datetime | None, lasts: timedelta, n
 
 
 def is_renewed(renewed: datetime | None, lasts: timedelta, now: datetime) -> bool:
-    """Return whether the holder of a Lease still renews it, with a tolerance for the difference of two clocks."""
+    """Return whether the holder of a Lease still renews it, although the clocks may differ."""
     return renewed is not None and now - renewed <= lasts + _CLOCK_SKEW
 
 
-def specs(machines: Iterable[MachineView]) -> list[Finding]:
+def specs(machines: Iterable[MachineView]) -> list[Diagnosis]:
     """Find the machines with an invalid spec, which a lax or older CRD has accepted."""
-    return [
-        failed(
-            "specs",
-            f"{machine.metadata.namespace}/{machine.metadata.name}: {machine.problems[0]}",
-            "correct the spec; until then, the machine is not created",
-        )
-        for machine in machines
-        if machine.problems
-    ]
+    fix = "correct the spec; until then, the machine is not created"
+    return [failed("specs", f"{it.metadata.key}: {it.problems[0]}", fix) for it in machines if it.problems]
 
 
 def clusters(
     machines: Iterable[MachineView], found: Mapping[tuple[str, str], Known[ClusterView]]
-) -> list[Finding]:
+) -> list[Diagnosis]:
     """Check the Clusters that machines name."""
     # A machine without the name of a Cluster has an invalid spec, which `specs` reports.
     users = Counter(
@@ -196,14 +198,13 @@ def clusters(
     return wrong or ([ok("Clusters", f"{len(users)} in use")] if users else [])
 
 
-def _cluster(subject: str, count: int, known: Known[ClusterView] | None) -> Finding | None:
+def _cluster(subject: str, count: int, known: Known[ClusterView] | None) -> Diagnosis | None:
     """Check one Cluster, which `count` machines name."""
     cluster = value_of(known)
     if known is None:
         text = f"does not exist, but {counted(count, 'machine refers', 'machines refer')} to it"
-        return failed(
-            subject, text, "create it, or correct spec.clusterName; until then, no machine is created"
-        )
+        fix = "create it, or correct spec.clusterName; until then, no machine is created"
+        return failed(subject, text, fix)
     if isinstance(known, Unknown):
         return warning(subject, known.why, "correct it")
     if cluster is not None and cluster.deleting:
@@ -215,7 +216,7 @@ def _cluster(subject: str, count: int, known: Known[ClusterView] | None) -> Find
     return None
 
 
-def cluster_api_acts(machines: Sequence[CapiMachineView], now: datetime) -> Finding:
+def cluster_api_acts(machines: Sequence[CapiMachineView], now: datetime) -> Diagnosis:
     """Check whether the manager of Cluster API runs. It sets a phase on every Machine."""
     waiting = [
         view.metadata.key
@@ -225,38 +226,36 @@ def cluster_api_acts(machines: Sequence[CapiMachineView], now: datetime) -> Find
         and now - view.metadata.created_at > _ACTS_WITHIN
     ]
     if waiting:
-        text = f"{counted(len(waiting), 'Machine has', 'Machines have')} had no phase for minutes, for example {waiting[0]}"
+        some = counted(len(waiting), "Machine has", "Machines have")
         fix = "is its manager running? kubectl get deployments -A -l cluster.x-k8s.io/provider"
-        return failed("Cluster API", text, fix)
+        return failed("Cluster API", f"{some} had no phase for minutes, for example {waiting[0]}", fix)
     handled = sum(bool(view.phase) for view in machines)
     if not handled:
         return ok("Cluster API", "not checked: no Machine of 5-Spot has a phase yet")
     return ok("Cluster API", f"it has set the phase of {counted(handled, 'Machine')} of 5-Spot")
 
 
-def contract(definition: Mapping[str, Any]) -> Finding | None:
-    """Check the CRD of a bootstrap or infrastructure kind for the label by which Cluster API finds the version to read."""
+def contract(definition: Mapping[str, Any]) -> Diagnosis | None:
+    """Check the CRD of a provider's kind for the label by which Cluster API finds the version to read."""
     metadata = definition.get("metadata", {})
     if any(label.startswith(f"{CAPI_GROUP}/v1") for label in metadata.get("labels") or {}):
         return None
     text = f"its CRD has no label {CAPI_GROUP}/<contract>=<versions>, so Cluster API ignores the kind"
-    return failed(
-        str(metadata.get("name", "")),
-        text,
-        "install the CRD from the release manifests of the provider",
-    )
+    fix = "install the CRD from the release manifests of the provider"
+    return failed(str(metadata.get("name", "")), text, fix)
 
 
-def providers(found: Mapping[ProviderKey, Known[ProviderView]], now: datetime) -> list[Finding]:
-    """Check whether each provider that machines refer to has an answer, and whether its controller keeps it current."""
+def providers(found: Providers, now: datetime) -> list[Diagnosis]:
+    """Check whether each provider in use has an answer, and whether its controller keeps it current."""
     wrong, well = [], Counter[str]()
     for (namespace, reference), provider in sorted(found.items(), key=lambda entry: str(entry[0])):
         subject = f"{reference.kind} {namespace}/{reference.name}"
         verdict = verdict_of(provider, reference)
         due = overdue_at(verdict)
         if not verdict.resolved:
-            fix = f"{_remedy(provider)}; until then, its machines stay as they are"
-            wrong.append(failed(subject, verdict.message, fix))
+            row = row_of(verdict.reason)
+            fix = f"{row.remedy}; until then, its machines stay as they are"
+            wrong.append(Diagnosis(level_of(row.severity), subject, verdict.message, fix))
         elif due is not None and now >= due:
             text = f"should have changed at {verdict.next_transition:%Y-%m-%dT%H:%M:%SZ}, but has not"
             wrong.append(failed(subject, text, f"is the controller of {reference.kind} running?"))
@@ -267,11 +266,3 @@ def providers(found: Mapping[ProviderKey, Known[ProviderView]], now: datetime) -
         for kind, count in sorted(well.items())
     )
     return [*wrong, *answering]
-
-
-def _remedy(provider: Known[ProviderView]) -> str:
-    if isinstance(provider, Absent):
-        return "create it, or correct spec.schedule"
-    if isinstance(provider, Unknown):
-        return "give the controller permission to read it"
-    return "see its conditions, and whether its controller is running"

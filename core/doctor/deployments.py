@@ -5,7 +5,7 @@ from typing import Any, Final
 
 import attrs
 
-from fivespot.core.doctor.checks import Finding, failed, ok, warning
+from fivespot.core.doctor.checks import Diagnosis, failed, ok, warning
 
 _CONTROLLER: Final = "5spot-controller"
 _PROVIDER: Final = "5spot-provider"
@@ -50,17 +50,18 @@ def controller_account(found: Sequence[Deployment]) -> str | None:
     return next((each.account for each in found if each.app == _CONTROLLER), None)
 
 
-def replicas(found: Sequence[Deployment], namespace: str, *, has_leader: bool) -> Iterator[Finding]:
-    """Check the Deployments of 5-Spot. With a leader, a missing one is no failure: 5-Spot may run outside the cluster."""
+def replicas(found: Sequence[Deployment], namespace: str, *, has_leader: bool) -> Iterator[Diagnosis]:
+    """Check our Deployments. With a leader, a missing one is no failure: 5-Spot may run elsewhere."""
     for app in (_CONTROLLER, _PROVIDER):
         matching = [each for each in found if each.app == app]
         yield from (_available(each, namespace) for each in matching)
         if not matching:
-            fix = "none, if it runs outside the cluster; else kubectl apply -k deploy/, or name its namespace with --lease-namespace"
+            install = "kubectl apply -k deploy/, or name its namespace with --lease-namespace"
+            fix = f"none, if it runs outside the cluster; else {install}"
             yield (warning if has_leader else failed)(f"Deployment {namespace}/{app}", "does not exist", fix)
 
 
-def _available(deployment: Deployment, namespace: str) -> Finding:
+def _available(deployment: Deployment, namespace: str) -> Diagnosis:
     subject = f"Deployment {namespace}/{deployment.name}"
     if not deployment.wanted:
         fix = f"kubectl scale deployment {deployment.name} -n {namespace} --replicas=2"

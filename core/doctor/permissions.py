@@ -1,7 +1,7 @@
 """Every RBAC permission that the machine controller uses.
 
-deploy/controller/rbac.yaml and deploy/child-cluster/rbac.yaml grant exactly these, and a test compares them. Secrets
-are granted by name, so their Roles are generated for each site.
+deploy/controller/rbac.yaml and deploy/child-cluster/rbac.yaml grant exactly these, and a test compares them.
+Secrets are granted by name, so their Roles are generated for each site.
 """
 
 from collections.abc import Iterable, Mapping
@@ -10,13 +10,7 @@ from typing import Any, Final
 import attrs
 
 from fivespot.core.api.allowed import AllowedGroups
-from fivespot.core.names import (
-    CAPI_GROUP,
-    LEADER_LEASE,
-    MACHINE_GROUP,
-    PROVIDER_GROUP,
-    SYSTEM_NAMESPACE,
-)
+from fivespot.core.names import CAPI_GROUP, LEADER_LEASE, MACHINE_GROUP, PROVIDER_GROUP, SYSTEM_NAMESPACE
 
 PRINT_ROLES: Final = "5spot doctor --print-roles | kubectl apply -f -"
 """The command that grants the Secrets with kubeconfigs."""
@@ -35,6 +29,7 @@ class Right:
         resource: plural, with the sub-resource behind a slash, or EVERY_KIND.
         namespace: None for all of them.
         name: of the only object that the right covers; empty for all.
+        loss: what happens without an optional right; empty for a required one.
     """
 
     group: str
@@ -42,6 +37,7 @@ class Right:
     verb: str
     namespace: str | None = None
     name: str = ""
+    loss: str = attrs.field(default="", eq=False, repr=False)
 
     @property
     def label(self) -> str:
@@ -50,8 +46,8 @@ class Right:
         return f"{plural}{f'.{self.group}' if self.group else ''}{slash}{sub}"
 
 
-def _rights(group: str, resource: str, *verbs: str) -> tuple[Right, ...]:
-    return tuple(Right(group, resource, verb) for verb in verbs)
+def _rights(group: str, resource: str, *verbs: str, loss: str = "") -> tuple[Right, ...]:
+    return tuple(Right(group, resource, verb, loss=loss) for verb in verbs)
 
 
 def controller(
@@ -92,19 +88,21 @@ def controller(
 
 
 KUBECONFIGS: Final = _rights("", "secrets", "list", "watch")
-"""Rights on the Secrets with kubeconfigs of child clusters. `kubeconfig_roles` grants them for these Secrets only."""
+"""Rights on the Secrets with kubeconfigs of child clusters. `kubeconfig_roles` grants them by name."""
 IN_CHILD: Final = (
     *_rights("", "nodes", *_READ, "patch", "delete"),
     *_rights("", "pods", "list", "watch", "delete"),
     *_rights("", "pods/eviction", "create"),
     *_rights("", "persistentvolumes", "get"),
     *_rights("storage.k8s.io", "volumeattachments", "list"),
+    *_rights("", "pods/status", "patch", loss="a Job counts a reclaim as its own failure"),
+    *_rights("events.k8s.io", "events", "create", loss="authors get no Event about their ended pods"),
 )
 """Rights in every child cluster, for the user of its kubeconfig."""
 AGENT_IN_CHILD: Final = tuple(
     Right("", "configmaps", verb, SYSTEM_NAMESPACE) for verb in ("list", "watch", "create", "patch", "delete")
 )
-"""Further rights in a child cluster where a machine has `killIfCommands`."""
+"""Further rights in a child cluster where a machine has a node agent."""
 
 
 def kubeconfig_roles(secrets: Iterable[tuple[str, str]], subject: Mapping[str, str]) -> list[dict[str, Any]]:
@@ -161,7 +159,7 @@ def in_use(
 
 
 def denials(denied: Iterable[Right]) -> tuple[tuple[str, str], ...]:
-    """Return the denied verbs of each resource, and the RBAC rule to grant."""
+    """Return the denied verbs of each resource, with the loss if they are optional, and the rule to grant."""
     grouped: dict[Right, list[str]] = {}
     for right in denied:
         grouped.setdefault(attrs.evolve(right, verb=""), []).append(right.verb)
@@ -173,7 +171,8 @@ def denials(denied: Iterable[Right]) -> tuple[tuple[str, str], ...]:
 
 def _shown(right: Right) -> str:
     where = f" in namespace {right.namespace}" if right.namespace else ""
-    return f"{right.label}{f' {right.name}' if right.name else ''}{where}"
+    loss = f", so {right.loss}" if right.loss else ""
+    return f"{right.label}{f' {right.name}' if right.name else ''}{where}{loss}"
 
 
 def _grant(right: Right, verbs: list[str]) -> str:
@@ -182,4 +181,5 @@ def _grant(right: Right, verbs: list[str]) -> str:
     group = right.group or '""'
     if right.resource == "secrets":
         return f"run: {PRINT_ROLES}"
-    return f"grant it in {where}: apiGroups: [{group}], resources: [{right.resource}], verbs: [{', '.join(verbs)}]{named}"
+    rule = f"apiGroups: [{group}], resources: [{right.resource}], verbs: [{', '.join(verbs)}]{named}"
+    return f"grant it in {where}: {rule}"

@@ -4,15 +4,23 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from fivespot.core.api.allowed import AllowedGroups
+from fivespot.core.errors import shown
 from fivespot.core.fleet import Document, Fleet, Origin, Problem
 from fivespot.core.inventory.columns import COLUMNS, HOST, REQUIRED
-from fivespot.core.inventory.pattern import Pattern, with_value
-from fivespot.core.inventory.sheet import Row, column_name
+from fivespot.core.inventory.labels import is_label, label_cells, labels_of
+from fivespot.core.inventory.pattern import FleetPattern, with_value
+from fivespot.core.inventory.sheet import SheetRow
+from fivespot.core.inventory.spelling import as_label, as_name, is_placeholder
 from fivespot.core.linting.findings import Level, lint
 
 
 def manifests_of(
-    rows: Sequence[Row], pattern: Pattern, *, file: str, label_columns: Sequence[str], allowed: AllowedGroups
+    rows: Sequence[SheetRow],
+    pattern: FleetPattern,
+    *,
+    file: str,
+    label_columns: Sequence[str],
+    allowed: AllowedGroups,
 ) -> tuple[list[Mapping[str, Any]], list[Problem]]:
     """Return the providers of each namespace and then the machines; and the problems of the rows, by line."""
     made, problems = [], []
@@ -21,19 +29,12 @@ def manifests_of(
         problems += [_problem(file, row, "namespace", remedy) for row in rows if "namespace" not in row.cells]
     for row in rows:
         values, refused = _values(row)
-        values["labels"] = {
-            **pattern.machine["metadata"].get("labels", {}),
-            **{
-                name.replace("_", "-"): row.cells[name]
-                for name in map(column_name, label_columns)
-                if name in row.cells
-            },
-            **values.get("labels", {}),
-        }
+        values["labels"] = {**pattern.machine["metadata"].get("labels", {}), **labels_of(row, label_columns)}
         problems += [_problem(file, row, column, remedy) for column, remedy in refused]
         if not refused:
             made.append((row, _machine(pattern, values)))
     problems += _duplicates(made, file)
+    problems += _merged(rows, label_columns, file)
     bad = {problem.line for problem in problems}
     problems += _objections([(row, body) for row, body in made if row.line not in bad], file, allowed)
     providers = [
@@ -44,7 +45,7 @@ def manifests_of(
     return [*providers, *(body for _, body in made)], sorted(problems, key=lambda problem: problem.line)
 
 
-def _values(row: Row) -> tuple[dict[str, Any], list[tuple[str, str]]]:
+def _values(row: SheetRow) -> tuple[dict[str, Any], list[tuple[str, str]]]:
     """Return the value of each known column, and the remedies for refused ones."""
     values = {}
     refused = [
@@ -53,15 +54,20 @@ def _values(row: Row) -> tuple[dict[str, Any], list[tuple[str, str]]]:
     if row.surplus:
         refused.append(("", "the row has more cells than the header; put quotes around a cell with a list"))
     for name, column in COLUMNS.items():
+        if name not in row.cells:
+            continue
+        if is_placeholder(row.cells[name]):
+            otherwise = "delete the row" if name in REQUIRED else "empty the cell"
+            refused.append((name, f"it is a placeholder; write the value, or {otherwise}"))
+            continue
         try:
-            if name in row.cells:
-                values[name] = column.read(row.cells[name])
+            values[name] = column.read(row.cells[name])
         except ValueError as error:
             refused.append((name, str(error)))
     return values, refused
 
 
-def _machine(pattern: Pattern, values: Mapping[str, Any]) -> Mapping[str, Any]:
+def _machine(pattern: FleetPattern, values: Mapping[str, Any]) -> Mapping[str, Any]:
     body = pattern.machine
     for name, value in values.items():
         if value not in ({}, []):
@@ -72,7 +78,7 @@ def _machine(pattern: Pattern, values: Mapping[str, Any]) -> Mapping[str, Any]:
     )
 
 
-def _duplicates(made: Sequence[tuple[Row, Mapping[str, Any]]], file: str) -> Iterator[Problem]:
+def _duplicates(made: Sequence[tuple[SheetRow, Mapping[str, Any]]], file: str) -> Iterator[Problem]:
     seen: dict[tuple[object, ...], int] = {}
     for row, body in made:
         metadata, host = body["metadata"], body["spec"]["infrastructureSpec"]["spec"]
@@ -89,8 +95,26 @@ def _duplicates(made: Sequence[tuple[Row, Mapping[str, Any]]], file: str) -> Ite
                 )
 
 
+def _merged(rows: Sequence[SheetRow], label_columns: Sequence[str], file: str) -> Iterator[Problem]:
+    """Yield the cells that differ from an earlier one, but would become the same label or namespace."""
+    seen: dict[tuple[str, str], tuple[str, int]] = {}
+    for row in rows:
+        cells = [
+            (key, text, as_label(text)) for key, text in label_cells(row, label_columns) if is_label(text)
+        ]
+        if namespace := row.cells.get("namespace"):
+            cells.append(("metadata.namespace", namespace.lower(), as_name(namespace)))
+        for key, text, value in cells:
+            first, line = seen.setdefault((key, value), (text, row.line))
+            if first != text:
+                remedy = (
+                    f"it becomes {value}, like {shown(first)} in line {line}; write both alike, or rename one"
+                )
+                yield Problem(file=file, line=row.line, object="", field=key, value=text, remedy=remedy)
+
+
 def _objections(
-    made: Sequence[tuple[Row, Mapping[str, Any]]], file: str, allowed: AllowedGroups
+    made: Sequence[tuple[SheetRow, Mapping[str, Any]]], file: str, allowed: AllowedGroups
 ) -> Iterator[Problem]:
     """Return lint's errors, and its warnings about the values of cells."""
     rows = {str(row.line): row for row, _ in made}
@@ -107,7 +131,7 @@ def _objections(
             )
 
 
-def _problem(file: str, row: Row, column: str, remedy: str) -> Problem:
+def _problem(file: str, row: SheetRow, column: str, remedy: str) -> Problem:
     return Problem(
         file=file, line=row.line, object="", field=column, value=row.cells.get(column), remedy=remedy
     )

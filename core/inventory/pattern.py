@@ -1,5 +1,6 @@
 """The machine and the schedules from which `5spot init` makes a fleet."""
 
+import re
 from collections.abc import Mapping, Sequence
 from typing import Any, Final
 
@@ -8,21 +9,57 @@ import attrs
 from fivespot.core.api.kinds import COMPOSITE, SCHEDULED_MACHINE, TIME_BASED
 from fivespot.core.errors import FivespotError
 from fivespot.core.fleet import DEFAULT_NAMESPACE, Fleet
-from fivespot.core.names import CALENDAR
+from fivespot.core.inventory.columns import COLUMNS, HOST
+from fivespot.core.names import CALENDAR, OVERRIDE_OF
 from fivespot.core.provider.composite import read_composite
 
 _SCHEDULE: Final = "out-of-hours"
+_STATE: Final = {"spec.killSwitch": False, "spec.enabled": True, f"{HOST}.providerID": ""}
+"""The fields that hold the present state of one host, with their defaults."""
 
 
 @attrs.frozen
-class Pattern:
-    """The manifest of one machine, and those of the providers that it depends on."""
+class FleetPattern:
+    """The manifest of one machine, those of the providers that it depends on, and the others of its file."""
 
     machine: Mapping[str, Any]
     providers: tuple[Mapping[str, Any], ...]
+    others: tuple[Mapping[str, Any], ...] = ()
+
+    @property
+    def identity(self) -> tuple[str, str]:
+        """The name and the address of the machine."""
+        return self.machine["metadata"]["name"], str(value_at(self.machine, *HOST.split("."), "address"))
+
+    @property
+    def repeated(self) -> list[str]:
+        """The name and the address, if the spec has them in another field. Then every copy has them, too."""
+        spec = str(with_value(self.machine, COLUMNS["address"].field, "")["spec"])
+        return [
+            word
+            for word in dict.fromkeys(self.identity)
+            if word and re.search(rf"\b{re.escape(word)}\b", spec)
+        ]
+
+    @property
+    def unshared(self) -> list[str]:
+        """The fields of the spec, but for the address, in which another machine of the file differs."""
+        paths = [("spec", key) for key in self.machine["spec"] if key != "infrastructureSpec"]
+        host = tuple(HOST.split("."))
+        return [
+            ".".join(path)
+            for path in (*paths, *((*host, key) for key in value_at(self.machine, *host) if key != "address"))
+            if any(not _contains(value_at(one, *path), value_at(self.machine, *path)) for one in self.others)
+        ]
 
 
-def default_pattern(cluster: str, timezone: str) -> Pattern:
+def _contains(whole: Any, part: Any) -> bool:
+    if isinstance(whole, Mapping) and isinstance(part, Mapping):
+        return all(_contains(whole.get(key), value) for key, value in part.items())
+    return bool(whole == part)
+
+
+def default_pattern(cluster: str, timezone: str) -> FleetPattern:
     """Return a host of k0smotron that is lent from 19:00 to 07:00, and at weekends."""
     of_schedule = {"apiVersion": TIME_BASED.api_version, "kind": TIME_BASED.name}
     windows = [
@@ -43,7 +80,7 @@ def default_pattern(cluster: str, timezone: str) -> Pattern:
             "spec": {"address": "", "port": 22, "user": "root", "sshKeyRef": {"name": f"{cluster}-ssh"}},
         },
     }
-    return Pattern(
+    return FleetPattern(
         {
             "apiVersion": SCHEDULED_MACHINE.api_version,
             "kind": SCHEDULED_MACHINE.name,
@@ -60,18 +97,21 @@ def default_pattern(cluster: str, timezone: str) -> Pattern:
     )
 
 
-def pattern_in(documents: Sequence[Mapping[str, Any]], fleet: Fleet, file: str) -> Pattern:
+def pattern_in(documents: Sequence[Mapping[str, Any]], fleet: Fleet, file: str) -> FleetPattern:
     """Return the first machine of valid documents, with those of its providers that they contain.
 
     Raises:
         FivespotError: there is no machine, or it has no address that a row could replace.
     """
-    machine = next((body for body in documents if body["kind"] == SCHEDULED_MACHINE.name), None)
-    if machine is None:
+    machines = [body for body in documents if body["kind"] == SCHEDULED_MACHINE.name]
+    if not machines:
         raise FivespotError(f"{file} has no ScheduledMachine; --like needs one as the pattern")
+    machine, *others = machines
     if "address" not in machine["spec"]["infrastructureSpec"]["spec"]:
-        message = f"{file}: {machine['metadata']['name']} has no spec.infrastructureSpec.spec.address; --like needs a machine that names its host there"
-        raise FivespotError(message)
+        raise FivespotError(
+            f"{file}: {machine['metadata']['name']} has no spec.infrastructureSpec.spec.address; "
+            "--like needs a machine that names its host there"
+        )
     namespace, schedule = (
         machine["metadata"].get("namespace") or DEFAULT_NAMESPACE,
         machine["spec"]["schedule"],
@@ -83,11 +123,27 @@ def pattern_in(documents: Sequence[Mapping[str, Any]], fleet: Fleet, file: str) 
             providers.append(_manifest(provider.body))
             if provider.kind == COMPOSITE.name:
                 wanted += [(one.kind, one.name) for one in read_composite(provider.body["spec"]).references]
-    return Pattern(_manifest(machine), tuple(providers))
+    if any(OVERRIDE_OF in one["metadata"].get("labels", {}) for one in providers):
+        raise FivespotError(
+            f"{file}: {machine['metadata']['name']}: spec.schedule names its own override; "
+            "name the usual schedule there, or put another machine first"
+        )
+    return FleetPattern(_manifest(machine), tuple(providers), tuple(others))
 
 
-def for_cluster(pattern: Pattern, cluster: str) -> Pattern:
-    """Return the pattern for a cluster. With the kubeconfig of another one, the controller would look for the Nodes there."""
+def without_state(pattern: FleetPattern) -> tuple[FleetPattern, list[str]]:
+    """Return the pattern without the present state of its host, and the fields that it had."""
+    machine = pattern.machine
+    fields = [
+        path for path, usual in _STATE.items() if value_at(machine, *path.split(".")) not in (None, usual)
+    ]
+    for path in fields:
+        machine = without(machine, *path.split("."))
+    return attrs.evolve(pattern, machine=machine), fields
+
+
+def for_cluster(pattern: FleetPattern, cluster: str) -> FleetPattern:
+    """Return the pattern for a cluster. With another's kubeconfig, the Nodes would be sought there."""
     spec = {**pattern.machine["spec"], "clusterName": cluster}
     if cluster != pattern.machine["spec"]["clusterName"]:
         spec.pop("kubeconfigSecretRef", None)
@@ -114,3 +170,27 @@ def with_value(body: Mapping[str, Any], path: str, value: Any) -> dict[str, Any]
     """Return a manifest with a value at a path such as `spec.priority`."""
     key, _, rest = path.partition(".")
     return {**body, key: with_value(body.get(key) or {}, rest, value) if rest else value}
+
+
+def value_at(body: Any, *keys: str) -> Any:
+    """Return the value below these keys; None if it is missing."""
+    for key in keys:
+        body = body.get(key) if isinstance(body, Mapping) else None
+    return body
+
+
+def without(body: Mapping[str, Any], key: str, *below: str) -> dict[str, Any]:
+    """Return a manifest without the value below these keys, and without the mappings that held only it."""
+    if below and (rest := without(body[key], *below)):
+        return {**body, key: rest}
+    return {name: value for name, value in body.items() if name != key}
+
+
+def list_at(body: Any, path: str) -> list[Any] | None:
+    """Return the list at a path, which is empty if it is missing; None if another value is in its way."""
+    for key in path.split("."):
+        if not isinstance(body, Mapping):
+            return None
+        if (body := body.get(key)) is None:
+            return []
+    return body if isinstance(body, list) else None

@@ -1,4 +1,4 @@
-"""Warnings about the bootstrap and infrastructure objects of a machine: their schemas accept them, but the host fails or is harmed.
+"""Warnings about bootstrap and infrastructure objects that pass their schemas, but fail or harm the host.
 
 The rules come from the sources of the providers. docs/k0smotron.md describes those of k0smotron.
 """
@@ -8,7 +8,7 @@ from typing import Any, Final
 
 import attrs
 
-from fivespot.core.api.scheduled_machine import ScheduledMachineSpec
+from fivespot.core.api.machine_spec import ScheduledMachineSpec
 
 _HOST: Final = "spec.infrastructureSpec.spec"
 _K0S: Final = ("K0sWorkerConfig", "K0sControllerConfig")
@@ -41,11 +41,12 @@ def pitfalls(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
     if infrastructure.kind == "RemoteMachine" and not infrastructure.spec.get("pool"):
         yield from _login(spec)
         yield from _clean_up(spec)
-    elif infrastructure.kind == "RemoteMachine" and (spec.kill_if_commands or spec.reclaim is not None):
+    elif infrastructure.kind == "RemoteMachine" and spec.accepts_reclaims:
         yield Pitfall(
             f"{_HOST}.pool",
             infrastructure.spec["pool"],
-            "a reclaimed host returns to its pool, and another machine of this pool may lend it again at once",
+            "a reclaimed host returns to its pool, "
+            "and another machine of this pool may lend it again at once",
             "remove pool, and name the host with address and sshKeyRef",
         )
 
@@ -92,7 +93,8 @@ def _clean_up(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
         yield Pitfall(
             f"{_HOST}.provisionJob",
             None,
-            "k0smotron never cleans up a host that a job has installed, so the kubelet keeps running after the window",
+            "k0smotron never cleans up a host that a job has installed, "
+            "so the kubelet keeps running after the window",
             "remove provisionJob, and set sshKeyRef",
         )
     elif bootstrap not in _K0S and not infrastructure.spec.get(commands):

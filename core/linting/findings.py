@@ -19,13 +19,14 @@ from fivespot.core.api.kinds import (
     SCHEDULED_MACHINE,
 )
 from fivespot.core.api.providers import OnEmpty
-from fivespot.core.decision.override import FIELD, override_of
+from fivespot.core.decision.want.override import FIELD, override_of
 from fivespot.core.errors import InvalidSpec, shown
-from fivespot.core.fleet import Fleet, Machine, Origin, Problem, Provider, located
+from fivespot.core.fleet import Fleet, Machine, Problem, Provider, located
 from fivespot.core.instant import require_aware
 from fivespot.core.linting.composites import composite_pitfalls
 from fivespot.core.linting.embedded import pitfalls
 from fivespot.core.linting.queries import query_advice
+from fivespot.core.linting.reservation import memory_advice
 from fivespot.core.linting.startup_taint import startup_taint_pitfalls
 from fivespot.core.linting.timing import timing_pitfalls
 from fivespot.core.provider.kinds import BY_KIND
@@ -35,7 +36,7 @@ from fivespot.core.simulation.schedules import Providers
 
 
 class Level(Enum):
-    """Admission refuses an error. It accepts a warning, which may surprise. A note says how a value is read."""
+    """Admission refuses an error. It accepts a warning, which may surprise. A note explains a value."""
 
     ERROR = "error"
     WARNING = "warning"
@@ -64,6 +65,10 @@ class Finding:
     value: Any
     text: str
 
+    def concerns(self, namespace: str | None) -> bool:
+        """Whether the finding may be about this namespace. That of a broken document is unknown."""
+        return namespace is None or "/" not in self.object or f" {namespace}/" in self.object
+
     def __str__(self) -> str:
         # The value of an unreadable file is its path, which the line already begins with.
         nothing = self.value is None or self.value == self.file
@@ -86,7 +91,7 @@ def lint(fleet: Fleet, *, at: datetime | None = None) -> tuple[Finding, ...]:
     """
     at = require_aware(at) if at is not None else None
     providers = Providers(fleet.providers)
-    found = [
+    findings = [
         *(_error(problem) for problem in fleet.problems),
         *_schedules(fleet, at),
         *_queries(fleet),
@@ -99,7 +104,7 @@ def lint(fleet: Fleet, *, at: datetime | None = None) -> tuple[Finding, ...]:
         *_overrides(fleet),
         *_providers(fleet),
     ]
-    return tuple(sorted(found, key=lambda it: (_ORDER.index(it.level), it.file, it.line)))
+    return tuple(sorted(findings, key=lambda it: (_ORDER.index(it.level), it.file, it.line)))
 
 
 def _error(problem: Problem) -> Finding:
@@ -115,17 +120,11 @@ def _error(problem: Problem) -> Finding:
 
 
 def _advice(
-    origin: Origin, label: str, field: str, value: Any, text: str, level: Level = Level.WARNING
+    of: Machine | Provider, field: str, value: Any, text: str, level: Level = Level.WARNING
 ) -> Finding:
-    return Finding(
-        level=level,
-        file=origin.file,
-        line=origin.line_of(field),
-        object=label,
-        field=field,
-        value=value,
-        text=text,
-    )
+    label = of.label if isinstance(of, Provider) else f"ScheduledMachine {of.key}"
+    file, line = of.origin.file, of.origin.line_of(field)
+    return Finding(level=level, file=file, line=line, object=label, field=field, value=value, text=text)
 
 
 def _schedules(fleet: Fleet, at: datetime | None) -> Iterator[Finding]:
@@ -138,7 +137,7 @@ def _schedules(fleet: Fleet, at: datetime | None) -> Iterator[Finding]:
                 field = f"spec.{advice.field}" if advice.field else "spec"
                 level = Level.NOTE if advice.usual else Level.WARNING
                 if ending is None or field != ending.field:
-                    yield _advice(provider.origin, provider.label, field, advice.value, advice.text, level)
+                    yield _advice(provider, field, advice.value, advice.text, level)
 
 
 def _ending(provider: Provider, at: datetime) -> Finding | None:
@@ -148,7 +147,7 @@ def _ending(provider: Provider, at: datetime) -> Finding | None:
         field, level, text = end.field, Level.WARNING, end.warning(at)
     elif provider.kind == CAPITAL_MARKETS.name:
         text = missing_holidays(provider.body["spec"].get("holidays") or (), at)
-    return _advice(provider.origin, provider.label, field, None, text, level) if text else None
+    return _advice(provider, field, None, text, level) if text else None
 
 
 def _queries(fleet: Fleet) -> Iterator[Finding]:
@@ -156,12 +155,12 @@ def _queries(fleet: Fleet) -> Iterator[Finding]:
         if provider.kind == PROMETHEUS.name:
             spec = provider.body["spec"]
             if text := query_advice(spec["query"], hold_if_empty=spec.get("onEmpty") == OnEmpty.HOLD.value):
-                yield _advice(provider.origin, provider.label, "spec.query", spec["query"], text)
+                yield _advice(provider, "spec.query", spec["query"], text)
 
 
 def _composites(fleet: Fleet, providers: Providers, at: datetime | None) -> Iterator[Finding]:
     for provider, field, text in composite_pitfalls(fleet, providers, at):
-        yield _advice(provider.origin, provider.label, field, None, text)
+        yield _advice(provider, field, None, text)
 
 
 def _programs(fleet: Fleet) -> Iterator[Finding]:
@@ -169,7 +168,7 @@ def _programs(fleet: Fleet) -> Iterator[Finding]:
         if machine.view.spec is not None and (entries := machine.view.spec.kill_if_commands):
             for index, text in mistakes(entries):
                 field = f"spec.killIfCommands[{index}]"
-                yield _advice(machine.origin, f"ScheduledMachine {machine.key}", field, entries[index], text)
+                yield _advice(machine, field, entries[index], text)
 
 
 def _references(fleet: Fleet) -> Iterator[Finding]:
@@ -187,14 +186,15 @@ def _references(fleet: Fleet) -> Iterator[Finding]:
             continue
         text = missing(key)
         if key in providers and _abstains(providers[key]):
-            text = "it has no answer after `until`, and then the machine stays as it is; refer to a CompositeSpotSchedule that has it in firstOf, before another schedule"
-        if text:
-            yield _advice(
-                machine.origin, f"ScheduledMachine {machine.key}", "spec.schedule.name", key[2], text
+            text = (
+                "it has no answer after `until`, and then the machine stays as it is; "
+                "refer to a CompositeSpotSchedule that has it in firstOf, before another schedule"
             )
+        if text:
+            yield _advice(machine, "spec.schedule.name", key[2], text)
     for composite, field, member in _members(fleet):
         if text := missing(member):
-            yield _advice(composite.origin, composite.label, f"{field}.name", member[2], text)
+            yield _advice(composite, f"{field}.name", member[2], text)
 
 
 def _hosts(fleet: Fleet) -> Iterator[Finding]:
@@ -206,9 +206,12 @@ def _hosts(fleet: Fleet) -> Iterator[Finding]:
     for host, machines in users.items():
         for machine in machines if len(machines) > 1 else ():
             other = next(each for each in machines if each is not machine)
-            text = f"{other.key} has the same host; only machines of one namespace take turns on a host, so correct the address unless you want that"
+            text = (
+                f"{other.key} has the same host; only machines of one namespace take turns on a host, "
+                "so correct the address unless you want that"
+            )
             field = "spec.infrastructureSpec.spec.address"
-            yield _advice(machine.origin, f"ScheduledMachine {machine.key}", field, host, text)
+            yield _advice(machine, field, host, text)
 
 
 def _embedded(fleet: Fleet) -> Iterator[Finding]:
@@ -216,25 +219,26 @@ def _embedded(fleet: Fleet) -> Iterator[Finding]:
         spec = machine.view.spec
         for found in (*pitfalls(spec), *startup_taint_pitfalls(spec)) if spec is not None else ():
             text = f"{found.effect}; {found.remedy}"
-            yield _advice(machine.origin, f"ScheduledMachine {machine.key}", found.field, found.value, text)
+            yield _advice(machine, found.field, found.value, text)
+        if spec is not None and (text := memory_advice(spec)):
+            yield _advice(machine, "spec.bootstrapSpec", None, text, Level.NOTE)
 
 
 def _timing(fleet: Fleet, providers: Providers, at: datetime | None) -> Iterator[Finding]:
     for machine, field, value, text in timing_pitfalls(fleet, providers, at):
-        yield _advice(machine.origin, f"ScheduledMachine {machine.key}", field, value, text)
+        yield _advice(machine, field, value, text)
 
 
 def _overrides(fleet: Fleet) -> Iterator[Finding]:
     """Find overrides that the controller ignores, and those that replace a provider's answer."""
     for machine in fleet.machines:
-        found = override_of(machine.view.metadata.annotations)
-        label = f"ScheduledMachine {machine.key}"
-        if isinstance(found, InvalidSpec):
-            text = f"the override is ignored; {found.remedy}"
-            yield _advice(machine.origin, label, found.field, found.value, text)
-        elif found is not None:
+        override = override_of(machine.view.metadata.annotations)
+        if isinstance(override, InvalidSpec):
+            text = f"the override is ignored; {override.remedy}"
+            yield _advice(machine, override.field, override.value, text)
+        elif override is not None:
             text = "during this override, the answer of the provider is ignored"
-            yield _advice(machine.origin, label, FIELD, str(found), text, Level.NOTE)
+            yield _advice(machine, FIELD, str(override), text, Level.NOTE)
 
 
 def _labels(kind: str, namespace: str, name: str) -> tuple[str, str]:
@@ -244,10 +248,16 @@ def _labels(kind: str, namespace: str, name: str) -> tuple[str, str]:
 
 def _missing(key: tuple[str, str, str], providers: Iterable[tuple[str, str, str]]) -> str:
     kind, namespace, name = key
-    text = f"{kind} {name} is not in these files for namespace {namespace}; until it exists, the machine stays as it is"
+    text = (
+        f"{kind} {name} is not in these files for namespace {namespace}; until it exists, "
+        "the machine stays as it is"
+    )
     elsewhere = sorted(other for of, other, called in providers if (of, called) == (kind, name))
     if elsewhere:
-        return f"{text}; the one in namespace {elsewhere[0]} does not count, because a machine uses the schedules of its own namespace"
+        return (
+            f"{text}; the one in namespace {elsewhere[0]} does not count, "
+            "because a machine uses the schedules of its own namespace"
+        )
     if kinds := [of for of, other, called in providers if (other, called) == (namespace, name)]:
         return f"{text}; there is a {kinds[0]} of this name, so correct one of the two kinds"
     near = difflib.get_close_matches(
@@ -270,7 +280,7 @@ def _providers(fleet: Fleet) -> Iterator[Finding]:
     for provider in fleet.providers:
         if provider.key not in used:
             text = "no machine refers to it" + ("" if complete else ", unless one with an error does")
-            yield _advice(provider.origin, provider.label, "metadata.name", provider.name, text)
+            yield _advice(provider, "metadata.name", provider.name, text)
         elif provider.kind not in BY_KIND:
             status = provider.body.get("status")
             active = status.get("active") if isinstance(status, Mapping) else None
@@ -280,7 +290,7 @@ def _providers(fleet: Fleet) -> Iterator[Finding]:
                 else "without status.active, its machines stay as they are"
             )
             text = f"5-Spot cannot compute this kind, so simulations use its status: {what}"
-            yield _advice(provider.origin, provider.label, "kind", provider.kind, text, Level.NOTE)
+            yield _advice(provider, "kind", provider.kind, text, Level.NOTE)
 
 
 def _members(fleet: Fleet) -> Iterator[tuple[Provider, str, tuple[str, str, str]]]:
@@ -288,8 +298,5 @@ def _members(fleet: Fleet) -> Iterator[tuple[Provider, str, tuple[str, str, str]
     for provider in fleet.providers:
         for operator, members in provider.body["spec"].items() if provider.kind == COMPOSITE.name else ():
             for index, member in enumerate(members or ()):
-                yield (
-                    provider,
-                    f"spec.{operator}[{index}]",
-                    (member["kind"], provider.namespace, member["name"]),
-                )
+                key = (member["kind"], provider.namespace, member["name"])
+                yield provider, f"spec.{operator}[{index}]", key

@@ -1,4 +1,4 @@
-"""PromQL comparisons without `bool`. They return the value of each series that passes, and nothing for the others."""
+"""PromQL comparisons without `bool`. They keep the value of each series that passes, and drop the others."""
 
 import re
 from typing import Final
@@ -16,25 +16,26 @@ _FALLBACK: Final = re.compile(r"\bor\b[^<>=]*$")
 def query_advice(query: str, *, hold_if_empty: bool) -> str | None:
     """Return why a query does not give the answer that it seems to give, and the remedy; None if it does."""
     code = _NOT_CODE.sub(" ", query)
-    if hold_if_empty and (found := _FILTER.search(code)) and not _FALLBACK.search(code):
-        operator, effect = (
-            found[1],
-            "returns nothing when it is false, so with onEmpty: Hold the machines never leave",
-        )
+    if hold_if_empty and (match := _FILTER.search(code)) and not _FALLBACK.search(code):
+        operator = match[1]
+        effect = "returns nothing when it is false, so with onEmpty: Hold the machines never leave"
     elif keeps := comparison_that_keeps_zero(query):
         operator, effect = keeps, "can return the value 0, which counts as false"
     else:
         return None
     text = f"`{operator}` {effect}; write `{operator} bool`, which returns 1 or 0"
     if _SET_OPERATOR.search(code) or _without_counts(code) != code:
-        text += "; do so in each comparison, and write `(a) * (b)` for `a and b`, `(a) + (b)` for `a or b`, and sum for count"
+        text += (
+            "; do so in each comparison, and write `(a) * (b)` for `a and b`, `(a) + (b)` for `a or b`, "
+            "and sum for count"
+        )
     return text
 
 
 def comparison_that_keeps_zero(query: str) -> str | None:
-    """Return the first comparison of a query that may return a 0, which counts as false; None if there is none."""
-    for found in _FILTER.finditer(_without_counts(_NOT_CODE.sub(" ", query))):
-        operator, number = found[1], float(found[2]) if found[2] else None
+    """Return the first comparison of a query that may return a 0, which counts as false; else None."""
+    for match in _FILTER.finditer(_without_counts(_NOT_CODE.sub(" ", query))):
+        operator, number = match[1], float(match[2]) if match[2] else None
         if (
             operator.startswith("<")
             or (operator == "==" and not number)
@@ -45,7 +46,7 @@ def comparison_that_keeps_zero(query: str) -> str | None:
 
 
 def _without_counts(code: str) -> str:
-    """Return the code without the arguments of functions that ignore values. There, `bool` would change the count."""
+    """Drop the arguments of functions that ignore values. There, `bool` would change the count."""
     kept, depth = "", 0
     for part in re.split("([()])", code):
         if depth or (part == "(" and _COUNTING.search(kept)):

@@ -1,49 +1,60 @@
-"""With `spec.reclaim.requireAgent`, the kubelet has to register with a taint. One from the controller races the scheduler."""
+"""With `spec.reclaim.requireAgent`, the kubelet must register with a taint: ours would race the scheduler."""
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from typing import Any, Final
 
-from fivespot.core.api.scheduled_machine import ScheduledMachineSpec
+from fivespot.core.api.machine_spec import ScheduledMachineSpec
 from fivespot.core.linting.embedded import Pitfall
 from fivespot.core.names import AGENT_TAINT
 
+KUBELET_TAINTS: Final = {
+    "K0sWorkerConfig": "args",
+    "KubeadmConfig": "joinConfiguration.nodeRegistration.taints",
+    "RKE2Config": "agentConfig.nodeTaints",
+    "KThreesConfig": "agentConfig.nodeTaints",
+}
+"""For each bootstrap kind, the list in its spec that gives the kubelet its taints."""
 _TAINT: Final = f"{AGENT_TAINT}:NoSchedule"
-_KEY: Final = re.escape(AGENT_TAINT)
-_AS_FLAG: Final = re.compile(rf"(?<![\w.-]){_KEY}(=[\w.-]*)?:NoSchedule(?![\w-])")
-_IN_FILE: Final = re.compile(rf"""key["']?:\s*["']?{_KEY}(?![\w.-])""")
-_PLACES: Final = {
-    "K0sWorkerConfig": f"add --taints={_TAINT} to spec.bootstrapSpec.spec.args",
-    "KubeadmConfig": f"add {{key: {AGENT_TAINT}, effect: NoSchedule}} to spec.bootstrapSpec.spec.joinConfiguration.nodeRegistration.taints",
-    **dict.fromkeys(
-        ("RKE2Config", "KThreesConfig"), f"add {_TAINT} to spec.bootstrapSpec.spec.agentConfig.nodeTaints"
-    ),
+_ENTRIES: Final = {
+    "K0sWorkerConfig": f"--taints={_TAINT}",
+    "KubeadmConfig": f"{{key: {AGENT_TAINT}, effect: NoSchedule}}",
 }
 
 
 def startup_taint_pitfalls(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
     """Find a machine that requires its agent, and whose bootstrap object lacks the taint."""
-    bootstrap = spec.bootstrap_spec
-    if spec.reclaim is not None and spec.reclaim.require_agent and not _has_taint(bootstrap.spec):
+    bootstrap, kind = spec.bootstrap_spec.spec, spec.bootstrap_spec.kind
+    if spec.reclaim is not None and spec.reclaim.require_agent and not has_taint(bootstrap, AGENT_TAINT):
         yield Pitfall(
             field="spec.reclaim.requireAgent",
             value=True,
-            effect="the kubelet registers without the start-up taint, so pods may start before the node agent",
-            remedy=_PLACES.get(bootstrap.kind, f"start the kubelet with --register-with-taints={_TAINT}"),
+            effect="the kubelet registers without the start-up taint, "
+            "so pods may start before the node agent",
+            remedy=f"add {_ENTRIES.get(kind, _TAINT)} to spec.bootstrapSpec.spec.{KUBELET_TAINTS[kind]}"
+            if kind in KUBELET_TAINTS
+            else f"start the kubelet with --register-with-taints={_TAINT}",
         )
 
 
-def _has_taint(spec: Mapping[str, Any]) -> bool:
-    """Whether any field has the taint: as an object, in a flag, or in a file. Each provider has several ways."""
+def has_taint(spec: object, key: str, value: str | None = None) -> bool:
+    """Return whether any field has a NoSchedule taint: as an object, in a flag, or in a file.
+
+    Providers have many ways. `value` is None for any value; in a file, it is not compared.
+    """
+    valued = r"(=[\w.-]*)?" if value is None else f"={re.escape(value)}"
+    as_flag = rf"(?<![\w.-]){re.escape(key)}{valued}:NoSchedule(?![\w-])"
+    in_file = rf"""key["']?:\s*["']?{re.escape(key)}(?![\w.-])"""
     left: list[Any] = [spec]
     while left:
         match left.pop():
-            case {"key": key, "effect": "NoSchedule"} if key == AGENT_TAINT:
-                return True
+            case {"key": found, "effect": "NoSchedule", **rest} if found == key:
+                if value in (None, rest.get("value", "")):
+                    return True
             case {**fields}:
                 left.extend(fields.values())
             case [*items]:
                 left.extend(items)
-            case str(text) if _AS_FLAG.search(text) or (_IN_FILE.search(text) and "NoSchedule" in text):
+            case str(text) if "NoSchedule" in text and (re.search(as_flag, text) or re.search(in_file, text)):
                 return True
     return False

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from datetime import datetime, timedelta
 
 from fivespot.core.api.kinds import PROMETHEUS
-from fivespot.core.decision.next_window import LEAST_GAP
+from fivespot.core.decision.reclaim.next_window import LEAST_GAP
 from fivespot.core.fleet import Fleet, Machine
 from fivespot.core.simulation.periods import periods
 from fivespot.core.simulation.schedules import ProviderKey, Providers
@@ -22,7 +22,7 @@ def timing_pitfalls(
         lengths = []
         for period in periods(providers, key, at) if at is not None else ():
             lengths.append(period.length if period.active is active else timedelta())
-            # Only for a schedule does a period without an end last for ever. A person or a query may end the others.
+            # Only for a schedule does an open period last for ever. A person or a query may end the others.
             if lengths[-1] >= needed or (period.end is None and providers[key].schedule is None):
                 return None
         return max(lengths, default=None)
@@ -39,8 +39,14 @@ def timing_pitfalls(
                 )
                 yield machine, "spec.notice", spec.notice.text, text
             elif window := too_short(key, timedelta(seconds=spec.notice.seconds + 1), active=True):
-                text = f"no window of {name} is longer, so the Node is always tainted and gets no pods; shorten spec.notice to less than {window // timedelta(minutes=1)}m"
+                text = (
+                    f"no window of {name} is longer, so the Node is always tainted and gets no pods; "
+                    f"shorten spec.notice to less than {window // timedelta(minutes=1)}m"
+                )
                 yield machine, "spec.notice", spec.notice.text, text
         if rejoin is not None and too_short(key, LEAST_GAP, active=False) is not None:
-            text = f"{name} is never inactive for an hour, so no window ends the hold; replace rejoin with spec.reclaim.rejoinAfter"
+            text = (
+                f"{name} is never inactive for an hour, so no window ends the hold; "
+                "replace rejoin with spec.reclaim.rejoinAfter"
+            )
             yield machine, "spec.reclaim.rejoin", rejoin.value, text

@@ -8,18 +8,18 @@ from typing import Any, Protocol, TypeAlias
 import attrs
 
 from fivespot.core.api import reasons
-from fivespot.core.api.scheduled_machine import ScheduleReference
+from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.decision.knowledge import Known
 from fivespot.core.decision.observation import ProviderView
 from fivespot.core.provider.query import Query, QueryHistory
 
 
 @attrs.frozen(kw_only=True)
-class Answer:
+class LogicAnswer:
     """What a provider answers at one instant.
 
     Attributes:
-        active: None if there is no answer now. Then `Ready` is False, and the published `active` stays as it is.
+        active: None if there is no answer now. Then `Ready` is False, and the published `active` stays.
         reason: reason of the condition `Ready`.
         message: message of the condition `Ready`, one sentence for people.
         next_transition: when the answer is expected to change; None for never, or if unknown.
@@ -88,8 +88,8 @@ class Members:
 
     Attributes:
         seen: returns what a provider publishes.
-        logic: returns the logic of its spec; None if it does not exist, is refused, or is of a kind that is not ours.
-        shared: computed from these two. Make new Members when a spec changes, or the status of a provider without logic.
+        logic: returns the logic of its spec; None if it is missing, refused, or of a kind that is not ours.
+        shared: computed from these two. Make new Members when a spec changes, or a status without logic.
     """
 
     seen: Callable[[ScheduleReference], Known[ProviderView]]
@@ -113,11 +113,7 @@ class Inputs:
 
 
 class Outlook(Protocol):
-    """What a logic may ask of the forecast that looks at it.
-
-    Attributes:
-        back: whether the forecast searches the past.
-    """
+    """What a logic may ask of the forecast that looks at it. With `back`, that searches the past."""
 
     members: Members
     back: bool
@@ -127,7 +123,7 @@ class Outlook(Protocol):
 
 
 class Logic(Protocol):
-    """A decoded spec that can answer. It is made once for each generation, and asked at every change and transition."""
+    """A spec that can answer. It is made once per generation, and asked at each change and transition."""
 
     @property
     def references(self) -> tuple[ScheduleReference, ...]:
@@ -137,7 +133,7 @@ class Logic(Protocol):
     def query(self) -> Query | None:
         """The query to Prometheus, None if the kind needs none."""
 
-    def answer(self, now: datetime, inputs: Inputs) -> Answer:
+    def answer(self, now: datetime, inputs: Inputs) -> LogicAnswer:
         """Return the answer at `now` (UTC, whole seconds)."""
 
     def look(self, at: datetime, forecast: Outlook) -> Look | None:
@@ -158,11 +154,11 @@ class Unaided(ABC):
         return None
 
     @abstractmethod
-    def answer(self, now: datetime, inputs: Inputs) -> Answer:
+    def answer(self, now: datetime, inputs: Inputs) -> LogicAnswer:
         """Return the answer at `now` (UTC, whole seconds)."""
 
     def look(self, at: datetime, forecast: Outlook) -> Look | None:
-        """Return the answer at another instant. A forecast that looks back gets no edge, since the start is unknown."""
+        """Return the answer at another instant. Looking back, it has no edge, since the start is unknown."""
         answer = self.answer(at, Inputs(members=forecast.members))
         return Look(
             active=answer.active,

@@ -1,25 +1,25 @@
 """CompositeSpotSchedule: Kleene's three-valued logic over the answers of other providers.
 
-An unreadable answer is unknown, and so is the result, unless the other members decide it. `firstOf` skips only members
-that abstain on purpose: while a person edits an override, the calendar after it must not take over.
+An unreadable answer is unknown, and so is the result, unless other members decide it. `firstOf` skips only
+members that abstain on purpose: while a person edits an override, the calendar after it must wait.
 """
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from datetime import datetime
-from typing import Any, Final, Generic, Protocol, TypeAlias, TypeVar
+from typing import Any, Final, Generic, Protocol, TypeVar
 
 import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.api.codec import decode_valid
 from fivespot.core.api.common import condition
+from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.api.providers import CompositeSpec
-from fivespot.core.api.scheduled_machine import ScheduleReference
-from fivespot.core.decision import messages
 from fivespot.core.decision.knowledge import value_of
-from fivespot.core.decision.verdict import STALE_GRACE, Verdict, is_punctual, stale_until, verdict_of
+from fivespot.core.decision.want import messages
+from fivespot.core.decision.want.verdict import STALE_GRACE, Verdict, is_punctual, stale_until, verdict_of
 from fivespot.core.instant import format_instant, later
-from fivespot.core.provider.answer import Answer, Inputs, Look, Members, Outlook
+from fivespot.core.provider.answer import Inputs, LogicAnswer, Look, Members, Outlook
 from fivespot.core.provider.forecast import Forecast
 from fivespot.core.provider.nesting import refusal_of
 from fivespot.core.provider.publish import stored_status
@@ -64,8 +64,8 @@ class _Outcome(Generic[S]):
 
     Attributes:
         by: the members that decide.
-        enough: whether each of them alone decides. Then the result lasts until the last of them changes, else until the
-            first.
+        enough: whether each of them alone decides. Then the result lasts until the last of them changes, else
+            until the first.
         passed: members that `firstOf` skipped; the result lasts until one of them changes.
     """
 
@@ -76,9 +76,6 @@ class _Outcome(Generic[S]):
     abstains: bool = False
 
 
-_Operator: TypeAlias = Callable[[Sequence[S]], _Outcome[S]]
-
-
 @attrs.frozen
 class Composite:
     """One operator, and the providers that it combines."""
@@ -87,7 +84,7 @@ class Composite:
     references: tuple[ScheduleReference, ...]
     query: None = None
 
-    def answer(self, now: datetime, inputs: Inputs) -> Answer:
+    def answer(self, now: datetime, inputs: Inputs) -> LogicAnswer:
         """Return the answer. It is known as soon as some members decide it, even if others are unknown."""
         members = inputs.members
         seen = [_member(reference, members, now) for reference in self.references]
@@ -99,7 +96,7 @@ class Composite:
             return self._unknown(outcome, now)
         word = "active" if outcome.active else "inactive"
         told = ", ".join(f"{member.name} is {_word(member.verdict)}" for member in outcome.by)
-        return Answer(
+        return LogicAnswer(
             active=outcome.active,
             reason=reasons.MEMBERS_ACTIVE if outcome.active else reasons.MEMBERS_INACTIVE,
             message=f"{self.operator} is {word}: {told}",
@@ -118,30 +115,26 @@ class Composite:
         return Look(active=outcome.active, edge=edge, abstains=outcome.abstains)
 
     def causes(self, active: bool | None, members: Members, now: datetime) -> set[str]:  # noqa: FBT001 - a value
-        """Return `kind/name` of the members that lead to this answer; none if their answers lead to another."""
+        """Return `kind/name` of the members that lead to this answer; none if they lead to another."""
         outcome = self._outcome([_member(reference, members, now) for reference in self.references])
         return {member.name for member in outcome.by} if outcome.active is active else set()
 
     def _outcome(self, seen: Sequence[S]) -> _Outcome[S]:
-        operators: Mapping[str, _Operator[S]] = {
-            "allOf": _all_of,
-            "anyOf": _any_of,
-            "not": _not,
-            "firstOf": _first_of,
-        }
-        return operators[self.operator](seen)
+        if self.operator in ("allOf", "anyOf"):
+            return _unless(seen, exception=self.operator == "anyOf")
+        return {"not": _not, "firstOf": _first_of}[self.operator](seen)
 
-    def _unknown(self, outcome: _Outcome[_Member], now: datetime) -> Answer:
+    def _unknown(self, outcome: _Outcome[_Member], now: datetime) -> LogicAnswer:
         if outcome.abstains:
             text = f"every member of {self.operator} abstains"
-            return Answer(active=None, reason=reasons.EXPIRED, message=text)
+            return LogicAnswer(active=None, reason=reasons.EXPIRED, message=text)
         told = "; ".join(f"{member.name}: {member.verdict.message}" for member in outcome.by[:_NAMED])
         told += f"; and {rest} more" if (rest := len(outcome.by) - _NAMED) > 0 else ""
         # Each edit makes a member stale for a moment. Write nothing yet if that is the only reason.
         young = [stale_until(member.stale or member.verdict, now) for member in outcome.by]
         waits = [until for until in young if until is not None]
         settled = len(waits) < len(young)
-        return Answer(
+        return LogicAnswer(
             active=None,
             reason=reasons.MEMBER_UNRESOLVED,
             message=f"{self.operator} has no answer: {told}",
@@ -169,11 +162,11 @@ def _member(reference: ScheduleReference, members: Members, now: datetime) -> _M
     )
     due = verdict.next_transition
     if due is not None and due <= now < later(due, STALE_GRACE):
-        # When one member closes as another opens, the composite would flip until both have published their new answers.
+        # When one member closes as another opens, the composite would flip until both have published.
         text = f"{reference.label} is about to publish its transition of {format_instant(due)}"
         verdict = Verdict(active=None, reason=reasons.PROVIDER_STALE, message=text, stale_since=due)
     elif due is not None and due <= now and is_punctual(reference):
-        # Otherwise the composite would repeat this answer without its end, and no machine could see that it is overdue.
+        # Else the composite would repeat this answer without its end, and no machine would see it overdue.
         text = messages.provider_overdue(verdict.message)
         verdict = Verdict(active=None, reason=reasons.PROVIDER_STALE, message=text, stale_since=due)
     return _Member(
@@ -184,16 +177,8 @@ def _member(reference: ScheduleReference, members: Members, now: datetime) -> _M
     )
 
 
-def _all_of(seen: Sequence[S]) -> _Outcome[S]:
-    return _unless(seen, exception=False)
-
-
-def _any_of(seen: Sequence[S]) -> _Outcome[S]:
-    return _unless(seen, exception=True)
-
-
 def _unless(seen: Sequence[S], *, exception: bool) -> _Outcome[S]:
-    """Return `exception` if any member answers it; else unknown if any member is unknown; else the opposite."""
+    """Return `exception` if any member answers it; else unknown if any is unknown; else the opposite."""
     deciding = tuple(member for member in seen if member.active is exception)
     if deciding:
         return _Outcome(active=exception, by=deciding, enough=True)

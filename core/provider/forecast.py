@@ -1,7 +1,7 @@
 """Predict when providers change their answers, from their specs or else from what they publish.
 
-A CompositeSpotSchedule publishes its next transition. That is not always the next transition of a member: another
-member may take over, or may have changed twice before.
+A CompositeSpotSchedule publishes its next transition. That is not always the next transition of a member:
+another member may take over, or may have changed twice before.
 """
 
 from datetime import datetime, timedelta
@@ -9,14 +9,14 @@ from typing import Final
 
 import attrs
 
-from fivespot.core.api.scheduled_machine import ScheduleReference
-from fivespot.core.decision.verdict import verdict_of
+from fivespot.core.api.machine_spec import ScheduleReference
+from fivespot.core.decision.want.verdict import verdict_of
 from fivespot.core.provider.answer import Logic, Look, Members
 from fivespot.core.provider.nesting import nesting_of, refusal_of
 
 _SECOND: Final = timedelta(seconds=1)
 _LOOKS: Final = 1000
-"""Answers that one forecast looks up, which takes some milliseconds: the more providers, the fewer instants."""
+"""Answers that one forecast looks up, in some milliseconds: the more providers, the fewer instants."""
 
 
 @attrs.define(eq=False)
@@ -41,7 +41,7 @@ class Forecast:
 
         None if there is none, or if it is unknown.
         """
-        # The limit does not depend on what other forecasts have left in `shared`, so the result does not either.
+        # The limit does not depend on what other forecasts have left in `shared`, nor does the result.
         at, instants = self.now, _LOOKS // (len(nesting_of(logic.references, self.members).providers) or 1)
         try:
             while (look := logic.look(at, self)) and look.active is active and look.edge is not None:
@@ -65,7 +65,7 @@ class Forecast:
         return known[key]
 
     def _published(self, reference: ScheduleReference, at: datetime) -> Look:
-        """Return the published answer up to its transition, the opposite one for the second beyond, else unknown."""
+        """Return the published answer up to its transition, the opposite for one second, else unknown."""
         verdict = verdict_of(self.members.seen(reference), reference)
         if verdict.active is None:
             return Look(active=None)

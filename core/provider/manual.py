@@ -1,4 +1,4 @@
-"""ManualSpotSchedule: a person's toggle. After its optional end the answer is `then`, or the provider abstains."""
+"""ManualSpotSchedule: a person's toggle. After its optional end the answer is `then`, or it abstains."""
 
 from collections.abc import Mapping
 from datetime import datetime, timedelta
@@ -10,7 +10,7 @@ from fivespot.core.api import reasons
 from fivespot.core.api.codec import decode_valid
 from fivespot.core.api.providers import ManualSpec, Then
 from fivespot.core.instant import format_instant, later
-from fivespot.core.provider.answer import Answer, Inputs, Look, Outlook, Unaided
+from fivespot.core.provider.answer import Inputs, LogicAnswer, Look, Outlook, Unaided
 
 _THEN: Final = {Then.ACTIVE: True, Then.INACTIVE: False, Then.ABSTAIN: None}
 
@@ -23,24 +23,24 @@ class Manual(Unaided):
     until: datetime | None
     then: bool | None
 
-    def answer(self, now: datetime, inputs: Inputs) -> Answer:  # noqa: ARG002 - it needs none
+    def answer(self, now: datetime, inputs: Inputs) -> LogicAnswer:  # noqa: ARG002 - it needs none
         """Return the answer that the person has set, or after `until` that of `then`."""
         if self.until is None or now < self.until:
             return self._set(self.active, self.until, changes=self.active is not self.then)
         if self.then is None:
             text = f"no answer since {format_instant(self.until)}, because spec.then is Abstain"
-            return Answer(active=None, reason=reasons.EXPIRED, message=text)
+            return LogicAnswer(active=None, reason=reasons.EXPIRED, message=text)
         return self._set(self.then, None, changes=False)
 
     def look(self, at: datetime, forecast: Outlook) -> Look | None:
-        """Return the answer at `at`, and until when. If the forecast looks back, `then` applies since `until`."""
-        found = super().look(at, forecast)
+        """Return the answer at `at`, and until when. Looking back, `then` applies since `until`."""
+        answer = super().look(at, forecast)
         ended = self.until is not None and at >= self.until
-        return attrs.evolve(found, edge=self.until) if found and forecast.back and ended else found
+        return attrs.evolve(answer, edge=self.until) if answer and forecast.back and ended else answer
 
-    def _set(self, active: bool, until: datetime | None, *, changes: bool) -> Answer:  # noqa: FBT001 - a value
+    def _set(self, active: bool, until: datetime | None, *, changes: bool) -> LogicAnswer:  # noqa: FBT001 - a value
         word = "active" if active else "inactive"
-        return Answer(
+        return LogicAnswer(
             active=active,
             reason=reasons.SWITCHED_ON if active else reasons.SWITCHED_OFF,
             message=f"{word} until {format_instant(until)}" if until else f"{word} until the spec is changed",
@@ -52,9 +52,9 @@ class Manual(Unaided):
 
 def read_manual(spec: Mapping[str, Any]) -> Manual:
     """Read the spec of a ManualSpotSchedule; raise InvalidSpec if it is refused."""
-    found = decode_valid(spec, ManualSpec)
-    until = found.until
+    decoded = decode_valid(spec, ManualSpec)
+    until = decoded.until
     if until is not None and until.microsecond:
         # A status has whole seconds: round up to the first second after `until`.
         until = later(until.replace(microsecond=0), timedelta(seconds=1))
-    return Manual(found.active, until, _THEN[found.then] if found.then is not None else None)
+    return Manual(decoded.active, until, _THEN[decoded.then] if decoded.then is not None else None)

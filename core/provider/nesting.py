@@ -1,12 +1,12 @@
-"""What lies below a composite: how many levels, which providers, and whether their references form a cycle."""
+"""What lies below a composite: how many levels, which providers, and whether they form a cycle."""
 
 from collections.abc import Sequence
 from itertools import islice
 from typing import Final
 
 from fivespot.core.api import reasons
-from fivespot.core.api.scheduled_machine import ScheduleReference
-from fivespot.core.provider.answer import Answer, Members, Nesting
+from fivespot.core.api.machine_spec import ScheduleReference
+from fivespot.core.provider.answer import LogicAnswer, Members, Nesting
 
 DEPTH: Final = 8
 """Levels to which composites may be nested."""
@@ -18,7 +18,7 @@ _CYCLE: Final = Nesting(cyclic=True)
 
 
 def nesting_of(references: Sequence[ScheduleReference], members: Members) -> Nesting:
-    """Return the nesting of a provider with these members. All composites of a namespace together visit each one once."""
+    """Return the nesting of a provider with these members. A namespace's composites visit each only once."""
     known, entered = members.shared.nestings, set[str]()
     # No recursion: a chain of references may be longer than the stack.
     pending = [(reference, False) for reference in references]
@@ -33,7 +33,7 @@ def nesting_of(references: Sequence[ScheduleReference], members: Members) -> Nes
     return _above(references, known)
 
 
-def refusal_of(references: Sequence[ScheduleReference], members: Members) -> Answer | None:
+def refusal_of(references: Sequence[ScheduleReference], members: Members) -> LogicAnswer | None:
     """Return the answer for references that form a cycle or are nested too deeply; None if they are fine.
 
     A cycle anywhere below counts, since the composites above it have no answer either.
@@ -41,10 +41,10 @@ def refusal_of(references: Sequence[ScheduleReference], members: Members) -> Ans
     nesting = nesting_of(references, members)
     if nesting.cyclic:
         text = f"the references form a cycle: {' -> '.join(_way_to_cycle(references, members))}"
-        return Answer(active=None, reason=reasons.REFERENCE_CYCLE, message=text)
+        return LogicAnswer(active=None, reason=reasons.REFERENCE_CYCLE, message=text)
     if nesting.levels > DEPTH:
         text = f"composites are nested more than {DEPTH} levels deep"
-        return Answer(active=None, reason=reasons.REFERENCES_TOO_DEEP, message=text)
+        return LogicAnswer(active=None, reason=reasons.REFERENCES_TOO_DEEP, message=text)
     return None
 
 

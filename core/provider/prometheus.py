@@ -1,6 +1,6 @@
 """PrometheusSpotSchedule: active while a PromQL query is true.
 
-A query is true if any of its samples is not zero, and false if all samples are zero or there is none. A comparison returns
+A query is true if any sample is not zero, and false if all are zero or there is none. A comparison returns
 the value of the series: at a load of 0, `load < 1` returns 0, which is false. `load < bool 1` returns 1.
 
 Source: the Prometheus documentation, "HTTP API": instant queries, expression query result formats.
@@ -15,10 +15,10 @@ import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.api.codec import decode_valid
+from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.api.providers import OnEmpty, PrometheusSpec
-from fivespot.core.api.scheduled_machine import ScheduleReference
 from fivespot.core.deprecated.prometheus import DeprecatedServerFields
-from fivespot.core.provider.answer import Answer, Inputs, Outlook
+from fivespot.core.provider.answer import Inputs, LogicAnswer, Outlook
 from fivespot.core.provider.query import Query, QueryError
 
 _INFO: Final = "PromQL info:"
@@ -32,20 +32,22 @@ class QueryLogic:
     query: Query
     references: tuple[ScheduleReference, ...] = ()
 
-    def answer(self, now: datetime, inputs: Inputs) -> Answer:  # noqa: ARG002 - the history has its own times
-        """Return the last result of the query, or the published answer until a changed result has lasted for `hold`."""
+    def answer(self, now: datetime, inputs: Inputs) -> LogicAnswer:  # noqa: ARG002 - the history has its own times
+        """Return the query's last result, or the published answer until a new result has lasted `hold`."""
         history = inputs.query_history
         if history is None:
-            return Answer(active=None, reason=reasons.QUERY_FAILED, message="no result yet", settled=False)
+            return LogicAnswer(
+                active=None, reason=reasons.QUERY_FAILED, message="no result yet", settled=False
+            )
         result = history.result
         if result.active is None:
-            return Answer(active=None, reason=result.reason, message=result.text)
+            return LogicAnswer(active=None, reason=result.reason, message=result.text)
         waits = inputs.published is not None and history.lasted < self.query.hold
         active = inputs.published if waits else result.active
         word, other = ("true", "false") if active else ("false", "true")
         # One text for both cases: a changed message would be another write of the status.
         suffix = f", or has not been {other} for {self.query.hold} s yet" if self.query.hold else ""
-        return Answer(
+        return LogicAnswer(
             active=active,
             reason=reasons.QUERY_TRUE if active else reasons.QUERY_FALSE,
             message=f"the query is {word}{suffix}",
@@ -59,7 +61,7 @@ def truth_of(answer: Any, *, hold_if_empty: bool = False) -> bool:
     """Return the truth of a query from the decoded JSON that Prometheus answered.
 
     Raises:
-        QueryError: the answer is an error, incomplete, or neither true nor false. With `hold_if_empty`, also if it has no sample.
+        QueryError: an error, an incomplete answer, neither true nor false, or no sample with `hold_if_empty`.
     """
     try:
         if answer["status"] == "error":
@@ -96,16 +98,16 @@ def _unusable(message: str, detail: str = "") -> QueryError:
 
 def read_prometheus(spec: Mapping[str, Any]) -> QueryLogic:
     """Read the spec of a PrometheusSpotSchedule; raise InvalidSpec if it is refused."""
-    found = decode_valid(spec, PrometheusSpec)
+    decoded = decode_valid(spec, PrometheusSpec)
     own = DeprecatedServerFields(
-        url=found.url, tls=found.tls, bearer_token_secret_ref=found.bearer_token_secret_ref
+        url=decoded.url, tls=decoded.tls, bearer_token_secret_ref=decoded.bearer_token_secret_ref
     )
     return QueryLogic(
         Query(
-            text=found.query,
-            interval=found.interval.seconds,
-            hold=found.for_.seconds,
+            text=decoded.query,
+            interval=decoded.interval.seconds,
+            hold=decoded.for_.seconds,
             own_server=own,
-            hold_if_empty=found.on_empty is OnEmpty.HOLD,
+            hold_if_empty=decoded.on_empty is OnEmpty.HOLD,
         )
     )

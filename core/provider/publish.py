@@ -1,7 +1,7 @@
 """Compute the status that a provider's controller writes, and when to requeue the object.
 
-Level-triggered: the status describes the present, and missed transitions are not replayed. An equal status is not
-written.
+Level-triggered: the status describes the present, and missed transitions are not replayed. An equal status is
+not written.
 """
 
 from collections.abc import Iterator, Mapping
@@ -14,9 +14,9 @@ from fivespot.core.api import reasons
 from fivespot.core.api.codec import decode
 from fivespot.core.api.common import Condition, condition, in_brief
 from fivespot.core.api.providers import ProviderStatus
-from fivespot.core.decision.actions import Event, Severity
+from fivespot.core.decision.actions import Event, EventType
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.provider.answer import Answer, Inputs, Logic, Members
+from fivespot.core.provider.answer import Inputs, Logic, LogicAnswer, Members
 from fivespot.core.provider.query import QueryHistory
 
 
@@ -56,8 +56,8 @@ def publish(
         stored: the stored status.
         now: the present instant, aware.
         query_history: the results of the logic's query.
-        clock_trusted_from: before this instant the clock must be wrong, and its answer would start or stop machines.
-            None if time is virtual.
+        clock_trusted_from: before this instant the clock must be wrong, and its answer would start or stop
+            machines. None if time is virtual.
     """
     now = now.replace(microsecond=0)  # metav1.Time has whole seconds
     inputs = Inputs(members=members, query_history=query_history, published=stored.active)
@@ -82,33 +82,37 @@ def publish(
 
 def _answer(
     logic: Logic | InvalidSpec, inputs: Inputs, now: datetime, clock_trusted_from: datetime | None
-) -> Answer:
+) -> LogicAnswer:
     if isinstance(logic, InvalidSpec):
-        return Answer(active=None, reason=reasons.INVALID_SPEC, message=str(logic))
+        return LogicAnswer(active=None, reason=reasons.INVALID_SPEC, message=str(logic))
     if clock_trusted_from is not None and now < clock_trusted_from:
         text = f"the clock shows {now:%Y-%m-%d}, which is before this program was built: correct the clock"
-        return Answer(active=None, reason=reasons.CLOCK_UNTRUSTED, message=text, wake_at=clock_trusted_from)
+        return LogicAnswer(
+            active=None, reason=reasons.CLOCK_UNTRUSTED, message=text, wake_at=clock_trusted_from
+        )
     return logic.answer(now, inputs)
 
 
-def _events(stored: ProviderStatus, generation: int, answer: Answer) -> Iterator[Event]:
+def _events(stored: ProviderStatus, generation: int, answer: LogicAnswer) -> Iterator[Event]:
     """Return Events for a changed answer, and for a new reason why there is none."""
     if answer.active is not None:
         if stored.active is not None and stored.active is not answer.active:
             reason = reasons.WINDOW_OPENED if answer.active else reasons.WINDOW_CLOSED
-            yield Event(severity=Severity.NORMAL, reason=reason, message=answer.message)
+            yield Event(severity=EventType.NORMAL, reason=reason, message=answer.message)
         return
     before = condition(stored.conditions, reasons.READY)
     told = (before.status, before.reason) if before is not None else None
     # A new generation that is refused again may have another error.
     again = answer.reason == reasons.INVALID_SPEC and stored.observed_generation != generation
     if told != ("False", answer.reason) or again:
-        severity = Severity.NORMAL if answer.reason == reasons.EXPIRED else Severity.WARNING
+        severity = EventType.NORMAL if answer.reason == reasons.EXPIRED else EventType.WARNING
         yield Event(severity=severity, reason=answer.reason, message=answer.message)
 
 
-def _merge(stored: ProviderStatus, generation: int, now: datetime, answer: Answer) -> tuple[Condition, ...]:
-    """Return the conditions with a new `Ready`. It is False without an answer, and machines then keep their state."""
+def _merge(
+    stored: ProviderStatus, generation: int, now: datetime, answer: LogicAnswer
+) -> tuple[Condition, ...]:
+    """Return the conditions with a new `Ready`. It is False without an answer: machines keep their state."""
     before = condition(stored.conditions, reasons.READY)
     status = "False" if answer.active is None else "True"
     since = before.last_transition_time if before is not None and before.status == status else now
@@ -130,7 +134,7 @@ def is_transition(stored: ProviderStatus, new: ProviderStatus) -> bool:
 
 
 def stored_status(status: Mapping[str, Any] | None) -> ProviderStatus:
-    """Decode the stored status. One that cannot be read counts as empty, and is replaced at the next write."""
+    """Decode the stored status. An unreadable one counts as empty, and is replaced at the next write."""
     try:
         return decode(dict(status or {}), ProviderStatus)
     except InvalidSpec:

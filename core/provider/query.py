@@ -42,8 +42,8 @@ class QueryResult:
         active: the truth of the query; None if the attempt failed.
         reason: reason of the condition `Ready` after a failure.
         message: what failed, and the remedy.
-        detail: the server's own words. They may differ at each attempt, so they are not compared: each new text would
-            be another write of the status.
+        detail: the server's own words. They may differ at each attempt, so they are not compared: each new
+            text would be another write of the status.
     """
 
     active: bool | None
@@ -88,7 +88,7 @@ class QueryHistory:
 
 
 def add_result(history: QueryHistory | None, result: QueryResult, at: float) -> QueryHistory:
-    """Return the history after one more attempt. The first failure after an answer only counts as a failure."""
+    """Return the history after one more attempt. The first failure after an answer is only counted."""
     if history is None:
         return QueryHistory(result=result, since=at, until=at, failures=int(result.active is None))
     failures = history.failures + 1 if result.active is None else 0
@@ -106,7 +106,7 @@ def without_server(query: Query) -> QueryResult:
 
 
 def next_delay(query: Query, history: QueryHistory, jitter: float) -> float:
-    """Return the seconds until the next attempt. `jitter`, from 0 to 1, spreads the queries of many schedules."""
+    """Return the seconds until the next attempt. `jitter`, from 0 to 1, spreads many schedules' queries."""
     if history.failures:
         longest = min(max(query.interval, 30.0), 300.0)
         return min(2.0 ** min(history.failures - 1, 10), longest) * (0.5 + 0.5 * jitter)

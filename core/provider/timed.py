@@ -8,7 +8,7 @@ import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.instant import format_instant
-from fivespot.core.provider.answer import Answer, Inputs, Look, Outlook, Unaided
+from fivespot.core.provider.answer import Inputs, LogicAnswer, Look, Outlook, Unaided
 from fivespot.core.schedule import CAPITAL_MARKETS, TIME_BASED, Schedule, compile_schedule
 
 
@@ -20,11 +20,11 @@ class Timed(Unaided):
     opened: str
     closed: str
 
-    def answer(self, now: datetime, inputs: Inputs) -> Answer:  # noqa: ARG002 - it needs none
+    def answer(self, now: datetime, inputs: Inputs) -> LogicAnswer:  # noqa: ARG002 - it needs none
         """Return whether the schedule is active, and until when."""
         active, due = self.schedule.active(now), self.schedule.next_transition(now)
         word = "open" if active else "closed"
-        return Answer(
+        return LogicAnswer(
             active=active,
             reason=self.opened if active else self.closed,
             message=f"{word} until {format_instant(due)}" if due else f"always {word}",
@@ -34,7 +34,7 @@ class Timed(Unaided):
         )
 
     def look(self, at: datetime, forecast: Outlook) -> Look:
-        """Return whether the schedule is active at `at`, and until when, or since when if the forecast looks back."""
+        """Return whether the schedule is active at `at`, and until when, or, looking back, since when."""
         edge = self.schedule.prev_transition if forecast.back else self.schedule.next_transition
         return Look(active=self.schedule.active(at), edge=edge(at))
 

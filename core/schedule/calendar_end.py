@@ -1,4 +1,4 @@
-"""The last day for which a schedule was written. `lint`, `calendar --check` and a gauge of the provider report it."""
+"""The last day for which a schedule was written. `lint`, `calendar --check` and a gauge report it."""
 
 import contextlib
 from collections.abc import Mapping, Sequence
@@ -45,7 +45,7 @@ class CalendarEnd:
 
 
 def calendar_end(schedule: Mapping[str, Any]) -> CalendarEnd | None:
-    """Return the earlier of `validThrough` and the last day that `5spot calendar` has read; None without both.
+    """Return the earlier of `validThrough` and the last day that `5spot calendar` read; None without both.
 
     Args:
         schedule: a whole object with a valid spec.
@@ -66,8 +66,11 @@ def calendar_end(schedule: Mapping[str, Any]) -> CalendarEnd | None:
 
 
 def missing_holidays(holidays: Sequence[str], now: datetime) -> str | None:
-    """Return advice if the year of a market's last holiday is over, or ends within `NOTICE`. That end is only a guess."""
+    """Return advice if the guessed end, the year of the last holiday, is over or ends within `NOTICE`."""
     year = max((int(text.rpartition("/")[2][:4]) for text in holidays), default=None)
     if year is None or date(year, 12, 31) - now.date() >= NOTICE:
         return None
-    return f"the calendar has no holiday after {year}, so the market then opens on holidays, too; add those of later years"
+    return (
+        f"the calendar has no holiday after {year}, so the market then opens on holidays, too; "
+        "add those of later years"
+    )

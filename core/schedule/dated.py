@@ -1,9 +1,9 @@
 """A line with special dates: holidays, overrides, early closes, validity.
 
-Time is a sequence of spans of dates, each of which follows one week. The segments of a date reach at most one day
-beyond its midnights. So a span equals the line of its week, except within one day of its ends. Only the days around the
-ends, the borders, are built from single dates. A search goes from span to span, so it ends however far apart the
-special dates are.
+Time is a sequence of spans of dates, each of which follows one week. The segments of a date reach at most one
+day beyond its midnights. So a span equals the line of its week, except within one day of its ends. Only the
+days around the ends, the borders, are built from single dates. A search goes from span to span, so it ends
+however far apart the special dates are.
 """
 
 from bisect import bisect_right
@@ -36,7 +36,7 @@ class Span:
 
 @frozen
 class Border:
-    """A few days of the line. `edges` lie strictly inside them; `opening` is the state before the first edge."""
+    """A few days of the line. `edges` lie strictly inside; `opening` is the state before the first edge."""
 
     edges: tuple[int, ...]
     opening: bool
@@ -109,7 +109,7 @@ class Dated:
             if index == 0:
                 return edge
             start = self._starts[index]
-            # The piece's week may have an edge at its start, but the state before it is that of the previous piece.
+            # Its week may have an edge at its start, but the state before it is the previous piece's.
             if edge is not None and edge > start:
                 return edge
             index -= 1

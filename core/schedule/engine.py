@@ -1,10 +1,10 @@
 """A compiled schedule: whether it is active at an instant, and until when; exact to the second in every zone.
 
-Time is divided into ranges of constant UTC offset. Inside a range the engine works on local times, and at each cut
-between ranges it reads the local clock again. It never converts a local time to UTC, so clock changes need no special
-case: a skipped local time never occurs, and a repeated one counts twice.
+Time is divided into ranges of constant UTC offset. Inside a range the engine works on local times, and at
+each cut between ranges it reads the local clock again. It never converts a local time to UTC, so clock
+changes need no special case: a skipped local time never occurs, and a repeated one counts twice.
 
-The public methods take datetimes. Inside are integers: seconds since 1970-01-01T00:00:00Z, in half-open intervals.
+Public methods take datetimes. Inside are ints: seconds since 1970-01-01T00:00:00Z, in half-open intervals.
 """
 
 from collections.abc import Iterator
@@ -37,8 +37,8 @@ class Interval:
 class Schedule:
     """The answers of one spec. Only a cache of the last answer changes.
 
-    Times are aware datetimes of any zone; a naive one raises TypeError. Fractions of a second are dropped, since edges
-    are whole seconds. Results are UTC datetimes. The methods that end in `_s` take and return UTC seconds instead.
+    Times are aware datetimes of any zone; a naive one raises TypeError. Edges are whole seconds, so fractions
+    are dropped. Results are UTC datetimes. Methods that end in `_s` take and return UTC seconds instead.
     """
 
     __slots__ = ("_door", "_line", "_offsets", "_run", "timezone")
@@ -49,8 +49,8 @@ class Schedule:
         self.timezone = timezone
         self._line = line
         self._offsets = offsets(timezone)
-        # The last answer: (start, end, state, next transition or None), in seconds and as datetimes. Each tuple is
-        # replaced as a whole, so threads may share a schedule.
+        # The last answer: (start, end, state, next transition or None), in seconds and as datetimes. Each
+        # tuple is replaced as a whole, so threads may share a schedule.
         self._run: tuple[int, int, bool, int | None] = (0, 0, False, None)
         self._door: tuple[datetime, datetime, bool, datetime | None] = (_EPOCH, _EPOCH, False, None)
 
@@ -62,14 +62,14 @@ class Schedule:
         return state if start <= at < end else self._enter(at)[2]
 
     def next_transition(self, at: datetime) -> datetime | None:
-        """Return the first whole second after `at` with another answer; None if there is none up to the year 9999."""
+        """Return the first whole second after `at` with another answer; None if none up to the year 9999."""
         if at.tzinfo is None:
             require_aware(at)
         start, end, _, transition = self._door
         return transition if start <= at < end else self._enter(at)[3]
 
     def prev_transition(self, at: datetime) -> datetime | None:
-        """Return the second since which the answer has been the same as at `at`; None if since before the year 1."""
+        """Return the second since which the answer has been that at `at`; None if since before the year 1."""
         return _instant(self.prev_transition_s(_seconds(at)))
 
     def next_open(self, at: datetime) -> datetime | None:
@@ -81,7 +81,7 @@ class Schedule:
         return self._next_into(at, wanted=False)
 
     def intervals(self, start: datetime, end: datetime) -> Iterator[Interval]:
-        """Return the active intervals between `start` and `end`, clipped to them, in order; none if `end` is not later."""
+        """Return the active intervals in order, clipped to `start` and `end`; none if `end` is not later."""
         first, last = _seconds(start), _seconds(end)
         # Round the end up to a whole second, so that its fraction is included.
         last += (end - _EPOCH) > last * _SECOND
@@ -159,8 +159,8 @@ class Schedule:
             edge = line.after(local)
             if edge is not None and edge - offset < cut:
                 return edge - offset if edge - offset <= LAST_SECOND else None
-            # Continue behind the cut. The clock there may differ by up to SLACK. If no edge is that near, skip all cuts
-            # before the next edge. If there is no next edge either, the answer never changes again.
+            # Continue behind the cut. The clock there may differ by up to SLACK. If no edge is that near,
+            # skip all cuts before the next edge. Without a next edge, the answer never changes again.
             past = line.before(local)
             if past is not None and past > local - SLACK:
                 second = cut
@@ -206,8 +206,8 @@ def compile_schedule(kind: str, spec: object) -> Schedule:
 
 
 def _seconds(at: datetime) -> int:
-    # Unlike instant.seconds, do not convert to UTC first: within a day of the ends of the range, other zones have
-    # datetimes that UTC cannot express. They count as the nearest one that it can.
+    # Unlike instant.seconds, do not convert to UTC first: within a day of the ends of the range, other zones
+    # have datetimes that UTC cannot express. They count as the nearest one that it can.
     if at.tzinfo is None:
         require_aware(at)
     return min(max((at - _EPOCH) // _SECOND, FIRST_SECOND), LAST_SECOND)

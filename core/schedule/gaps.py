@@ -1,4 +1,4 @@
-"""Find short gaps between windows, as after `end: "23:59"`. Each one removes the machines and creates them again."""
+"""Find short gaps between windows, as after `end: "23:59"`. Each removes and recreates the machines."""
 
 from collections.abc import Iterator
 from itertools import chain, islice
@@ -32,7 +32,10 @@ def short_gaps(spec: ScheduleSpec, line: Line) -> list[tuple[str, str, str]]:
 
 def gap_effect(seconds: float) -> str:
     """Return what a gap does, for a message."""
-    return f"inactive for only {counted(int(seconds // 60), 'minute')}, so machines are removed and created again"
+    return (
+        f"inactive for only {counted(int(seconds // 60), 'minute')}, "
+        "so machines are removed and created again"
+    )
 
 
 def _gaps(line: Line, local: int, end: int) -> Iterator[tuple[int, int]]:
@@ -66,7 +69,7 @@ def _advice(spec: ScheduleSpec, closes: int, opens: int) -> tuple[str, str, str]
 
 
 def _parts(spec: ScheduleSpec, day: int) -> Iterator[tuple[str, str, int, int]]:
-    """Yield the windows of a date, and the bounds of its override: the fields of start and end, and their local times."""
+    """Yield a date's windows, and its override's bounds: the fields and local times of start and end."""
     windows = {
         f"windows[{index}]": segment_of(window)
         for index, window in enumerate(spec.windows or ())

@@ -1,8 +1,8 @@
 """The local line: at which local times a schedule is active. It does not know zones.
 
-A local time is an integer: seconds from 1970-01-01 00:00 as the local clock counts them, without any offset. On this line
-every day has 86400 seconds, and none is skipped or repeated. `engine.py` handles clock changes. An edge is a local time
-whose state differs from that of one second before.
+A local time is an integer: seconds from 1970-01-01 00:00 as the local clock counts them, without any offset.
+On this line every day has 86400 seconds, and none is skipped or repeated. `engine.py` handles clock changes.
+An edge is a local time whose state differs from that of one second before.
 """
 
 from collections.abc import Iterable
@@ -29,7 +29,7 @@ class Line(Protocol):
 
 
 def edges_of(segments: Iterable[tuple[int, int]]) -> list[int]:
-    """Return the edges of the union of `segments`, ascending: on, off, on, off. Touching segments are joined."""
+    """Return the edges of the union of `segments`, ascending: on, off, on, off. Touching ones are joined."""
     edges: list[int] = []
     for start, end in sorted(segments):
         if edges and start <= edges[-1]:

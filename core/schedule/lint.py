@@ -1,7 +1,7 @@
 """Advice about schedules that are allowed but may surprise their authors.
 
-It refuses nothing; `spec.py` raises InvalidSpec. The advice is about the manifest as written, so it reads the mapping
-beside the checked values. It has no clock: advice that depends on the date needs `at`.
+It refuses nothing; `spec.py` raises InvalidSpec. The advice is about the manifest as written, so it reads the
+mapping beside the checked values. It has no clock: advice that depends on the date needs `at`.
 """
 
 import re
@@ -34,7 +34,7 @@ _LAST_HOUR: Final = 23
 class Advice:
     """One remark: the field, its value, and what it means.
 
-    `usual` marks advice that many good schedules get. It explains how a value is read, and asks for no change.
+    `usual` marks advice that many good schedules get. It explains how a value is read, and needs no change.
     """
 
     field: str
@@ -49,7 +49,7 @@ def lint_schedule(kind: str, spec: object, *, at: datetime | None = None) -> lis
     Args:
         kind: `TimeBasedSpotSchedule` or `CapitalMarketsSchedule`.
         spec: the manifest's mapping.
-        at: the present; without it there is no advice about future clock changes and about schedules that are over.
+        at: the present; without it there is no advice about future clock changes and ended schedules.
 
     Raises:
         InvalidSpec: as `compile_schedule` does.
@@ -76,7 +76,10 @@ def _timezone(spec: ScheduleSpec) -> Iterator[Advice]:
     preferred = zones.canonical(name)
     if fixed := re.fullmatch("Etc/GMT([+-][1-9][0-9]?)", name):
         hours = -int(fixed[1])
-        text = f"the sign is reversed: this is UTC{hours:+}, {counted(abs(hours), 'hour')} {'east' if hours > 0 else 'west'} of UTC"
+        text = (
+            f"the sign is reversed: this is UTC{hours:+}, "
+            f"{counted(abs(hours), 'hour')} {'east' if hours > 0 else 'west'} of UTC"
+        )
         places = [f"{place} for UTC{it:+}" for it in (-hours, hours) if (place := zones.PLACES.get(it))]
         yield Advice("timezone", name, f"{text}; write your place, such as {' or '.join(places)}")
     elif "/" not in name and name != zones.DEFAULT:
@@ -109,8 +112,9 @@ def _hours(checked: ScheduleSpec, spec: Mapping[str, Any]) -> Iterator[Advice]:
                     yield Advice(
                         field,
                         entry,
-                        f"hours 0 to {last} belong to the new day, not to the night before: the last evening ends at "
-                        "midnight, and the first day begins at 00:00; for whole nights, replace the hours and their days with windows, such as "
+                        f"hours 0 to {last} belong to the new day, not to the night before: "
+                        "the last evening ends at midnight, and the first day begins at 00:00; "
+                        "for whole nights, replace the hours and their days with windows, such as "
                         f'start: "{first:02}:00", end: "{last + 1:02}:00"',
                     )
 
@@ -134,7 +138,8 @@ def _beside_windows(checked: ScheduleSpec, spec: Mapping[str, Any]) -> Iterator[
             yield Advice(
                 name,
                 spec[name],
-                "ignored, because windows is set; only programs that do not know windows use it, so remove it unless you have such a program",
+                "ignored, because windows is set; only programs that do not know windows use it, "
+                "so remove it unless you have such a program",
             )
     if isinstance(checked, CapitalMarketsSpec) and checked.early_closes:
         text = "ignored, because windows is set; write overrides with close instead"
@@ -146,7 +151,10 @@ def _early_closes(spec: Mapping[str, Any]) -> Iterator[Advice]:
     for index, close in enumerate(spec.get("earlyCloses", ())):
         day = close["date"]
         if day in first:
-            text = f"earlyCloses[{first[day]}] has the same date, and only the first one counts; remove one of the two"
+            text = (
+                f"earlyCloses[{first[day]}] has the same date, and only the first one counts; "
+                "remove one of the two"
+            )
             yield Advice(f"earlyCloses[{index}].date", day, text)
         first.setdefault(day, index)
 
@@ -167,7 +175,10 @@ def _overrides(checked: ScheduleSpec, spec: Mapping[str, Any]) -> Iterator[Advic
         if override.windows is None:
             for position, days in enumerate(map(days_of, override.dates)):
                 if any(_overlap(days, holiday) for holiday in holidays):
-                    text = "open and close do not reopen a holiday; to open on a holiday, give the override windows"
+                    text = (
+                        "open and close do not reopen a holiday; to open on a holiday, "
+                        "give the override windows"
+                    )
                     yield Advice(f"{field}.dates[{position}]", entry["dates"][position], text)
 
 
@@ -198,9 +209,10 @@ def _folds(checked: ScheduleSpec, line: Line, at: datetime | None) -> Iterator[A
         edge = line.after(cut + after)
         if edge is not None and edge < cut + before:
             text = (
-                f"at {format_instant(from_seconds(cut))} the clock in {checked.timezone} goes back, so the times from "
-                f"{format_clock(cut + after)} to {format_clock(cut + before)} occur twice: the schedule changes at {format_clock(edge)}, "
-                f"changes back, and changes again at the second {format_clock(edge)}"
+                f"at {format_instant(from_seconds(cut))} the clock in {checked.timezone} goes back, so the "
+                f"times from {format_clock(cut + after)} to {format_clock(cut + before)} occur twice: the "
+                f"schedule changes at {format_clock(edge)}, changes back, "
+                f"and changes again at the second {format_clock(edge)}"
             )
             yield Advice(_base_field(checked), format_day(edge // DAY), text)
         cut, before = following, after

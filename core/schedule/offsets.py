@@ -1,8 +1,8 @@
 """The UTC offsets of a zone: ranges of constant offset, read through the public `zoneinfo` API.
 
-`zoneinfo` tells the offset at an instant but not when it changes. So this module samples it every three days, and
-narrows each difference down to the second. The closest two changes on record are 6.96 days apart, so no sample misses
-one. A block of about a year is read at its first use (about 0.1 ms), and kept.
+`zoneinfo` tells the offset at an instant but not when it changes. So this module samples it every three days,
+and narrows each difference down to the second. The closest two changes on record are 6.96 days apart, so no
+sample misses one. A block of about a year is read at its first use (about 0.1 ms), and kept.
 """
 
 import functools
@@ -20,7 +20,7 @@ SLACK: Final = 2 * DAY
 
 _STEP = 3 * DAY
 _BLOCK = 122 * _STEP
-# zoneinfo raises OverflowError if the local time is outside years 1 to 9999. No zone changes its offset there.
+# zoneinfo raises OverflowError if the local time is outside years 1 to 9999. No offset changes there.
 _FIRST_READABLE = FIRST_SECOND + DAY
 _LAST_READABLE = LAST_SECOND - DAY
 
@@ -33,7 +33,7 @@ class Offsets:
         self._blocks: dict[int, tuple[list[int], list[int]]] = {}
 
     def at(self, second: int) -> tuple[int, int, int]:
-        """Return the range around the UTC second `second`: `(start, end, offset)`, half-open, offset in seconds east.
+        """Return the range around a UTC second: `(start, end, offset)`, half-open, offset in seconds east.
 
         A range ends at the end of its block at the latest, so two adjacent ranges may have the same offset.
         """

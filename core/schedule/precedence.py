@@ -1,15 +1,15 @@
 """Turn a checked spec into its local line: find the windows that apply to each date.
 
-Precedence: `enabled: false`, then validity, then an override's windows, then holidays, then the usual windows or hour
-fields. An override's `open` and `close` clip the windows of the date. Hour fields are windows of the date they are read
-on.
+Precedence: `enabled: false`, then validity, then an override's windows, then holidays, then the usual windows
+or hour fields. An override's `open` and `close` clip the windows of the date. Hour fields are windows of the
+date they are read on.
 """
 
 import functools
 from bisect import bisect_right
 from collections.abc import Callable, Iterable, Sequence
 
-from fivespot.core.api.schedules import Override, OverrideWindow, TimeBasedSpec
+from fivespot.core.api.schedules import DateOverride, OverrideWindow, TimeBasedSpec
 from fivespot.core.schedule import grammar
 from fivespot.core.schedule.dated import BEGINNING, Span, line_of
 from fivespot.core.schedule.dates import Days, day_of, days_of
@@ -78,7 +78,7 @@ def _usual_days(spec: ScheduleSpec) -> SevenDays:
 
 
 def segment_of(window: OverrideWindow) -> tuple[int, int]:
-    """Return start and end in seconds after midnight. If the end is not later than the start, it is on the next day."""
+    """Return start and end in seconds after midnight. An end that is not later is on the next day."""
     start, end = grammar.seconds(window.start) + DAY * window.start_day, grammar.seconds(window.end)
     return start, end if end > start else end + DAY
 
@@ -89,13 +89,13 @@ def _hours(entries: Iterable[str]) -> Segments:
 
 
 def _early_closes(spec: ScheduleSpec) -> dict[int, int]:
-    """Return the seconds after midnight at which each date closes. The first of several entries for a date counts."""
+    """Return the seconds after midnight at which each date closes. A date's first entry counts."""
     if isinstance(spec, TimeBasedSpec) or spec.windows is not None:
         return {}  # They act on sessions only.
     return {day_of(close.date): (close.close_hour + 1) * _HOUR for close in reversed(spec.early_closes)}
 
 
-def _week(days: SevenDays, override: Override | None, closed: int | None) -> Week:
+def _week(days: SevenDays, override: DateOverride | None, closed: int | None) -> Week:
     """Return the week of `days`, clipped by an override and by an early close (seconds after midnight)."""
     opens = -DAY if override is None or override.open is None else grammar.seconds(override.open)
     closes = 2 * DAY if override is None or override.close is None else grammar.seconds(override.close)
@@ -137,6 +137,6 @@ def _disjoint(ranges: Iterable[Days]) -> list[Days]:
 
 
 def _containing(ranges: Sequence[Days], day: int) -> int | None:
-    """Return the index of the range that contains `day`, or None. `ranges` are ascending and do not overlap."""
+    """Return the index of the range that contains `day`, or None. `ranges` ascend and do not overlap."""
     index = bisect_right(ranges, day, key=lambda days: days.first) - 1
     return index if index >= 0 and day <= ranges[index].last else None

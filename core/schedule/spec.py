@@ -6,7 +6,7 @@ from typing import Final, TypeAlias
 
 from fivespot.core import zones
 from fivespot.core.api.codec import decode_valid
-from fivespot.core.api.schedules import CapitalMarketsSpec, Override, TimeBasedSpec
+from fivespot.core.api.schedules import CapitalMarketsSpec, DateOverride, TimeBasedSpec
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.schedule.dates import days_of, format_day
 
@@ -21,21 +21,17 @@ KINDS: Final = (TIME_BASED, CAPITAL_MARKETS)
 
 
 def read_spec(kind: object, spec: object) -> ScheduleSpec:
-    """Check and decode the `spec` of a schedule of this `kind`.
-
-    Raises:
-        InvalidSpec: the field is a path inside `spec`, or `kind`.
-    """
+    """Check and decode the `spec` of a schedule of this `kind`. InvalidSpec names a path in it, or `kind`."""
     if kind not in KINDS:
         raise InvalidSpec("kind", kind, f"write one of {', '.join(KINDS)}")
-    found = decode_valid(spec, MODELS[kind])
-    zones.zone(found.timezone)
-    _refuse_repeated_dates(found.overrides)
-    return found
+    decoded = decode_valid(spec, MODELS[kind])
+    zones.zone(decoded.timezone)
+    _refuse_repeated_dates(decoded.overrides)
+    return decoded
 
 
-def _refuse_repeated_dates(overrides: Iterable[Override]) -> None:
-    """Raise InvalidSpec if two entries have the same date, since the result would depend on the order of the list."""
+def _refuse_repeated_dates(overrides: Iterable[DateOverride]) -> None:
+    """Raise InvalidSpec if two entries have the same date, since their order would decide the result."""
     placed = sorted(
         (days_of(text), (index, position))
         for index, override in enumerate(overrides)

@@ -22,7 +22,7 @@ class Week:
 
     Attributes:
         days: the segments of each weekday, from which `dated.py` builds single dates.
-        edges: local times within the week, from Monday 00:00, ascending and below WEEK; an even number of them.
+        edges: local times within the week, from Monday 00:00, ascending and below WEEK; an even number.
         wraps: whether the last second of the week is active; without edges, whether every second is.
     """
 
@@ -60,7 +60,7 @@ def week_of(days: SevenDays) -> Week:
         for weekday, segments in enumerate(days)
         for start, end in segments
     ]
-    # A segment may cross either end of the week. With a copy before and after it, the middle week is complete.
+    # A segment may cross the week's ends. With a copy before and after it, the middle week is complete.
     turned = [(start + turn, end + turn) for turn in (-WEEK, 0, WEEK) for start, end in placed]
     edges = edges_of(turned)
     inside = tuple(edge for edge in edges if 0 <= edge < WEEK)

@@ -1,6 +1,6 @@
 """Simulate a fleet in virtual time, with the decision code of production.
 
-`world.py` runs the events in order of time. `fake_cluster.py` is the in-memory cluster of one machine. `delays.py` says
-how long hosts take to start and stop. `schedules.py` computes the providers' answers. `run.py` returns the results.
-`script/` adds reclaims, edits and outages.
+`run.py` simulates one machine of each group (`grouping.py`), and returns `results.py`. `world.py` plays the
+events in order of time, and calls the reconcile on `fake_ports.py`. `schedules.py` computes the providers'
+answers. `script/` adds reclaims, edits and outages.
 """

@@ -5,7 +5,7 @@ from typing import Any
 
 from fivespot.core.errors import plain
 from fivespot.core.instant import format_instant
-from fivespot.core.simulation.run import MachineStory, Run
+from fivespot.core.simulation.results import MachineStory, Run
 
 
 def _notices_as_json(story: MachineStory) -> dict[str, Any]:
@@ -14,7 +14,7 @@ def _notices_as_json(story: MachineStory) -> dict[str, Any]:
 
 
 def as_json(run: Run) -> Mapping[str, Any]:
-    """Return the run as the JSON value that `5spot simulate --output json` prints; docs/simulate.schema.json describes it."""
+    """Return the run as `5spot simulate -o json` prints it; see docs/simulate.schema.json."""
     events = [{"at": format_instant(it.at), "event": str(it), "ignored": it.ignored} for it in run.script]
     return {
         "from": format_instant(run.start),

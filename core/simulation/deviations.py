@@ -7,7 +7,7 @@ import attrs
 
 from fivespot.core.decision.phase import Phase
 from fivespot.core.instant import format_instant, later
-from fivespot.core.simulation.run import Run
+from fivespot.core.simulation.results import Run
 
 
 @attrs.frozen
@@ -26,7 +26,8 @@ class Deviation:
 
     def __str__(self) -> str:
         found = self.found.value if self.found is not None else "without a phase"
-        return f"{self.machine} was {found} at {format_instant(self.since)}; its schedule says {self.expected.value}"
+        at = format_instant(self.since)
+        return f"{self.machine} was {found} at {at}; its schedule says {self.expected.value}"
 
 
 def deviations(

@@ -1,21 +1,23 @@
 """An in-memory cluster with one machine: `observe` reads it, `perform` changes it.
 
-It behaves as decisions expect: a delete needs the right uid, a Machine keeps its dependents until it is gone, and
-creating an object that exists changes nothing. Reads are never stale.
+It behaves as decisions expect: a delete needs the right uid, a Machine keeps its dependents until it is gone,
+and creating an object that exists changes nothing. Reads are never stale.
 """
 
-import copy
 from collections.abc import Mapping
 from datetime import datetime
+from operator import attrgetter
 from typing import Any, Final, TypeVar
 
 import attrs
 
-from fivespot.core.agent.heartbeat import file_digest, marked
+from fivespot.core.agent.heartbeat import confirmation
 from fivespot.core.api.common import OwnerReference
 from fivespot.core.decision import actions as act
+from fivespot.core.decision.cluster_api.manifest import creations
+from fivespot.core.decision.cluster_api.ownership import CAPI_MACHINE_KIND
 from fivespot.core.decision.knowledge import Absent, Known, Present
-from fivespot.core.decision.manifest import creations
+from fivespot.core.decision.node.taints import taints_annotation
 from fivespot.core.decision.observation import (
     AgentConfigView,
     CapiMachineView,
@@ -27,9 +29,7 @@ from fivespot.core.decision.observation import (
     PodView,
     ProviderView,
 )
-from fivespot.core.decision.ownership import CAPI_MACHINE_KIND
 from fivespot.core.decision.reading import read_capi_machine, read_dependent
-from fivespot.core.decision.taints import taints_annotation
 from fivespot.core.instant import format_instant
 from fivespot.core.names import (
     AGENT_HEARTBEAT,
@@ -38,7 +38,8 @@ from fivespot.core.names import (
     APPLIED_TAINTS,
     CORDONED_BY,
     FINALIZER,
-    LEAVES_AT,
+    HOST_IN_USE,
+    HOURS_LEFT,
     NODE_CLUSTER_NAMESPACE,
     NODE_MACHINE,
     RECLAIM_HOLD,
@@ -52,6 +53,7 @@ _FIELDS: Final = {
 _LIVE = Absent(live=True)
 V = TypeVar("V", MachineView, CapiMachineView, DependentView)
 _CLUSTER = Present(ClusterView())
+_objects: Final = attrgetter("machine", *_FIELDS.values(), "node", "pods", "agent_config", "gone")
 
 
 @attrs.define(kw_only=True)
@@ -69,7 +71,7 @@ class FakeCluster:
     gone: bool = False
     created: int = attrs.field(default=0, eq=False)
 
-    def observe(self, provider: Known[ProviderView]) -> Observation:
+    def observe(self, provider: Known[ProviderView], same_host: str = "") -> Observation:
         """Return everything about the machine, read at one instant."""
         return Observation(
             machine=self.machine,
@@ -83,17 +85,21 @@ class FakeCluster:
             last_node_confirmed=True,
             pods=Present(self.pods),
             agent_config=_known(self.agent_config),
+            same_host=same_host,
         )
 
     def perform(self, action: act.Action, now: datetime) -> bool:
         """Perform one action. Return whether anything changed."""
-        before = copy.copy(self)
+        before = _objects(self)
         match action:
             case act.AddFinalizer() | act.RemoveFinalizer():
                 self._finalizer(add=isinstance(action, act.AddFinalizer))
             case act.CopyHold():
                 annotations = _merged(self.machine.metadata.annotations, {RECLAIM_HOLD: action.text})
                 self.machine = _with_metadata(self.machine, annotations=annotations)
+            case act.ForgetHost() if (host := self.infrastructure) is not None:
+                annotations = _merged(host.metadata.annotations, {HOST_IN_USE: action.user})
+                self.infrastructure = attrs.evolve(_with_metadata(host, annotations=annotations), host="")
             case act.Create():
                 self._create(action, now)
             case act.Delete():
@@ -108,7 +114,7 @@ class FakeCluster:
                 self._adopt(action)
             case _:
                 self._on_node(action)
-        return self != before
+        return _objects(self) != before
 
     def _finalizer(self, *, add: bool) -> None:
         meta = self.machine.metadata
@@ -167,7 +173,8 @@ class FakeCluster:
         match action:
             case act.Cordon():
                 annotated = {**annotations, CORDONED_BY: action.mark}
-                self.node = attrs.evolve(self.node, unschedulable=True, annotations=annotated)
+                labels = _merged(self.node.labels, {HOURS_LEFT: None})
+                self.node = attrs.evolve(self.node, unschedulable=True, annotations=annotated, labels=labels)
             case act.Uncordon():
                 unmarked = _merged(annotations, {CORDONED_BY: None})
                 self.node = attrs.evolve(self.node, unschedulable=False, annotations=unmarked)
@@ -175,9 +182,8 @@ class FakeCluster:
                 applied = taints_annotation(action.applied)
                 annotated = {**annotations, APPLIED_TAINTS: applied}
                 self.node = attrs.evolve(self.node, taints=action.taints, annotations=annotated)
-            case act.SetLeavesAt():
-                labels = _merged(self.node.labels, {LEAVES_AT: action.value})
-                self.node = attrs.evolve(self.node, labels=labels)
+            case act.SetLabels():
+                self.node = attrs.evolve(self.node, labels=_merged(self.node.labels, action.labels))
             case act.LabelNode():
                 value = AGENT_LABEL_VALUE if action.agent else None
                 self.node = attrs.evolve(self.node, labels=_merged(self.node.labels, {AGENT_LABEL: value}))
@@ -188,8 +194,8 @@ class FakeCluster:
                     text=action.text,
                     owner_first=action.owner_first,
                 )
-                # A healthy agent confirms the list. `observe` gives its heartbeat no age, so it needs no renewal.
-                digest = marked(file_digest(action.text), owner_first=action.owner_first)
+                # A healthy agent confirms the list. In a simulation, its heartbeat needs no renewal.
+                digest = confirmation(action.text, owner_first=action.owner_first)
                 confirmed = {**annotations, AGENT_HEARTBEAT: digest}
                 self.node = attrs.evolve(self.node, annotations=confirmed)
             case act.DeleteAgentConfig():
@@ -206,7 +212,7 @@ class FakeCluster:
     # What Cluster API and its providers do; `world.py` calls these when they are due
 
     def provision(self, uid: str) -> None:
-        """Finish the host's setup: the Machine owns its dependents, and a Node appears that is not Ready yet."""
+        """Finish the host's setup: the Machine owns its dependents, and its Node is not Ready yet."""
         if self.capi is None or self.capi.metadata.uid != uid or self.capi.metadata.deleting:
             return
         name = self.machine.metadata.name
@@ -244,15 +250,14 @@ class FakeCluster:
             self.pods = ()
 
 
-def cluster_from_status(machine: MachineView, now: datetime) -> FakeCluster:
+def cluster_from_status(machine: MachineView, cluster: ClusterView | None, now: datetime) -> FakeCluster:
     """Return the cluster of a machine as its stored status describes it."""
-    fake = FakeCluster(machine=machine)
+    fake = FakeCluster(machine=machine, cluster=Present(cluster or ClusterView()))
     status, spec = machine.status, machine.spec
     if status.machine_ref is None or spec is None:
         return fake
-    since = status.last_scheduled_time or machine.metadata.created_at
     for create in creations(machine.metadata, spec, machine.made_of, "v1beta2"):
-        fake.perform(create, since or now)
+        fake.perform(create, now)
     uid = status.machine_ref.uid or ""
     if fake.capi is not None:
         fake.capi = _with_metadata(fake.capi, uid=uid)

@@ -3,13 +3,16 @@
 Most machines start and stop in the same way every day. Their equal episodes are stored once.
 """
 
-from collections.abc import Iterator
 from datetime import datetime, timedelta
-from typing import TypeAlias
+from typing import NamedTuple, TypeAlias
 
 import attrs
 
+from fivespot.core.api import reasons
+from fivespot.core.api.common import condition
+from fivespot.core.api.machine_status import ScheduledMachineStatus
 from fivespot.core.decision.phase import Phase
+from fivespot.core.instant import format_instant
 from fivespot.core.simulation.fake_cluster import FakeCluster
 
 
@@ -25,6 +28,7 @@ class Change:
         cause: reason and message, as in the status.
         decided_by: `decidedBy` of the status.
         verdict: what the provider said: Active, Inactive or Unresolved(reason).
+        summary: the cause without what the phase says already; empty if all of it matters.
     """
 
     at: datetime
@@ -34,6 +38,7 @@ class Change:
     cause: str
     decided_by: str
     verdict: str
+    summary: str = ""
 
 
 @attrs.frozen(kw_only=True)
@@ -44,19 +49,49 @@ class GivenNotice:
     leaves_at: datetime
 
 
-@attrs.frozen
-class Step:
-    """A change of phase, as in Change, `delay` after its episode began."""
+class Transition(NamedTuple):
+    """A Change without its time and its machine."""
 
-    delay: timedelta
     before: Phase | None
     after: Phase | None
     cause: str
     decided_by: str
     verdict: str
+    summary: str = ""
 
 
-Episode: TypeAlias = tuple[Step, ...]
+def cause_of(status: ScheduledMachineStatus) -> tuple[str, str]:
+    """Return `cause` and `summary` for the change to this status."""
+    ready, scheduled = (condition(status.conditions, each) for each in (reasons.READY, reasons.SCHEDULED))
+    reason, summary = ready.reason if ready else "", status.message or ""
+    if reason == reasons.GRACE_PERIOD_ACTIVE and scheduled is not None:
+        summary = scheduled.message
+    return f"{reason}: {status.message}", "" if status.phase == Phase.ERROR.value else summary
+
+
+Steps: TypeAlias = list[tuple[datetime, Transition]]
+
+
+@attrs.frozen
+class Shift:
+    """A reclaim is at `to` instead of `at`. So the steps with the indexes in `moved` are later, too."""
+
+    at: datetime
+    to: datetime
+    moved: frozenset[int]
+
+    def of(self, steps: Steps) -> Steps:
+        """Return the steps after the shift. The command that releases a hold has the time of its reclaim."""
+        shifted, old, new = list(steps), format_instant(self.at), format_instant(self.to)
+        for index in self.moved:
+            at, step = steps[index]
+            step = step._replace(cause=step.cause.replace(old, new), summary=step.summary.replace(old, new))
+            shifted[index] = at + (self.to - self.at), step
+        return shifted
+
+
+Episode: TypeAlias = tuple[tuple[timedelta, Transition], ...]
+"""Changes of phase, each with the time since the episode began."""
 Turn: TypeAlias = tuple[bool | None, bool | None]
 """The provider's previous answer and its present one."""
 
@@ -77,20 +112,24 @@ class History:
     begun: datetime
     turn: Turn
     notices: list[GivenNotice] = attrs.field(factory=list, kw_only=True)
-    totals: dict[datetime, tuple[float, int]] = attrs.field(factory=dict, kw_only=True, eq=False)
+    moves: list[tuple[datetime, tuple[str, str, str]]] = attrs.field(factory=list, kw_only=True)
+    """Each time that a script gave the machine another provider, and that provider."""
+    totals: dict[tuple[datetime, Shift | None], tuple[float, int]] = attrs.field(
+        factory=dict, kw_only=True, eq=False
+    )
     """Active hours and transitions until an end, computed once for all machines with this history."""
-    _steps: list[Step] = attrs.field(factory=list)
+    _steps: list[tuple[timedelta, Transition]] = attrs.field(factory=list)
     _repeats: _Habit | None = None
     _episodes: list[tuple[datetime, Episode]] = attrs.field(factory=list)
     _habits: dict[Turn, _Habit] = attrs.field(factory=dict)
 
-    def add(self, at: datetime, **change: str | Phase | None) -> None:
+    def add(self, at: datetime, change: Transition) -> None:
         """Record a change of phase."""
-        self._steps.append(Step(at - self.begun, **change))  # type: ignore[arg-type]
+        self._steps.append((at - self.begun, change))
 
     def begin_with_last(self) -> None:
         """Keep only the present phase, as the beginning of the history."""
-        self._steps = [attrs.evolve(step, before=None) for step in self._steps[-1:]]
+        self._steps = [(delay, step._replace(before=None)) for delay, step in self._steps[-1:]]
 
     def answered(
         self,
@@ -101,10 +140,10 @@ class History:
         settled: bool,
         until: datetime | None,
     ) -> FakeCluster | None:
-        """Begin an episode with a new answer of the provider. Return the cluster at its end, None if that is unknown.
+        """Begin an episode with a new answer. Return the cluster at its end, None if that is unknown.
 
-        It is known once the machine has reacted to this turn twice in the same way: no decision depends on the answers
-        before an announced one.
+        It is known once the machine has reacted to this turn twice in the same way: no decision depends on
+        the answers before an announced one.
 
         Args:
             now: the instant of the answer.
@@ -118,7 +157,7 @@ class History:
         habit = self._habits.get(self.turn)
         if habit is None or not habit.repeated or not settled or until is None:
             return None
-        if habit.episode and until - now <= habit.episode[-1].delay:
+        if habit.episode and until - now <= habit.episode[-1][0]:
             return None
         self._repeats, self._steps = habit, list(habit.episode)
         return habit.fake
@@ -138,17 +177,8 @@ class History:
         else:
             self._habits[self.turn] = _Habit(episode, fake)
 
-    def changes(self, machine: str, end: datetime) -> Iterator[Change]:
-        """Return every change before `end`, with `machine` as the name."""
-        for begun, episode in (*self._episodes, (self.begun, tuple(self._steps))):
-            for step in episode:
-                if (at := begun + step.delay) < end:
-                    yield Change(
-                        at=at,
-                        machine=machine,
-                        before=step.before,
-                        after=step.after,
-                        cause=step.cause,
-                        decided_by=step.decided_by,
-                        verdict=step.verdict,
-                    )
+    def steps(self, end: datetime) -> Steps:
+        """Return every change of phase before `end`."""
+        episodes = (*self._episodes, (self.begun, self._steps))
+        timed = [(begun + delay, step) for begun, episode in episodes for delay, step in episode]
+        return [entry for entry in timed if entry[0] < end]

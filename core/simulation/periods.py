@@ -6,7 +6,7 @@ from typing import Final
 
 import attrs
 
-from fivespot.core.decision.next_window import LEAST_GAP
+from fivespot.core.decision.reclaim.next_window import LEAST_GAP
 from fivespot.core.provider.forecast import Forecast
 from fivespot.core.simulation.schedules import ProviderKey, Providers
 
@@ -15,8 +15,8 @@ _MOST: Final = 500
 
 
 @attrs.frozen(kw_only=True)
-class Period:
-    """A provider gives one answer from `start` up to `end`. `end` is None if there is none, or if it is unknown."""
+class AnswerPeriod:
+    """A provider gives one answer from `start` up to `end`, which is None for never or unknown."""
 
     active: bool
     start: datetime
@@ -28,8 +28,8 @@ class Period:
         return self.end - self.start if self.end is not None else timedelta.max
 
 
-def periods(providers: Providers, key: ProviderKey, at: datetime) -> Iterator[Period]:
-    """Yield the period that contains `at`, and the following ones. Yield none if the answers cannot be computed."""
+def periods(providers: Providers, key: ProviderKey, at: datetime) -> Iterator[AnswerPeriod]:
+    """Yield the period that contains `at`, and the following ones; none if they cannot be computed."""
     logic, members = providers[key].logic, providers.members(key[1])
     look = logic.look(at, Forecast(members, at)) if logic is not None else None
     if logic is None or look is None or look.active is None:
@@ -38,13 +38,13 @@ def periods(providers: Providers, key: ProviderKey, at: datetime) -> Iterator[Pe
     start = Forecast(members, at, back=True).change(logic, active) or at
     for _ in range(_MOST):
         end = Forecast(members, max(start, at)).change(logic, active)
-        yield Period(active=active, start=start, end=end)
+        yield AnswerPeriod(active=active, start=start, end=end)
         if end is None:
             return
         active, start = not active, end
 
 
 def next_window(providers: Providers, key: ProviderKey, after: datetime) -> datetime | None:
-    """Return the first opening after an instant that ends a hold with `rejoin: NextWindow`; None if unknown."""
+    """Return the first opening after an instant that ends a hold with NextWindow; None if unknown."""
     gaps = (period for period in periods(providers, key, after) if not period.active)
     return next((gap.end for gap in gaps if gap.length >= LEAST_GAP), None)

@@ -5,12 +5,14 @@ from datetime import UTC, datetime
 import attrs
 
 from fivespot.core.api import reasons
+from fivespot.core.api.machine_status import ScheduledMachineStatus
 from fivespot.core.decision.actions import Decision
 from fivespot.core.decision.phase import Phase, may_follow
 from fivespot.core.errors import FivespotError
 from fivespot.core.names import LEAVES_AT, OVERRIDE
+from fivespot.core.reconcile.memory import Memory
 from fivespot.core.simulation.fake_cluster import FakeCluster
-from fivespot.core.simulation.history import GivenNotice, History
+from fivespot.core.simulation.history import GivenNotice, History, Transition, cause_of
 from fivespot.core.simulation.schedules import ProviderKey, SimulatedProvider
 
 
@@ -22,7 +24,10 @@ class InvariantBroken(FivespotError):  # noqa: N818 - a fact about a run
 class Place:
     """A machine in the simulation: its cluster, its provider, its history, and when to reconcile it next.
 
-    `under_way` counts the pending events of Cluster API for it.
+    Attributes:
+        under_way: the number of pending events of Cluster API for it.
+        shares_host: whether its phases depend on another machine's.
+        ignored: for each event of the script so far, why it had no effect; empty if it had one.
     """
 
     key: str
@@ -31,19 +36,19 @@ class Place:
     history: History
     wake: datetime | None = None
     under_way: int = 0
+    shares_host: bool = False
+    ignored: list[str] = attrs.field(factory=list)
+    memory: Memory = attrs.field(factory=Memory)
 
-    def store(self, now: datetime, decision: Decision) -> None:
-        """Write the status of a decision, and record its notice and its change of phase."""
-        before = self.fake.machine.status
-        self.fake.machine = attrs.evolve(self.fake.machine, status=decision.status)
+    def stored(self, now: datetime, before: ScheduledMachineStatus, decision: Decision) -> None:
+        """Record the notice and the change of phase of a decision whose status was written."""
         node = self.fake.node
         if node is not None and any(event.reason == reasons.LEAVING_SOON for event in decision.events):
             leaves_at = datetime.fromtimestamp(int(node.labels[LEAVES_AT]), UTC)
             self.history.notices.append(GivenNotice(at=now, leaves_at=leaves_at))
         if decision.status.phase != before.phase:
-            ready = next((c.reason for c in decision.status.conditions if c.type == "Ready"), "")
-            cause = f"{ready}: {decision.status.message}"
-            self.note(now, before.phase, decision.status.phase, cause, decision.status.decided_by)
+            cause, summary = cause_of(decision.status)
+            self.note(now, before.phase, decision.status.phase, cause, decision.status.decided_by, summary)
 
     def note(
         self,
@@ -52,6 +57,7 @@ class Place:
         after: str | None,
         cause: str,
         decided_by: str | None,
+        summary: str = "",
         *,
         check: bool = True,
     ) -> None:
@@ -61,17 +67,10 @@ class Place:
         if check and new is not None and not may_follow(old, new):
             message = f"{self.key}: phase {before} must never become {after}"
             raise InvariantBroken(message)
-        self.history.add(
-            now,
-            before=old,
-            after=new,
-            cause=cause,
-            decided_by=decided_by or "",
-            verdict=self._verdict_text(),
-        )
+        self.history.add(now, Transition(old, new, cause, decided_by or "", self._verdict_text(), summary))
 
     def repeats(self, now: datetime, answering: SimulatedProvider, *, scripted: bool) -> bool:
-        """Return whether the machine reacts to this answer as before. Then it is not reconciled until the next answer.
+        """Return whether the machine reacts to this answer as before, so that it needs no reconcile.
 
         `scripted`: the script has further events for the machine or its provider.
         """
@@ -84,14 +83,14 @@ class Place:
             now,
             self.fake,
             active=answering.status.active,
-            settled=settled and not (noticed or scripted or answering.outages),
+            settled=settled and not (noticed or scripted or self.shares_host or answering.outages),
             until=answering.wake_at if answering.schedule is not None else None,
         )
         if known is None:
             # Copy the cluster, since the history keeps the present one.
             self.fake = attrs.evolve(self.fake)
             return False
-        self.fake, self.wake = known, None
+        self.fake, self.wake, self.memory = known, None, Memory()
         return True
 
     def _verdict_text(self) -> str:

@@ -1,7 +1,7 @@
 """Providers in virtual time: the status that a provider's controller would publish, and when it changes.
 
-The code of production computes the answers of 5-Spot's own kinds. Other kinds, and those that send queries, keep the
-`status` that they have in the documents.
+The code of production computes the answers of 5-Spot's own kinds. Other kinds, and those that send queries,
+keep the `status` that they have in the documents.
 """
 
 import heapq
@@ -13,8 +13,8 @@ import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.api.codec import encode
+from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.api.providers import ProviderStatus
-from fivespot.core.api.scheduled_machine import ScheduleReference
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown
 from fivespot.core.decision.observation import ProviderView
 from fivespot.core.errors import InvalidSpec

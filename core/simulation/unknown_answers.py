@@ -1,7 +1,7 @@
-"""Find the providers whose answers a simulation does not know. With one of them, its hours may be far from the truth."""
+"""Warn of what a simulation cannot foresee: the answers of some providers, and the end of a pause."""
 
 from collections import Counter
-from collections.abc import Collection
+from collections.abc import Collection, Iterator
 
 from fivespot.core.fleet import Fleet
 from fivespot.core.simulation.schedules import ProviderKey, Providers
@@ -9,7 +9,7 @@ from fivespot.core.text import counted, listed
 
 
 def unknown_answers(fleet: Fleet, scripted: Collection[ProviderKey] = ()) -> tuple[str, ...]:
-    """Return a warning for each needed provider that is missing, or that is neither computed nor `scripted`."""
+    """Return a warning for each pause, and each needed provider that is neither computed nor `scripted`."""
     providers = Providers(fleet.providers)
     counts = Counter(key for machine in fleet.machines if (key := machine.provider_key) is not None)
     users = {key: {counted(count, "machine")} for key, count in counts.items()} or {
@@ -41,4 +41,15 @@ def unknown_answers(fleet: Fleet, scripted: Collection[ProviderKey] = ()) -> tup
             found.append(
                 f"{label} cannot be computed, so {effect}; a script of `5spot simulate` can give its answers"
             )
-    return tuple(found)
+    return (*found, *_pauses(fleet))
+
+
+def _pauses(fleet: Fleet) -> Iterator[str]:
+    paused = (it.view for it in fleet.machines if it.cluster is not None and it.cluster.paused)
+    for cluster, count in Counter(
+        f"{it.metadata.namespace}/{it.intent.cluster_name}" for it in paused
+    ).items():
+        yield (
+            f"a pause keeps {counted(count, 'machine')} of Cluster {cluster} from joining or leaving "
+            "for the whole time; one without a status counts as not lent"
+        )

@@ -1,8 +1,8 @@
-"""A discrete-event simulation: a queue of timed events, the providers, the machines, and their reconciler.
+"""A discrete-event simulation: a queue of timed events, the providers, and the machines with their reconcile.
 
-Nothing happens between events, so the cost of a simulated year depends only on the number of transitions. At each
-instant, every affected machine is reconciled until nothing changes any more. Every run checks that this ends, and that
-phases change only as `may_follow` permits.
+Nothing happens between events, so the cost of a simulated year depends only on the number of transitions. At
+each instant, every affected machine is reconciled until nothing changes any more. Every run checks that this
+ends, and that phases change only as `may_follow` permits.
 """
 
 import heapq
@@ -14,15 +14,16 @@ from typing import Any, Final
 import attrs
 
 from fivespot.core.decision.actions import Create, Delete, Role
-from fivespot.core.decision.decide import decide
-from fivespot.core.decision.knowledge import Absent, Known
-from fivespot.core.decision.observation import ProviderView
+from fivespot.core.decision.knowledge import Absent, Known, value_of
+from fivespot.core.decision.observation import MachineView, ProviderView
 from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.fleet import Fleet, Machine
 from fivespot.core.instant import later
+from fivespot.core.reconcile.hosts import Hosts
 from fivespot.core.simulation.delays import Delays
 from fivespot.core.simulation.fake_cluster import cluster_from_status
+from fivespot.core.simulation.fake_ports import FakePorts, complete
 from fivespot.core.simulation.history import History
 from fivespot.core.simulation.place import InvariantBroken, Place
 from fivespot.core.simulation.schedules import ProviderKey, Providers
@@ -36,8 +37,9 @@ _PASSES: Final = 64
 
 @attrs.define(kw_only=True)
 class World:
-    """A fleet in virtual time. Only `run` advances `now`. `played` has the events of the script so far."""
+    """A fleet in virtual time. Only `run` advances `now`."""
 
+    start: datetime
     now: datetime
     policy: Policy
     delays: Delays
@@ -46,9 +48,17 @@ class World:
     references: dict[ProviderKey, list[str]]
     _queue: list[tuple[datetime, int, str, Any, str]] = attrs.field(factory=list)
     _count: int = 0
-    played: list[ScriptEvent] = attrs.field(factory=list)
+    _views: dict[str, MachineView] = attrs.field(factory=dict)
+    _due: dict[str, None] = attrs.field(factory=dict)
+    _hosts: Hosts = attrs.field()
     _boundaries: dict[ProviderKey, datetime] = attrs.field(factory=dict)
     _unplayed: Counter[str | ProviderKey] = attrs.field(factory=Counter)
+
+    @_hosts.default
+    def _no_hosts_yet(self) -> Hosts:
+        return Hosts(
+            self._views, lambda it: self.places[it.metadata.key].fake.capi is not None, self._enqueue
+        )
 
     @classmethod
     def of(
@@ -68,15 +78,17 @@ class World:
             )
             places[machine.key] = Place(
                 key=machine.key,
-                fake=cluster_from_status(view, start),
+                fake=cluster_from_status(view, machine.cluster, start),
                 provider=key,
                 history=History(start, (None, None)),
             )
             if key is not None:
                 references.setdefault(key, []).append(machine.key)
         return cls(
+            start=start,
             now=start,
-            policy=policy,
+            # A simulated agent confirms its list once, and never fails.
+            policy=attrs.evolve(policy, agent_silent_after=None, label_hours=False),
             delays=delays or Delays(),
             providers=providers,
             places=places,
@@ -84,7 +96,7 @@ class World:
         )
 
     def run(self, end: datetime, script: Sequence[ScriptEvent] = ()) -> None:
-        """Simulate from `now` up to, but without, `end`. Raise InvalidSpec if a cluster would refuse an edit."""
+        """Simulate from `now` up to, but without, `end`. Raise InvalidSpec if an edit is refused."""
         for event in script:
             if event.verb is Verb.ANSWER and event.at == self.now:
                 # As for a schedule, the answer at the start has been the same for long.
@@ -94,6 +106,8 @@ class World:
             self._advance_provider(key)
         for place in self.places.values():
             self._note_start(place)
+            self._index(place)
+        self._due.clear()
         self._begin_up()
         self._settle(self.places)
         for event in script:
@@ -103,7 +117,7 @@ class World:
         self.now = end
 
     def _begin_up(self) -> None:
-        """Start machines whose window opened long ago in the phase that they have reached by now, without a transition."""
+        """Start machines whose window opened long ago in their present phase, without a transition."""
         delays, self.delays = self.delays, _AT_ONCE
         settled = later(self.now, -(delays.provision + delays.join))
         keys = [place.key for place in self.places.values() if self._has_been_open(place, settled)]
@@ -115,7 +129,7 @@ class World:
             self.places[key].history.begin_with_last()
 
     def _has_been_open(self, place: Place, settled: datetime) -> bool:
-        """Return whether the machine has no stored status, and its provider has had the same answer since `settled`."""
+        """Return whether the machine has no stored status, and has had one answer since `settled`."""
         if (
             place.fake.machine.status.phase is not None
             or place.provider is None
@@ -134,10 +148,10 @@ class World:
     def _step(self) -> None:
         """Run all events of the next instant, then reconcile the machines that they affect."""
         self.now = self._queue[0][0]
-        touched: dict[str, None] = {}
+        touched: list[str] = []
         while self._queue and self._queue[0][0] == self.now:
             _, _, what, key, uid = heapq.heappop(self._queue)
-            touched.update(dict.fromkeys(self._happen(what, key, uid)))
+            touched += self._happen(what, key, uid)
         self._settle(touched)
 
     def _happen(self, what: str, key: Any, uid: str) -> Iterable[str]:
@@ -155,9 +169,11 @@ class World:
             place.wake = None
             return (key,)
         place.under_way -= 1
+        if (cluster := value_of(place.fake.cluster)) is not None and cluster.paused:
+            return ()
         if what == "provision":
             place.fake.provision(uid)
-            self._due(later(self.now, self.delays.join), "join", place, uid)
+            self._cluster_api(later(self.now, self.delays.join), "join", place, uid)
         elif what == "join":
             place.fake.join(uid)
         else:
@@ -170,18 +186,20 @@ class World:
             change_provider(self.providers[event.target], event)
             if event.verb is Verb.EDIT:
                 self.providers.link()
-            touched, ignored = self._advance_provider(event.target), ""
+            touched = self._advance_provider(event.target)
         else:
             place = self.places[event.machine]
-            touched, ignored = [place.key], change_machine(place.fake, event)
+            touched = [place.key]
+            place.ignored.append(change_machine(place.fake, event))
+            self._index(place)
             provider = Machine(view=place.fake.machine).provider_key
             if provider is not None and provider != place.provider:
                 if place.provider is not None:
                     self.references[place.provider].remove(place.key)
                 self.references.setdefault(provider, []).append(place.key)
                 place.provider = provider
+                place.history.moves.append((self.now, provider))
         self._unplayed[event.machine or event.target] -= 1
-        self.played.append(attrs.evolve(event, ignored=ignored))
         return touched
 
     def _advance_provider(self, key: ProviderKey) -> Iterable[str]:
@@ -201,39 +219,47 @@ class World:
             )
         ]
 
-    def _settle(self, keys: Iterable[str]) -> None:
-        for key in list(keys):
-            place = self.places[key]
-            for _ in range(_PASSES):
-                if place.fake.gone or not self._pass(place):
-                    break
-            else:
-                message = f"{key} did not come to rest at {self.now.isoformat()}"
-                raise InvariantBroken(message)
+    def _enqueue(self, keys: Iterable[str]) -> None:
+        self._due.update(dict.fromkeys(sorted(keys)))
 
-    def _pass(self, place: Place) -> bool:
-        """Reconcile once: observe, decide, write the status, act. Return whether anything changed."""
-        fake = place.fake
-        decision = decide(fake.observe(self.seen_by(place.key)), self.now, self.policy)
-        changed = decision.status != fake.machine.status
-        if changed:
-            place.store(self.now, decision)
-        for group in decision.groups:
-            for action in group.actions:
-                if fake.perform(action, self.now):
-                    changed = True
-                    self._follow(place, action)
+    def _index(self, place: Place) -> None:
+        """Report a changed machine to the hosts, as the controller's watch does."""
+        self._views[place.key] = place.fake.machine
+        if place.fake.gone:
+            del self._views[place.key]
+        self._hosts.changed(place.key)
+
+    def _settle(self, keys: Iterable[str]) -> None:
+        """Reconcile these machines, and those that wait for their hosts, until nothing changes."""
+        self._enqueue(keys)
+        while due := list(self._due):
+            for key in due:
+                place = self.places[key]
+                del self._due[key]
+                if all(not place.fake.gone and self._reconcile(place) for _ in range(_PASSES)):
+                    message = f"{key} did not come to rest at {self.now.isoformat()}"
+                    raise InvariantBroken(message)
+
+    def _reconcile(self, place: Place) -> bool:
+        """Run the controller's reconcile once, and record what it did. Return whether another one is due."""
+        fake, before = place.fake, place.fake.machine
+        ports = FakePorts(
+            fake=fake, provider=self.seen_by(place.key), at=self.now, origin=self.start, hosts=self._hosts
+        )
+        result = complete(ports.reconciler(self.policy).reconcile(place.key, before, place.memory))
+        for decision in ports.stored:
+            place.stored(self.now, before.status, decision)
+        for action in ports.performed:
+            self._follow(place, action)
         if fake.gone:
-            place.note(
-                self.now,
-                fake.machine.status.phase,
-                None,
-                "Deleted: nothing is left",
-                decision.status.decided_by,
-            )
-        if not changed:
-            self._wake(place, decision.wake_at)
-        return changed
+            status = fake.machine.status
+            text = "nothing is left"
+            place.note(self.now, status.phase, None, f"Deleted: {text}", status.decided_by, text)
+        if ports.stored or ports.performed or result.again:
+            self._index(place)
+            return True
+        self._wake(place, min(map(ports.instant, result.at), default=None))
+        return False
 
     def _follow(self, place: Place, action: object) -> None:
         """Schedule what Cluster API does after an action."""
@@ -241,9 +267,9 @@ class World:
         if capi is None:
             return
         if isinstance(action, Create) and action.role is Role.MACHINE:
-            self._due(later(self.now, self.delays.provision), "provision", place, capi.metadata.uid)
+            self._cluster_api(later(self.now, self.delays.provision), "provision", place, capi.metadata.uid)
         elif isinstance(action, Delete) and action.role is Role.MACHINE:
-            self._due(later(self.now, self.delays.remove), "remove", place, capi.metadata.uid)
+            self._cluster_api(later(self.now, self.delays.remove), "remove", place, capi.metadata.uid)
 
     def _note_start(self, place: Place) -> None:
         """Record the stored phase, and continue what Cluster API was doing when the status was stored."""
@@ -251,16 +277,16 @@ class World:
         if status.phase is not None:
             place.note(self.now, None, status.phase, status.message or "", status.decided_by, check=False)
         if capi is not None and place.fake.node is None:
-            self._due(later(self.now, self.delays.provision), "provision", place, capi.metadata.uid)
+            self._cluster_api(later(self.now, self.delays.provision), "provision", place, capi.metadata.uid)
         elif capi is not None and place.fake.node is not None and not place.fake.node.ready:
-            self._due(later(self.now, self.delays.join), "join", place, capi.metadata.uid)
+            self._cluster_api(later(self.now, self.delays.join), "join", place, capi.metadata.uid)
 
     def _wake(self, place: Place, at: datetime | None) -> None:
         if at is not None and at != place.wake:
             place.wake = at
             self._at(at, "wake", place.key)
 
-    def _due(self, when: datetime, what: str, place: Place, uid: str) -> None:
+    def _cluster_api(self, when: datetime, what: str, place: Place, uid: str) -> None:
         """Schedule an event of Cluster API for a machine."""
         place.under_way += 1
         self._at(when, what, place.key, uid)

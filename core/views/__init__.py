@@ -1,1 +1,1 @@
-"""What the calendar, the page, `status` and `diff` show, as values. All are derived from `simulate` and `explain`."""
+"""What the calendar, the page, `status` and `diff` show: values derived from `simulate` and `explain`."""

@@ -1,9 +1,9 @@
-"""The phases in the words of the views. They tell a reclaimed machine from a disabled one, which the phase does not."""
+"""The phases in the words of the views. Unlike phases, they tell a reclaimed machine from a disabled one."""
 
 from enum import Enum
 from typing import Final
 
-from fivespot.core.api.scheduled_machine import Decider
+from fivespot.core.api.machine_status import Decider
 from fivespot.core.decision.phase import Phase
 
 

@@ -1,11 +1,11 @@
-"""The fleet after `kubectl apply`, without a request to a server.
+"""The fleet after `kubectl apply`, from the answers of a dry run, or by kubectl's rules without a server.
 
-A stored object keeps its status, and the fields that neither this manifest nor the last applied one sets. So a kill
-switch, an override or a reclaim outlasts the change, as it does in a cluster.
+A stored object keeps its status, and the fields that neither this manifest nor the last applied one sets. So
+a kill switch, an override or a reclaim outlasts the change, as it does in a cluster.
 """
 
-import json
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from functools import partial
 from typing import Any, Final
 
 import attrs
@@ -14,9 +14,12 @@ from fivespot.core.api.admission import problems_of_update
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
 from fivespot.core.api.codec import decode, encode
 from fivespot.core.api.kinds import SCHEDULED_MACHINE, kind_of
+from fivespot.core.api.merge_patch import merged
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.fleet import Document, Fleet, Machine, Problem, Provider, object_label
-from fivespot.core.names import LAST_APPLIED, MACHINE_KIND
+from fivespot.core.names import CAPI_GROUP, MACHINE_KIND
+from fivespot.core.pauses import Pauses
+from fivespot.core.views.apply_patch import apply_patch, last_applied
 
 _SWITCHES: Final = ("enabled", "killSwitch")
 
@@ -42,22 +45,34 @@ def namespaces_of(documents: Iterable[Document], allowed: AllowedGroups) -> list
 
 
 def applied(
-    documents: Iterable[Document], old: Fleet, *, prune: bool, allowed: AllowedGroups = DEFAULT_GROUPS
+    documents: Iterable[Document],
+    old: Fleet,
+    *,
+    prune: bool,
+    allowed: AllowedGroups = DEFAULT_GROUPS,
+    answers: Mapping[str, Mapping[str, Any]] | None = None,
+    client_side: bool = False,
 ) -> Fleet:
     """Return the fleet after the documents are applied. Each must have a namespace.
 
-    Objects of `old` without a uid are only manifests, and are replaced. `prune` removes the objects without a document.
+    Objects of `old` without a uid are manifests, and are replaced. `prune` removes those without a document.
+    `answers` has the results of dry runs, by `object_label`. Without one, a spec that kubectl has not
+    recorded is replaced, but `client_side` removes none of its fields.
     """
     machines = {_label(each): each for each in old.machines if each.view.metadata.uid}
     providers = {each.label: each for each in old.providers if each.body["metadata"].get("uid")}
 
-    def merged(document: Document) -> Document:
+    def result(document: Document) -> Document:
         label = object_label(document.body)
+        if answers and label in answers:
+            return attrs.evolve(document, body=answers[label])
         if label in machines:
-            return _merged_with(document, _manifest(machines[label]))
-        return _merged_with(document, providers[label].body) if label in providers else document
+            return _merged_with(document, _manifest(machines[label]), client_side=client_side)
+        if label in providers:
+            return _merged_with(document, providers[label].body, client_side=client_side)
+        return document
 
-    new = Fleet.from_documents(map(merged, documents), allowed=allowed)
+    new = Fleet.from_documents(map(result, documents), allowed=allowed)
     kept = Fleet() if prune else old
     all_machines = (*kept.machines, *(_machine(each, machines.get(_label(each))) for each in new.machines))
     all_providers = (*kept.providers, *(_provider(each, providers.get(each.label)) for each in new.providers))
@@ -69,8 +84,24 @@ def applied(
     )
 
 
+def stored_objects(fleet: Fleet) -> dict[str, Callable[[], Mapping[str, Any]]]:
+    """Return a function for each `object_label` that returns the object. All at once take much memory."""
+    machines = {_label(each): partial(_manifest, each) for each in fleet.machines}
+    return {**machines, **{each.label: partial(dict, each.body) for each in fleet.providers}}
+
+
+def applied_pauses(documents: Iterable[Document]) -> Pauses:
+    """Return the Clusters whose manifests set `spec.paused`. Other manifests do not change a pause."""
+    found = Pauses()
+    for body in (each.body for each in documents):
+        spec, of_capi = body.get("spec"), str(body.get("apiVersion")).startswith(f"{CAPI_GROUP}/")
+        if of_capi and body.get("kind") == "Cluster" and isinstance(spec, Mapping) and "paused" in spec:
+            found.add("Cluster", body)
+    return found
+
+
 def provider_spec(provider: Provider) -> object:
-    """Return the spec with its defaults, so that a manifest equals the object that a server has made of it."""
+    """Return the spec with its defaults, so that a manifest equals the stored object."""
     kind, spec = kind_of(provider.api_version, provider.kind), provider.body.get("spec") or {}
     try:
         return decode(spec, kind.model) if kind is not None else spec
@@ -100,27 +131,14 @@ def _manifest(machine: Machine) -> Mapping[str, Any]:
     }
 
 
-def _merged_with(document: Document, stored: Mapping[str, Any]) -> Document:
-    try:
-        last = json.loads(stored["metadata"]["annotations"][LAST_APPLIED])
-    except (KeyError, TypeError, ValueError, RecursionError):
-        # Server-side apply, Flux and Helm write no such annotation. Assume that people set only the switches by hand.
+def _merged_with(document: Document, stored: Mapping[str, Any], *, client_side: bool) -> Document:
+    last = last_applied(stored)
+    if last is None and not client_side:
+        # Server-side apply, Flux and Helm write none. Assume that people set only the switches by hand.
         spec = stored.get("spec")
         fields = spec.items() if isinstance(spec, Mapping) else ()
         last = {"spec": {key: value for key, value in fields if key not in _SWITCHES}}
-    # kubectl always sends annotations, because it adds one. So it never removes them as a whole.
-    meta = document.body["metadata"]
-    body = {**document.body, "metadata": {**meta, "annotations": meta.get("annotations") or {}}}
-    return attrs.evolve(document, body=_three_way(stored, last, body))
-
-
-def _three_way(stored: Any, last: Any, new: Any) -> Any:
-    """Return `new`, with the stored fields that `last` has not set. Lists are replaced, as for every custom resource."""
-    if not isinstance(stored, Mapping) or not isinstance(new, Mapping):
-        return new
-    last = last if isinstance(last, Mapping) else {}
-    kept = {key: value for key, value in stored.items() if key not in last and key not in new}
-    return kept | {key: _three_way(stored.get(key), last.get(key), value) for key, value in new.items()}
+    return attrs.evolve(document, body=merged(stored, apply_patch(last, document.body)))
 
 
 def _machine(new: Machine, stored: Machine | None) -> Machine:
@@ -129,7 +147,10 @@ def _machine(new: Machine, stored: Machine | None) -> Machine:
     meta = attrs.evolve(
         stored.view.metadata, labels=new.view.metadata.labels, annotations=new.view.metadata.annotations
     )
-    return attrs.evolve(new, view=attrs.evolve(new.view, metadata=meta, status=stored.view.status))
+    view = attrs.evolve(new.view, metadata=meta, status=stored.view.status)
+    return attrs.evolve(
+        new, view=view, cluster=new.cluster or stored.cluster, machine_paused=stored.machine_paused
+    )
 
 
 def _provider(new: Provider, stored: Provider | None) -> Provider:

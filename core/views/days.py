@@ -1,5 +1,6 @@
 """The local days of a range of time. A day with a clock change is shorter or longer than 24 hours."""
 
+from collections.abc import Iterable, Iterator
 from datetime import UTC, date, datetime, time, timedelta
 from functools import lru_cache
 from typing import Final
@@ -56,3 +57,13 @@ def local_days(start: datetime, end: datetime, timezone: str) -> tuple[Day, ...]
         shown = f"{format_instant(start)} to {format_instant(end)}"
         raise InvalidSpec("range", shown, "choose days between the years 2 and 9998") from None
     return tuple(days)
+
+
+def offsets(days: Iterable[Day]) -> Iterator[tuple[datetime, timedelta]]:
+    """Yield the zone's offset from UTC: at the start of the first day, and from each clock change on."""
+    last = None
+    for day in days:
+        for at in day.local_steps() if day.clock_change else [day.start.astimezone(zone(day.timezone))]:
+            if (offset := at.utcoffset() or timedelta()) != last:
+                yield at, offset
+                last = offset

@@ -1,35 +1,37 @@
-"""Compare two fleets: the machines that would leave or join at once, and the hours that are gained and lost."""
+"""Compare two fleets: the machines that would leave or join at once, and the hours gained and lost."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from datetime import datetime, timedelta
 from typing import Any, Final
 
 import attrs
 
+from fivespot.core.calendar.intervals import Interval, hours_of, merged, within, without
 from fivespot.core.explanation import verdicts
-from fivespot.core.fleet import Fleet
+from fivespot.core.fleet import Fleet, Machine
 from fivespot.core.simulation.delays import Delays
 from fivespot.core.simulation.run import simulate
 from fivespot.core.simulation.unknown_answers import unknown_answers
+from fivespot.core.text import listed
 from fivespot.core.views.activity import Activity
 from fivespot.core.views.applying import provider_spec
 from fivespot.core.views.days import Day, local_days
-from fivespot.core.views.representatives import representatives
-from fivespot.core.views.right_now import Explained, held_answers, joining, leaving, with_answers
-from fivespot.core.views.spans import Span, hours_of, union, within, without
+from fivespot.core.views.possible_answers import MOST_COMBINED, scenarios
+from fivespot.core.views.right_now import Explained, held_answers, leaving, with_answers
 from fivespot.core.views.timelines import Timeline, machine_hours, main_zone, timelines
 
 _NO_DELAYS: Final = Delays(provision=timedelta(), join=timedelta(), remove=timedelta())
 """With these, the times of a difference are the times in the schedules."""
+_NOW: Final = "right now"
 
 
 @attrs.frozen(kw_only=True)
-class Shift:
+class GainAndLoss:
     """The time that each of some machines gains and loses."""
 
     machines: tuple[str, ...]
-    gained: tuple[Span, ...]
-    lost: tuple[Span, ...]
+    gained: tuple[Interval, ...]
+    lost: tuple[Interval, ...]
 
 
 @attrs.frozen(kw_only=True)
@@ -40,8 +42,8 @@ class ChangedDay:
     machines: int
     hours_gained: float
     hours_lost: float
-    gained: tuple[Span, ...]
-    lost: tuple[Span, ...]
+    gained: tuple[Interval, ...]
+    lost: tuple[Interval, ...]
 
 
 @attrs.frozen(kw_only=True)
@@ -51,9 +53,13 @@ class Difference:
     Attributes:
         timezone: of the days.
         leaving, joining: the machines that do so at `start`, each with the reason.
+        after_pause: the machines for which a pause delays the change, each with the paused object.
+        possible: the machines that change otherwise with another answer of a provider, each with the effect.
+        relabelled: the machines whose labels differ, each with the changes.
+        guesses: why the new fleet may not be what an apply stores.
         added, removed: the machines that only one fleet has.
-        edited: `Kind namespace/name` of the objects in both fleets whose specs differ, with or without an effect.
-        warnings: about the providers of the new fleet that are missing, or whose answers cannot be computed.
+        edited: `Kind namespace/name` of the objects whose specs differ, with or without an effect.
+        warnings: about the providers of the new fleet that are missing, or cannot be computed.
     """
 
     start: datetime
@@ -67,8 +73,12 @@ class Difference:
     warnings: tuple[str, ...]
     hours_before: float
     hours_after: float
-    shifts: tuple[Shift, ...]
+    shifts: tuple[GainAndLoss, ...]
     days: tuple[ChangedDay, ...]
+    after_pause: Mapping[str, str] = attrs.field(factory=dict)
+    possible: Mapping[str, str] = attrs.field(factory=dict)
+    relabelled: Mapping[str, str] = attrs.field(factory=dict)
+    guesses: tuple[str, ...] = ()
 
     @property
     def hours_gained(self) -> float:
@@ -82,18 +92,104 @@ class Difference:
 
     @property
     def differs(self) -> bool:
-        """Whether a machine is added, removed, or lent at other times."""
-        return any((self.leaving, self.joining, self.added, self.removed, self.shifts))
+        """Whether a machine is added, removed, or lent at other times: now, after a pause, or possibly."""
+        certain = (self.leaving, self.joining, self.added, self.removed, self.shifts)
+        return any((*certain, self.after_pause, self.possible))
 
 
 def compare(
     old: Fleet, new: Fleet, start: datetime, end: datetime, timezone: str | None = None
 ) -> Difference:
     """Simulate both fleets. The default zone is that of most machines that change."""
+    found = _compare(old, new, start, end, timezone)
+    found = attrs.evolve(found, possible=_possible(old, new, found), relabelled=dict(_relabelled(old, new)))
+    machines = {each.key: each for each in (*old.machines, *new.machines)}
+    paused = {key: each.paused_by for key, each in sorted(machines.items()) if each.paused_by}
+    if not paused:
+        return found
+    later = _compare(_unpaused(old), _unpaused(new), start, end, timezone)
+    changed = {*later.leaving, *later.joining, *(key for shift in later.shifts for key in shift.machines)}
+    leaves = {key: why for key, why in found.leaving.items() if key not in paused}
+    for key in found.leaving.keys() & paused.keys():
+        if machines[key].view.intent.kill_switch:
+            leaves[key] = f"{found.leaving[key]}; its pods stop, but its Node stays until the pause ends"
+    return attrs.evolve(
+        found,
+        leaving=dict(sorted(leaves.items())),
+        after_pause={key: f"paused by {by}" for key, by in paused.items() if key in changed},
+    )
+
+
+def shared_hosts(machines: Iterable[Machine], compared: Collection[str]) -> Iterator[str]:
+    """Yield a warning for each host that a compared machine and another one name."""
+    by_host: dict[str, set[str]] = {}
+    for machine in machines:
+        by_host.setdefault(machine.view.host, set()).add(machine.key)
+    for host, keys in sorted(by_host.items()):
+        if host and len(keys) > 1 and any(key in compared for key in keys):
+            effect = (
+                "one waits while another has it"
+                if len({key.partition("/")[0] for key in keys}) == 1
+                else "machines of different namespaces do not take turns, so both may install it at once"
+            )
+            yield f"{listed(sorted(keys))} name the same host {host}: {effect}; correct or delete one"
+
+
+def _possible(old: Fleet, new: Fleet, found: Difference) -> dict[str, str]:
+    """Return the effects that `found` lacks, because it knows at most one answer of some providers."""
+    known, possible = _effects(found), dict[str, str]()
+    for each in scenarios(_unpaused(old), _unpaused(new)):
+        for key, effect in _effects(_compare(each.old, each.new, found.start, found.end, "UTC")).items():
+            if effect != known.get(key) and (
+                key not in possible or (_NOW in effect and _NOW not in possible[key])
+            ):
+                possible[key] = f"if {each.condition(key)}: {effect}"
+        if found.edited:
+            many = (key for key, unknowns in each.unknowns.items() if len(unknowns) > MOST_COMBINED)
+            possible = dict.fromkeys(many, "too many unknown answers to compare all combinations") | possible
+    return dict(sorted(possible.items()))
+
+
+def _effects(found: Difference) -> dict[str, str]:
+    parts = {key: [f"leaves {_NOW}"] for key in found.leaving} | {
+        key: [f"joins {_NOW}"] for key in found.joining
+    }
+    for shift in found.shifts:
+        spans = (("gains", shift.gained), ("loses", shift.lost))
+        hours = [f"{verb} {hours_of(each):,.1f} h" for verb, each in spans if each]
+        for key in shift.machines:
+            parts.setdefault(key, []).extend(hours)
+    return {key: ", ".join(each) for key, each in parts.items()}
+
+
+def _relabelled(old: Fleet, new: Fleet) -> Iterator[tuple[str, str]]:
+    labels = {each.key: each.view.metadata.labels for each in old.machines}
+    for machine in new.machines:
+        after = machine.view.metadata.labels
+        if (before := labels.get(machine.key, after)) != after:
+            changed = [(*it, "-") for it in before.items() - after.items()]
+            changed += [(*it, "+") for it in after.items() - before.items()]
+            changed.sort(key=lambda it: it[0])
+            yield machine.key, " ".join(f"{sign}{key}={value}" for key, value, sign in changed)
+
+
+def _unpaused(fleet: Fleet) -> Fleet:
+    """Return the fleet without the pauses of Cluster API's objects."""
+    machines = (
+        attrs.evolve(each, cluster=each.cluster and attrs.evolve(each.cluster, paused=False))
+        for each in fleet.machines
+    )
+    return attrs.evolve(fleet, machines=tuple(machines))
+
+
+def _compare(old: Fleet, new: Fleet, start: datetime, end: datetime, timezone: str | None) -> Difference:
     before, was = _outcome(old, start, end)
     after, will_be = _outcome(new, start, end)
     if held := held_answers(was, will_be):
         after, will_be = _outcome(with_answers(new, held), start, end)
+    # A wanted machine may wait for its host, and a paused one stays as it is.
+    lent, will_be_lent = _lent_at(start, before), _lent_at(start, after)
+    stays = {key for key, it in was.items() if key in will_be_lent or (it.target.up and key not in lent)}
     pairs: dict[tuple[Timeline | None, Timeline | None], list[str]] = {}
     for key in sorted(before.keys() | after.keys()):
         pairs.setdefault((before.get(key), after.get(key)), []).append(key)
@@ -103,11 +199,11 @@ def compare(
         start=start,
         end=end,
         timezone=timezone,
-        leaving=leaving(was, will_be),
-        joining=joining(was, will_be),
+        leaving={key: why for key, why in leaving(was, will_be).items() if key not in stays},
+        joining={key: will_be[key].target.why for key in sorted(will_be_lent - lent)},
         added=tuple(sorted(after.keys() - before.keys())),
         removed=tuple(sorted(before.keys() - after.keys())),
-        edited=_edited(old, new),
+        edited=edited_specs(old, new),
         warnings=unknown_answers(new),
         hours_before=machine_hours(dict.fromkeys(before.values())),
         hours_after=machine_hours(dict.fromkeys(after.values())),
@@ -118,30 +214,36 @@ def compare(
 
 def _outcome(fleet: Fleet, start: datetime, end: datetime) -> tuple[dict[str, Timeline], Explained]:
     """Return the timeline of each machine, and whether and why it is wanted at `start`."""
-    few, represented = representatives(fleet)
-    groups = timelines(simulate(few, start=start, end=end, delays=_NO_DELAYS), represented)
-    wanted = {
-        f"{found.machine.partition('/')[0]}/{name}": found
-        for found in verdicts(few, start)
-        for name in represented[found.machine]
+    run = simulate(fleet, start=start, end=end, delays=_NO_DELAYS)
+    groups = {
+        keys[0]: keys for group in run.groups if (keys := [f"{it.namespace}/{it.name}" for it in group])
     }
-    return {key: group for group in groups for key in group.machines}, dict(sorted(wanted.items()))
+    first = attrs.evolve(fleet, machines=tuple(it for it in fleet.machines if it.key in groups))
+    wanted = {key: verdict for verdict in verdicts(first, start) for key in groups[verdict.machine]}
+    return {key: group for group in timelines(run) for key in group.machines}, dict(sorted(wanted.items()))
 
 
-def _shift(before: Timeline | None, after: Timeline | None, machines: Sequence[str]) -> Shift | None:
+def _lent_at(at: datetime, machines: Mapping[str, Timeline]) -> set[str]:
+    lent = {it for it in set(machines.values()) if any(start == at for start, _ in it.spans(Activity.LENT))}
+    return {key for key, timeline in machines.items() if timeline in lent}
+
+
+def _shift(before: Timeline | None, after: Timeline | None, machines: Sequence[str]) -> GainAndLoss | None:
     old, new = (each.spans(Activity.LENT) if each is not None else () for each in (before, after))
     if old == new:
         return None
-    return Shift(machines=tuple(machines), gained=tuple(without(new, old)), lost=tuple(without(old, new)))
+    return GainAndLoss(
+        machines=tuple(machines), gained=tuple(without(new, old)), lost=tuple(without(old, new))
+    )
 
 
-def _changed_days(shifts: Sequence[Shift], days: Sequence[Day]) -> Iterator[ChangedDay]:
+def _changed_days(shifts: Sequence[GainAndLoss], days: Sequence[Day]) -> Iterator[ChangedDay]:
     for day in days:
         parts = [
             (
                 len(each.machines),
-                [*within(each.gained, day.start, day.end)],
-                [*within(each.lost, day.start, day.end)],
+                within(each.gained, day.start, day.end),
+                within(each.lost, day.start, day.end),
             )
             for each in shifts
         ]
@@ -151,12 +253,13 @@ def _changed_days(shifts: Sequence[Shift], days: Sequence[Day]) -> Iterator[Chan
                 machines=machines,
                 hours_gained=sum(count * hours_of(gained) for count, gained, _ in parts),
                 hours_lost=sum(count * hours_of(lost) for count, _, lost in parts),
-                gained=union(span for _, gained, _ in parts for span in gained),
-                lost=union(span for _, _, lost in parts for span in lost),
+                gained=tuple(merged(span for _, gained, _ in parts for span in gained)),
+                lost=tuple(merged(span for _, _, lost in parts for span in lost)),
             )
 
 
-def _edited(old: Fleet, new: Fleet) -> tuple[str, ...]:
+def edited_specs(old: Fleet, new: Fleet) -> tuple[str, ...]:
+    """Return `Kind namespace/name` of the objects that both fleets have, with different specs."""
     before, after = _specs(old), _specs(new)
     return tuple(sorted(label for label, spec in after.items() if before.get(label, spec) != spec))
 

@@ -1,6 +1,6 @@
 """The calendar of a timeline: a row for each local day, and a cell for each half hour of the wall clock.
 
-When the clocks go forward, the skipped cells are empty. When they go back, a repeated cell covers both half hours.
+When the clocks go forward, the skipped cells are empty. When they go back, a cell covers both half hours.
 """
 
 from collections import defaultdict
@@ -12,14 +12,14 @@ from typing import Final, TypeAlias
 
 import attrs
 
+from fivespot.core.calendar.intervals import hours_of, within
 from fivespot.core.views.activity import Activity
 from fivespot.core.views.days import STEP, Day, local_days
-from fivespot.core.views.spans import hours_of, within
 from fivespot.core.views.timelines import Timeline
 
 CELLS: Final = 48
 _JOIN: Final = timedelta(minutes=3)
-"""A cell counts as lent if less than this is missing. Otherwise, each window would begin with a partly lent cell."""
+"""A cell counts as lent if less than this is missing, or each window would begin with a partly lent cell."""
 
 
 class Mark(Enum):

@@ -8,16 +8,18 @@ from typing import Final
 
 import attrs
 
-from fivespot.core.doctor.checks import Finding
+from fivespot.core.doctor.checks import Diagnosis, Grade
 from fivespot.core.explanation import Explanation, verdicts
 from fivespot.core.fleet import Fleet
-from fivespot.core.simulation.run import Run, simulate
+from fivespot.core.simulation.results import Run
+from fivespot.core.simulation.run import simulate
 from fivespot.core.views.activity import WANTED, Activity, activity_of
 from fivespot.core.views.attention import needs_attention
-from fivespot.core.views.representatives import representatives
+from fivespot.core.views.obstacles import Obstacles
 from fivespot.core.views.timelines import Timeline, timelines
 
 FORECAST: Final = timedelta(days=7)
+_AT_REST: Final = (Activity.LENT, Activity.NOT_LENT)
 
 
 @attrs.frozen(kw_only=True)
@@ -36,6 +38,7 @@ class Overview:
     Attributes:
         live: whether `start` is the present of a cluster. Otherwise everything is simulated.
         totals: the number of machines with each activity at `start`.
+        unchecked: what could not be read in the cluster, so that `attention` may be incomplete.
         scripted: whether a script has added events to the simulation.
         warnings: those of a simulation of manifests.
     """
@@ -46,7 +49,8 @@ class Overview:
     live: bool
     totals: Mapping[Activity, int]
     groups: tuple[Timeline, ...]
-    attention: tuple[Finding, ...] = ()
+    attention: tuple[Diagnosis, ...] = ()
+    unchecked: tuple[Diagnosis, ...] = ()
     scripted: bool = False
     warnings: tuple[str, ...] = ()
 
@@ -69,7 +73,8 @@ class Overview:
         return list(zip(instants, accumulate(steps[at] for at in instants), strict=True))
 
     def next_changes(self) -> Iterator[NextChange]:
-        """Yield the joins and removals after `start`, in order of time."""
+        """Yield the joins and removals after `start`, in order of time. A paused machine has none."""
+        paused = {each.key for each in self.fleet.machines if each.paused_by}
         found: dict[tuple[datetime, bool, str], list[Timeline]] = {}
         for group in self.groups:
             for span in group.spans(*WANTED) if group.names else ():
@@ -77,13 +82,13 @@ class Overview:
                     if self.start < at < self.end:
                         found.setdefault((at, joins, group.namespace), []).append(group)
         for (at, joins, _), groups in sorted(found.items()):
-            machines = tuple(sorted(key for group in groups for key in group.machines))
-            yield NextChange(at=at, joins=joins, machines=machines)
+            if machines := sorted({key for group in groups for key in group.machines} - paused):
+                yield NextChange(at=at, joins=joins, machines=tuple(machines))
 
 
 def of_run(fleet: Fleet, run: Run) -> Overview:
     """Return the overview of a simulation of this fleet."""
-    groups = timelines(run)
+    groups = timelines(run, {})
     totals = Counter(group.periods[0].activity for group in groups if group.periods for _ in group.names)
     return Overview(
         fleet=fleet,
@@ -97,16 +102,28 @@ def of_run(fleet: Fleet, run: Run) -> Overview:
     )
 
 
-def of_cluster(fleet: Fleet, now: datetime) -> Overview:
+def _reported_causes(fleet: Fleet) -> Iterator[tuple[str, tuple[str, ...]]]:
+    """Yield why each machine waits, without its own name. A machine that is at rest has no entry."""
+    for machine in fleet.machines:
+        status = machine.view.status
+        if machine.paused_by or activity_of(status.phase, status.decided_by) not in _AT_REST:
+            message = (status.message or "").replace(machine.view.metadata.name, "")
+            yield machine.key, (status.phase or "", message, machine.paused_by)
+
+
+def of_cluster(fleet: Fleet, now: datetime, obstacles: Obstacles | None = None) -> Overview:
     """Return the present as the statuses have it, and a forecast that begins with them."""
-    few, represented = representatives(fleet)
+    obstacles = obstacles or Obstacles()
+    fleet = fleet.with_pauses(obstacles.pauses)
     statuses = (each.view.status for each in fleet.machines)
+    findings = (*obstacles.no_leader, *needs_attention(fleet, now))
     return Overview(
         fleet=fleet,
         start=now,
         end=now + FORECAST,
         live=True,
         totals=Counter(activity_of(status.phase, status.decided_by) for status in statuses),
-        groups=timelines(simulate(few, start=now, end=now + FORECAST), represented),
-        attention=needs_attention(fleet, now),
+        groups=timelines(simulate(fleet, start=now, end=now + FORECAST), dict(_reported_causes(fleet))),
+        attention=tuple(sorted(findings, key=lambda each: each.level is not Grade.FAILED)),
+        unchecked=obstacles.unchecked,
     )

@@ -1,11 +1,11 @@
-"""The machines that leave or join at the instant of a change, also if manifests lack the answer of a provider."""
+"""The machines that leave at the instant of a change, also if manifests lack a provider's answer."""
 
 from collections.abc import Mapping
 from typing import TypeAlias
 
 import attrs
 
-from fivespot.core.api.scheduled_machine import Decider, SpotScheduleStatus
+from fivespot.core.api.machine_status import Decider, SpotScheduleStatus
 from fivespot.core.explanation import Explanation
 from fivespot.core.fleet import Fleet, Machine
 
@@ -27,17 +27,8 @@ def leaving(old: Explained, new: Explained) -> dict[str, str]:
     return found
 
 
-def joining(old: Explained, new: Explained) -> dict[str, str]:
-    """Return the machines that join, each with the reason."""
-    return {
-        key: it.target.why
-        for key, it in new.items()
-        if it.target.up and not (key in old and old[key].target.up)
-    }
-
-
 def held_answers(old: Explained, new: Explained) -> dict[str, SpotScheduleStatus]:
-    """Return the last answers that keep machines lent after the change. Manifests lack them, but a cluster has them."""
+    """Return the last answers that keep machines lent after the change. Only a cluster stores them."""
     return {
         key: SpotScheduleStatus(resolved=True, active=True, held_from=was.provider)
         for key, was in old.items()

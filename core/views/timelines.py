@@ -1,25 +1,26 @@
 """Merge the machines of a run into groups with the same provider and the same timeline."""
 
 from collections import Counter
-from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Mapping
 from datetime import datetime
 from typing import Final, NamedTuple
 
 import attrs
 
+from fivespot.core.calendar.intervals import Interval, clipped, hours_of, merged
 from fivespot.core.decision.phase import Phase
-from fivespot.core.simulation.run import MachineStory, ProviderStory, Run
+from fivespot.core.simulation.history import Change
+from fivespot.core.simulation.results import MachineStory, ProviderStory, Run
 from fivespot.core.simulation.schedules import ProviderKey
 from fivespot.core.views.activity import WANTED, Activity, activity_of
 from fivespot.core.views.causes import short_cause
-from fivespot.core.views.spans import Span, hours_of, union
 
 _OWN_CAUSE: Final = (Phase.EMERGENCY_REMOVE, Phase.DISABLED, Phase.ERROR)
 """In these phases, two machines of one schedule may have different causes."""
 
 
 class Period(NamedTuple):
-    """One activity from `start` up to, but without, `end`. `cause` is why it began; empty for a wanted machine."""
+    """One activity from `start` up to, but without, `end`. `cause` is why; empty for a usual join."""
 
     start: datetime
     end: datetime
@@ -43,7 +44,7 @@ class Timeline:
     provider: ProviderKey | None
     timezone: str
     periods: tuple[Period, ...]
-    unanswered: tuple[Span, ...] = ()
+    unanswered: tuple[Interval, ...] = ()
 
     @property
     def machines(self) -> list[str]:
@@ -60,23 +61,28 @@ class Timeline:
         """The hours for which one machine is lent."""
         return hours_of(self.spans(Activity.LENT))
 
-    def spans(self, *activities: Activity) -> tuple[Span, ...]:
+    def spans(self, *activities: Activity) -> tuple[Interval, ...]:
         """Return when the machines have one of the activities."""
-        return union((each.start, each.end) for each in self.periods if each.activity in activities)
+        return tuple(merged((each.start, each.end) for each in self.periods if each.activity in activities))
 
 
-def timelines(run: Run, represented: Mapping[str, Sequence[str]] | None = None) -> tuple[Timeline, ...]:
-    """Return the groups of a run by schedule, the largest first. A run without machines has one for each provider.
+def timelines(run: Run, causes: Mapping[str, Hashable] | None = None) -> tuple[Timeline, ...]:
+    """Return the groups by schedule, the largest first. Without machines, each provider has one.
 
-    `represented` has, by `namespace/name` of a simulated machine, the names of all machines that it was simulated for.
+    A view that shows why machines wait gives `causes`: those that a cluster reports, by `namespace/name`.
+    Then only machines with the same causes, reported or simulated, share a group.
     """
     if not run.machines:
         return tuple(_of_provider(story) for story in run.providers)
     groups: dict[Hashable, tuple[MachineStory, list[str]]] = {}
+    courses: dict[Hashable, int] = {}
     for stories in run.groups:
-        _, names = groups.setdefault(_course(stories[0]), (stories[0], []))
+        course = courses.setdefault(_course(stories[0]), len(courses))
+        waits = causes is not None and any(map(_waits_for_host, stories[0].changes))
         for story in stories:
-            names += represented[f"{story.namespace}/{story.name}"] if represented else [story.name]
+            hosts = tuple(each.cause for each in story.changes if _waits_for_host(each)) if waits else ()
+            reported = causes.get(f"{story.namespace}/{story.name}") if causes else None
+            groups.setdefault((course, hosts, reported), (story, []))[1].append(story.name)
     providers = {(story.kind, story.namespace, story.name): story for story in run.providers}
     found = []
     for story, names in groups.values():
@@ -84,11 +90,11 @@ def timelines(run: Run, represented: Mapping[str, Sequence[str]] | None = None) 
         found.append(
             Timeline(
                 namespace=story.namespace,
-                names=tuple(names),
+                names=tuple(sorted(names)),
                 provider=story.provider,
                 timezone=provider.timezone if provider else "UTC",
                 periods=tuple(_periods(story)),
-                unanswered=_unanswered(provider) if provider else ((run.start, run.end),),
+                unanswered=tuple(merged(_without_answer(story, providers, run))),
             )
         )
     return tuple(sorted(found, key=lambda each: (each.schedule, -len(each.names))))
@@ -112,24 +118,39 @@ def _course(story: MachineStory) -> Hashable:
     changes = story.changes
     steps = tuple((each.at, each.after, each.decided_by) for each in changes)
     causes = tuple(each.cause.replace(story.name, "") for each in changes if each.after in _OWN_CAUSE)
-    return story.namespace, story.provider, steps, causes
+    return story.namespace, story.provider, story.moves, steps, causes
+
+
+def _waits_for_host(change: Change) -> bool:
+    return change.after is Phase.PENDING and "waiting for host " in change.cause
 
 
 def _periods(story: MachineStory) -> Iterator[Period]:
     changes = story.changes
-    provider = f"{story.provider[0]}/{story.provider[2]}" if story.provider else "no provider"
     ends = [*(change.at for change in changes[1:]), story.end]
     for change, end in zip(changes, ends, strict=False):
         if change.after is not None and end > change.at:
             activity = activity_of(change.after.value, change.decided_by)
+            key = next((key for at, key in reversed(story.moves) if at <= change.at), story.provider)
+            provider = f"{key[0]}/{key[2]}" if key else "no provider"
             # The message of a wanted machine only names its Node.
-            yield Period(
-                change.at, end, activity, "" if activity in WANTED else short_cause(change, provider)
-            )
+            usual = activity in WANTED and not _waits_for_host(change)
+            yield Period(change.at, end, activity, "" if usual else short_cause(change, provider))
 
 
-def _unanswered(story: ProviderStory) -> tuple[Span, ...]:
-    return union((each.start, each.end) for each in story.intervals if each.active is None)
+def _without_answer(
+    story: MachineStory, providers: Mapping[ProviderKey, ProviderStory], run: Run
+) -> Iterator[Interval]:
+    """Yield when the provider that the machine has at the time gives no answer."""
+    turns = [(run.start, story.provider), *story.moves]
+    for (start, key), end in zip(turns, [*(at for at, _ in story.moves), run.end], strict=True):
+        provider = providers.get(key) if key else None
+        if start < end:
+            yield from clipped(_unanswered(provider), start, end) if provider else [(start, end)]
+
+
+def _unanswered(story: ProviderStory) -> tuple[Interval, ...]:
+    return tuple(merged((each.start, each.end) for each in story.intervals if each.active is None))
 
 
 def _of_provider(story: ProviderStory) -> Timeline:

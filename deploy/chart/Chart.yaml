@@ -2,7 +2,7 @@ apiVersion: v2
 name: 5spot
 description: Lend people's own machines to a Kubernetes cluster when they are not needed, through Cluster API
 type: application
-version: 0.2.0
-appVersion: 0.2.0
+version: 0.3.0
+appVersion: 0.3.0
 kubeVersion: ">=1.30.0-0"
 keywords: [cluster-api, scheduling, k0smotron]

@@ -3,14 +3,18 @@
 image:
   # No image is published: build one with `make image`, and push it to your registry.
   repository: localhost/5spot
-  # Empty: the version of the chart.
+  # Empty: the version of the chart. Quote a tag such as "0123" or "1.0": YAML would change it.
   tag: ""
-  # Such as sha256:4f53... It has precedence over the tag.
+  # Such as sha256:4f53... It has precedence over the tag, so change it at each upgrade.
   digest: ""
   # Empty: the default of Kubernetes.
   pullPolicy: ""
 # Such as [{name: registry}]. The node agent needs its own copy of the Secret in 5spot-node-agent.
 imagePullSecrets: []
+
+# For all objects and pods.
+commonLabels: {}
+commonAnnotations: {}
 
 # The Secrets with the kubeconfigs of child clusters, by namespace, such as {floor-2: [grid-kubeconfig]}.
 # The namespaces must exist. Without its kubeconfig, the controller neither drains a cluster's Nodes nor sees their reclaims.
@@ -49,11 +53,18 @@ controller:
   # See `5spot controller run --help`.
   extraArgs: []
   extraEnv: []
+  extraVolumes: []
+  extraVolumeMounts: []
+  # These two add to the defaults of the pod and of its container, such as {runAsUser: 20001}.
+  podSecurityContext: {}
+  securityContext: {}
   podLabels: {}
   podAnnotations: {}
   nodeSelector: {}
   tolerations: []
   affinity: {}
+  # Empty: over hosts. An entry needs only its key, such as {topologyKey: topology.kubernetes.io/zone}.
+  topologySpreadConstraints: []
   priorityClassName: ""
 
 providers:
@@ -65,28 +76,43 @@ providers:
   # See `5spot provider run --help`.
   extraArgs: []
   extraEnv: []
+  extraVolumes: []
+  extraVolumeMounts: []
+  # These two add to the defaults of the pod and of its container, such as {runAsUser: 20001}.
+  podSecurityContext: {}
+  securityContext: {}
   podLabels: {}
   podAnnotations: {}
   nodeSelector: {}
   tolerations: []
   affinity: {}
+  # Empty: over hosts. An entry needs only its key, such as {topologyKey: topology.kubernetes.io/zone}.
+  topologySpreadConstraints: []
   priorityClassName: ""
 
-# For the clusters that machines with killIfCommands join.
+# For the clusters that machines with killIfCommands or onUnlock join.
 nodeAgent:
   enabled: false
   # service: a pod installs a systemd service on the host. pod: the agent runs in the pod, without root.
   mode: service
   # Empty: the requests and limits of the mode. A value replaces all of them.
   resources: {}
+  # See `5spot-agent install --help`, or `run --help` for the mode pod.
   extraArgs: []
+  # The service gets the variables of these flags, and HTTPS_PROXY, HTTP_PROXY and NO_PROXY. It gets no volumes.
   extraEnv: []
+  extraVolumes: []
+  extraVolumeMounts: []
+  # These two add to the defaults of the pod and of its container, such as {runAsUser: 20001}.
+  podSecurityContext: {}
+  securityContext: {}
   podLabels: {}
   podAnnotations: {}
 
 networkPolicies:
   enabled: true
-  # The providers may connect to the TCP ports 443, 6443 and 9090, and to Prometheus. If your API server has another port, add it.
+  # The providers may connect to the TCP ports 443, 6443 and 9090, to Prometheus, and to a proxy in their extraEnv.
+  # If your API server has another port, or the proxy is in a Secret, add the port.
   # `kubectl get endpointslice kubernetes -n default` shows the port.
   providerPorts: []
 
@@ -96,6 +122,8 @@ monitoring:
   # These two need the CRDs of the Prometheus Operator.
   serviceMonitors: true
   alerts: true
+  # Such as [FiveSpotHostNotJoining], for desks that are often switched off.
+  disabledAlerts: []
   # A ConfigMap for the sidecar of Grafana.
   dashboard: true
   # The labels by which your Prometheus selects these objects, such as {release: kube-prometheus-stack}.

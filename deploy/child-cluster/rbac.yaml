@@ -21,6 +21,14 @@ rules:
 - apiGroups: [storage.k8s.io]
   resources: [volumeattachments]
   verbs: [list]
+# Optional: the condition DisruptionTarget. Without it, a Job counts a reclaim as its own failure.
+- apiGroups: [""]
+  resources: [pods/status]
+  verbs: [patch]
+# Optional: an Event tells the author of a pod why it was ended.
+- apiGroups: [events.k8s.io]
+  resources: [events]
+  verbs: [create]
 ---
 # Needed where a ScheduledMachine has `killIfCommands`: the controller writes the configuration of each Node's agent. Bind it too.
 apiVersion: v1

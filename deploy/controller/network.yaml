@@ -17,4 +17,7 @@ spec:
   - ports:
     - port: 53
       protocol: UDP
+    # A policy sees the port of the DNS pods, which is 5353 on OpenShift.
+    - port: 5353
+      protocol: UDP
     - protocol: TCP

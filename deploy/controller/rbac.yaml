@@ -1,9 +1,7 @@
 # What the machine controller may do in the management cluster. It also reads the Secrets with the kubeconfigs of child clusters.
 # RBAC cannot select them by label, so grant them by name, after you have created machines:
 #   5spot doctor --print-roles | kubectl apply -f -
-# What it does in a child cluster it does as whoever the
-# child's kubeconfig says: nodes (get, list, watch, patch, delete), pods (list, watch, delete), pods/eviction (create),
-# persistentvolumes (get), volumeattachments (list).
+# In a child cluster, it acts as the user of that cluster's kubeconfig: see deploy/child-cluster/rbac.yaml.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

@@ -355,10 +355,13 @@ spec:
                     enum:
                     - NextWindow
                   ownerFirst:
-                    description: 'true: while the host is lent, its own processes get processor time and disk before the pods. Needs killIfCommands.'
+                    description: 'true: while the host is lent, its own processes get processor time and disk before the pods. Needs killIfCommands or onUnlock.'
                     type: boolean
                   requireAgent:
-                    description: 'true: the Node takes no new pods while the condition AgentReady is not True. Needs killIfCommands. The kubelet has to register with the taint 5spot.finos.org/agent-not-ready:NoSchedule.'
+                    description: 'true: the Node takes no new pods while the condition AgentReady is not True. Needs killIfCommands or onUnlock. The kubelet has to register with the taint 5spot.finos.org/agent-not-ready:NoSchedule.'
+                    type: boolean
+                  onUnlock:
+                    description: 'true: when a person unlocks the screen or logs in at a desktop session, the machine leaves the cluster at once. The host needs logind. Like killIfCommands, this installs the node agent.'
                     type: boolean
                 x-kubernetes-validations:
                 - rule: '!(has(self.rejoin) && has(self.rejoinAfter))'
@@ -457,11 +460,11 @@ spec:
             - bootstrapSpec
             - infrastructureSpec
             x-kubernetes-validations:
-            - rule: '!(has(self.reclaim) && has(self.reclaim.ownerFirst) && self.reclaim.ownerFirst) || (has(self.killIfCommands) && size(self.killIfCommands) > 0)'
-              message: ownerFirst needs the node agent; list the owner's programs in spec.killIfCommands, or remove ownerFirst
+            - rule: '!(has(self.reclaim) && has(self.reclaim.ownerFirst) && self.reclaim.ownerFirst) || (has(self.killIfCommands) && size(self.killIfCommands) > 0) || (has(self.reclaim.onUnlock) && self.reclaim.onUnlock)'
+              message: ownerFirst needs the node agent; list the owner's programs in spec.killIfCommands, set spec.reclaim.onUnlock, or remove ownerFirst
               fieldPath: .reclaim.ownerFirst
-            - rule: '!(has(self.reclaim) && has(self.reclaim.requireAgent) && self.reclaim.requireAgent) || (has(self.killIfCommands) && size(self.killIfCommands) > 0)'
-              message: requireAgent needs the node agent; list the owner's programs in spec.killIfCommands, or remove requireAgent
+            - rule: '!(has(self.reclaim) && has(self.reclaim.requireAgent) && self.reclaim.requireAgent) || (has(self.killIfCommands) && size(self.killIfCommands) > 0) || (has(self.reclaim.onUnlock) && self.reclaim.onUnlock)'
+              message: requireAgent needs the node agent; list the owner's programs in spec.killIfCommands, set spec.reclaim.onUnlock, or remove requireAgent
               fieldPath: .reclaim.requireAgent
           status:
             description: The observed state.
@@ -806,6 +809,12 @@ spec:
                     type: string
                   observedAt:
                     description: When the controller noticed the request.
+                    type: string
+                    pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    format: date-time
+                    maxLength: 35
+                  receivedAt:
+                    description: When the API server stored the request; only if the controller noticed it seconds later.
                     type: string
                     pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                     format: date-time

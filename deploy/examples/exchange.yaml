@@ -29,6 +29,7 @@ spec:
     kind: K0sWorkerConfig
     spec:
       version: v1.37.2+k0s.0
+      args: ["--taints=node.5spot.finos.org/lent=true:NoSchedule"]
   infrastructureSpec:
     apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
     kind: RemoteMachine
@@ -39,3 +40,7 @@ spec:
       useSudo: true
       sshKeyRef:
         name: risk-ssh
+  nodeTaints:
+    - key: node.5spot.finos.org/lent
+      value: "true"
+      effect: NoSchedule

@@ -26,6 +26,7 @@ spec:
     kind: K0sWorkerConfig
     spec:
       version: v1.37.2+k0s.0
+      args: ["--taints=node.5spot.finos.org/lent=true:NoSchedule"]
   infrastructureSpec:
     apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
     kind: RemoteMachine
@@ -36,3 +37,7 @@ spec:
       useSudo: true
       sshKeyRef:
         name: lab-ssh
+  nodeTaints:
+    - key: node.5spot.finos.org/lent
+      value: "true"
+      effect: NoSchedule

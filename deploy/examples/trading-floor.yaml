@@ -36,7 +36,9 @@ spec:
     kind: K0sWorkerConfig
     spec:
       version: v1.37.2+k0s.0
-      args: ["--taints=5spot.finos.org/agent-not-ready:NoSchedule"]
+      args:
+        - --taints=node.5spot.finos.org/lent=true:NoSchedule,5spot.finos.org/agent-not-ready:NoSchedule
+        - --kubelet-extra-args=--system-reserved=memory=8Gi,ephemeral-storage=50Gi  # for the owner
   infrastructureSpec:
     apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
     kind: RemoteMachine
@@ -50,9 +52,9 @@ spec:
   killIfCommands: [java, excel]
   reclaim:
     ownerFirst: true    # the owner's programs get the processor before the pods
-    requireAgent: true  # no pods without a node agent; needs the taint in `args` above
-  nodeTaints:
-    - key: example.com/borrowed
+    requireAgent: true  # no pods without a node agent; needs the second taint in `args` above
+  nodeTaints:           # only pods that tolerate it run here; `args` has it from the first second
+    - key: node.5spot.finos.org/lent
       value: "true"
       effect: NoSchedule
 ---
@@ -73,6 +75,9 @@ spec:
     kind: K0sWorkerConfig
     spec:
       version: v1.37.2+k0s.0
+      args:
+        - --taints=node.5spot.finos.org/lent=true:NoSchedule
+        - --kubelet-extra-args=--system-reserved=memory=8Gi,ephemeral-storage=50Gi  # for the owner
   infrastructureSpec:
     apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
     kind: RemoteMachine
@@ -83,3 +88,7 @@ spec:
       useSudo: true
       sshKeyRef:
         name: floor-2-ssh
+  nodeTaints:
+    - key: node.5spot.finos.org/lent
+      value: "true"
+      effect: NoSchedule

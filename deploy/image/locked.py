@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Print the entries of constraints.txt that 5-Spot needs, and those to build it.
 
-pip checks hashes only if it gets a complete list of packages, and constraints.txt also has the packages for development.
+pip checks hashes only with a complete list of packages, and constraints.txt also has those for development.
 """
 
 import json

@@ -1,4 +1,5 @@
 # A standby reports the same machines as the leader, so the rules take the maximum and not the sum.
+# Each alert has the label namespace, because an AlertmanagerConfig routes only the alerts of its own namespace.
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
@@ -14,6 +15,7 @@ spec:
       expr: absent(fivespot_component_leader{component="controller"} == 1)
       for: 2m
       labels:
+        namespace: 5spot-system
         severity: critical
       annotations:
         summary: "No controller leads, so no host goes back to its owner."
@@ -22,6 +24,7 @@ spec:
       expr: absent(fivespot_component_leader{component="provider"} == 1)
       for: 2m
       labels:
+        namespace: 5spot-system
         severity: critical
       annotations:
         summary: "No provider leads, so no window opens or closes."
@@ -29,10 +32,19 @@ spec:
     - alert: FiveSpotHostLentTooLong
       expr: max(fivespot_machines_lent_too_long) > 0
       labels:
+        namespace: 5spot-system
         severity: critical
       annotations:
         summary: "Hosts that should be back with their owners: {{ $value }}."
         runbook: docs/runbook.md#fivespothostlenttoolong
+    - alert: FiveSpotLentHostOutOfReach
+      expr: max by (namespace) (fivespot_machines_out_of_reach) > 0
+      for: 2m
+      labels:
+        severity: critical
+      annotations:
+        summary: "Lent hosts in {{ $labels.namespace }} that their owners cannot reclaim: {{ $value }}."
+        runbook: docs/runbook.md#fivespotlenthostoutofreach
     - alert: FiveSpotProviderSilent
       expr: max by (namespace) (fivespot_machine_faults{condition="SpotScheduleResolved", reason="ProviderStale"}) > 0
       for: 5m
@@ -53,6 +65,7 @@ spec:
       expr: max(fivespot_machines_agent_not_ready) > 0
       for: 5m
       labels:
+        namespace: 5spot-system
         severity: warning
       annotations:
         summary: "Hosts on which no agent watches for the owner: {{ $value }}."
@@ -62,6 +75,7 @@ spec:
         sum(increase(fivespot_reclaim_latency_seconds_count[15m]))
           - sum(increase(fivespot_reclaim_latency_seconds_bucket{le="10.0"}[15m])) > 0.5
       labels:
+        namespace: 5spot-system
         severity: warning
       annotations:
         summary: "A reclaim in the last 15 minutes took more than 10 seconds."

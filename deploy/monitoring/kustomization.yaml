@@ -10,6 +10,9 @@ configMapGenerator:
   files: [5spot.json=dashboard.json]
   options:
     disableNameSuffixHash: true
+    annotations:
+      # Flux would replace Grafana's variables.
+      kustomize.toolkit.fluxcd.io/substitute: disabled
     labels:
       app.kubernetes.io/part-of: 5spot
       # The sidecar of Grafana's chart loads ConfigMaps with this label.

@@ -9,6 +9,15 @@ spec:
       containers:
       - name: agent
         args: [run, --from-cluster, --metrics-port=9479]
+        # The chart replaces this list, so it repeats NODE_NAME.
+        env:
+        - name: NODE_NAME
+          valueFrom:
+            fieldRef:
+              fieldPath: spec.nodeName
+        # For spec.reclaim.onUnlock. This path needs no volume, and outlasts a restart of the bus.
+        - name: DBUS_SYSTEM_BUS_ADDRESS
+          value: unix:path=/proc/1/root/run/dbus/system_bus_socket
         readinessProbe:
           httpGet:
             host: 127.0.0.1
@@ -40,6 +49,13 @@ spec:
         volumeMounts:
         - name: configuration
           mountPath: /etc/5spot
+        - name: run
+          mountPath: /run/5spot
       volumes:
       - name: configuration
         emptyDir: {}
+      # For a request that waits during a restart of the container.
+      - name: run
+        emptyDir:
+          medium: Memory
+          sizeLimit: 1Mi

@@ -18,6 +18,10 @@ spec:
     - port: 53
       protocol: UDP
     - port: 53
+    # A policy sees the port of the DNS pods, which is 5353 on OpenShift.
+    - port: 5353
+      protocol: UDP
+    - port: 5353
     - port: 443
     - port: 6443
     - port: 9090

@@ -1,4 +1,4 @@
-"""Assemble and sign the files of a release, from the checkout and the built image. `make release` calls this."""
+"""Assemble and sign the files of a release, from the checkout and the image. `make release` calls this."""
 
 import hashlib
 import json
@@ -8,6 +8,7 @@ import tarfile
 from datetime import UTC, datetime
 from pathlib import Path
 from tempfile import TemporaryDirectory
+from typing import Any
 
 import click
 
@@ -50,16 +51,16 @@ def _build(archive: Path, release: Path, scratch: Path) -> None:
     )
 
     shutil.unpack_archive(wheel, scratch / "wheel", "zip")
-    _write_sbom(wheel, f"dir:{scratch / 'wheel'}")
-    _write_sbom(saved, f"docker-archive:{saved}")
-    _write_sbom(tarball, f"dir:{image.collect_agent_metadata(root, scratch / 'agent')}")
+    _write_sbom(wheel, "pypi/5spot", f"dir:{scratch / 'wheel'}")
+    ssl = image.ssl_component(root / image.AGENT)
+    metadata = image.collect_agent_metadata(root, scratch / "agent")
+    agent_purl = _write_sbom(tarball, "generic/5spot-agent", f"dir:{metadata}", ssl)
+    image_purl = _write_sbom(saved, "generic/5spot-image", f"docker-archive:{saved}", ssl)
 
     in_agent = image.agent_modules(root)
     products = [
-        vex.Product(f"pkg:generic/5spot-agent@{VERSION}", _sha256(tarball), in_agent),
-        vex.Product(
-            f"pkg:generic/5spot-image@{VERSION}", _sha256(saved), in_agent | image.standard_modules(root)
-        ),
+        vex.Product(agent_purl, _sha256(tarball), in_agent),
+        vex.Product(image_purl, _sha256(saved), in_agent | image.standard_modules(root)),
     ]
     document = vex.document(products, datetime.now(UTC))
     (release / f"5spot-{VERSION}.openvex.json").write_text(json.dumps(document, indent=2) + "\n")
@@ -78,16 +79,30 @@ def _pack_agent(program: Path, tarball: Path) -> Path:
     return tarball
 
 
-def _write_sbom(file: Path, source: str) -> None:
+def _write_sbom(file: Path, product: str, source: str, *unseen: dict[str, Any]) -> str:
+    """Write the SBOM of a file: the packages that syft finds in `source`, and the components `unseen`.
+
+    Return the package URL of `product` (type/name). A scanner matches VEX statements to the SBOM by it.
+    """
+    purl = f"pkg:{product}@{VERSION}"
+    sbom = Path(f"{file}.cdx.json")
     settings = Path(__file__).with_name("syft.yaml")
-    named = (f"--source-name={file.name}", f"--source-version={VERSION}")
-    _run("syft", "scan", source, f"--config={settings}", *named, f"--output=cyclonedx-json={file}.cdx.json")
+    named = (f"--source-name={product.partition('/')[2]}", f"--source-version={VERSION}")
+    _run("syft", "scan", source, f"--config={settings}", *named, f"--output=cyclonedx-json={sbom}")
+    document = json.loads(sbom.read_bytes())
+    document["components"] += unseen
+    document["metadata"]["component"] |= {
+        "purl": purl,
+        "hashes": [{"alg": "SHA-256", "content": _sha256(file)}],
+    }
+    sbom.write_text(json.dumps(document) + "\n")
+    return purl
 
 
 def _sign(release: Path, key: str) -> None:
     sums = release / "SHA256SUMS"
     sums.write_text("".join(f"{_sha256(file)}  {file.name}\n" for file in sorted(release.iterdir())))
-    # By default, cosign fetches the settings of Sigstore, and publishes the signature in its transparency log.
+    # By default, cosign fetches Sigstore's settings, and publishes the signature in its transparency log.
     offline = ("--use-signing-config=false", "--tlog-upload=false")
     _run("cosign", "sign-blob", *offline, f"--key={key}", f"--bundle={sums}.sigstore.json", sums)
 

@@ -6,6 +6,7 @@ import tarfile
 import zipfile
 from importlib.metadata import PathDistribution
 from pathlib import Path
+from typing import Any
 
 AGENT = "opt/5spot/bin/5spot-agent"
 PACKAGES = "opt/5spot/lib/python3*/site-packages"
@@ -40,13 +41,29 @@ def standard_modules(root: Path) -> set[str]:
 
 
 def collect_agent_metadata(root: Path, folder: Path) -> Path:
-    """Copy the metadata of the agent's Debian and Python packages to a new folder. syft finds none in a static file."""
+    """Copy the metadata of the agent's Debian and Python packages: syft finds none in a static file."""
     shutil.copytree(root / _LINKED_INTO_AGENT, folder)
     modules = agent_modules(root)
     for metadata in root.glob(f"{PACKAGES}/*.dist-info"):
         if any(_module(str(file)) in modules for file in PathDistribution(metadata).files):
             shutil.copytree(metadata, folder / metadata.name)
     return folder
+
+
+def ssl_component(agent: Path) -> dict[str, Any]:
+    """Return the CycloneDX component for the agent's module `_ssl`, whose source syft cannot see."""
+    with zipfile.ZipFile(agent) as appended:
+        origin = json.loads(appended.read("_ssl.json"))
+    purl = f"pkg:generic/python@{origin['version']}?checksum=sha256:{origin['sha256']}#Modules/_ssl.c"
+    return {
+        "bom-ref": purl,
+        "type": "library",
+        "name": "python",
+        "version": origin["version"],
+        "description": f"The module _ssl of 5spot-agent: from {origin['archive']}, without Debian's patches",
+        "cpe": f"cpe:2.3:a:python:python:{origin['version']}:*:*:*:*:*:*:*",
+        "purl": purl,
+    }
 
 
 def _module(path: str) -> str:

@@ -8,7 +8,7 @@ from typing import Any
 import attrs
 
 VULNERABLE_MODULES = {"CVE-2024-7592": "http.cookies", "CVE-2024-9287": "venv"}
-"""Vulnerabilities of Python that lie in one module. The source is the changelog of Debian's package python3.11."""
+"""Vulnerabilities of Python that lie in one module. Source: the changelog of Debian's package python3.11."""
 
 
 @attrs.frozen
@@ -35,7 +35,8 @@ def document(products: Sequence[Product], now: datetime) -> dict[str, Any]:
                 "products": [{"@id": product.purl, "hashes": {"sha-256": product.sha256}}],
                 "status": "not_affected",
                 "justification": "vulnerable_code_not_present",
-                "impact_statement": f"The build has checked that the Python module {module} is not in this file.",
+                "impact_statement": f"The build has checked that the Python module {module} is not in this "
+                "file.",
             }
             for name, module in VULNERABLE_MODULES.items()
             for product in products

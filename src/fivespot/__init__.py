@@ -19,8 +19,8 @@ __all__ = ["load"]
 def load(paths: Sequence[str | Path] | str | Path, *, kustomize: bool = False) -> Fleet:
     """Read a fleet from files, folders and `-` (standard input), as kubectl would read them.
 
-    What cannot be read, or would be refused by a cluster, is in `Fleet.problems`. With `kustomize`, a folder with a
-    kustomization is built by the program kustomize or kubectl.
+    What cannot be read, or would be refused by a cluster, is in `Fleet.problems`. With `kustomize`, a folder
+    with a kustomization is built by the program kustomize or kubectl.
     """
     # Imported here, so that importing fivespot.core alone loads no YAML reader.
     from fivespot.adapters.files.fleet import load as load_files  # noqa: PLC0415

@@ -12,7 +12,7 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from threading import Thread
-from typing import Any
+from typing import Any, TextIO
 
 AGENT = Path(sys.executable).with_name("5spot-agent")
 _SECONDS = 240
@@ -29,7 +29,9 @@ class RunningAgent:
         # A full pipe would stop the agent.
         fcntl.fcntl(process.stderr, fcntl.F_SETPIPE_SZ, 2**20)
         self._lines: queue.SimpleQueue[dict[str, Any]] = queue.SimpleQueue()
-        Thread(target=self._read, daemon=True).start()
+        # The thread has a file of its own: `Popen` closes its pipe while the last lines may still come.
+        log = os.fdopen(os.dup(process.stderr.fileno()))
+        Thread(target=self._read, args=(log,), daemon=True).start()
 
     def expect(self, message: str) -> dict[str, Any]:
         """Wait for the next line whose message has this text, and return it."""
@@ -43,10 +45,11 @@ class RunningAgent:
         while line := self._lines.get(timeout=_SECONDS):
             yield line
 
-    def _read(self) -> None:
-        assert self.process.stderr is not None
-        for line in self.process.stderr:
-            self._lines.put(json.loads(line) if line.startswith("{") else {"message": line})
+    def _read(self, log: TextIO) -> None:
+        with log:
+            for line in log:
+                whole = line.startswith("{") and line.endswith("}\n")
+                self._lines.put(json.loads(line) if whole else {"message": line})
         self._lines.put({})
 
 

@@ -12,6 +12,7 @@ import pytest
 from fivespot.adapters.kube.client.errors import Unavailable
 from fivespot.agent.access import NoAccess, NotJoined, find_access
 from fivespot.agent.client import NodeClient
+from fivespot.core.errors import FivespotError
 from tests.agent.nodes import Scene, node, run
 from tests.support.certs import CertificateAuthority
 from tests.support.faultyapi import fake_api
@@ -121,3 +122,14 @@ def test_unusable_kubeconfig_is_refused_with_a_remedy(
 ) -> None:
     with pytest.raises(NoAccess, match=message):
         find_access(kubeconfig(tmp_path / "kubeconfig", **content))
+
+
+def test_certificate_loads_without_memfd_create(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.delattr("os.memfd_create", raising=False)
+    issued = CertificateAuthority().client("system:node:desk-7", ["system:nodes"])
+    path = kubeconfig(tmp_path / "kubeconfig", **{"client-certificate": "pem", "client-key": "pem"})
+    (tmp_path / "pem").write_bytes(issued.key + issued.certificate)
+    assert find_access(path).node_name == "desk-7"
+    (tmp_path / "pem").write_bytes(issued.certificate)
+    with pytest.raises(FivespotError, match="must be PEM, and belong together"):
+        find_access(path)

@@ -6,6 +6,8 @@ import io
 from contextlib import closing
 from pathlib import Path
 
+import pytest
+
 from fivespot.agent.access import find_access
 from fivespot.agent.cluster_config import configurations
 from fivespot.agent.status import Status
@@ -17,6 +19,7 @@ from tests.support.faultyapi.faults import Answer
 NAME = "reclaim-agent-desk-7"
 
 
+@pytest.mark.quick(0)
 def test_valid_configuration_is_used_and_others_are_reported(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
         log = io.StringIO()

@@ -1,23 +1,38 @@
-"""`5spot-agent match`, as a process of its own."""
+"""`5spot-agent match`, with real programs."""
 
 import getpass
+import io
 import json
 import subprocess
 import sys
+from contextlib import redirect_stderr, redirect_stdout
 from pathlib import Path
 from typing import Any
 
 import pytest
 
 from fivespot._version import VERSION
+from fivespot.agent.main import main
 from tests.adapters.node.started import fake_process, program, running, script, started, unique
 from tests.core.agent.corpus import SYSTEMD_POD
 
 AGENT = Path(sys.executable).with_name("5spot-agent")
 
 
-def agent(*arguments: str | Path) -> subprocess.CompletedProcess[str]:
+def process(*arguments: str | Path) -> subprocess.CompletedProcess[str]:
     return subprocess.run([AGENT, *arguments], capture_output=True, text=True, timeout=240, check=False)
+
+
+def agent(*arguments: str | Path) -> subprocess.CompletedProcess[str]:
+    """Run in this process, which is faster. There the agent ignores the programs that a test starts."""
+    out, err, status = io.StringIO(), io.StringIO(), 0
+    with pytest.MonkeyPatch.context() as patch, redirect_stdout(out), redirect_stderr(err):
+        patch.setattr(sys, "argv", ["5spot-agent", *map(str, arguments)])
+        try:
+            main()
+        except SystemExit as end:
+            status = end.code
+    return subprocess.CompletedProcess(arguments, status, out.getvalue(), err.getvalue())
 
 
 def config(folder: Path, *commands: str, more: str = "") -> Path:
@@ -26,28 +41,29 @@ def config(folder: Path, *commands: str, more: str = "") -> Path:
     return file
 
 
-def table(*arguments: str | Path) -> list[list[str]]:
-    done = agent("match", *arguments)
+def table(*arguments: str | Path, run=agent) -> list[list[str]]:
+    done = run("match", *arguments)
     assert (done.returncode, done.stderr) == (0, "")
     return [line.split() for line in done.stdout.splitlines()]
 
 
-def answers(*arguments: str | Path) -> dict[str, Any]:
-    done = agent("match", "-o", "json", *arguments)
+def answers(*arguments: str | Path, run=agent) -> dict[str, Any]:
+    done = run("match", "-o", "json", *arguments)
     assert (done.returncode, done.stderr) == (0, "")
     found: dict[str, Any] = json.loads(done.stdout)
     return found
 
 
+@pytest.mark.quick(0)
 def test_version_is_that_of_the_distribution() -> None:
-    assert agent("--version").stdout == f"5spot-agent {VERSION}\n"
+    assert process("--version").stdout == f"5spot-agent {VERSION}\n"
 
 
 def test_match_shows_a_program_with_its_pattern_and_field(tmp_path: Path) -> None:
     name = unique()
     path = program(tmp_path, name)
     with running([path, "60"]) as pid:
-        lines = table("--config", config(tmp_path, "unheard-of", name))
+        lines = table("--config", config(tmp_path, "unheard-of", name), run=process)
     assert lines[0] == ["PID", "COMM", "ANSWER", "PATTERN", "FIELD", "EXECUTABLE", "USER", "STARTED"]
     assert lines[1][:-1] == [str(pid), name, "fires", name, "exe", path.decode(), getpass.getuser()]
     # Rows of other processes may come between: one that starts just now is undecided.
@@ -60,7 +76,7 @@ def test_match_shows_near_misses_with_the_reason(tmp_path: Path) -> None:
     path = program(tmp_path, name)
     with running([shouted, "60"]) as other_case, running(["timeout", "60", path, "60"]) as wrapper:
         started(path)
-        found = answers("--config", config(tmp_path, name))
+        found = answers("--config", config(tmp_path, name), run=process)
     assert [each["comm"] for each in found["fires"]] == [name], "the program that the wrapper started"
     assert {each["pid"]: each["why"] for each in found["nearMisses"]} == {
         other_case: "case",
@@ -72,12 +88,13 @@ def test_match_compares_arguments_without_showing_them(tmp_path: Path) -> None:
     name = unique()
     file = config(tmp_path, more='match_argv_substrings = ["password=hunter"]\n')
     with running([script(tmp_path, name), "--password=hunter2"]) as pid:
-        found = answers("--config", file)
-        shown = agent("match", "--config", file).stdout
+        found = answers("--config", file, run=process)
+        shown = process("match", "--config", file).stdout
     assert [(each["pid"], each["field"]) for each in found["fires"]] == [(pid, "argv")]
     assert "hunter2" not in json.dumps(found) + shown
 
 
+@pytest.mark.quick(0)
 def test_match_includes_its_own_terminal(tmp_path: Path) -> None:
     name = unique()
     terminal = tmp_path / f"{name}.sh"
@@ -86,13 +103,12 @@ def test_match_includes_its_own_terminal(tmp_path: Path) -> None:
     assert [each["pattern"] for each in json.loads(done.stdout)["fires"]] == [name]
 
 
+@pytest.mark.quick(0)
 def test_match_never_includes_itself(tmp_path: Path) -> None:
     file = config(tmp_path, "5spot-agent")
-    with subprocess.Popen(
-        [AGENT, "match", "-o", "json", "--config", file], stdout=subprocess.PIPE
-    ) as process:
-        found = json.loads(process.communicate(timeout=240)[0])
-    assert process.pid not in {each["pid"] for each in found["fires"] + found["nearMisses"]}
+    with subprocess.Popen([AGENT, "match", "-o", "json", "--config", file], stdout=subprocess.PIPE) as itself:
+        found = json.loads(itself.communicate(timeout=240)[0])
+    assert itself.pid not in {each["pid"] for each in found["fires"] + found["nearMisses"]}
 
 
 def test_match_reads_another_proc_root_with_its_pods(tmp_path: Path) -> None:
@@ -160,16 +176,19 @@ def test_match_refuses_a_folder_that_is_not_proc(tmp_path: Path, root: str) -> N
     assert "name a folder where proc is mounted" in done.stderr
 
 
+@pytest.mark.quick(0)
 def test_reader_that_stops_early_is_no_error(tmp_path: Path) -> None:
     command = f"'{AGENT}' match --config '{config(tmp_path, 'sh', 'python3')}' | true"
     done = subprocess.run(["sh", "-c", command], capture_output=True, text=True, check=True)
     assert done.stderr == ""
 
 
+@pytest.mark.quick(0)
 def test_agent_needs_no_library_with_compiled_code() -> None:
     program_text = (
         "import sys\n"
-        "for name in ('psutil', 'pyroute2', 'ctypes', 'aiohttp', 'kr8s', 'msgspec', 'structlog', 'prometheus_client'):\n"
+        "for name in ('psutil', 'pyroute2', 'ctypes', 'aiohttp', 'kr8s', "
+        "'msgspec', 'structlog', 'prometheus_client'):\n"
         "    sys.modules[name] = None\n"
         "import fivespot.agent.main\n"
         "print({'asyncio', 'logging', 'cattrs', 'zoneinfo'} & set(sys.modules))\n"
@@ -178,11 +197,12 @@ def test_agent_needs_no_library_with_compiled_code() -> None:
     assert done.stdout == "set()\n"
 
 
+@pytest.mark.quick(0)
 def test_escape_codes_do_not_reach_the_terminal(tmp_path: Path) -> None:
     name = f"{unique()}\x1b]0;x\x07"
     file = config(tmp_path, name)
     with running([program(tmp_path, name), "60"]):
-        logged = agent("run", "--once", "--dry-run", "--poll", "--log-format", "text", "--config", file)
+        logged = process("run", "--once", "--dry-run", "--poll", "--log-format", "text", "--config", file)
     file.write_text(f"{json.dumps(name)} = 1")
     for printed in (logged.stderr, agent("match", "--config", file).stderr):
         assert r"\u001b]0;x\u0007" in printed

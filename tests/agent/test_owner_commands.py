@@ -2,6 +2,9 @@
 
 import asyncio
 import os
+import subprocess
+import sys
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing
 from pathlib import Path
 from socket import AF_UNIX, SOCK_SEQPACKET, SocketType
@@ -11,7 +14,7 @@ import attrs
 import pytest
 from click.testing import CliRunner
 
-from fivespot.adapters.node.local_socket import listen
+from fivespot.adapters.node.local_socket import Caller, listen, serve
 from fivespot.agent.main import cli
 from fivespot.core.agent.owner import LAST_RESORT, refusal
 from fivespot.core.agent.process import ProcessFacts
@@ -41,7 +44,8 @@ def test_status_follows_the_loan_and_its_request(tmp_path: Path) -> None:
 
             await asyncio.to_thread(watching.expect, "node: ok")
             await says(
-                f"is lent to a cluster, as desk-7.\nThese programs give it back: {name}.\nNo request is waiting.\n"
+                "is lent to a cluster, as desk-7.\nThese programs give it back: "
+                f"{name}.\nNo request is waiting.\n"
             )
             outage = scene.api.faults.add(Answer(503), times=None)
             with running([program(tmp_path, name), "600"]):
@@ -53,6 +57,7 @@ def test_status_follows_the_loan_and_its_request(tmp_path: Path) -> None:
     run(story, tmp_path)
 
 
+@pytest.mark.quick(0)
 def test_host_without_a_node_is_lent_while_kubernetes_runs(tmp_path: Path) -> None:
     # Other tests run a real kubelet on this machine, so the agent gets a /proc of its own.
     proc = tmp_path / "proc"
@@ -118,6 +123,7 @@ def test_hung_agent_says_so_delivers_its_match_and_ends(tmp_path: Path) -> None:
     run(story, tmp_path)
 
 
+@pytest.mark.quick(0)
 def test_silent_callers_do_not_block_the_owner(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
         with scene.agent(f'match_commands = ["{unique()}"]', "--poll") as watching, ExitStack() as silent:
@@ -149,3 +155,25 @@ def test_root_in_a_pod_may_not_request_the_machine() -> None:
     in_pod = attrs.evolve(shell, cgroup=f"0::/kubepods/pod{uuid4()}/c\n".encode())
     for caller in (in_pod, attrs.evolve(shell, state="Z"), None):
         assert "not one in a pod" in refusal(caller, is_root=True, is_member=True, group="")
+
+
+@pytest.mark.quick(0)
+@pytest.mark.skipif(os.getuid() != 0, reason="only root can choose the groups of a process")
+def test_member_of_many_groups_is_recognized(tmp_path: Path) -> None:
+    def answer(question: bytes, caller: Caller) -> bytes:
+        if question == b"0":
+            raise SystemExit  # ends the thread
+        return f"{caller.is_in('5200')} {caller.is_in('4999')}".encode()
+
+    code = (
+        "import socket, sys; s = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET); "
+        "s.connect(sys.argv[1]); s.send(sys.argv[2].encode()); print(s.recv(99).decode())"
+    )
+    with listen(tmp_path / "s") as server, ThreadPoolExecutor() as pool:
+        pool.submit(serve, server, answer)
+        command = [sys.executable, "-c", code, tmp_path / "s"]
+        answers = [
+            subprocess.check_output([*command, str(count)], extra_groups=range(5000, 5000 + count))
+            for count in (256, 257, 5000, 0)
+        ]
+    assert answers[:-1] == [b"True False\n"] * 3

@@ -59,6 +59,7 @@ def test_removed_request_allows_another_one(tmp_path: Path) -> None:
     run(story, tmp_path)
 
 
+@pytest.mark.quick(3)
 @pytest.mark.parametrize(
     "fault",
     [
@@ -181,6 +182,7 @@ def test_match_counts_as_soon_as_a_request_is_removed(tmp_path: Path) -> None:
     run(story, tmp_path)
 
 
+@pytest.mark.quick(1)
 @pytest.mark.parametrize("known", ["nothing", "no Node", "another Node"])
 @pytest.mark.parametrize(("age", "reason"), [(5000, "early"), (3000, "late"), (1000, None)])
 def test_match_in_an_outage_counts_if_the_node_is_older(
@@ -226,6 +228,7 @@ def test_match_after_a_boot_waits_for_the_kubelet(
     run(story, tmp_path, host=HostIdentity(machine_id="m1", boot_id="b2"))
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("stored", [False, True])
 def test_silent_connection_is_replaced_in_the_same_pass(tmp_path: Path, stored: bool) -> None:
     async def story(scene: Scene) -> None:
@@ -275,3 +278,25 @@ def test_refused_heartbeat_does_not_stop_a_request(tmp_path: Path) -> None:
         assert RECLAIM_REQUESTED in scene.annotations()
 
     run(story, tmp_path)
+
+
+@pytest.mark.parametrize("stored", ["this boot", "another boot", "damaged"])
+def test_waiting_request_outlasts_a_restart(tmp_path: Path, stored: str) -> None:
+    file = tmp_path / "agent.waiting"
+
+    async def before(scene: Scene) -> None:
+        scene.reporter.keep_in(file)
+        scene.reporter.submit("process-match: java")
+
+    async def after(scene: Scene) -> None:
+        scene.set_age(3600)
+        scene.reporter.keep_in(file)
+        assert await scene.look()
+        assert (RECLAIM_REASON in scene.annotations()) == (stored == "this boot")
+        assert file.exists() == (stored != "this boot"), "a delivered request is not sent again"
+
+    run(before, tmp_path)
+    if stored != "this boot":
+        text = file.read_text()
+        file.write_text(text[:20] if stored == "damaged" else text.replace('"scope": "', '"scope": "x'))
+    run(after, tmp_path)

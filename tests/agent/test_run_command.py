@@ -21,6 +21,7 @@ def command(*arguments: str | Path) -> subprocess.CompletedProcess[str]:
     return subprocess.run([AGENT, *arguments], capture_output=True, text=True, timeout=240, check=False)
 
 
+@pytest.mark.quick(0)
 def test_changed_configuration_is_used_without_a_restart(tmp_path: Path) -> None:
     config, first, second = tmp_path / "reclaim.toml", unique(), unique()
     write(config, first)
@@ -49,6 +50,7 @@ def test_once_reports_a_match_by_its_exit_status(tmp_path: Path) -> None:
         assert command(*once).returncode == 0
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
 def test_signal_ends_the_agent_in_order(tmp_path: Path, number: signal.Signals) -> None:
     config = tmp_path / "reclaim.toml"
@@ -60,6 +62,7 @@ def test_signal_ends_the_agent_in_order(tmp_path: Path, number: signal.Signals) 
         assert watching.process.wait(240) == 0
 
 
+@pytest.mark.quick(0)
 def test_configuration_without_a_pattern_is_refused(tmp_path: Path) -> None:
     config = tmp_path / "reclaim.toml"
     write(config)
@@ -70,6 +73,7 @@ def test_configuration_without_a_pattern_is_refused(tmp_path: Path) -> None:
     )
 
 
+@pytest.mark.quick(0)
 def test_check_names_each_failure_with_its_remedy(tmp_path: Path) -> None:
     missing = tmp_path / "missing"
     done = command("check", "--config", missing, "--kubeconfig", missing)

@@ -1,4 +1,4 @@
-"""The least that a controller has to do when machines are killed or reclaimed. `test_opening` compares 5-Spot with it.
+"""The least that a controller has to do when machines are killed or reclaimed. `test_opening` uses it.
 
 It follows the watches and sends the requests. It has no rules, and does not survive an error.
 """
@@ -17,7 +17,7 @@ from tests.bench.fleets import SM
 
 
 async def run(kubeconfig: str, namespace: str) -> None:
-    """Remove the machines of a namespace that are killed, or whose Node NAMESPACE-NAME is reclaimed. Print a line when ready."""
+    """Remove the machines that are killed, or whose Node NAMESPACE-NAME is reclaimed. Print when ready."""
     removals: dict[str, asyncio.Task[None]] = {}
 
     def changed(key: tuple[str, str], _old: Object | None, new: Object | None) -> None:
@@ -40,7 +40,7 @@ async def run(kubeconfig: str, namespace: str) -> None:
 
 
 async def remove(gateway: Gateway, namespace: str, name: str, node: str) -> None:
-    """Send what a removal needs: the annotations that keep Cluster API from draining, the deletion, and the status.
+    """Send what a removal needs: the annotations against Cluster API's drain, the deletion, and the status.
 
     A reclaim of a `node` first stores its status, and meanwhile makes sure that the Node is empty.
     """

@@ -15,7 +15,7 @@ import attrs
 import httpx
 
 from fivespot.adapters.kube.client.gateway import Gateway
-from fivespot.adapters.kube.client.resources import NAMESPACES, NODES, SECRETS, Object, Resource
+from fivespot.adapters.kube.client.resources import NODES, SECRETS, Object, Resource
 from fivespot.adapters.sandbox.clusterapi import MACHINES as CAPI_MACHINES
 from fivespot.core.instant import format_instant
 from tests.live.product import ADMINS, CONTROLLER, IN_CHILD, PROVIDER, Process
@@ -23,6 +23,7 @@ from tests.support import builders
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.ports import free_ports
 from tests.support.k0smotron.releases import V1
+from tests.support.resources import NAMESPACES
 
 SM = Resource("5spot.finos.org", "v1beta1", "scheduledmachines", "ScheduledMachine", namespaced=True)
 PROVIDERS = Resource(
@@ -101,9 +102,11 @@ async def add_provider(gateway: Gateway, namespace: str, name: str) -> None:
     await say(gateway, namespace, name, active=False)
 
 
-async def say(gateway: Gateway, namespace: str, name: str, *, active: bool) -> Object:
-    """Write the status of a provider, as its controller does. It announces the next change, which is then followed at once."""
-    soon = format_instant(datetime.now(UTC) + _ANNOUNCED)
+async def say(
+    gateway: Gateway, namespace: str, name: str, *, active: bool, lasts: timedelta = _ANNOUNCED
+) -> Object:
+    """Write a provider's status, as its controller does. It announces a change, which counts at once."""
+    soon = format_instant(datetime.now(UTC) + lasts)
     body = {"status": {"active": active, "nextTransitionTime": soon}}
     return await gateway.merge_patch(PROVIDERS, namespace, name, body, subresource="status")
 
@@ -163,18 +166,18 @@ def node_info(node: str) -> dict[str, str]:
             "containerRuntimeVersion",
             "kernelVersion",
             "kubeProxyVersion",
-            "kubeletVersion",
             "machineID",
             "operatingSystem",
             "osImage",
         ),
         "x",
     )
-    return {**found, "systemUUID": f"uuid-{node}"}
+    # The version decides whether a reclaim deletes pods at once, or lets the kubelet confirm their end.
+    return {**found, "kubeletVersion": "v1.34.0", "systemUUID": f"uuid-{node}"}
 
 
 def first_actions(plane: ControlPlane, namespace: str, flips: Iterable[datetime]) -> list[float]:
-    """Return the seconds from each change to the controller's first create in that namespace, by the audit log."""
+    """Return the seconds from each change to the controller's first create, by the audit log."""
     creates = sorted(
         datetime.fromisoformat(event["requestReceivedTimestamp"])
         for event in plane.audit_events()
@@ -189,7 +192,7 @@ def first_actions(plane: ControlPlane, namespace: str, flips: Iterable[datetime]
 
 def queue_is_empty(metrics: Mapping[str, float]) -> bool:
     """Return whether no machine waits for a reconcile."""
-    return metrics['fivespot_queue_depth{queue="machines"}'] == 0
+    return metrics.get('fivespot_queue_depth{queue="machines"}') == 0
 
 
 def in_phase(phase: str, count: int) -> Callable[[Mapping[str, float]], bool]:
@@ -245,7 +248,8 @@ class Running:
                 pass
             if time.monotonic() - begun > seconds:
                 raise TimeoutError(self.process.log.read_text()[-2000:])
-            time.sleep(0.1)
+            # Each scrape takes the controller's time. The error of the result stays below 2 %.
+            time.sleep(max(0.1, (time.monotonic() - begun) / 50))
 
     @contextmanager
     def stopped(self) -> Iterator[None]:
@@ -257,7 +261,7 @@ class Running:
             os.kill(self.pid, signal.SIGCONT)
 
     def at_rest(self, seconds: float = 600) -> None:
-        """Wait until the process was idle for two seconds. Do not read its metrics, because that would be work."""
+        """Wait until the process was idle for two seconds. Do not read its metrics: that would be work."""
         begun = time.monotonic()
         before, quiet = self.cpu(), 0
         while quiet < 4:
@@ -270,10 +274,10 @@ class Running:
 
 
 @contextmanager
-def controller(plane: ControlPlane, folder: Path, *options: str) -> Iterator[Running]:
+def controller(plane: ControlPlane, folder: Path, *options: str, **environment: str) -> Iterator[Running]:
     """Run the machine controller as a process."""
     line = ("controller", "run", "--allow-local-child")
-    with _running(plane, folder, CONTROLLER, *line, *options) as found:
+    with _running(plane, folder, CONTROLLER, *line, *options, **environment) as found:
         yield found
 
 
@@ -285,14 +289,16 @@ def provider(plane: ControlPlane, folder: Path, *options: str) -> Iterator[Runni
 
 
 @contextmanager
-def _running(plane: ControlPlane, folder: Path, user: str, *command: str) -> Iterator[Running]:
+def _running(
+    plane: ControlPlane, folder: Path, user: str, *command: str, **environment: str
+) -> Iterator[Running]:
     (port,) = free_ports(1)
     line = [
         *(sys.executable, "-m", "fivespot", *command, "--kubeconfig", str(plane.kubeconfig(user, ADMINS))),
         *("--metrics-port", str(port), "--bind-address", "127.0.0.1", "--log-level", "warning"),
     ]
     log = folder / f"{user.partition(':')[2]}.log"
-    running = Running(Process(line, log, _AS_IN_THE_IMAGE), port)
+    running = Running(Process(line, log, _AS_IN_THE_IMAGE | environment), port)
     running.process.start()
     try:
         yield running

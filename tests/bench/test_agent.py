@@ -1,4 +1,4 @@
-"""The time from the exec of a program to its match, and to the stored annotations. Needs root and a real API server."""
+"""The time from the exec of a program to its match, and to the stored request. Needs root and a server."""
 
 import functools
 import os
@@ -86,7 +86,7 @@ def exec_times() -> Iterator[ExecTimes]:
 
 @pytest.fixture
 def service() -> Iterator[Sequence[str]]:
-    """The beginning of a command that runs as the agent's systemd unit does: in a cgroup of its own, first on a busy core."""
+    """The start of a command that runs as the agent's unit does: in its own cgroup, first on a busy core."""
     hierarchy = CGROUPS / "pids" if (CGROUPS / "pids").exists() else CGROUPS
     group = hierarchy / UNIT.decode()
     group.mkdir()
@@ -108,7 +108,7 @@ def load_of(load: str) -> Iterator[None]:
 def test_exec_to_match(
     service: Sequence[str], exec_times: ExecTimes, tmp_path: Path, detector: str, load: str
 ) -> None:
-    """Without requests. In the next bench, the agent reads its Node every 20 ms, and a match may wait for that."""
+    """Without requests. In the next bench, the agent reads its Node every 20 ms, which may delay a match."""
     name = unique()
     path = program(tmp_path, name)
     config = tmp_path / "reclaim.toml"
@@ -195,7 +195,7 @@ def test_budget_of_the_static_file(
     exec_times: ExecTimes,
     tmp_path: Path,
 ) -> None:
-    """The targets: 30 MB, 0.2 % of a core at rest, 20 ms from exec to the stored request, and no lost program."""
+    """The targets: 30 MB, 0.2 % of a core at rest, 20 ms from exec to the stored request, and no loss."""
     name = unique()
     register(control_plane, name)
     control_plane.kubectl("label", "node", name, f"{AGENT_LABEL}=enabled")

@@ -1,11 +1,12 @@
 """Ten thousand schedules change in the same second: how long does it take to publish them all?
 
-A real API server handles some hundred writes a second, which determines the result. So the benchmark also measures how long an
-otherwise idle client needs for ten thousand equal writes, before and after. Another client watches the kind, as the controller does. If
-possible, the server has its own processor, so that its clients do not slow it down.
+A real API server handles some hundred writes a second, which determines the result. So the benchmark also
+measures how long an otherwise idle client needs for ten thousand equal writes, before and after. Another
+client watches the kind, as the controller does. If possible, the server has its own processor, so that its
+clients do not slow it down.
 
-No test fails because of a time. They fail if an idle provider writes, if a transition is not published exactly once, or if the leader
-changes.
+No test fails because of a time. They fail if an idle provider writes, if a transition is not published
+exactly once, or if the leader changes.
 """
 
 import asyncio
@@ -24,7 +25,6 @@ from typing import Any
 import pytest
 
 from fivespot.adapters.kube.client.gateway import Gateway
-from fivespot.adapters.kube.client.resources import NAMESPACES
 from fivespot.core.instant import format_instant, parse_instant
 from fivespot.core.names import SYSTEM_NAMESPACE
 from tests.bench.fleets import PROVIDERS, Fleet, Running, in_parallel, provider
@@ -32,6 +32,7 @@ from tests.live import product
 from tests.live.product import PROVIDER
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.pytest_plugin import StartControlPlane
+from tests.support.resources import NAMESPACES
 
 FLEET = Fleet(namespaces=20, providers=10_000, machines=0)
 NAMES = [(FLEET.namespace(n), f"nights-{n}") for n in range(FLEET.providers)]
@@ -141,8 +142,8 @@ def _boundary(plane: ControlPlane, running: Running, at: datetime) -> list[float
     events = [event for event in _of(found, "events") if event["responseStatus"]["code"] < 300]
     print(
         f"\n{len(NAMES)} that open in one second: {_told(took)}; {len(events)} Events after it, the last "
-        f"{max((parse_instant(e['stageTimestamp']) - at).total_seconds() for e in events):.1f} s after; processor "
-        f"{running.cpu() - cpu:.1f} s; the Lease renewed every {max(gaps):.2f} s at most"
+        f"{max((parse_instant(e['stageTimestamp']) - at).total_seconds() for e in events):.1f} s after; "
+        f"processor {running.cpu() - cpu:.1f} s; the Lease renewed every {max(gaps):.2f} s at most"
     )
     return took
 
@@ -173,8 +174,8 @@ def test_ten_thousand_boundaries_in_one_second(
         asked = [event for event in _requests(plane, since) if event["objectRef"]["resource"] != "leases"]
         now, most = running.memory()
         print(
-            f"at rest for {REST_SECONDS} s: {len(asked)} requests, CPU {100 * used / REST_SECONDS:.2f} %, memory {now:.0f} MB, "
-            f"at most {most:.0f} MB"
+            f"at rest for {REST_SECONDS} s: {len(asked)} requests, CPU {100 * used / REST_SECONDS:.2f} %, "
+            f"memory {now:.0f} MB, at most {most:.0f} MB"
         )
         assert not asked
 
@@ -192,6 +193,6 @@ def test_ten_thousand_boundaries_in_one_second(
     print(f"the same, with nobody watching: {_told(asyncio.run(_alone(plane)))}")
     late, *own = (sorted(each)[int(len(each) * 0.99)] for each in (took, before, after))
     print(
-        f"p99 {late - statistics.mean(own):+.2f} s beside the server's own speed ({own[0]:.1f} s before, {own[1]:.1f} s after), "
-        f"{late / statistics.mean(own):.2f} times it"
+        f"p99 {late - statistics.mean(own):+.2f} s beside the server's own speed "
+        f"({own[0]:.1f} s before, {own[1]:.1f} s after), {late / statistics.mean(own):.2f} times it"
     )

@@ -1,4 +1,4 @@
-"""The time of one decision: for an idle machine, and during a removal. It is printed, and never fails a test."""
+"""The time of one decision: for an idle machine, and during a removal."""
 
 from typing import Any
 
@@ -40,5 +40,6 @@ def test_a_decision(benchmark: Any, name: str) -> None:
     made = benchmark(decide, obs, NOW)
     assert made.status == obs.machine.status
     print(
-        f"\ndecide, {name}: {benchmark.stats.stats.min * 1e6:.1f} us at best, {benchmark.stats.stats.median * 1e6:.1f} us median"
+        f"\ndecide, {name}: {benchmark.stats.stats.min * 1e6:.1f} us at best, "
+        f"{benchmark.stats.stats.median * 1e6:.1f} us median"
     )

@@ -1,4 +1,4 @@
-"""The time from a provider's change to the created CAPI Machine, with a real API server and a controller process."""
+"""The time from a provider's change to the CAPI Machine, with a real API server and a controller process."""
 
 import asyncio
 import statistics
@@ -79,5 +79,6 @@ def test_provider_flip_to_machine_created(world: World, benchmark: BenchmarkFixt
     times = sorted(benchmark.stats.stats.data)
     p50, p99 = statistics.median(times), times[int(len(times) * 0.99)]
     print(
-        f"\nflip to Machine created and seen, {ROUNDS} rounds: p50 {p50 * 1000:.1f} ms, p99 {p99 * 1000:.1f} ms"
+        f"\nflip to Machine created and seen, {ROUNDS} rounds: p50 {p50 * 1000:.1f} ms, "
+        f"p99 {p99 * 1000:.1f} ms"
     )

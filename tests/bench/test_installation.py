@@ -1,4 +1,4 @@
-"""What an installation takes: from `kubectl apply -k deploy/` to the first Machine, and the pods of 300 machines."""
+"""What an installation takes: from `kubectl apply -k deploy/` to the first Machine, and with 300 machines."""
 
 import time
 from collections.abc import Iterator

@@ -1,13 +1,17 @@
-"""`lint`, `explain` and `simulate` on a file with 10,000 machines, against the time that PyYAML takes to load it."""
+"""The commands on files with 10,000 machines, against the time that PyYAML takes to load the file."""
 
+import json
 import subprocess
 import sys
 import time
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
+import pytest
 import yaml
 
 from tests.cli.running import EXAMPLES, FIVESPOT, WEEK
+from tests.support.desks import stored
 
 MACHINES = 10_000
 FLOORS = 50
@@ -18,18 +22,28 @@ COMMANDS = {
     **{("simulate", *WEEK, "-o", output): 3 for output in ("table", "json", "yaml", "calendar", "html")},
 }
 """Each command with its target, in multiples of PyYAML's time."""
+MONDAY = datetime(2026, 3, 2, tzinfo=UTC)
+RECLAIMS = {
+    "at one instant": lambda n: 0,
+    "every 3 s of a night": lambda n: 3 * n,
+    "at any second of five nights": lambda n: 86_400 * (n // FLOORS % 5) + n * 7919 % 36_000,
+}
+"""When each desk is reclaimed, in seconds after Monday 20:00."""
+
+pytestmark = pytest.mark.timeout(1800)
 
 # A child inherits the peak memory of its parent, so a small process starts the command.
 MEASURE = """
 import resource, subprocess, sys
-subprocess.run(sys.argv[1:], stdout=subprocess.DEVNULL, check=True)
+ended = subprocess.run(sys.argv[2:], stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
+assert ended.returncode == int(sys.argv[1]), ended.stderr[-2000:]
 used = resource.getrusage(resource.RUSAGE_CHILDREN)
 print(used.ru_utime + used.ru_stime, used.ru_maxrss * 1024 / 1e6)
 """
 
 
 def fleet_text(machines: int, floors: int) -> str:
-    """The trading floor of the examples, repeated. Each floor has a schedule, and each desk its name, address and owner."""
+    """The examples' trading floor, repeated. Each floor has a schedule, each desk an address and an owner."""
     schedule, *desks = (EXAMPLES / "trading-floor.yaml").read_text().split("---\n")
     documents = [
         schedule.replace("floor-2", f"floor-{n}").replace("18:30", f"18:{n % 60:02}") for n in range(floors)
@@ -44,18 +58,64 @@ def fleet_text(machines: int, floors: int) -> str:
     return "---\n".join(documents)
 
 
-def test_commands_on_ten_thousand_machines(tmp_path: Path) -> None:
+def exported(now: datetime, machines: int = MACHINES) -> list[dict]:
+    """The same fleet as a cluster has it. One desk of each floor is simulated, and the others are copies."""
+    few = stored(list(yaml.load_all(fleet_text(FLOORS, FLOORS), yaml.CSafeLoader)), now)
+    desks = [json.dumps(desk) for desk in few[FLOORS:]]
+    copies = (
+        desks[n % FLOORS]
+        .replace(f"desk-{n % FLOORS}", f"desk-{n}")
+        .replace(f"10.20.0.{n % FLOORS + 1}", f"10.20.{n // 250}.{n % 250 + 1}")
+        for n in range(machines)
+    )
+    return [*few[:FLOORS], *map(json.loads, copies)]
+
+
+def parsing(path: Path) -> float:
+    """Return the seconds of CPU that PyYAML takes to load a file."""
+    text, begun = path.read_text(), time.process_time()
+    assert sum(1 for _ in yaml.load_all(text, yaml.CSafeLoader))
+    return time.process_time() - begun
+
+
+def measure(label: str, command: tuple, file: Path, target: int | None = None, status: int = 0) -> None:
+    """Print a command's time against the parsing of a file just before and after it: shared hosts drift."""
+    line, before = [sys.executable, "-c", MEASURE, str(status), *FIVESPOT, *command], parsing(file)
+    seconds, megabytes = map(float, subprocess.check_output(line, text=True).split())
+    base = (before + parsing(file)) / 2
+    ratio = f"{seconds / base:.2f} times {base:.1f} s (target {target or '-'})"
+    print(f"\n{label:40} {seconds:5.2f} s, {ratio}, {megabytes:.0f} MB", end="")
+
+
+@pytest.fixture
+def fleet(tmp_path: Path) -> Path:
     path = tmp_path / "fleet.yaml"
     path.write_text(fleet_text(MACHINES, FLOORS))
-    begun = time.process_time()
-    assert sum(1 for _ in yaml.load_all(path.read_text(), yaml.CSafeLoader)) == MACHINES + FLOORS
-    base = time.process_time() - begun
-    print(
-        f"\n{MACHINES:,} machines, {path.stat().st_size / 1e6:.1f} MB: yaml.load_all takes {base:.2f} s of CPU"
-    )
+    return path
+
+
+def test_commands_on_ten_thousand_machines(fleet: Path) -> None:
     for command, target in COMMANDS.items():
-        told = subprocess.check_output([sys.executable, "-c", MEASURE, *FIVESPOT, *command, path], text=True)
-        seconds, megabytes = map(float, told.split())
-        print(
-            f"{' '.join(command):50} {seconds:5.2f} s, {seconds / base:.2f} times (target {target}), {megabytes:.0f} MB (target 250)"
+        measure(" ".join(word for word in command if word not in WEEK), (*command, fleet), fleet, target)
+
+
+def test_simulation_of_an_export(tmp_path: Path) -> None:
+    path, evening = tmp_path / "export.yaml", MONDAY + timedelta(hours=22)
+    path.write_text(yaml.dump_all(exported(evening), Dumper=yaml.CSafeDumper))
+    measure("simulate an export", ("simulate", "--from", evening.isoformat(), path), path, 3)
+
+
+def test_simulation_that_reclaims_each_machine(fleet: Path) -> None:
+    script = fleet.with_name("script.yaml")
+    for label, seconds in RECLAIMS.items():
+        times = (MONDAY + timedelta(hours=20, seconds=seconds(n)) for n in range(MACHINES))
+        script.write_text(
+            "".join(f"- {{at: {at:%FT%TZ}, reclaim: desk-{n}}}\n" for n, at in enumerate(times))
         )
+        measure(f"reclaims {label}", ("simulate", *WEEK, "--script", script, fleet), fleet, 3)
+
+
+def test_diff_of_two_files(fleet: Path) -> None:
+    new = fleet.with_name("new.yaml")
+    new.write_text(fleet.read_text().replace('"18:', '"19:'))
+    measure("diff OLD NEW", ("diff", *WEEK, fleet, new), fleet, 5, status=1)

@@ -1,7 +1,7 @@
 """One machine, a hundred and a thousand with one provider, with a controller process and a real API server.
 
-Measured are the time from the provider's change to the CAPI Machines, the time from the kill switch to the deletion request, the
-requests of a machine's whole day, and the load of a thousand idle machines.
+Measured are the time from the provider's change to the CAPI Machines, the time from the kill switch to the
+deletion request, the requests of a machine's whole day, and the load of a thousand idle machines.
 """
 
 import asyncio
@@ -13,6 +13,7 @@ from collections import Counter
 from collections.abc import Awaitable, Callable, Iterable, Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from datetime import UTC, datetime
+from functools import partial
 
 import pytest
 
@@ -79,7 +80,7 @@ def with_crowd(
 ) -> None:
     """Do the work with new machines, each of which the controller has seen. Then delete them.
 
-    Every child cluster here is the same server. If those of earlier machines stayed, each would report every Node.
+    Every child cluster here is the same server. If earlier ones stayed, each would report every Node.
     """
 
     async def scenario() -> None:
@@ -131,10 +132,13 @@ def test_flip_to_machines(plane: ControlPlane, running: fleets.Running, count: i
     actions = sorted(fleets.first_actions(plane, f"crowd-{count}", flips))
     p99 = every[min(int(len(every) * 0.99), len(every) - 1)]
     print(
-        f"\none flip for {count}, {ROUNDS[count]} rounds: first action p50 {1000 * statistics.median(actions):.1f} ms, at most "
+        f"\none flip for {count}, {ROUNDS[count]} rounds: "
+        f"first action p50 {1000 * statistics.median(actions):.1f} ms, at most "
         f"{1000 * actions[-1]:.1f} ms; first Machine p50 {1000 * statistics.median(firsts):.1f} ms, at most "
-        f"{1000 * max(firsts):.1f} ms; every Machine p50 {1000 * statistics.median(every):.1f} ms, p99 {1000 * p99:.1f} ms; "
-        f"last p50 {1000 * statistics.median(lasts):.0f} ms, by a bare client {1000 * statistics.median(alone):.0f} ms, "
+        f"{1000 * max(firsts):.1f} ms; every Machine p50 {1000 * statistics.median(every):.1f} ms, "
+        f"p99 {1000 * p99:.1f} ms; "
+        f"last p50 {1000 * statistics.median(lasts):.0f} ms, "
+        f"by a bare client {1000 * statistics.median(alone):.0f} ms, "
         f"{statistics.median(last / bare for last, bare in zip(lasts, alone, strict=True)):.2f} times as long"
     )
 
@@ -152,7 +156,7 @@ async def created(crowd: Crowd) -> dict[str, list[tuple[Resource, Object]]]:
 
 
 async def create_again(crowd: Crowd, objects: dict[str, list[tuple[Resource, Object]]]) -> float:
-    """Create the objects like the controller, eight machines at once. Return the seconds until the last one exists."""
+    """Create the objects like the controller, eight machines at once. Return the seconds that it takes."""
 
     async def create(of_machine: list[tuple[Resource, Object]]) -> None:
         for kind, body in of_machine:
@@ -187,13 +191,14 @@ def test_kill_switch_to_deletion(plane: ControlPlane, running: fleets.Running) -
     with_crowd(plane, running, "killed", 1, rounds)
     took.sort()
     print(
-        f"\nkill switch to Machine deletion seen, {KILLS} rounds: p50 {1000 * statistics.median(took):.1f} ms, "
+        f"\nkill switch to Machine deletion seen, {KILLS} rounds: "
+        f"p50 {1000 * statistics.median(took):.1f} ms, "
         f"at most {1000 * took[-1]:.1f} ms (annotate, delete)"
     )
 
 
 def test_a_hundred_kill_switches_to_deletions(plane: ControlPlane, running: fleets.Running) -> None:
-    """The kill switches are set one after another. The audit log gives the times from each kill switch to the deletion."""
+    """The kill switches are set one after another. The audit log gives the time until each deletion."""
 
     async def story(crowd: Crowd, worker: AbstractContextManager[None]) -> None:
         await crowd.say(active=True)
@@ -230,6 +235,8 @@ def compare(
             found.extend(until_deleted(plane, namespace, asked))
     for who, found in took.items():
         print(f"  {who}: {shown(found)}")
+    ours, bare = map(statistics.median, took.values())
+    print(f"  the median takes {ours / bare:.2f} times as long (target 1.4)")
 
 
 @contextmanager
@@ -254,12 +261,12 @@ def until_deleted(
     namespace: str,
     asked: str = "",
 ) -> Iterator[float]:
-    """Return the seconds from the user's first patch of each object to the deletion of the Machine with its name.
+    """Return the seconds from the user's first patch of each object to the deletion of its Machine.
 
     Args:
         plane: its audit log has the times.
         namespace: of the deleted Machines.
-        asked: namespace of the patched objects if it is another; `nodes` for Nodes, which are named NAMESPACE-NAME.
+        asked: namespace of the patched objects if it is another; `nodes` for Nodes named NAMESPACE-NAME.
     """
     patched: dict[str, datetime] = {}
     deleted: dict[str, datetime] = {}
@@ -287,7 +294,8 @@ def until_deleted(
 def shown(seconds: Iterable[float]) -> str:
     """Return median and 99th percentile, in milliseconds."""
     took = sorted(seconds)
-    return f"p50 {1000 * took[len(took) // 2]:.0f} ms, p99 {1000 * took[int(len(took) * 0.99) - 1]:.0f} ms of {len(took)}"
+    median, p99 = took[len(took) // 2], took[int(len(took) * 0.99) - 1]
+    return f"p50 {1000 * median:.0f} ms, p99 {1000 * p99:.0f} ms of {len(took)}"
 
 
 def test_kill_switches_while_a_thousand_machines_open(plane: ControlPlane, running: fleets.Running) -> None:
@@ -310,45 +318,50 @@ def test_kill_switches_while_a_thousand_machines_open(plane: ControlPlane, runni
 
     with_crowd(plane, running, namespace, 1000, story)
     print(
-        f"kill switch while 1,000 machines open, until the delete call: {shown(until_deleted(plane, namespace))}"
+        f"kill switch while 1,000 machines open, until the delete call: "
+        f"{shown(until_deleted(plane, namespace))}"
     )
 
 
-@pytest.mark.parametrize("pods", [0, 5])
-def test_reclaims_of_twenty_nodes(plane: ControlPlane, running: fleets.Running, pods: int) -> None:
-    """The Nodes get their requests one after another."""
-    count, name = 20, f"reclaimed-with-{pods}"
+@pytest.mark.parametrize(("pods", "when"), [(0, "soon"), (0, "later"), (5, "later")])
+def test_reclaims_of_twenty_nodes(plane: ControlPlane, running: fleets.Running, pods: int, when: str) -> None:
+    """The Nodes get their requests one after another: as soon as all are Active, or after a rest."""
+    count, name = 20, f"reclaimed-{when}-{pods}"
 
-    async def story(crowd: Crowd, worker: AbstractContextManager[None]) -> None:
-        gateway, namespace = crowd.gateway, crowd.namespace
-        boxes = [f"box-{number}" for number in range(count)]
-        for box in boxes:
-            await gateway.merge_patch(fleets.SM, namespace, box, {"spec": {"reclaim": {}}})
-        await crowd.say(active=True)
-        await crowd.all_there()
-        await fleets.in_parallel([lambda box=box: fleets.join(gateway, namespace, box) for box in boxes])
-        await asyncio.to_thread(running.wait, lambda found: found.get("fivespot_machines_active") == count)
-        for box in boxes * pods:
-            await gateway.create(PODS, namespace, pod_on(f"{namespace}-{box}"))
-        await asyncio.to_thread(running.at_rest)
-        annotations = {RECLAIM_REQUESTED: "true", RECLAIM_REASON: "process-match: java"}
-        with worker:
-            for box in boxes:
-                patch = {"metadata": {"annotations": annotations}}
-                await gateway.merge_patch(NODES, None, f"{namespace}-{box}", patch)
-            await crowd.none_left()
-        # The stopped controller has not seen the requests, so it would create the Machines again.
-        await crowd.say(active=False)
-        await crowd.none_left()
-        await at_rest(running)
-
-    print(f"\n{count} reclaims, {pods} pods each, until the delete call:")
+    story = partial(reclaim_all, running, pods=pods, soon=when == "soon")
+    print(f"\n{count} reclaims {when} after the joins, {pods} pods each, until the delete call:")
     if not pods:
         compare(plane, running, name, count, story, asked="nodes")
         return
     with_crowd(plane, running, name, count, lambda crowd: story(crowd, nullcontext()))
     print(f"  controller: {shown(until_deleted(plane, name, 'nodes'))}")
     print(f"  until the first pod deletion: {shown(until_first_pods(plane, name))}")
+
+
+async def reclaim_all(running, crowd, worker, *, pods: int, soon: bool) -> None:
+    """Let the machines join, and reclaim them while `worker` works."""
+    gateway, namespace, count = crowd.gateway, crowd.namespace, crowd.count
+    boxes = [f"box-{number}" for number in range(count)]
+    for box in boxes:
+        await gateway.merge_patch(fleets.SM, namespace, box, {"spec": {"reclaim": {}}})
+    await crowd.say(active=True)
+    await crowd.all_there()
+    await fleets.in_parallel([lambda box=box: fleets.join(gateway, namespace, box) for box in boxes])
+    await asyncio.to_thread(running.wait, lambda found: found.get("fivespot_machines_active") == count)
+    for box in boxes * pods:
+        await gateway.create(PODS, namespace, pod_on(f"{namespace}-{box}"))
+    if not soon:
+        await asyncio.to_thread(running.at_rest)
+    annotations = {RECLAIM_REQUESTED: "true", RECLAIM_REASON: "process-match: java"}
+    with worker:
+        for box in boxes:
+            patch = {"metadata": {"annotations": annotations}}
+            await gateway.merge_patch(NODES, None, f"{namespace}-{box}", patch)
+        await crowd.none_left()
+    # The stopped controller has not seen the requests, so it would create the Machines again.
+    await crowd.say(active=False)
+    await crowd.none_left()
+    await at_rest(running)
 
 
 def pod_on(node: str) -> Object:
@@ -384,7 +397,7 @@ async def kill(gateway: Gateway, namespace: str, name: str = "box-0", *, on: boo
 def test_the_requests_of_one_day(plane: ControlPlane, running: fleets.Running) -> None:
     """The machine joins, is drained without pods, and leaves. Events and the Lease do not count.
 
-    Here, the controller also deletes infrastructure, bootstrap object and Node. Usually, Cluster API does that.
+    Here, the controller also deletes infrastructure, bootstrap object and Node, in place of Cluster API.
     """
     namespace, count = "one-day", 20
 
@@ -443,8 +456,10 @@ def test_a_thousand_machines_at_rest(plane: ControlPlane, running: fleets.Runnin
         requests = calls(plane, since)
         now, most = running.memory()
         print(
-            f"\n1,000 machines with their Machines at rest for {REST_SECONDS} s: {sum(requests.values())} requests, "
-            f"{running.passes() - passes:.0f} passes, CPU {100 * (running.cpu() - cpu) / REST_SECONDS:.2f} %, "
+            f"\n1,000 machines with their Machines at rest for {REST_SECONDS} s: "
+            f"{sum(requests.values())} requests, "
+            f"{running.passes() - passes:.0f} passes, "
+            f"CPU {100 * (running.cpu() - cpu) / REST_SECONDS:.2f} %, "
             f"memory {now:.0f} MB, at most {most:.0f} MB"
         )
         assert not requests

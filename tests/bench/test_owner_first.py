@@ -1,7 +1,7 @@
-"""How long `java Hello.java` takes beside busy pods on a real Node, with and without the weights of `ownerFirst`.
+"""How long `java Hello.java` takes beside busy pods on a real Node, with and without `ownerFirst`.
 
-Four control groups stand for the pods, `user.slice`, `system.slice` (kubelet, containerd, agent), and the computers of the
-control planes. $FIVESPOT_BENCH_PODS changes the number of pods.
+Four control groups stand for the pods, `user.slice`, `system.slice` (kubelet, containerd, agent), and the
+computers of the control planes. $FIVESPOT_BENCH_PODS changes the number of pods.
 """
 
 import contextlib
@@ -79,6 +79,7 @@ class Workstation:
             f"--pods-cgroup={pods.name}",
             f"--owner-cgroup={self.owner.name}",
             f"--state-dir={self.folder}",
+            f"--sysctl-root={self.folder}",
         ]
         with subprocess.Popen(
             [Path(sys.executable).with_name("5spot-agent"), "owner-first", *options]
@@ -120,9 +121,11 @@ def test_owners_program_beside_busy_pods(host: Workstation) -> None:
             with host.at.reclaim(containers) as line:
                 seconds = line.seconds()
         print(
-            f"\nownerFirst {first}: {idle:.2f} s on the idle node, {busy / idle:.2f} times that beside {PODS} busy pods, "
+            f"\nownerFirst {first}: {idle:.2f} s on the idle node, "
+            f"{busy / idle:.2f} times that beside {PODS} busy pods, "
             f"{reclaiming.result() / idle:.2f} times in a reclaim (target 1.2); "
-            f"Node deleted after {seconds['node_deleted']:.2f} s, containers stopped after {seconds['containers_stopped']:.2f} s"
+            f"Node deleted after {seconds['node_deleted']:.2f} s, "
+            f"containers stopped after {seconds['containers_stopped']:.2f} s"
         )
         if first:
             host.at.release()

@@ -1,6 +1,6 @@
-"""The time from the start of a program to the deleted Machine, on a real Node with forty busy pods, step by step.
+"""The steps from the start of a program to the deleted Machine, on a real Node with forty busy pods.
 
-The last line is the limit of the host: how long the containers run on after a simple client has deleted their pods.
+The last line is the host's limit: how long the containers run after a simple client has deleted their pods.
 """
 
 import asyncio
@@ -53,7 +53,8 @@ def test_reclaims_of_a_busy_node(at: Desk) -> None:
         p50, p99 = (statistics.quantiles(values, n=100, method="inclusive")[rank] for rank in (49, 98))
         print(f"{step:20} p50 {p50:7.3f}  p99 {p99:7.3f}")
     print(
-        f"no container runs {asyncio.run(without_us(at)):.3f} s after a simple client began to delete the pods"
+        f"no container runs {asyncio.run(without_us(at)):.3f} s after a simple client began to delete the "
+        f"pods"
     )
 
 

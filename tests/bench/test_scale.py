@@ -1,15 +1,17 @@
 """Ten thousand machines and five hundred providers on a real API server: the load of one controller process.
 
-This takes about ten minutes, most of which the API server needs for a hundred thousand writes. No test fails because of a time. They
-fail if an idle controller writes, or if a machine is not handled.
+This takes about half an hour, most of which the API server needs for a hundred thousand writes. No test fails
+because of a time. They fail if an idle controller writes, or if a machine is not handled.
 """
 
 import asyncio
+import json
 import signal
 import statistics
 import time
+from collections import Counter
 from collections.abc import Awaitable, Callable, Iterator, Mapping
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
@@ -24,7 +26,6 @@ from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.standins import crds
 
 FLEET = Fleet(namespaces=20, providers=500, machines=10_000)
-NODES = Fleet(namespaces=1, providers=500, machines=10_000)
 CROWD, CROWD_NAMESPACE = 1000, "crowd"
 INACTIVE = 'fivespot_machines_by_phase{phase="Inactive"}'
 FLIPS = 5
@@ -51,27 +52,30 @@ async def _with_gateway(plane: ControlPlane, work: Callable[[Gateway], Awaitable
         await work(gateway)
 
 
-def _all_passed(metrics: Mapping[str, float]) -> bool:
+def _all_passed(metrics: Mapping[str, float], machines: int = FLEET.machines) -> bool:
     passes = sum(v for k, v in metrics.items() if k.startswith("fivespot_reconciliations_total"))
-    return passes >= FLEET.machines and fleets.queue_is_empty(metrics)
+    return passes >= machines and fleets.queue_is_empty(metrics)
 
 
-def _restarted(plane: ControlPlane, folder: Path, what: str) -> None:
-    """Return the time from start to the last reconcile, and memory, processor time and requests of the idle process."""
+def _restarted(plane: ControlPlane, folder: Path, what: str, machines: int = FLEET.machines) -> None:
+    """Return the time from start to the last reconcile, and memory, CPU and requests of the idle process."""
     with fleets.controller(plane, folder, "--no-leader-elect") as running:
-        took = running.wait(_all_passed)
+        took = running.wait(lambda metrics: _all_passed(metrics, machines), 1800)
         print(f"{what}: start to all reconciled {took:.1f} s, CPU {running.cpu():.1f} s, {_memory(running)}")
+        if not machines:
+            return
         time.sleep(5)
         requests, cpu, passes = len(_requests(plane)), running.cpu(), running.passes()
         time.sleep(REST_SECONDS)
         found = _requests(plane)[requests:]
         used = (running.cpu() - cpu) / REST_SECONDS
         print(
-            f"{what}: at rest for {REST_SECONDS} s: {len(found)} requests answered, {running.passes() - passes:.0f} passes, "
+            f"{what}: at rest for {REST_SECONDS} s: {len(found)} requests answered, "
+            f"{running.passes() - passes:.0f} passes, "
             f"CPU {100 * used:.2f} %, {_memory(running)}"
         )
         # The end of a watch is followed by a new one. Neither is polling.
-        assert {verb for verb, _ in found} <= {"watch"}
+        assert not Counter(request for request in found if request[0] != "watch")
 
 
 def _memory(running: Running) -> str:
@@ -93,7 +97,8 @@ def test_ten_thousand_machines(plane: ControlPlane, tmp_path: Path) -> None:
         took = running.wait(fleets.in_phase("Inactive", FLEET.machines), 1800)
         writes = sum(verb != "watch" for verb, _ in _requests(plane))
         print(
-            f"first seen: {took:.0f} s for about {writes} requests, CPU {running.cpu():.0f} s, {_memory(running)}"
+            f"first seen: {took:.0f} s for about {writes} requests, CPU {running.cpu():.0f} s, "
+            f"{_memory(running)}"
         )
     _restarted(plane, tmp_path, "all inactive")
     with fleets.controller(plane, tmp_path, "--no-leader-elect") as running:
@@ -104,34 +109,46 @@ def test_ten_thousand_machines(plane: ControlPlane, tmp_path: Path) -> None:
     _restarted(plane, tmp_path, "all with Machines and hosts")
 
 
-def test_ten_thousand_machines_with_their_nodes(
-    start_control_plane: StartControlPlane, tmp_path: Path
+@pytest.mark.parametrize("machines", [1000, 10_000])
+def test_machines_with_their_nodes(
+    start_control_plane: StartControlPlane, tmp_path: Path, machines: int
 ) -> None:
     """All Nodes are in one child cluster, because the same server is every child."""
+    fleet = Fleet(namespaces=1, providers=machines // 20, machines=machines)
     with start_control_plane() as plane:
         crds.install(plane)
         product.install(plane)
-        asyncio.run(_with_gateway(plane, lambda gateway: fleets.populate(gateway, plane, NODES)))
-        asyncio.run(_with_gateway(plane, lambda gateway: _open_all(gateway, NODES)))
+        _restarted(plane, tmp_path, "no machines", 0)
+        asyncio.run(_with_gateway(plane, lambda gateway: fleets.populate(gateway, plane, fleet)))
+        asyncio.run(_with_gateway(plane, lambda gateway: _open_all(gateway, fleet)))
         with fleets.controller(plane, tmp_path, "--no-leader-elect") as running:
-            running.wait(fleets.in_phase("Pending", NODES.machines), 1800)
+            took = running.wait(lambda _: _count_of_machines(plane) == machines, 1800)
+            print(f"{machines} new machines have their Machines: {took:.0f} s, CPU {running.cpu():.0f} s")
             # These Nodes have no kubelets. Kubernetes' controllers would soon report them as not Ready.
             plane.send_signal("kube-controller-manager", signal.SIGSTOP)
-            asyncio.run(_with_gateway(plane, _join_all))
-            running.wait(fleets.in_phase("Active", NODES.machines), 1800)
-            print(f"\nall active, with their Nodes: {_memory(running)}")
-        _restarted(plane, tmp_path, "all active, with Machines, hosts and Nodes")
+            asyncio.run(_with_gateway(plane, lambda gateway: _join_all(gateway, fleet)))
+            running.wait(fleets.in_phase("Active", machines), 1800)
+            running.wait(fleets.queue_is_empty, 1800)
+            print(f"{machines} active, with their Nodes: {_memory(running)}")
+        _restarted(plane, tmp_path, f"{machines} active, with Machines, hosts and Nodes", machines)
         plane.send_signal("kube-controller-manager", signal.SIGCONT)
+
+
+def _count_of_machines(plane: ControlPlane) -> int:
+    found = json.loads(plane.kubectl("get", "--raw", "/apis/cluster.x-k8s.io/v1beta2/machines?limit=1"))
+    return len(found["items"]) + found["metadata"].get("remainingItemCount", 0)
 
 
 async def _open_all(gateway: Gateway, fleet: Fleet = FLEET) -> None:
     names = [(fleet.namespace(n), f"nights-{n // fleet.namespaces}") for n in range(fleet.providers)]
-    await in_parallel([lambda at=at: fleets.say(gateway, *at, active=True) for at in names])
-
-
-async def _join_all(gateway: Gateway) -> None:
     await in_parallel(
-        [lambda n=n: fleets.join(gateway, NODES.namespace(n), f"desk-{n}") for n in range(NODES.machines)]
+        [lambda at=at: fleets.say(gateway, *at, active=True, lasts=timedelta(days=1)) for at in names]
+    )
+
+
+async def _join_all(gateway: Gateway, fleet: Fleet) -> None:
+    await in_parallel(
+        [lambda n=n: fleets.join(gateway, fleet.namespace(n), f"desk-{n}") for n in range(fleet.machines)]
     )
 
 
@@ -144,7 +161,8 @@ def test_reading_ten_thousand_machines(plane: ControlPlane) -> None:
         listed = time.monotonic() - begun
         count = sum(1 for _ in found.each())
         print(
-            f"list of {count} machines: {listed:.2f} s with the server, {time.monotonic() - begun:.2f} s decoded"
+            f"list of {count} machines: {listed:.2f} s with the server, "
+            f"{time.monotonic() - begun:.2f} s decoded"
         )
         oldest = min(int(body["metadata"]["resourceVersion"]) for body in found.each())
         begun, seen = time.monotonic(), 0
@@ -159,7 +177,7 @@ def test_reading_ten_thousand_machines(plane: ControlPlane) -> None:
 
 
 def test_one_provider_flips_for_a_thousand_machines(plane: ControlPlane, tmp_path: Path) -> None:
-    """Measured are the times from the provider's change to the first and to the last Machine, beside ten thousand other machines."""
+    """The times from the provider's change to the first and the last Machine, beside ten thousand others."""
     firsts, lasts, ends = [], [], []
     flips: list[datetime] = []
 
@@ -192,8 +210,10 @@ def test_one_provider_flips_for_a_thousand_machines(plane: ControlPlane, tmp_pat
         asyncio.run(rounds(running))
     actions = fleets.first_actions(plane, CROWD_NAMESPACE, flips)
     print(
-        f"one flip for {CROWD} machines, {FLIPS} rounds: first action p50 {1000 * statistics.median(actions):.0f} ms, at most "
+        f"one flip for {CROWD} machines, {FLIPS} rounds: "
+        f"first action p50 {1000 * statistics.median(actions):.0f} ms, at most "
         f"{1000 * max(actions):.0f} ms; first Machine p50 {1000 * statistics.median(firsts):.0f} ms, "
-        f"at most {1000 * max(firsts):.0f} ms; last Machine p50 {statistics.median(lasts):.1f} s; at rest again p50 "
+        f"at most {1000 * max(firsts):.0f} ms; last Machine p50 {statistics.median(lasts):.1f} s; "
+        f"at rest again p50 "
         f"{statistics.median(ends):.1f} s ({4 * CROWD} writes and as many Events as machines)"
     )

@@ -1,4 +1,4 @@
-"""The time of a simulation: `5spot simulate` for a week of 100 machines, and the library for a year of 10,000."""
+"""`5spot simulate` for a week of 100 machines, and the library for a year of 10,000."""
 
 import subprocess
 import sys
@@ -23,18 +23,23 @@ schedules = [
         "TimeBasedSpotSchedule",
         f"nights-{i}",
         timezone=("Europe/Zurich", "America/New_York", "Asia/Tokyo")[i % 3],
-        windows=[{"days": ["mon-fri"], "start": f"{18 + i % 5}:{i * 7 % 60:02}", "end": f"0{5 + i % 3}:{i * 11 % 60:02}"}],
+        windows=[
+            dict(days=["mon-fri"],
+                 start=f"{18 + i % 5}:{i * 7 % 60:02}", end=f"0{5 + i % 3}:{i * 11 % 60:02}")
+        ],
     )
     for i in range(500)
 ]
 machines = [
-    builders.scheduled_machine(f"desk-{i}", schedule=builders.reference(f"nights-{i % 500}")) for i in range(10_000)
+    builders.scheduled_machine(f"desk-{i}", schedule=builders.reference(f"nights-{i % 500}"))
+    for i in range(10_000)
 ]
 fleet = Fleet.from_documents([*schedules, *machines])
 begun = time.process_time()
 run = simulate(fleet, start=datetime(2026, 1, 1, tzinfo=UTC), end=datetime(2027, 1, 1, tzinfo=UTC))
 took, changes = time.process_time() - begun, sum(story.transitions for story in run.machines[:500]) * 20
-print(f"{took:.1f} s, {resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / 1024:.0f} MB, {changes:,} changes")
+megabytes = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / 1024
+print(f"{took:.1f} s, {megabytes:.0f} MB, {changes:,} changes")
 """
 
 
@@ -62,7 +67,8 @@ def test_a_week_of_a_hundred_machines_as_a_process(benchmark: BenchmarkFixture, 
     benchmark.extra_info["target"] = "0.3 s"
     if benchmark.stats is not None:
         print(
-            f"\n5spot simulate, {MACHINES} machines, 7 days: {benchmark.stats.stats.min:.3f} s at best (target 0.3 s)"
+            f"\n5spot simulate, {MACHINES} machines, 7 days: "
+            f"{benchmark.stats.stats.min:.3f} s at best (target 0.3 s)"
         )
 
 

@@ -1,18 +1,12 @@
-"""The size and the drawing time of the page, and the memory of `status` and `diff`. test_large_file.py has `simulate`."""
+"""The size and the drawing time of the page, and `status` and `diff` on a cluster."""
 
-import json
-import subprocess
-import sys
 from datetime import UTC, datetime
 from pathlib import Path
 
-import yaml
-
-from tests.bench.test_large_file import FLOORS, MACHINES, MEASURE, fleet_text
-from tests.cli.running import FIVESPOT
+from tests.bench.test_large_file import FLOORS, MACHINES, exported, fleet_text, measure
 from tests.cli.views.screenshot import NOW, page_of
 from tests.support.browser import chromium
-from tests.support.desks import all_different, serving, stored
+from tests.support.desks import all_different, serving
 
 
 def test_page_of_a_thousand_different_machines(tmp_path: Path) -> None:
@@ -23,26 +17,10 @@ def test_page_of_a_thousand_different_machines(tmp_path: Path) -> None:
     print(f"\n1,000 rows: {page.stat().st_size / 1e6:.2f} MB (target 3), drawn in {seconds:.2f} s (target 1)")
 
 
-def test_status_and_diff_of_ten_thousand_machines(tmp_path: Path) -> None:
-    text = fleet_text(MACHINES, FLOORS)
-    (tmp_path / "old.yaml").write_text(text)
-    (tmp_path / "new.yaml").write_text(text.replace('"18:', '"19:'))
-    # One desk of each floor is simulated. The others are copies of it.
-    few = stored(list(yaml.load_all(fleet_text(FLOORS, FLOORS), yaml.CSafeLoader)), datetime.now(UTC))
-    copies = (
-        json.dumps(few[FLOORS + n % FLOORS]).replace(f"desk-{n % FLOORS}", f"desk-{n}")
-        for n in range(MACHINES)
-    )
-    print(f"\n{MACHINES:,} machines")
-    with serving([*few[:FLOORS], *map(json.loads, copies)], tmp_path / "kubeconfig"):
-        for line in (
-            "status -A -o html",
-            "diff old.yaml new.yaml -o json",
-            "diff new.yaml -o json",
-        ):
-            # Status 1 of `diff` is no failure.
-            accepting = ("sh", "-c", f'"$@"; test $? = {int(line.startswith("diff"))}', "sh")
-            command = (*accepting, *FIVESPOT, *line.split(), "--kubeconfig", "kubeconfig")
-            told = subprocess.check_output([sys.executable, "-c", MEASURE, *command], text=True, cwd=tmp_path)
-            seconds, megabytes = map(float, told.split())
-            print(f"{line:32} {seconds:5.2f} s of CPU, {megabytes:.0f} MB (target 250)")
+def test_status_and_diff_of_a_cluster(tmp_path: Path) -> None:
+    new, kubeconfig = tmp_path / "new.yaml", tmp_path / "kubeconfig"
+    new.write_text(fleet_text(MACHINES, FLOORS).replace('"18:', '"19:'))
+    access = ("--kubeconfig", kubeconfig)
+    with serving(exported(datetime.now(UTC)), kubeconfig):
+        measure("status -A -o html", ("status", "-A", "-o", "html", *access), new)
+        measure("diff NEW", ("diff", new, "-o", "json", *access), new, status=1)

@@ -17,7 +17,7 @@ _MACHINES = f"{SCHEDULED_MACHINE.plural}.{SCHEDULED_MACHINE.group}"
 
 
 class Floors:
-    """In `tokyo` and `delhi`: desk-1 and desk-2 (label row=a) are in the cluster, desk-3 (row=b) is reclaimed."""
+    """In `tokyo` and `delhi`: desk-1 and desk-2 (label row=a) are lent, desk-3 (row=b) is reclaimed."""
 
     def __init__(self, server: FakeApi, folder: Path) -> None:
         self.server, self._kubeconfig = server, folder / "kubeconfig"

@@ -14,7 +14,8 @@ _TYPES: Mapping[str, tuple[type, ...]] = {
     "null": (type(None),),
 }
 _KNOWN = {
-    "$defs", "$ref", "$schema", "additionalProperties", "description", "enum", "format", "items", "minimum", "oneOf",
+    "$defs", "$ref", "$schema", "additionalProperties", "description",
+    "enum", "format", "items", "minimum", "oneOf",
     "pattern", "properties", "required", "title", "type",
 }  # fmt: skip
 

@@ -27,6 +27,7 @@ from tests.cli.running import (
 )
 from tests.support import builders
 from tests.support.controlplane.waiting import wait_until
+from tests.support.sizes import sized
 
 MACHINE = builders.scheduled_machine("desk-1")
 GOOD = manifests(MACHINE, builders.time_based())
@@ -118,8 +119,8 @@ REFUSED = [
         says=("spec.holidays[0]", "'2026-02-30'", "write real dates"),
     ),
     Case(
-        id="a list of two megabytes",
-        text=_schedule(daysOfWeek=["mon"], hoursOfDay=["9"] * 200_000).replace("'9'", "'9'   "),
+        id="a long list",
+        text=_schedule(daysOfWeek=["mon"], hoursOfDay=["9"] * sized(2_000, 200_000)).replace("'9'", "'9'   "),
         at="hoursOfDay",
         says=("spec.hoursOfDay", "write at most 100 entries"),
     ),
@@ -171,10 +172,12 @@ REFUSED = [
         at="\tclusterName",
         says=("indent with spaces",),
     ),
-    Case(id="a text that is no object", text="hello\n", at="hello", says=("'hello'", "an object is a mapping")),
+    Case(id="a text that is no object", text="hello\n", at="hello",
+        says=("'hello'", "an object is a mapping")),
     Case(
         id="a list with a bad item",
-        text=json.dumps({"apiVersion": "v1", "kind": "List", "items": [MACHINE, builders.time_based(windows=3)]}, indent=1),
+        text=json.dumps({"apiVersion": "v1", "kind": "List",
+            "items": [MACHINE, builders.time_based(windows=3)]}, indent=1),
         at='"windows"',
         says=("TimeBasedSpotSchedule nights", "spec.windows", "3 " + _IS_REFUSED, "write a list"),
     ),
@@ -391,12 +394,14 @@ def test_file_without_objects_is_an_error(command: tuple[str, ...], text: str, t
     assert done.err == f"Error: no ScheduledMachine and no provider in {path}; check the path\n"
 
 
+@pytest.mark.quick(0)
 def test_empty_standard_input_is_an_error() -> None:
     done = process("simulate", "-")
     assert (done.status, done.out) == (1, "")
     assert "no ScheduledMachine and no provider in standard input" in done.err
 
 
+@pytest.mark.quick(0)
 def test_closed_standard_input_is_reported() -> None:
     done = subprocess.run(
         ["sh", "-c", 'exec "$@" <&-', "sh", *FIVESPOT, "simulate", "-"],
@@ -408,6 +413,7 @@ def test_closed_standard_input_is_reported() -> None:
     assert done.stderr.startswith("<stdin>: there is no standard input here; name a file\n")
 
 
+@pytest.mark.quick(0)
 @pytest.mark.skipif(
     os.geteuid() == 0 and shutil.which("setpriv") is None,
     reason="root reads everything, and setpriv is not there",
@@ -425,6 +431,7 @@ def test_file_without_read_permission_is_named(tmp_path: Path) -> None:
     assert done.stderr.splitlines()[0] == f"{path}: it may not be read; check its permissions"
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("command", [("simulate", *WEEK, "--to", "365d"), ("lint",)], ids=lambda c: c[0])
 def test_reader_that_stops_early_is_no_error(command: tuple[str, ...]) -> None:
     popen = subprocess.Popen([*FIVESPOT, *command, EXAMPLES], stdout=subprocess.PIPE, stderr=subprocess.PIPE)
@@ -437,6 +444,7 @@ def test_reader_that_stops_early_is_no_error(command: tuple[str, ...]) -> None:
     assert "Exception" not in said
 
 
+@pytest.mark.quick(0)
 def test_full_output_device_is_an_error_in_one_line() -> None:
     with Path("/dev/full").open("wb") as full:
         done = subprocess.run(
@@ -449,6 +457,7 @@ def test_full_output_device_is_an_error_in_one_line() -> None:
     assert (done.returncode, done.stderr) == (1, "Error: No space left on device\n")
 
 
+@pytest.mark.quick(0)
 def test_closed_output_gives_no_traceback() -> None:
     done = subprocess.run(
         ["sh", "-c", 'exec "$@" >&-', "sh", *FIVESPOT, "simulate", *WEEK, EXAMPLES],
@@ -459,6 +468,7 @@ def test_closed_output_gives_no_traceback() -> None:
     assert (done.returncode, done.stderr) == (0, "")
 
 
+@pytest.mark.slow
 def test_ctrl_c_ends_a_long_simulation_with_status_130(tmp_path: Path) -> None:
     machines = [builders.scheduled_machine(f"desk-{n}", notice=f"{n}m") for n in range(1, 50)]
     fleet = written(tmp_path, builders.time_based(), *machines)
@@ -510,6 +520,7 @@ def test_controller_refuses_an_invalid_kubeconfig_in_one_line(case: Case, tmp_pa
     assert all(part in said for part in case.says), said
 
 
+@pytest.mark.slow
 def test_controller_reports_a_silent_server_in_one_line(tmp_path: Path) -> None:
     path = tmp_path / "kubeconfig"
     path.write_text(_KUBECONFIG)
@@ -521,6 +532,7 @@ def test_controller_reports_a_silent_server_in_one_line(tmp_path: Path) -> None:
     assert said.endswith("; check that the API server runs, and check --kubeconfig and --context")
 
 
+@pytest.mark.slow
 def test_providers_report_a_missing_kubeconfig_in_one_line(tmp_path: Path) -> None:
     done = process(
         "provider",
@@ -545,6 +557,6 @@ def test_unknown_context_is_refused_with_the_existing_ones(tmp_path: Path) -> No
     done = run("provider", "run", "--kubeconfig", tmp_path / "kubeconfig", "--context", "prod")
     assert done.status == 1
     assert (
-        done.err
-        == f"Error: {tmp_path / 'kubeconfig'} has no context 'prod'; choose one of these with --context: there\n"
+        done.err == f"Error: {tmp_path / 'kubeconfig'} has no context 'prod'; "
+        "choose one of these with --context: there\n"
     )

@@ -1,13 +1,16 @@
 """`5spot calendar` prints a schedule, and compares one with its source."""
 
+from datetime import date, timedelta
 from pathlib import Path
 
 import pytest
 import yaml
 from click.testing import CliRunner, Result
 
+from fivespot.cli.calendars.sources import read_sessions
 from fivespot.cli.main import cli
 from fivespot.core.api.admission import problems_of_document
+from fivespot.core.calendar.margins import Margins
 
 
 def run(*arguments: str) -> Result:
@@ -22,6 +25,7 @@ def made(tmp_path: Path, *arguments: str) -> Path:
     return path
 
 
+@pytest.mark.quick(0)
 def test_calendar_prints_a_valid_manifest_with_its_source(tmp_path: Path) -> None:
     text = made(tmp_path, "XNYS", "--years", "2026-2027", "--name", "nyse", "-n", "floor-2").read_text()
     document = yaml.safe_load(text)
@@ -121,3 +125,11 @@ def test_check_refuses_other_kinds(tmp_path: Path) -> None:
     head, _, _ = text.partition("spec:")
     path.write_text(head.replace("CapitalMarketsSchedule", "ManualSpotSchedule") + "spec:\n  active: true\n")
     assert "has the annotation" in run("--check", str(path)).output
+
+
+@pytest.mark.quick(0)
+def test_margins_at_new_year_follow_the_real_sessions() -> None:
+    # Xetra is closed on 31 December, so no margin reaches into 1 January.
+    year, margins = (date(2027, 1, 1), date(2027, 12, 31)), Margins(after=timedelta(hours=8))
+    _, calendar = read_sessions("XETR", year, "closed", margins)
+    assert calendar.open()[0][0] == calendar.known()[0]

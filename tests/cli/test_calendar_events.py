@@ -180,6 +180,7 @@ def test_check_names_an_edited_range_of_days(freeze: Path, days: str) -> None:
     )
 
 
+@pytest.mark.quick(0)
 def test_check_reads_a_manifest_from_standard_input(freeze: Path) -> None:
     done = running.process("calendar", "--check", "-", "--ics", freeze, stdin=schedule(freeze).read_text())
     assert (done.status, done.out.startswith("TimeBasedSpotSchedule default/freeze: as")) == (0, True)

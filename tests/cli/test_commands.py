@@ -35,7 +35,8 @@ def test_help_lists_every_command_and_imports_none() -> None:
         "try:\n"
         "    cli(['--help'])\n"
         "finally:\n"
-        "    print([name for name in sys.modules if name.startswith(('fivespot.core', 'kr8s', 'yaml', 'attr'))])\n"
+        "    print([name for name in sys.modules if name.startswith(('fivespot.core', "
+        "'kr8s', 'yaml', 'attr'))])\n"
     )
     done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=True)
     assert all(f"  {name} " in done.stdout for name in COMMANDS)
@@ -53,6 +54,7 @@ def test_unknown_command_is_a_usage_error() -> None:
     assert "No such command 'simulat'" in done.output
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("arguments", [["crds"], ["docs", "api"]], ids=" ".join)
 def test_offline_commands_import_no_client(arguments: list[str]) -> None:
     program = (
@@ -66,6 +68,7 @@ def test_offline_commands_import_no_client(arguments: list[str]) -> None:
     subprocess.run([sys.executable, "-c", program, *arguments], stdout=subprocess.DEVNULL, check=True)
 
 
+@pytest.mark.quick(0)
 def test_crds_prints_every_definition() -> None:
     assert list(yaml.safe_load_all(run("crds"))) == [crd(kind) for kind in KINDS]
 

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.cli.running import EXAMPLES, one_line, process, run, written
+from tests.cli.running import EXAMPLES, one_line, run, written
 from tests.support import builders
 
 DUMP = Path(__file__).with_name("dump.yaml")
@@ -19,7 +19,7 @@ def explained(machine: str, path: Path, *arguments: str) -> str:
 
 
 def test_explain_shows_answer_since_and_next_change() -> None:
-    done = process("explain", "sm/desk-7", "-f", str(EXAMPLES), "--at", "2026-03-02T22:00:00Z")
+    done = run("explain", "sm/desk-7", "-f", str(EXAMPLES), "--at", "2026-03-02T22:00:00Z")
     assert (done.status, done.err) == (0, "")
     told = done.out
     assert told.splitlines()[0] == "floor-2/desk-7 should be up: TimeBasedSpotSchedule/out-of-hours is active"
@@ -50,8 +50,10 @@ def test_explain_marks_the_rule_that_decides() -> None:
     [
         ("desk-11", "should be up: TimeBasedSpotSchedule/nights is active", "down 2026-11-30T13:02:00Z"),
         ("desk-21", "should be down: TimeBasedSpotSchedule/nights is inactive", "up 2026-11-30T13:02:00Z"),
-        ("desk-31", "should be up: TimeBasedSpotSchedule/nights does not exist", "when TimeBasedSpotSchedule/nights can be read again"),
-        ("desk-41", "should be down: kept out of the cluster after a reclaim: process-match: java", "released with: 5spot reclaim release sm/desk-41 -n floor-4"),
+        ("desk-31", "should be up: TimeBasedSpotSchedule/nights does not exist",
+            "when TimeBasedSpotSchedule/nights can be read again"),
+        ("desk-41", "should be down: kept out of the cluster after a reclaim: process-match: java",
+            "released with: 5spot reclaim release sm/desk-41 -n floor-4"),
         ("desk-42", "should be down: spec.enabled is false", "when spec.enabled is set to true"),
         ("desk-43", "should be down: spec.killSwitch is true", "when spec.killSwitch is set to false"),
     ],
@@ -145,10 +147,11 @@ def test_explain_reads_several_files_and_any_time_zone() -> None:
 
 def test_explain_shows_how_the_agent_finds_each_program(tmp_path: Path) -> None:
     path = tmp_path / "fleet.json"
-    machine = builders.scheduled_machine(killIfCommands=["java", "argv:blender"])
+    machine = builders.scheduled_machine(killIfCommands=["java", "argv:blender"], reclaim={"onUnlock": True})
     path.write_text(
         json.dumps({"kind": "List", "apiVersion": "v1", "items": [machine, builders.time_based()]})
     )
     told = explained("sm/desk-042", path)
     assert 'node agent  "java" matches programs of this name\n' in told
     assert '"argv:blender" is written argv:' in told
+    assert "an unlock or a login" in told

@@ -51,6 +51,7 @@ def test_options_come_with_their_companions(subtests: pytest.Subtests) -> None:
                     assert param.type in (TIME, SPAN, SECONDS)
 
 
+@pytest.mark.quick(0)
 @on_floors
 def test_cluster_commands_take_every_form_of_a_name(floors: Floors) -> None:
     for command in ("explain", "status", "reclaim status", "reclaim release", "override --clear"):

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.cli.running import process, run, written
+from tests.cli.running import run, written
 from tests.support import builders
 from tests.support.builders import changed
 
@@ -26,9 +26,9 @@ def test_commands_accept_the_api_groups_of_their_options(fleet: Path) -> None:
     assert run("explain", "sm/desk-042", "-f", fleet, *INFRASTRUCTURE).status == 0
 
 
-def test_environment_variable_adds_api_groups(fleet: Path) -> None:
-    named = {"FIVESPOT_INFRASTRUCTURE_GROUPS": "other.example.com infra.example.com"}
-    assert process("lint", str(fleet), env=named).status == 0
+def test_environment_variable_adds_api_groups(fleet: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("FIVESPOT_INFRASTRUCTURE_GROUPS", "other.example.com infra.example.com")
+    assert run("lint", fleet).status == 0
 
 
 def test_printed_crds_accept_the_added_api_groups() -> None:

@@ -4,12 +4,16 @@ import json
 
 import pytest
 import yaml
-from hypothesis import given, settings
+from hypothesis import given
 from hypothesis import strategies as st
 
 from tests.cli.running import EXAMPLES, run, written
 from tests.support import builders
+from tests.support.sizes import examples
 
+TAINT = "node.5spot.finos.org/lent=true:NoSchedule"
+LENT = {"key": "node.5spot.finos.org/lent", "value": "true", "effect": "NoSchedule"}
+GPU = {"key": "gpu", "effect": "NoSchedule"}
 PLAIN = "name,address\ndesk-1,10.0.0.1\ndesk-2,desk-2.example.com\n"
 
 
@@ -71,7 +75,14 @@ def test_optional_columns_set_their_fields(tmp_path):
     [
         ("Desk-1,10.0.0.9", "line 3 has the same name"),
         ("desk-9,10.0.0.1", "line 3 has the same address"),
-        ("desk 9,10.0.0.9", "name: 'desk 9' is refused"),
+        ("机 9,10.0.0.9", "name: '机 9' is refused"),
+        ("<b>desk</b> 9,10.0.0.9", "name: '<b>desk</b> 9' is refused"),
+        ("desk_1,10.0.0.9", "line 3 has the same name"),
+        ("#N/A,10.0.0.9", "'#N/A' is refused: it is a placeholder"),
+        ("desk-9,DHCP", "'DHCP' is refused: it is a placeholder"),
+        ("desk-9,tbd", "'tbd' is refused: it is a placeholder"),
+        ("desk-9,10.0.0.1/24", "line 3 has the same address"),
+        ("desk-9,10.0.0.0/24", "it is a network"),
         ("desk-9,10.0.0.300", "address: '10.0.0.300' is refused"),
         ("desk-9,", "address: it is empty"),
         ("desk-9,10.0.0.9,java", "more cells than the header"),
@@ -124,6 +135,128 @@ def test_notes_name_the_agent_and_cells_without_a_heading(tmp_path):
     assert "node agent" in done.err
 
 
+def test_taint_is_the_only_change_of_its_option(tmp_path):
+    plain, tainted = init(tmp_path, PLAIN), init(tmp_path, PLAIN, "--taint")
+    assert_passes_lint(tmp_path, tainted)
+    schedule, *machines = yaml.safe_load_all(plain.out)
+    taints = {"spec.nodeTaints": [LENT], "spec.bootstrapSpec.spec.args": [f"--taints={TAINT}"]}
+    expected = [schedule, *(builders.changed(machine, taints) for machine in machines)]
+    assert list(yaml.safe_load_all(tainted.out)) == expected
+    assert ("with --taint" in plain.err, "CoreDNS" in plain.err) == (True, False)
+    assert ("with --taint" in tainted.err, "CoreDNS" in tainted.err) == (False, True)
+
+
+def tainted_like(folder, kind, spec, taints=(GPU,)):
+    fields = {"spec.bootstrapSpec.kind": kind, "spec.bootstrapSpec.spec": spec, "spec.nodeTaints": [*taints]}
+    pattern = written(folder, builders.changed(builders.scheduled_machine(), fields))
+    return init(folder, PLAIN, "--like", pattern, "--taint")
+
+
+def test_taint_joins_those_of_the_pattern_once(tmp_path, subtests):
+    def kubeadm(*taints):
+        return {"joinConfiguration": {"nodeRegistration": {"taints": [*taints]}}}
+
+    def args(*words):
+        return {"args": [*words]}
+
+    extra = '--kubelet-extra-args="--v=2 --register-with-taints={}a:NoExecute"'
+    for kind, before, after in (
+        ("K0sWorkerConfig", args("--debug"), args("--debug", f"--taints={TAINT}")),
+        ("K0sWorkerConfig", args("--taints=a:NoExecute"), args(f"--taints={TAINT},a:NoExecute")),
+        (
+            "K0sWorkerConfig",
+            args("--taints", "a:NoExecute"),
+            args("--taints", "a:NoExecute", f"--taints={TAINT}"),
+        ),
+        ("K0sWorkerConfig", args(extra.format("")), args(extra.format(f"{TAINT},"))),
+        ("KubeadmConfig", kubeadm(GPU), kubeadm(GPU, LENT)),
+        ("RKE2Config", {"agentConfig": None}, {"agentConfig": {"nodeTaints": [TAINT]}}),
+        ("KThreesConfig", {}, {"agentConfig": {"nodeTaints": [TAINT]}}),
+        # Without a known place, the spec stays, and a note names the flag.
+        ("TalosConfig", {}, None),
+        ("K0sWorkerConfig", {"args": "--debug"}, None),
+        (
+            "RKE2Config",
+            {"agentConfig": {"kubelet": {"extraArgs": ["register-with-taints=a:NoExecute"]}}},
+            None,
+        ),
+    ):
+        with subtests.test(f"{kind} {before}"):
+            done = tainted_like(tmp_path, kind, before)
+            spec = next(yaml.safe_load_all(done.out))["spec"]
+            assert (spec["nodeTaints"], spec["bootstrapSpec"]["spec"]) == ([GPU, LENT], after or before)
+            assert ("--register-with-taints" in done.err) == (after is None)
+            assert (
+                init(
+                    tmp_path, PLAIN, "--like", written(tmp_path, *yaml.safe_load_all(done.out)), "--taint"
+                ).out
+                == done.out
+            )
+
+
+def test_taint_with_another_value_is_refused(tmp_path):
+    for done in (
+        tainted_like(tmp_path, "K0sWorkerConfig", {}, [LENT | {"value": "yes"}]),
+        tainted_like(tmp_path, "K0sWorkerConfig", {"args": [f"--taints={TAINT.replace('=true', '')}"]}),
+    ):
+        assert (done.status, done.out, "with another value" in done.err) == (1, "", True)
+
+
+def test_reservation_is_the_only_change_of_its_options(tmp_path):
+    plain = init(tmp_path, PLAIN, "--taint")
+    reserved = init(tmp_path, PLAIN, "--taint", "--reserve-memory", "8Gi", "--reserve-disk", "0.5Ti")
+    assert_passes_lint(tmp_path, reserved)
+    schedule, *machines = yaml.safe_load_all(plain.out)
+    flag = "--kubelet-extra-args=--system-reserved=memory=8Gi,ephemeral-storage=0.5Ti"
+    args = {"spec.bootstrapSpec.spec.args": [f"--taints={TAINT}", flag]}
+    assert list(yaml.safe_load_all(reserved.out)) == [
+        schedule,
+        *(builders.changed(it, args) for it in machines),
+    ]
+    assert ("--reserve-memory" in plain.err, "--reserve-memory" in reserved.err) == (True, False)
+    for size in ("8", "8m", "8GB", "0.0Gi", "-1Gi", "", "8Gi; ls"):
+        done = init(tmp_path, PLAIN, f"--reserve-disk={size}")
+        assert (done.status, done.out, "such as 8Gi" in done.err) == (2, "", True)
+
+
+def test_reservation_joins_that_of_the_pattern(tmp_path, subtests):
+    def kubeadm(flags):
+        return {"joinConfiguration": {"nodeRegistration": {"kubeletExtraArgs": flags}}}
+
+    name, flag = "system-reserved", "system-reserved=memory=8Gi"
+    extra = '--kubelet-extra-args="--system-reserved={} --v=2"'
+    for kind, version, before, after in (
+        (
+            "K0sWorkerConfig",
+            "v1beta2",
+            {"args": [extra.format("memory=1Gi,cpu=1")]},
+            {"args": [extra.format("cpu=1,memory=8Gi")]},
+        ),
+        ("KubeadmConfig", "v1beta1", kubeadm({name: "cpu=1"}), kubeadm({name: "cpu=1,memory=8Gi"})),
+        ("KubeadmConfig", "v1beta2", {}, kubeadm([{"name": name, "value": "memory=8Gi"}])),
+        (
+            "KubeadmConfig",
+            "v1beta2",
+            kubeadm([{"name": name, "value": "pid=99"}]),
+            kubeadm([{"name": name, "value": "pid=99,memory=8Gi"}]),
+        ),
+        ("RKE2Config", "v1beta1", {}, {"agentConfig": {"kubelet": {"extraArgs": [flag]}}}),
+        ("KThreesConfig", "v1beta2", {}, {"agentConfig": {"kubeletArgs": [flag]}}),
+        ("TalosConfig", "v1beta1", {}, None),
+        ("K0sWorkerConfig", "v1beta2", {"args": "--debug"}, None),
+        ("KubeadmConfig", "v1beta2", {"files": [{"content": "systemReserved:\n  cpu: 1"}]}, None),
+    ):
+        with subtests.test(f"{kind} {before}"):
+            bootstrap = {"apiVersion": f"bootstrap.cluster.x-k8s.io/{version}", "kind": kind, "spec": before}
+            pattern = written(tmp_path, builders.scheduled_machine(bootstrapSpec=bootstrap))
+            done = init(tmp_path, PLAIN, "--like", pattern, "--reserve-memory", "8Gi")
+            if after is None:
+                assert (done.status, done.out, flag in done.err) == (1, "", True)
+            else:
+                assert next(yaml.safe_load_all(done.out))["spec"]["bootstrapSpec"]["spec"] == after
+                assert "all memory" not in done.err
+
+
 def test_like_copies_no_state_of_an_export(tmp_path):
     state = {
         "metadata.annotations": {"5spot.finos.org/override": "on"},
@@ -135,7 +268,7 @@ def test_like_copies_no_state_of_an_export(tmp_path):
     assert ("status" in first, set(first["metadata"])) == (False, {"name"})
 
 
-@settings(derandomize=True, max_examples=40)
+@examples(40)
 @given(
     st.lists(
         st.sampled_from(["", "a", "7", "default", "a=b", "a b=c", "java*", '"', "\0", "é"]),

@@ -5,12 +5,12 @@ from pathlib import Path
 
 import pytest
 
-from tests.cli.running import EXAMPLES, line_number, lines, one_line, process, run, written
+from tests.cli.running import EXAMPLES, line_number, lines, one_line, run, written
 from tests.support import builders
 
 
 def test_shipped_examples_have_no_errors_or_warnings() -> None:
-    done = process("lint", "--strict", str(EXAMPLES))
+    done = run("lint", "--strict", str(EXAMPLES))
     assert done.status == 0
     assert done.err.startswith("0 errors, 0 warnings, ")
     assert done.err.endswith("a cluster accepts 4 machines and 3 providers\n")

@@ -2,7 +2,7 @@
 
 import json
 
-from fivespot.cli.machines import Outcome, merged_messages
+from fivespot.cli.machines import MachineResult, merged_messages
 from fivespot.core.names import OVERRIDE, RECLAIM_RELEASE, RECLAIM_REQUESTED
 from tests.cli.floors import Floors, on_floors
 from tests.cli.running import lines
@@ -94,5 +94,33 @@ def test_change_in_one_and_all_namespaces_is_refused(floors: Floors) -> None:
 
 
 def test_equal_outcomes_share_a_sentence() -> None:
-    outcomes = [Outcome(f"a/d{n}", "changed", f"sm/d{n} is {'in' if n == 4 else 'out'}") for n in range(1, 6)]
+    outcomes = [
+        MachineResult(f"a/d{n}", "changed", f"sm/d{n} is {'in' if n == 4 else 'out'}") for n in range(1, 6)
+    ]
     assert list(merged_messages(outcomes)) == ["each of sm/d1..3, sm/d5 is out", "sm/d4 is in"]
+
+
+@on_floors
+def test_off_for_many_never_shortens_an_off(floors: Floors) -> None:
+    early, late = "2998-01-01T00:00:00Z", "2999-01-01T00:00:00Z"
+    for line in ("desk-1 off", f"desk-2 off --until {late}", "desk-3 on"):
+        floors.run(f"override -n tokyo {line}")
+    for chosen in ("--all --dry-run", "desk-1 desk-2 desk-3"):
+        done = floors.run(f"override -n tokyo {chosen} off --until {early}")
+        assert len(lines(done.err, "keeps its longer override")) == 2
+        assert lines(done.err, "desk-3", "the override 'on'", "replace")
+    assert list(floors.annotated(OVERRIDE).values()) == ["off", f"off until {late}", f"off until {early}"]
+    for more in ("--dry-run", ""):
+        done = floors.run(f"override -n tokyo desk-1 off --until {early} {more}")
+        assert lines(done.err, "desk-1", "the override 'off'", "replace")
+    assert floors.annotated(OVERRIDE)["tokyo/desk-1"] == f"off until {early}"
+
+
+@on_floors
+def test_repeated_option_is_not_dropped_silently(floors: Floors) -> None:
+    assert floors.run("override -n tokyo -l row -l", "", "on").status == 2
+    done = floors.run("override -n tokyo -l row!=a -l row on")
+    assert (set(floors.annotated(OVERRIDE)), "Warning" in done.err) == ({"tokyo/desk-3"}, False)
+    done = floors.run("reclaim release -n tokyo --namespace delhi --all")
+    assert "--namespace takes one value" in done.err
+    assert lines(done.err, "desk-3", "delhi", "was reclaimed: java")

@@ -1,9 +1,10 @@
-"""`5spot migrate`: manifests of finos/5-spot v1alpha1 become manifests that a cluster accepts, or none does."""
+"""`5spot migrate`: manifests of finos/5-spot v1alpha1 become ones that a cluster accepts, or none does."""
 
 import json
 from pathlib import Path
 from typing import Any
 
+import pytest
 import yaml
 
 from tests.adapters.files.test_yaml_as_kubectl import read, table
@@ -37,6 +38,7 @@ def old(name: str = "desk-7", **schedule: Any) -> dict[str, Any]:
     }
 
 
+@pytest.mark.quick(0)
 def test_each_machine_gets_a_schedule_of_its_name() -> None:
     ended = process("migrate", "-", stdin=manifests(old(enabled=False), OTHER))
     assert (ended.status, ended.err) == (0, "")
@@ -69,6 +71,7 @@ def test_nothing_is_printed_if_one_field_has_no_equivalent(tmp_path: Path) -> No
     assert "2 problems; nothing was migrated" in ended.err
 
 
+@pytest.mark.quick(0)
 def test_texts_stay_texts_for_kubectl() -> None:
     """An annotation may be the commit `12345e6`, and a namespace may have the name `y`."""
     texts = {f"a{number}": row["yaml"] for number, row in enumerate(table("kubectl_scalars.jsonl"))}

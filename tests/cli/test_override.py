@@ -8,9 +8,9 @@ from typing import Any
 import pytest
 
 from fivespot.core.api.kinds import SCHEDULED_MACHINE, crd
-from fivespot.core.decision.override import Override, override_of
+from fivespot.core.decision.want.override import Override, override_of
 from fivespot.core.names import MACHINE_API_VERSION, OVERRIDE
-from tests.cli.running import Ended, process, run
+from tests.cli.running import Ended, run
 from tests.support import builders
 from tests.support.faultyapi import fake_api
 
@@ -26,12 +26,15 @@ PROVIDER = "TimeBasedSpotSchedule/nights"
         ("--selector= on", "'': write a label selector"),
         ("node/floor-2/desk-7 on", "write NAME, sm/NAME or NAMESPACE/NAME"),
         ("floor-2/desk-7 --clear -n lab", "floor-2/desk-7 is not in namespace lab; leave out -n"),
-        ("sm/ on", "'' is not a valid name of a machine; write lower case letters, digits, '-' and '.', at most 63 characters"),
+        ("sm/ on",
+            ("'' is not a valid name of a machine; "
+             "write lower case letters, digits, '-' and '.', at most 63 characters")),
         ("sm/.. on", "'..' is not a valid name of a machine"),
         ("sm/Desk on", "'Desk' is not a valid name of a machine"),
         (f"sm/{'m' * 64} on", "is not a valid name of a machine"),
         ("sm/desk-7 on -n ..", "'..' is not a valid name of a namespace"),
-        ("sm/desk-7", "write on, off or --clear after the machines, such as: 5spot override desk-7 on --until 2h"),
+        ("sm/desk-7",
+            "write on, off or --clear after the machines, such as: 5spot override desk-7 on --until 2h"),
         ("sm/desk-7 up", "write on, off or --clear"),
         ("sm/desk-7 on --clear", "--clear removes the override; use it without on, off and --until"),
         ("sm/desk-7 --clear --until 2h", "--clear removes the override; use it without on, off and --until"),
@@ -44,8 +47,12 @@ def test_wrong_command_line_says_what_to_write(line: str, said: str) -> None:
     assert said in done.err
 
 
-def test_override_without_a_kubeconfig_names_the_option(tmp_path: Path) -> None:
-    done = process("override", "sm/desk-7", "on", env={"HOME": str(tmp_path), "KUBECONFIG": ""})
+def test_override_without_a_kubeconfig_names_the_option(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    for name, value in {"HOME": str(tmp_path), "KUBECONFIG": "", "KUBERNETES_SERVICE_HOST": ""}.items():
+        monkeypatch.setenv(name, value)
+    done = run("override", "sm/desk-7", "on")
     assert (done.status, done.out) == (1, "")
     assert done.err.endswith("name a kubeconfig with --kubeconfig\n")
 
@@ -96,7 +103,8 @@ def test_override_for_a_duration_ends_at_a_whole_second(tmp_path: Path) -> None:
 def test_clear_removes_only_the_override(tmp_path: Path) -> None:
     done, annotations = applied(tmp_path, "sm/desk-7 off", "sm/desk-7 --clear")
     assert annotations == {"other": "kept"}
-    assert done == Ended(0, f"{SHOWN} has no override: {PROVIDER} decides\n", "")
+    note = f"Note: {SHOWN} had the override 'off'; this command removes it\n"
+    assert done == Ended(0, f"{SHOWN} has no override: {PROVIDER} decides\n", note)
 
 
 @pytest.mark.parametrize(

@@ -40,7 +40,7 @@ class Result:
 
 
 def reclaim(line: str, folder: Path, status: Mapping[str, Any], **spec: Any) -> Result:
-    """Run `5spot reclaim` on a server with one machine. In `status`, `NODE` stands for the uid of its Node."""
+    """Run `5spot reclaim` on a server with one machine. In `status`, `NODE` means the uid of its Node."""
 
     async def scenario() -> Result:
         async with fake_api() as server, fake_api() as child:
@@ -77,7 +77,8 @@ def test_request_is_written_to_the_node(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("status", "spec", "said"),
     [
-        ({"nodeRef": {"name": "desk-7", "uid": "NODE"}}, {}, "kubectl patch sm desk-7 -n default --type=merge"),
+        ({"nodeRef": {"name": "desk-7", "uid": "NODE"}}, {},
+            "kubectl patch sm desk-7 -n default --type=merge"),
         ({}, {"reclaim": {}}, "has no Node: it is not in a cluster"),
         (HELD, {"reclaim": {}}, "has left the cluster already: process-match: java"),
         ({"nodeRef": {"name": "desk-7", "uid": "other"}}, {"reclaim": {}}, "has joined with --child-context"),
@@ -104,7 +105,8 @@ def test_release_names_the_hold(
     status: dict[str, Any], spec: dict[str, Any], said: str, tmp_path: Path
 ) -> None:
     done = reclaim("release sm/desk-7", tmp_path, status, **spec)
-    assert (done.ended.status, done.ended.err) == (0, "")
+    note = "Note: sm/desk-7 in namespace default was reclaimed: process-match: java\n"
+    assert (done.ended.status, done.ended.err) == (0, note)
     assert said in done.ended.out
     assert done.machine == {RECLAIM_RELEASE: "2026-03-02T06:30:00.250000Z"}
 

@@ -4,6 +4,8 @@ import asyncio
 import io
 from pathlib import Path
 
+import pytest
+
 from fivespot.adapters.sandbox.cluster import cluster
 from fivespot.adapters.sandbox.virtual_time import VirtualClock
 from fivespot.cli.sandbox.demo import START
@@ -14,6 +16,7 @@ from tests.cli.running import EXAMPLES, one_line, process, run, written
 from tests.support import builders
 
 
+@pytest.mark.slow
 def test_half_an_hour_is_told_in_few_lines() -> None:
     done = process("sandbox", str(EXAMPLES), "--start", "2026-03-02T06:20:00Z", "--for", "30m")
     assert done.status == 0, done.err
@@ -23,11 +26,15 @@ def test_half_an_hour_is_told_in_few_lines() -> None:
         "Created what the manifests lack: Namespace floor-2, lab, risk; Cluster floor-2, lab, risk; "
         "Secret floor-2-kubeconfig, lab-kubeconfig, risk-kubeconfig"
     )
-    closing = "  2026-03-02T06:30:00Z  Mon 06:30 Europe/London     ShuttingDown     floor-2/desk-7, floor-2/desk-9: "
+    closing = (
+        "  2026-03-02T06:30:00Z  Mon 06:30 Europe/London     ShuttingDown     floor-2/desk-7, "
+        "floor-2/desk-9: "
+    )
     assert [line for line in told if line.startswith(closing)]
     assert told[-1] == "Every machine did what its schedule says."
 
 
+@pytest.mark.slow
 def test_demo_has_a_reclaim_and_an_outage() -> None:
     done = process("sandbox", "--for", "8h")
     assert done.status == 0, done.out + done.err
@@ -45,6 +52,7 @@ def test_existing_file_is_not_replaced_by_the_kubeconfig(tmp_path: Path) -> None
     assert file.read_text() == "mine"
 
 
+@pytest.mark.slow
 def test_machines_join_with_mixed_api_versions(tmp_path: Path) -> None:
     machines = [
         builders.changed(

@@ -10,6 +10,7 @@ import yaml
 from tests.cli import schema
 from tests.cli.running import EXAMPLES, ROOT, WEEK, Ended, lines, one_line, process, run, written
 from tests.support import builders
+from tests.support.sizes import sized
 
 SCHEMA = json.loads((ROOT / "docs" / "simulate.schema.json").read_text())
 AT = ("--at", "2026-03-02T12:00:00Z")
@@ -34,11 +35,23 @@ def test_table_has_one_line_for_each_change_with_its_cause() -> None:
     assert told == [
         "floor-2/desk-7  TimeBasedSpotSchedule/out-of-hours (Europe/London)  12.0 h up, 4 changes",
         "  UTC                   LOCAL (Europe/London)           PHASE         FOR        WHY",
-        "  2026-03-02T00:00:00Z  Mon 2026-03-02 00:00:00 +00:00  Active        6h30m      Node desk-7 is Ready",
-        "  2026-03-02T06:30:00Z  Mon 2026-03-02 06:30:00 +00:00  ShuttingDown  30s        its schedule is inactive",
-        "  2026-03-02T06:30:30Z  Mon 2026-03-02 06:30:30 +00:00  Inactive      11h59m30s  its schedule is inactive",
+        (
+            "  2026-03-02T00:00:00Z  Mon 2026-03-02 00:00:00 +00:00  "
+            "Active        6h30m      Node desk-7 is Ready"
+        ),
+        (
+            "  2026-03-02T06:30:00Z  Mon 2026-03-02 06:30:00 +00:00  "
+            "ShuttingDown  30s        its schedule is inactive"
+        ),
+        (
+            "  2026-03-02T06:30:30Z  Mon 2026-03-02 06:30:30 +00:00  "
+            "Inactive      11h59m30s  its schedule is inactive"
+        ),
         told[5],
-        "  2026-03-02T18:31:15Z  Mon 2026-03-02 18:31:15 +00:00  Active        5h28m45s+  Node desk-7 is Ready",
+        (
+            "  2026-03-02T18:31:15Z  Mon 2026-03-02 18:31:15 +00:00  "
+            "Active        5h28m45s+  Node desk-7 is Ready"
+        ),
         "",
         "1 machine, 3 providers, 2026-03-02T00:00:00Z to 2026-03-03T00:00:00Z: 12.0 h up in total, 4 changes",
     ]
@@ -169,13 +182,14 @@ def test_json_output_has_the_phases_of_a_machine() -> None:
     assert machine["hoursActive"] == pytest.approx(104.4, abs=0.1)
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("form", ["table", "json", "yaml"])
 def test_same_input_gives_the_same_bytes(form: str) -> None:
     arguments = ("simulate", *WEEK, "-o", form, str(EXAMPLES))
     first = process(*arguments, env={"PYTHONHASHSEED": "0", "LC_ALL": "C"})
     assert first.status == 0
     assert first.out.endswith("\n")
-    for seed in ("0", "1", "4711"):
+    for seed in sized(("1",), ("0", "1", "4711")):
         assert process(*arguments, env={"PYTHONHASHSEED": seed, "LC_ALL": "C.UTF-8"}) == first
 
 
@@ -228,6 +242,7 @@ def test_schedule_without_machines_has_its_own_table(tmp_path: Path) -> None:
     assert simulated(*AT, written(tmp_path, builders.time_based())).startswith("PROVIDER")
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("form", ["yaml", "json"])
 def test_output_of_kubectl_can_be_piped_in(form: str) -> None:
     text = DUMP.read_text() if form == "yaml" else json.dumps(yaml.safe_load(DUMP.read_text()))
@@ -273,7 +288,7 @@ def test_first_and_last_instants_cause_no_traceback(start: str, end: str, tmp_pa
 
 
 def test_run_without_from_begins_now() -> None:
-    done: Ended = process("simulate", "--to", "1d", str(EXAMPLES))
+    done: Ended = run("simulate", "--to", "1d", str(EXAMPLES))
     assert done.status == 0
     assert done.out.splitlines()[-1].startswith("4 machines, 3 providers, 2")
 

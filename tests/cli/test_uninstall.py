@@ -1,14 +1,17 @@
 """`5spot uninstall`: its output, and the objects that it leaves in the cluster."""
 
 import asyncio
+import json
 from pathlib import Path
 
 import pytest
 
 from fivespot.core.api.kinds import SCHEDULED_MACHINE
+from fivespot.core.decision.status.messages import host_unreachable
 from fivespot.core.names import FINALIZER, MACHINE_API_VERSION
-from tests.cli.running import run
+from tests.cli.running import one_line, run
 from tests.support import builders
+from tests.support.desks import desks, nights, serving, stored
 from tests.support.faultyapi import FakeApi, fake_api
 from tests.support.site.scenario import NAMESPACE, install
 from tests.support.site.site import CAPI, MACHINES
@@ -70,3 +73,18 @@ def test_crds_must_stay_for_other_namespaces(tmp_path: Path, tenant: bool, said:
             assert [key for key, _ in server.world.store.items(MACHINES)] == [("lab", "desk-042")]
 
     asyncio.run(scenario())
+
+
+def test_missed_reset_is_printed_on_standard_error(tmp_path: Path) -> None:
+    message = host_unreachable("desk-01", "K0sWorkerConfig")
+    warning = f"{message}; no next join follows"
+    missed = {"type": "HostReset", "status": "False", "reason": "HostUnreachable", "message": message}
+    schedule, first, second = stored([nights(), *desks(2)])
+    kubeconfig = tmp_path / "kubeconfig"
+    with serving([schedule, builders.changed(first, {"status.conditions": [missed]}), second], kubeconfig):
+        listed = json.loads(run("uninstall", "-o", "json", "--kubeconfig", kubeconfig).out)
+        assert [each["warning"] for each in listed["machines"]] == [warning, ""]
+        for options in ((), ("--yes",)):
+            done = run("uninstall", *options, "--kubeconfig", kubeconfig)
+            assert (done.status, "k0s" in done.out) == (0, False)
+            assert one_line(done.err, "warning") == f"warning: default/desk-01: {warning}"

@@ -16,13 +16,14 @@ from uuid import uuid4
 import httpx
 
 from fivespot.adapters.kube.client.gateway import Gateway
-from fivespot.adapters.kube.client.resources import NAMESPACES, Object, Resource
+from fivespot.adapters.kube.client.resources import Object, Resource
 from tests.contract.definitions import BEACONS, CRDS, OLD_WIDGETS, WIDGETS
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.faultyapi import FakeApi, fake_api
+from tests.support.resources import NAMESPACES
 
 SECONDS = 240
-"""The time limit of a test, and of each request and watch in it: a busy server may take long for any of them."""
+"""The time limit of a test, and of each request and watch in it: a busy server may delay any of them."""
 
 BUDGETS = Resource("policy", "v1", "poddisruptionbudgets", "PodDisruptionBudget", namespaced=True)
 
@@ -275,7 +276,7 @@ class RealServer:
             found = await given.gateway.get(BUDGETS, given.namespace, budget)
             status = found["status"]
             seen = status.get("observedGeneration") == found["metadata"]["generation"]
-            return bool(seen and status["disruptionsAllowed"] == count)
+            return bool(seen and (status["disruptionsAllowed"], status["currentHealthy"]) == (count, 1))
 
         await until(allowed, f"{budget} allows {count}")
 
@@ -297,7 +298,7 @@ class RealApis:
         listed = json.dumps({"apiVersion": "v1", "kind": "List", "items": CRDS})
         plane.kubectl("apply", "--server-side", "--force-conflicts", "-f", "-", input=listed)
         names = [f"crd/{crd['metadata']['name']}" for crd in CRDS]
-        plane.kubectl("wait", "--for=condition=Established", "--timeout=300s", *names)
+        plane.wait_for_definitions(*names)
         self._warm = False
 
     @asynccontextmanager

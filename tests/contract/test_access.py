@@ -42,7 +42,10 @@ async def test_refusal_names_user_verb_resource_group_and_namespace(given: Given
             ),
             (
                 gateway.list(WIDGETS),
-                f'{WIDGETS.label} is forbidden: {said} list resource "widgets" in {widgets} at the cluster scope',
+                (
+                    f"{WIDGETS.label} is forbidden: "
+                    f'{said} list resource "widgets" in {widgets} at the cluster scope'
+                ),
                 {"group": WIDGETS.group, "kind": "widgets"},
             ),
             (
@@ -52,7 +55,10 @@ async def test_refusal_names_user_verb_resource_group_and_namespace(given: Given
             ),
             (
                 gateway.merge_patch(WIDGETS, ns, "a", {}, "status"),
-                f'{WIDGETS.label} "a" is forbidden: {said} patch resource "widgets/status" in {widgets} {here}',
+                (
+                    f'{WIDGETS.label} "a" is forbidden: '
+                    f'{said} patch resource "widgets/status" in {widgets} {here}'
+                ),
                 {"name": "a", "group": WIDGETS.group, "kind": "widgets"},
             ),
             (
@@ -62,7 +68,10 @@ async def test_refusal_names_user_verb_resource_group_and_namespace(given: Given
             ),
             (
                 gateway.delete(NODES, None, "a"),
-                f'nodes "a" is forbidden: {said} delete resource "nodes" in API group "" at the cluster scope',
+                (
+                    'nodes "a" is forbidden: '
+                    f'{said} delete resource "nodes" in API group "" at the cluster scope'
+                ),
                 {"name": "a", "kind": "nodes"},
             ),
         ):

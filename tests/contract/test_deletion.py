@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from datetime import datetime
 from typing import Any
 from uuid import uuid4
@@ -9,9 +10,10 @@ from uuid import uuid4
 import pytest
 
 from fivespot.adapters.kube.client.errors import AlreadyExists, Conflict, Forbidden, Invalid, NotFound
-from fivespot.adapters.kube.client.resources import CONFIG_MAPS, NAMESPACES, PODS, Object
+from fivespot.adapters.kube.client.resources import CONFIG_MAPS, PODS, Object
 from tests.contract.apis import Given, contract, until
 from tests.contract.definitions import WIDGETS
+from tests.support.resources import NAMESPACES
 
 HOLD = {"finalizers": ["5spot.test/hold"]}
 LET_GO = {"metadata": {"finalizers": None}}
@@ -57,7 +59,8 @@ async def test_deletion_checks_uid_and_version(given: Given) -> None:
     with pytest.raises(Conflict) as refused:
         await given.gateway.delete(CONFIG_MAPS, given.namespace, "a", uid=other)
     assert refused.value.message == (
-        f'Operation cannot be fulfilled on ConfigMap "a": the UID in the precondition ({other}) does not match the UID '
+        'Operation cannot be fulfilled on ConfigMap "a": '
+        f"the UID in the precondition ({other}) does not match the UID "
         f"in record ({made['uid']}). The object might have been deleted and then recreated"
     )
     assert refused.value.details == {"name": "a", "kind": "ConfigMap"}
@@ -102,7 +105,8 @@ async def test_object_in_deletion_accepts_no_new_finalizers(given: Given) -> Non
         await given.gateway.merge_patch(WIDGETS, given.namespace, "a", body)
     assert set(refused.value.causes) == {"FieldValueForbidden"}
     assert (
-        "metadata.finalizers: Forbidden: no new finalizers can be added if the object is being deleted, found new "
+        "metadata.finalizers: Forbidden: "
+        "no new finalizers can be added if the object is being deleted, found new "
         'finalizers []string{"5spot.test/more"}'
     ) in refused.value.message
 
@@ -164,7 +168,8 @@ async def test_invalid_deletion_options_are_refused(given: Given) -> None:
     path = given.path(CONFIG_MAPS, "a")
     status = await given.refused("DELETE", path, {"propagationPolicy": "Sideways"})
     assert status["message"] == (
-        'DeleteOptions.meta.k8s.io "" is invalid: propagationPolicy: Unsupported value: "Sideways": supported values: '
+        'DeleteOptions.meta.k8s.io "" is invalid: propagationPolicy: '
+        'Unsupported value: "Sideways": supported values: '
         '"Foreground", "Background", "Orphan", "nil"'
     )
     status = await given.refused("DELETE", path, {"apiVersion": "v1", "kind": "ConfigMap"})
@@ -182,6 +187,7 @@ async def test_pod_without_a_node_is_deleted_at_once(given: Given) -> None:
 
 @contract
 async def test_pod_on_a_node_has_its_grace_period(given: Given) -> None:
+    begun = time.monotonic()
     made = await pod(given, "a", nodeName=given.unique, terminationGracePeriodSeconds=20)
     marked = await given.gateway.delete(PODS, given.namespace, "a")
     assert marked is not None
@@ -189,14 +195,15 @@ async def test_pod_on_a_node_has_its_grace_period(given: Given) -> None:
     age = datetime.fromisoformat(metadata["deletionTimestamp"]) - datetime.fromisoformat(
         made["metadata"]["creationTimestamp"]
     )
-    assert 19 <= age.total_seconds() <= 25
+    assert 19 <= age.total_seconds() <= 21 + time.monotonic() - begun
     assert (metadata["deletionGracePeriodSeconds"], metadata["generation"]) == (20, 2)
 
 
 @contract
 async def test_grace_period_can_only_be_shortened(given: Given) -> None:
-    await pod(given, "a", nodeName=given.unique, terminationGracePeriodSeconds=20)
-    for asked, left in ((None, 20), (100, 20), (None, 20), (5, 5), (10, 5)):
+    # The real server replaces a period that has already passed.
+    await pod(given, "a", nodeName=given.unique, terminationGracePeriodSeconds=900)
+    for asked, left in ((None, 900), (1000, 900), (None, 900), (500, 500), (600, 500)):
         marked = await given.gateway.delete(PODS, given.namespace, "a", grace_seconds=asked)
         assert marked is not None
         assert marked["metadata"]["deletionGracePeriodSeconds"] == left
@@ -252,7 +259,8 @@ async def test_deleted_namespace_waits_for_finalizers(given: Given) -> None:
     with pytest.raises(Forbidden) as refused:
         await given.create(CONFIG_MAPS, "c")
     assert refused.value.message == (
-        f'configmaps "c" is forbidden: unable to create new content in namespace {home} because it is being terminated'
+        'configmaps "c" is forbidden: '
+        f"unable to create new content in namespace {home} because it is being terminated"
     )
     assert refused.value.causes == ("NamespaceTerminating",)
 

@@ -10,7 +10,6 @@ from fivespot.adapters.kube.client.resources import (
     CRDS,
     EVENTS,
     LEASES,
-    NAMESPACES,
     NODES,
     PODS,
     SECRETS,
@@ -18,6 +17,7 @@ from fivespot.adapters.kube.client.resources import (
 )
 from tests.contract.apis import BUDGETS, Given, contract
 from tests.contract.definitions import BEACONS, GROUP, OLD_WIDGETS, WIDGETS
+from tests.support.resources import NAMESPACES
 
 
 @contract

@@ -1,4 +1,4 @@
-"""What kubectl asks for, and the controllers do not: tables, strict fields, strategic patches, Events of the core group."""
+"""What only kubectl asks for: tables, strict fields, strategic patches, Events of the core group."""
 
 from __future__ import annotations
 

@@ -10,17 +10,10 @@ from uuid import uuid4
 import pytest
 
 from fivespot.adapters.kube.client.errors import AlreadyExists, Conflict, Invalid, NotFound
-from fivespot.adapters.kube.client.resources import (
-    CONFIG_MAPS,
-    EVENTS,
-    LEASES,
-    NAMESPACES,
-    NODES,
-    PODS,
-    SECRETS,
-)
+from fivespot.adapters.kube.client.resources import CONFIG_MAPS, EVENTS, LEASES, NODES, PODS, SECRETS
 from tests.contract.apis import BUDGETS, Given, contract
 from tests.contract.definitions import BEACONS, GROUP, OLD_WIDGETS, WIDGETS
+from tests.support.resources import NAMESPACES
 
 
 @contract
@@ -206,7 +199,8 @@ async def test_update_replaces_the_object(given: Given) -> None:
     with pytest.raises(Conflict) as refused:
         await given.gateway.update(CONFIG_MAPS, given.namespace, {**made, "data": {"k": "3"}})
     assert refused.value.message == (
-        'Operation cannot be fulfilled on configmaps "a": the object has been modified; please apply your changes to '
+        'Operation cannot be fulfilled on configmaps "a": '
+        "the object has been modified; please apply your changes to "
         "the latest version and try again"
     )
     assert refused.value.details == {"name": "a", "kind": "configmaps"}
@@ -220,8 +214,10 @@ async def test_update_of_a_recreated_object_is_a_conflict(given: Given) -> None:
         await given.gateway.update(LEASES, given.namespace, made)
     uid = made["metadata"]["uid"]
     assert gone.value.message == (
-        f'Operation cannot be fulfilled on leases.coordination.k8s.io "a": StorageError: invalid object, Code: 4, Key: '
-        f"/registry/leases/{given.namespace}/a, ResourceVersion: 0, AdditionalErrorMsg: Precondition failed: UID in "
+        'Operation cannot be fulfilled on leases.coordination.k8s.io "a": '
+        "StorageError: invalid object, Code: 4, Key: "
+        f"/registry/leases/{given.namespace}/a, ResourceVersion: 0, "
+        "AdditionalErrorMsg: Precondition failed: UID in "
         f"precondition: {uid}, UID in object meta: "
     )
     again = await given.create(LEASES, "a")
@@ -246,7 +242,8 @@ async def test_update_of_custom_kinds_and_leases_needs_a_version(given: Given) -
         status = await given.refused("PUT", given.path(resource, "a"), body)
         assert (status["code"], status["reason"]) == (422, "Invalid")
         assert status["message"] == (
-            f'{resource.plural}.{resource.group} "a" is invalid: metadata.resourceVersion: Invalid value: 0: must be '
+            f'{resource.plural}.{resource.group} "a" is invalid: '
+            "metadata.resourceVersion: Invalid value: 0: must be "
             "specified for an update"
         )
     await given.create(CONFIG_MAPS, "a")

@@ -5,9 +5,10 @@ from __future__ import annotations
 import pytest
 
 from fivespot.adapters.kube.client.errors import Conflict, NotFound
-from fivespot.adapters.kube.client.resources import NAMESPACES, NODES, PODS
+from fivespot.adapters.kube.client.resources import NODES, PODS
 from tests.contract.apis import BUDGETS, Given, contract
 from tests.contract.definitions import BEACONS, OLD_WIDGETS, WIDGETS
+from tests.support.resources import NAMESPACES
 
 CONDITION = {"type": "Test", "status": "True", "reason": "Test", "message": ""}
 

@@ -146,6 +146,8 @@ async def test_bookmark_marks_the_end_of_the_initial_objects(
 ) -> None:
     """In parts that are compressed each on its own: httpx would read the first part and lose the others."""
     await given.create(WIDGETS, "a")
+    # A watch begins with what the server's cache has. Wait until that has the object.
+    await given.first_events(WIDGETS, 1, resourceVersion="0")
     query = {"watch": "true", "timeoutSeconds": str(SECONDS), "resourceVersion": "0"}
     query |= {"allowWatchBookmarks": "true"}
     packed, events = b"", list[Any]()
@@ -299,6 +301,7 @@ async def test_unicode_line_separator_does_not_split_an_event(given: Given) -> N
         assert [event.object["data"] for event in await heard.next(1)] == [{"k": "x\x85y\u2028z\nw"}]
 
 
+@pytest.mark.quick(0)
 @contract
 async def test_watch_ends_normally_after_its_timeout(given: Given) -> None:
     version = (await given.gateway.list(WIDGETS, given.namespace)).resource_version
@@ -307,10 +310,12 @@ async def test_watch_ends_normally_after_its_timeout(given: Given) -> None:
     assert time.monotonic() - begun >= 0.9
 
 
+@pytest.mark.quick(0)
 @contract
 async def test_bookmarks_report_the_current_version(given: Given) -> None:
     events, number = list[WatchEvent](), 0
-    # A bookmark comes two seconds before the end of a stream. If a busy server stores the object later, try again.
+    # A bookmark comes two seconds before the end of a stream.
+    # If a busy server stores the object later, try again.
     while [event.type for event in events[:2]] != ["ADDED", "BOOKMARK"]:
         version = (await given.gateway.list(WIDGETS, given.namespace)).resource_version
         query = {"watch": "true", "timeoutSeconds": "4", "resourceVersion": version}

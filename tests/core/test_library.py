@@ -48,9 +48,10 @@ def test_readme_snippet_works_as_written() -> None:
     assert explain(fleet, "desk-1", START).target.up is False
 
 
+@pytest.mark.quick(0)
 def test_snippet_of_the_library_page_works_as_written() -> None:
     page = (ROOT / "docs" / "library.md").read_text()
-    (snippet,) = re.findall(r"```python\n(.*?)```", page, re.DOTALL)
+    snippet, _live_fleet = re.findall(r"```python\n(.*?)```", page, re.DOTALL)
     program = f"paths = {str(EXAMPLES)!r}\ndocuments = []\n" + snippet.replace(
         "fleet = Fleet.from_documents(documents)", "Fleet.from_documents(documents)"
     )

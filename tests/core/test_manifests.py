@@ -1,4 +1,4 @@
-"""What Kubernetes 1.30 and the tools that install deploy/ need in it. `make test-oldest` asks the real API server."""
+"""What Kubernetes 1.30 and installers need in deploy/. `make test-oldest` asks the real API server."""
 
 import re
 from pathlib import Path
@@ -8,7 +8,10 @@ import yaml
 from fivespot.core.api.kinds import KINDS, crd
 
 DEPLOY = Path(__file__).parents[2] / "deploy"
-RESERVED_IN_CEL = "as|break|const|continue|else|false|for|function|if|import|in|let|loop|namespace|null|package|return|true|var|void|while"
+RESERVED_IN_CEL = (
+    "as|break|const|continue|else|false|for|function|if|import|in|let|"
+    "loop|namespace|null|package|return|true|var|void|while"
+)
 
 
 def test_names_of_services_begin_with_a_letter() -> None:

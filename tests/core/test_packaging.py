@@ -1,8 +1,12 @@
-"""The docstrings of all packages, and the exact versions in constraints.txt."""
+"""The docstrings of all packages, the copies of the manifests, and the exact versions in constraints.txt."""
 
+import subprocess
 import tomllib
 from pathlib import Path
 
+import pytest
+
+from deploy import copies
 from fivespot._version import VERSION
 
 ROOT = Path(__file__).parents[2]
@@ -13,6 +17,21 @@ def test_every_package_has_a_docstring() -> None:
     for top in FOLDERS:
         for init in (ROOT / top).rglob("__init__.py"):
             assert init.read_text().startswith('"""'), init
+
+
+@pytest.mark.parametrize("target", copies.COPIES)
+def test_copies_equal_their_sources(target: str) -> None:
+    found = {path: path.read_bytes() for path in (ROOT.resolve() / target).rglob("*") if path.is_file()}
+    wanted = {copy: source.read_bytes() for copy, source in copies.sources(target).items()}
+    stale = [path for path in found | wanted if found.get(path) != wanted.get(path)]
+    assert stale == [], "edit the files in deploy/, and run `make generate`"
+
+
+@pytest.mark.skipif(not (ROOT / ".git").exists(), reason="this is no Git clone")
+def test_no_symbolic_link_is_committed() -> None:
+    command = ["git", "-c", f"safe.directory={ROOT.resolve()}", "ls-files", "--stage"]
+    entries = subprocess.check_output(command, cwd=ROOT, text=True).splitlines()
+    assert [entry for entry in entries if entry.startswith("120000")] == []
 
 
 def test_constraints_have_exact_versions_with_hashes() -> None:

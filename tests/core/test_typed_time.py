@@ -4,7 +4,7 @@ import contextlib
 from datetime import UTC, datetime, timedelta
 
 import pytest
-from hypothesis import given, settings
+from hypothesis import given
 from hypothesis import strategies as st
 
 from fivespot.cli.output import clock, span
@@ -110,7 +110,6 @@ INSTANTS = st.integers(10**8, 10**10).map(lambda second: datetime.fromtimestamp(
 WORDS = st.sampled_from([*MEANS, *REFUSED, *" T:+-.", "9999-12-31"]) | ZONES | st.text(max_size=3)
 
 
-@settings(derandomize=True)
 @given(INSTANTS, ZONES, st.integers(0, 10**9))
 def test_what_commands_print_can_be_typed(at: datetime, name: str, seconds: int) -> None:
     for text in (format_instant(at), clock(at, zone(name))):
@@ -118,7 +117,6 @@ def test_what_commands_print_can_be_typed(at: datetime, name: str, seconds: int)
     assert parse_span(span(timedelta(seconds=seconds))).total_seconds() == seconds
 
 
-@settings(derandomize=True)
 @given(
     st.lists(WORDS, max_size=4).map("".join), st.datetimes(timezones=st.just(UTC)), st.sets(ZONES, max_size=2)
 )

@@ -89,3 +89,11 @@ def test_canonical_name_is_known_and_has_the_same_clock():
                 at.astimezone(zones.zone(name)).utcoffset()
                 == at.astimezone(zones.zone(preferred)).utcoffset()
             )
+
+
+@pytest.mark.parametrize(
+    "name", ["Asia/Beijing", "America/Boston", "America/San_Jose", "America/Salem", "Asia/Orsk", "Asia/Delhi"]
+)
+def test_city_that_is_only_spelt_alike_is_not_offered(name):
+    with pytest.raises(InvalidSpec, match="not listed in tzdata"):
+        zones.zone(name)

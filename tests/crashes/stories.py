@@ -1,4 +1,4 @@
-"""Stories: what can happen to one machine. Each ends in a stable state, and the controller may crash at any point."""
+"""Stories of one machine. Each ends in a stable state, and the controller may crash at any point."""
 
 from __future__ import annotations
 
@@ -25,7 +25,10 @@ PROVIDERS = "spotschedules.5spot.finos.org/v1alpha1"
 
 
 async def up(here: Lab, *, told: bool = True, **spec: Any) -> None:
-    """Bring a machine into the cluster. With `told`, crashes are only tested afterwards: another story covers this."""
+    """Bring a machine into the cluster.
+
+    With `told`, crashes are only tested afterwards: another story covers this.
+    """
     here.add_machine(**spec)
     await here.until_phase("Active")
     if told:
@@ -33,7 +36,7 @@ async def up(here: Lab, *, told: bool = True, **spec: Any) -> None:
 
 
 async def closing(here: Lab, *, told: bool = True, **spec: Any) -> None:
-    """Begin to drain a machine: one pod has been evicted, a budget protects another, and a third ends slowly."""
+    """Begin to drain a machine: one pod is evicted, a budget protects another, and a third ends slowly."""
     await up(here, **spec)
     here.budget("web", 0)
     for name in ("batch-0", "web-0"):
@@ -216,14 +219,14 @@ async def its_machine_vanishes(here: Lab) -> None:
 
 
 def vanish(here: Lab) -> None:
-    """Remove the Machine and its Node in spite of their finalizers. The objects that the Machine owned remain."""
+    """Remove the Machine and its Node in spite of their finalizers. The Machine's dependents remain."""
     here.vanishing.add(DESK)
     here.management.world.store.remove(CAPI, (NAMESPACE, DESK))
     here.child.world.store.remove("nodes", ("", DESK))
 
 
 async def a_restored_backup(here: Lab) -> None:
-    """All objects get new uids and the machine loses its status, but owner references still have the old uids."""
+    """All objects get new uids and the machine loses its status, but owner references keep the old uids."""
     await up(here)
     store, collecting = here.management.world.store, here.others
     collecting.collects = False

@@ -1,7 +1,7 @@
 """The controller may crash at any write. The next one reaches the same final state, and does nothing twice.
 
-Each story runs once without a crash, to count its requests to both API servers. Then it runs again for every third
-write: the process is killed before the server carries out the write, or before the answer arrives.
+Each story runs once without a crash, to count its requests to both API servers. Then it runs again for every
+third write: the process is killed before the server carries out the write, or before the answer arrives.
 `tests/core/decision/test_crash.py` crashes at every write, but without sockets.
 """
 
@@ -64,7 +64,7 @@ async def rest(here: Lab) -> None:
 
 @pytest.fixture(autouse=True)
 def _left_to_the_kernel() -> Iterator[None]:
-    """Collect the connections that a killed controller was opening. Otherwise the next test would get their warnings."""
+    """Collect the connections that a killed controller was opening. Their warnings fail the next test."""
     yield
     gc.collect()
 

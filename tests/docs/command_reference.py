@@ -1,8 +1,12 @@
-"""Print docs/commands.md, from the help of both programs. Neither program may import the other, so this is no command."""
+"""Print docs/commands.md, from the help of both programs.
+
+Neither program may import the other, so this is no command.
+"""
 
 import inspect
-import textwrap
-from collections.abc import Iterator
+from collections import Counter
+from collections.abc import Iterable, Iterator
+from typing import NamedTuple
 
 import click
 
@@ -10,24 +14,30 @@ from fivespot.agent.main import cli as agent
 from fivespot.cli.main import cli
 
 
+class Option(NamedTuple):
+    name: str
+    flags: str
+    text: str
+
+
 def command_reference() -> str:
-    programs = (("5spot", cli), ("5spot-agent", agent))
-    found = [
-        ctx
-        for name, command in programs
-        for ctx in _leaves(click.Context(command, info_name=name, **command.context_settings))
-    ]
-    index = [
-        f"| [`{ctx.command_path}`](#{ctx.command_path.replace(' ', '-')}) | {ctx.command.get_short_help_str(200)} |"
-        for ctx in found
-    ]
+    programs = {
+        name: list(_leaves(click.Context(command, info_name=name, **command.context_settings)))
+        for name, command in (("5spot", cli), ("5spot-agent", agent))
+    }
     parts = [
         "<!-- Made from the help of the commands; change that and run `make generate`. -->",
-        "# Commands",
-        "[command-line.md](command-line.md) has what all commands share: names, times, kubeconfigs and exit statuses.",
-        "\n".join(["| command | what it does |", "| --- | --- |", *index]),
-        *(part for ctx in found for part in _section(ctx)),
+        "# Commands and options",
+        (
+            "`COMMAND --help` says more about each command. "
+            "[command-line.md](command-line.md) explains names, times, kubeconfigs and exit statuses."
+        ),
+        "\n".join(f"* `{name}`: {', '.join(map(_link, found))}" for name, found in programs.items()),
     ]
+    for name, found in programs.items():
+        shared, heading = _shared(found), f"Shared options of {name}"
+        parts += [part for ctx in found for part in _section(ctx, shared, heading)]
+        parts += [f"## {heading}", _listed(shared)]
     return "\n\n".join(parts) + "\n"
 
 
@@ -40,19 +50,49 @@ def _leaves(ctx: click.Context) -> Iterator[click.Context]:
             yield from _leaves(click.Context(command, parent=ctx, info_name=name))
 
 
-def _section(ctx: click.Context) -> Iterator[str]:
+def _anchor(heading: str) -> str:
+    return "#" + heading.lower().replace(" ", "-")
+
+
+def _link(ctx: click.Context) -> str:
+    return f"[{ctx.command_path.partition(' ')[2]}]({_anchor(ctx.command_path)})"
+
+
+def _options(ctx: click.Context) -> list[Option]:
+    return [
+        Option(next(name for name in param.opts if name.startswith("--")), *record)
+        for param in ctx.command.params
+        if isinstance(param, click.Option) and (record := param.get_help_record(ctx))
+    ]
+
+
+def _shared(commands: Iterable[click.Context]) -> list[Option]:
+    """Return the options that several commands have; of those with one name, the most common."""
+    found: dict[str, Option] = {}
+    for option, count in Counter(option for ctx in commands for option in _options(ctx)).most_common():
+        if count > 1:
+            found.setdefault(option.name, option)
+    return sorted(found.values())
+
+
+def _section(ctx: click.Context, shared: list[Option], heading: str) -> Iterator[str]:
     yield f"## {ctx.command_path}"
-    yield f"`{ctx.command_path} {' '.join(ctx.command.collect_usage_pieces(ctx))}`"
-    for paragraph in inspect.cleandoc(ctx.command.help or "").partition("\f")[0].strip().split("\n\n"):
-        # In click, \b marks a paragraph that keeps its lines.
-        yield f"```text\n{textwrap.dedent(paragraph[2:])}\n```" if paragraph.startswith("\b") else paragraph
-    if options := [record for param in ctx.command.params if (record := param.get_help_record(ctx))]:
-        rows = (f"| `{_cell(flags)}` | {_cell(text)} |" for flags, text in options)
-        yield "\n".join(["| option | meaning |", "| --- | --- |", *rows])
+    if arguments := ctx.command.collect_usage_pieces(ctx)[1:]:
+        yield f"`{ctx.command_path} {' '.join(arguments)}`"
+    yield inspect.cleandoc(ctx.command.help or "").partition("\f")[0].strip().split("\n\n")[0]
+    options = _options(ctx)
+    if own := [option for option in options if option not in shared]:
+        yield _listed(own)
+    if names := [f"`{option.name}`" for option in options if option in shared]:
+        yield f"[Shared options]({_anchor(heading)}): {', '.join(names)}."
 
 
-def _cell(text: str) -> str:
-    return " ".join(text.split()).replace("|", "\\|")
+def _listed(options: Iterable[Option]) -> str:
+    return "\n".join(f"* `{option.flags}`: {_meaning(option)}" for option in options)
+
+
+def _meaning(option: Option) -> str:
+    return " ".join(option.text.replace("[default: no]", "").replace("[default: none]", "").split())
 
 
 if __name__ == "__main__":

@@ -16,10 +16,20 @@ SECTIONS = [
 ]
 
 
+def with_machine(text):
+    """Add the machine of the first example, with the last object of this one as its schedule."""
+    *_, machine = yaml.safe_load_all(*blocks(SECTIONS[0], "yaml"))
+    *_, last = documents = list(yaml.safe_load_all(text))
+    if last == machine:
+        return documents
+    machine["spec"]["schedule"] |= {"kind": last["kind"], "name": last["metadata"]["name"]}
+    return [*documents, machine]
+
+
 @pytest.mark.parametrize("section", SECTIONS, ids=lambda text: text.partition("\n")[0])
 def test_fleet_is_lent_as_the_page_says(section):
     (text,) = blocks(section, "yaml")
-    fleet = Fleet.from_documents(yaml.safe_load_all(text))
+    fleet = Fleet.from_documents(with_machine(text))
     assert [
         str(one) for one in lint(fleet, at=datetime(2027, 1, 1, tzinfo=UTC)) if one.level.value != "note"
     ] == []

@@ -1,4 +1,4 @@
-"""The RBAC manifests of the product as an authorizer for the fake servers. Tests can remove any single verb."""
+"""The RBAC manifests of the product as an authorizer for the fake servers. Tests can remove any verb."""
 
 from __future__ import annotations
 
@@ -42,7 +42,10 @@ class Right:
         return f"{self.verb} {','.join(self.resources)} in {','.join(self.groups) or 'core'} ({self.cluster})"
 
     def allows(self, asked: RequestInfo) -> bool:
-        """Whether RBAC allows the request by this rule. Subresources count as resources; names do not restrict collections."""
+        """Whether RBAC allows the request by this rule.
+
+        Subresources count as resources; names do not restrict collections.
+        """
         resource = f"{asked.resource}/{asked.subresource}" if asked.subresource else asked.resource
         return (
             asked.verb == self.verb
@@ -55,7 +58,7 @@ class Right:
 
 @functools.cache
 def rights() -> tuple[Right, ...]:
-    """Return all granted rights: from the manifests, and from the Roles that `5spot doctor --print-roles` generates."""
+    """Return all granted rights: from the manifests, and from the Roles of `5spot doctor --print-roles`."""
     found = []
     for cluster, path in (("management", MANAGEMENT), ("child", CHILD)):
         documents = list(yaml.safe_load_all(path.read_text()))
@@ -81,6 +84,6 @@ def _of_rule(cluster: str, role: dict[str, Any], number: int, rule: dict[str, An
 
 
 def authorizer(cluster: str, without: Right | None = None) -> Callable[[str, RequestInfo], bool]:
-    """Return an authorizer with our controller's rights in a cluster. Every user may read the discovery documents."""
+    """Return an authorizer with our controller's rights in a cluster. Every user may use discovery."""
     granted = [right for right in rights() if right.cluster == cluster and right != without]
     return lambda _, asked: asked.is_document or any(right.allows(asked) for right in granted)

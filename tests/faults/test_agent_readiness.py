@@ -1,12 +1,18 @@
-"""AgentReady and `requireAgent` with the whole controller. The test writes the heartbeats, by a clock that is wrong and runs backwards."""
+"""AgentReady and `requireAgent` with the whole controller.
+
+The test writes the heartbeats, by a clock that is wrong and runs backwards.
+"""
 
 from collections.abc import Awaitable, Callable
 from datetime import UTC, datetime, timedelta
 
+import pytest
+
 from fivespot.adapters.kube.control.machine.controller import MachineController
 from fivespot.adapters.telemetry.metrics import Metrics
 from fivespot.core.agent.config import AgentConfig
-from fivespot.core.agent.heartbeat import heartbeat, list_digest, marked
+from fivespot.core.agent.heartbeat import heartbeat, list_digest, marked, with_logind
+from fivespot.core.agent.node import is_labelled
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.doctor.fleet_health import problems
 from fivespot.core.names import AGENT_HEARTBEAT, AGENT_TAINT, SYSTEM_NAMESPACE
@@ -35,9 +41,12 @@ def run(story: Callable[[Lab], Awaitable[None]], metrics: Metrics | None = None)
     run_virtually(whole)
 
 
-async def beat(here: Lab, then: float, program: str = "java", *, owner_first: bool = False) -> None:
+async def beat(
+    here: Lab, then: float, program: str = "java", *, owner_first: bool = False, logind: bool | None = None
+) -> None:
     at = datetime(1999, 1, 1, tzinfo=UTC) - timedelta(seconds=here.clock.monotonic())
-    digest = marked(list_digest(AgentConfig(match_commands=(program,))), owner_first=owner_first)
+    listed = list_digest(AgentConfig(match_commands=(program,) if program else ()))
+    digest = marked(with_logind(listed, reached=logind), owner_first=owner_first)
     here.change_node(annotations={AGENT_HEARTBEAT: heartbeat(digest, at)})
     await here.rest(then)
 
@@ -63,13 +72,40 @@ def test_owner_first_is_reported_until_it_is_in_force() -> None:
         for in_force in (False, True):
             await beat(here, 10, owner_first=in_force)
             reported = "ownerFirst is not in force" in here.condition("AgentReady")["message"]
+            assert bool(here.condition("OwnerFirst")) is reported
             assert (state(here), reported) == (WATCHING, not in_force)
-            subjects = [it.subject for it in problems([read_machine(here.machine())])]
+            subjects = [it.subject for it in problems([read_machine(here.machine())], {}, here.clock.now())]
             assert ("spec.reclaim.ownerFirst" in subjects) is reported
 
     run(story)
 
 
+@pytest.mark.quick(0)
+@pytest.mark.parametrize("program", ["java", ""])
+def test_on_unlock_needs_a_new_agent_and_logind(program: str) -> None:
+    async def story(here: Lab) -> None:
+        reclaim = {"onUnlock": True, "requireAgent": True, "ownerFirst": True}
+        here.edit(killIfCommands=[program] if program else [], reclaim=reclaim)
+        await beat(here, 130, program)
+        assert state(here) == STARTING
+        assert here.condition("AgentProjected")["status"] == "True"
+        assert is_labelled(here.node()["metadata"]["labels"])
+        await beat(here, 130, program)
+        assert state(here) == ("False", "AgentOutdated", [AGENT_TAINT])
+        assert "too old for spec.reclaim.onUnlock" in here.condition("AgentReady")["message"]
+        await beat(here, 10, program, logind=False)
+        assert state(here) == ("False", "AgentWithoutLogind", [AGENT_TAINT])
+        await beat(here, 10, program, logind=True, owner_first=True)
+        assert (state(here), bool(here.condition("OwnerFirst"))) == (WATCHING, False)
+        assert warned(here) == ["AgentOutdated", "AgentWithoutLogind"]
+        here.edit(reclaim={"onUnlock": False, "requireAgent": False, "ownerFirst": False})
+        await here.rest(10)
+        assert is_labelled(here.node()["metadata"].get("labels") or {}) is bool(program)
+
+    run(story)
+
+
+@pytest.mark.quick(0)
 def test_each_problem_shows_within_five_minutes() -> None:
     metrics = Metrics()
 
@@ -77,7 +113,7 @@ def test_each_problem_shows_within_five_minutes() -> None:
         def reported() -> list[str]:
             found = [
                 it.subject
-                for it in problems([read_machine(here.machine())])
+                for it in problems([read_machine(here.machine())], {}, here.clock.now())
                 if it.subject.startswith("Agent")
             ]
             assert metrics.registry.get_sample_value("fivespot_machines_agent_not_ready") == len(found)
@@ -107,6 +143,7 @@ def test_each_problem_shows_within_five_minutes() -> None:
     run(story, metrics)
 
 
+@pytest.mark.quick(0)
 def test_heartbeats_and_restarts_cause_no_write() -> None:
     async def story(here: Lab) -> None:
         def writes() -> int:
@@ -131,6 +168,7 @@ def test_heartbeats_and_restarts_cause_no_write() -> None:
     run(story)
 
 
+@pytest.mark.slow
 def test_outage_of_the_child_cluster_blames_no_agent() -> None:
     async def story(here: Lab) -> None:
         await beat(here, 30)

@@ -1,5 +1,7 @@
 """The metrics that alerts rely on, during lasting faults."""
 
+import pytest
+
 from fivespot.adapters.kube.control.machine.controller import MachineController
 from fivespot.adapters.telemetry.metrics import Metrics
 from tests.support.builders import reference
@@ -19,6 +21,7 @@ async def _active(here: Lab) -> Metrics:
     return metrics
 
 
+@pytest.mark.quick(0)
 def test_late_host_is_counted_without_its_status() -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
@@ -53,6 +56,55 @@ def test_lost_provider_is_counted_each_minute() -> None:
             await here.rest(180)
             assert read("fivespot_spot_schedule_resolution_errors_total", labels) == before + 3
             assert {entry.asked.verb for entry in here.management.audit[requests:]} <= {"watch"}
+            await here.end()
+
+    run_virtually(story)
+
+
+@pytest.mark.quick(0)
+def test_only_a_lent_host_counts_as_out_of_reach() -> None:
+    async def story(clock: VirtualClock) -> None:
+        async with lab(clock) as here:
+            read, labels = (await _active(here)).registry.get_sample_value, {"namespace": NAMESPACE}
+            assert read("fivespot_machines_out_of_reach", labels) == 0
+            here.give_kubeconfig("not a kubeconfig")
+            await here.rest(30)
+            assert (read("fivespot_machines_out_of_reach", labels), here.phase()) == (1, "Active")
+            here.edit(killSwitch=True)
+            await here.until_phase("Terminated")
+            here.schedule(active=False)
+            here.edit(killSwitch=False)
+            await here.rest(30)
+            assert read("fivespot_machines_out_of_reach", labels) == 0
+            await here.end()
+
+    run_virtually(story)
+
+
+@pytest.mark.quick(0)
+def test_switched_off_machine_holds_no_verdict() -> None:
+    async def story(clock: VirtualClock) -> None:
+        async with lab(clock) as here:
+            read = (await _active(here)).registry.get_sample_value
+            for name, spec in (("on", {}), ("off", {"enabled": False}), ("killed", {"killSwitch": True})):
+                here.add_machine(name, schedule=reference("missing"), **spec)
+            await here.rest(30)
+            assert read("fivespot_held_verdicts") == 1
+            await here.end()
+
+    run_virtually(story)
+
+
+@pytest.mark.quick(0)
+def test_stalled_wait_for_a_host_is_a_fault() -> None:
+    async def story(clock: VirtualClock) -> None:
+        async with lab(clock) as here:
+            read = (await _active(here)).registry.get_sample_value
+            here.add_machine("copy", infrastructureSpec=here.machine()["spec"]["infrastructureSpec"])
+            await here.rest(610)
+            labels = {"namespace": NAMESPACE, "condition": "Progressing", "reason": "Stalled"}
+            assert read("fivespot_machine_faults", labels) == 1
+            assert read("fivespot_machines_not_joining", {"namespace": NAMESPACE}) == 1
             await here.end()
 
     run_virtually(story)

@@ -50,7 +50,8 @@ def test_answer_follows_a_clock_that_is_set_by_an_hour() -> None:
 @pytest.mark.parametrize(
     ("asleep", "answer", "since", "told"),
     [
-        # The clock jumps to the same time of the next day. A whole window has passed, which needs no Event any more.
+        # The clock jumps to the same time of the next day.
+        # A whole window has passed, which needs no Event any more.
         (DAY, False, "2026-03-02T11:30:00Z", []),
         (DAY + HOUR, True, "2026-03-03T12:30:00Z", ["WindowOpened"]),
     ],
@@ -109,7 +110,10 @@ def test_edit_that_opens_before_a_boundary_opens_once() -> None:
 
 
 def test_answer_for_an_old_spec_is_refused_by_the_server() -> None:
-    """The watch reports the edit late, so the controller publishes the old spec's answer. The server refuses it."""
+    """The watch reports the edit late, so the controller publishes the old spec's answer.
+
+    The server refuses it.
+    """
 
     async def scenario() -> None:
         async with publishing() as here:
@@ -141,6 +145,7 @@ FAILING = {
 }
 
 
+@pytest.mark.quick(2)
 @pytest.mark.parametrize("effect", FAILING.values(), ids=FAILING)
 def test_transition_is_published_once_writes_work_again(
     effect: RequestEffect,
@@ -161,6 +166,7 @@ def test_transition_is_published_once_writes_work_again(
     run(scenario())
 
 
+@pytest.mark.quick(2)
 @pytest.mark.parametrize("effect", FAILING.values(), ids=FAILING)
 def test_window_missed_during_an_outage_is_not_replayed(
     effect: RequestEffect,
@@ -245,7 +251,10 @@ def test_clock_before_the_build_date_keeps_the_answer() -> None:
 
 
 def test_statuses_are_written_before_events() -> None:
-    """Other controllers wait for a status, but not for an Event. So the statuses come first, except those in flight."""
+    """Other controllers wait for a status, but not for an Event.
+
+    So the statuses come first, except those in flight.
+    """
 
     async def scenario() -> None:
         async with publishing() as here:

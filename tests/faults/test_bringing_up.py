@@ -2,8 +2,10 @@
 
 from typing import Any
 
+import pytest
+
 from fivespot.adapters.kube.control.machine.controller import MachineController
-from fivespot.core.decision.caps import Caps, Stage
+from fivespot.core.reconcile.caps import Caps, Stage
 from tests.support.faultyapi.faults import Answer, CutStream
 from tests.support.site.lab import lab
 from tests.support.site.scenario import NAMESPACE
@@ -106,6 +108,7 @@ def test_orphaned_machine_keeps_running_and_is_adopted() -> None:
     run_virtually(story)
 
 
+@pytest.mark.slow
 def test_flapping_provider_costs_few_machines() -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
@@ -126,6 +129,7 @@ def test_flapping_provider_costs_few_machines() -> None:
     run_virtually(story)
 
 
+@pytest.mark.quick(0)
 def test_dead_host_gives_up_its_slot_and_is_last_next_time() -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:

@@ -1,4 +1,4 @@
-"""Clock changes and suspended machines: schedules follow the wall clock, back-off follows the monotonic clock."""
+"""Clock changes and suspended machines: schedules follow the wall clock, back-off the monotonic one."""
 
 import asyncio
 from datetime import timedelta
@@ -95,6 +95,7 @@ def test_throttled_write_waits_as_long_as_the_server_asks() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(1)
 @pytest.mark.parametrize("step", [HOUR, -HOUR])
 def test_back_off_does_not_follow_the_wall_clock(step: float) -> None:
     async def scenario() -> None:
@@ -124,6 +125,7 @@ def test_back_off_does_not_follow_the_wall_clock(step: float) -> None:
     run(scenario())
 
 
+@pytest.mark.quick(1)
 @pytest.mark.parametrize("step", [HOUR, -HOUR])
 def test_removal_happens_once_although_the_clock_is_set(step: float) -> None:
     async def scenario() -> None:
@@ -143,7 +145,10 @@ def test_removal_happens_once_although_the_clock_is_set(step: float) -> None:
 
 @pytest.mark.slow
 def test_override_moves_a_machine_and_ends_at_its_instant() -> None:
-    """An annotation does not change the generation. The controller must act on it, and end it without another change."""
+    """An annotation does not change the generation.
+
+    The controller must act on it, and end it without another change.
+    """
 
     async def scenario() -> None:
         async with site(active=False) as here:
@@ -159,7 +164,7 @@ def test_override_moves_a_machine_and_ends_at_its_instant() -> None:
 
 
 def test_controller_suspended_for_an_hour_continues() -> None:
-    """When the controller wakes up, its connections are dead, its schedule is inactive, and a Node is gone."""
+    """When the controller wakes, its connections are dead, its schedule is inactive, and a Node is gone."""
 
     async def scenario() -> None:
         async with site() as here:
@@ -181,6 +186,7 @@ def test_controller_suspended_for_an_hour_continues() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("step", [-2 * HOUR, 2 * HOUR])
 def test_drain_deadline_does_not_follow_the_wall_clock(step: float) -> None:
     async def scenario() -> None:

@@ -9,7 +9,9 @@ from dataclasses import dataclass
 from datetime import timedelta
 from typing import Any
 
-from fivespot.adapters.apiserver.store import Change
+import pytest
+
+from fivespot.adapters.apiserver.store import Revision
 from fivespot.adapters.kube.control.provider.controller import ProviderController
 from fivespot.core.provider.kinds import PROVIDER_KINDS
 from tests.support import builders
@@ -86,7 +88,10 @@ async def working(server: FakeApi, clock: VirtualClock) -> AsyncIterator[None]:
 
 
 def test_unlistable_kind_does_not_block_a_composite() -> None:
-    """The other member decides. The controller needs a timer: no event reports that the list has failed long enough."""
+    """The other member decides.
+
+    The controller needs a timer: no event reports that the list has failed long enough.
+    """
 
     async def story(clock: VirtualClock) -> None:
         async with fake_api(now=clock.now) as server:
@@ -143,8 +148,9 @@ def test_transition_in_the_year_9999_blocks_no_other_object() -> None:
     run_virtually(story)
 
 
+@pytest.mark.quick(0)
 def test_composite_does_not_flip_between_adjacent_windows() -> None:
-    """One member ends in the second in which the other begins, but their statuses are written one after the other."""
+    """One member ends in the second in which the other begins, but their statuses come one by one."""
 
     async def story(clock: VirtualClock) -> None:
         async with fake_api(now=clock.now) as server:
@@ -159,7 +165,7 @@ def test_composite_does_not_flip_between_adjacent_windows() -> None:
             fleet.composite("both", "allOf", *members)
             answers: dict[str, list[object]] = {"either": [], "both": []}
 
-            def note(change: Change) -> None:
+            def note(change: Revision) -> None:
                 if change.resource == COMPOSITES and change.new:
                     answers[change.key[1]].append((change.new.get("status") or {}).get("active"))
 

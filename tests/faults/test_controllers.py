@@ -47,6 +47,7 @@ def asked(*servers: FakeApi) -> int:
     return sum(len(server.audit) for server in servers)
 
 
+@pytest.mark.quick(0)
 def test_idle_controller_sends_no_requests() -> None:
     async def scenario() -> None:
         async with site() as here:
@@ -61,12 +62,13 @@ def test_idle_controller_sends_no_requests() -> None:
     run(scenario())
 
 
+@pytest.mark.slow
 def test_machines_are_created_before_most_statuses_are_written() -> None:
     names = [f"desk-{number}" for number in range(40)]
 
     async def scenario() -> None:
         async with site(active=False) as here:
-            here.joins = False
+            here.others.joins = False
             for name in names:
                 here.add_machine(name)
             await here.until(lambda: all(here.phase(name) == "Inactive" for name in names))
@@ -82,6 +84,7 @@ def test_machines_are_created_before_most_statuses_are_written() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     "effects",
     [(CutStream(),), (EndStream(),), (ErrorEvent(GONE), EndStream())],
@@ -107,6 +110,7 @@ def test_changes_during_a_broken_watch_are_handled(
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_controller_continues_after_a_server_restart() -> None:
     async def scenario() -> None:
         async with site() as here:
@@ -124,6 +128,7 @@ def test_controller_continues_after_a_server_restart() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("effect", [Answer(503), Answer(401), Cut()], ids=["503", "401", "cut"])
 def test_server_that_refuses_everything_gets_fewer_requests(effect: RequestEffect) -> None:
     async def scenario() -> None:
@@ -157,7 +162,7 @@ def test_unreachable_child_is_reported_and_blocks_nothing_else() -> None:
 
 
 def test_pods_of_a_reclaimed_node_are_deleted_first() -> None:
-    """When the request comes, the pods are not listed yet. That must not count as an unreachable child cluster."""
+    """When the request comes, the pods are not listed yet. The child cluster is still reachable."""
 
     async def story(clock: VirtualClock) -> None:
         metrics = Metrics()
@@ -230,6 +235,7 @@ def test_deleted_kubeconfig_does_not_remove_a_machine() -> None:
 # One faulty object among many
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     ("label", "name", "wrong"),
     [
@@ -248,12 +254,15 @@ def test_unreadable_object_affects_no_other_machine(label: str, name: str, wrong
         async with site() as here:
             await up(here, "bad", "good")
             server = here.child if label == "nodes" else here.management
+            # Cluster API would repair the object.
+            here.others.adopts = False
             spoil(server, label, name, wrong)
             await here.rest(30)
             before = asked(here.management, here.child)
             await here.rest(60)
             assert asked(here.management, here.child) - before <= 10, "there is nothing to do"
             assert here.there(CAPI) == ["bad", "good"]
+            here.others.adopts = True
             here.add_machine("late")
             await here.until_phase("Active", name="late")
 
@@ -272,6 +281,7 @@ def spoil(server: FakeApi, label: str, name: str, wrong: Object) -> None:
 # Missing permissions
 
 
+@pytest.mark.quick(0)
 def test_forbidden_create_is_reported_and_repeated() -> None:
     async def scenario() -> None:
         def allowed(_: str, what: RequestInfo) -> bool:
@@ -282,7 +292,9 @@ def test_forbidden_create_is_reported_and_repeated() -> None:
             here.add_machine()
             await here.rest(600)
             refused = [e for e in here.management.audit if e.code == 403]
-            assert 5 <= len(refused) <= 20
+            dry_runs = [e for e in refused if e.asked.verb == "dry-run"]
+            assert 5 <= len(refused) - len(dry_runs) <= 20
+            assert 2 <= len(dry_runs) <= 7
             said = str(here.machine()["status"])
             assert 'grant verb "create"' in said
             here.management.authorizer = None
@@ -291,6 +303,7 @@ def test_forbidden_create_is_reported_and_repeated() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(1)
 @pytest.mark.parametrize(
     "plural",
     ["scheduledmachines", "clusters", "machines", "remotemachines", "timebasedspotschedules", "secrets"],

@@ -203,6 +203,7 @@ def test_replaced_certificate_is_used_without_a_refusal(tmp_path: Path) -> None:
     run(scenario())
 
 
+@pytest.mark.quick(2)
 @pytest.mark.parametrize("name", ["client.crt", "client.key", "kubeconfig", "ca.crt"])
 @pytest.mark.parametrize("share", [0.0, 0.5], ids=["empty", "half"])
 def test_half_written_file_keeps_the_earlier_credentials(tmp_path: Path, name: str, share: float) -> None:
@@ -348,7 +349,10 @@ def test_kubeconfig_replaced_during_a_read_is_read_again(tmp_path: Path) -> None
 
     def user(files: Files) -> dict[str, Any]:
         files.put("credential", given(token="old"))
-        script = f'cat "{tmp_path}/credential"; [ ! -e "{tmp_path}/next" ] || mv "{tmp_path}/next" "{files.kubeconfig}"'
+        script = (
+            f'cat "{tmp_path}/credential"; '
+            f'[ ! -e "{tmp_path}/next" ] || mv "{tmp_path}/next" "{files.kubeconfig}"'
+        )
         return plugin("sh", "-c", script)
 
     async def scenario() -> None:
@@ -407,13 +411,17 @@ def test_impersonated_user_may_have_any_name(tmp_path: Path) -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_gateway_closed_during_a_renewal_leaves_nothing_open(
     tmp_path: Path,
 ) -> None:
     def user(files: Files) -> dict[str, Any]:
         files.put("credential", given(token="old"))
         files.put("quick", b"")
-        script = f'[ -e "{tmp_path}/quick" ] || {{ touch "{tmp_path}/begun"; sleep 0.3; }}; cat "{tmp_path}/credential"'
+        script = (
+            f'[ -e "{tmp_path}/quick" ] || {{ touch "{tmp_path}/begun"; sleep 0.3; }}; '
+            f'cat "{tmp_path}/credential"'
+        )
         return plugin("sh", "-c", script)
 
     async def scenario() -> None:

@@ -3,6 +3,8 @@
 import asyncio
 from datetime import timedelta
 
+import pytest
+
 from fivespot.adapters.kube.control.provider.controller import ProviderController
 from fivespot.adapters.kube.runtime.election.election_state import Timing
 from fivespot.adapters.kube.runtime.manager import Election, Process, lead
@@ -23,6 +25,7 @@ def _answers(server: FakeApi) -> list[bool | None]:
     return [(body.get("status") or {}).get("active") for _, body in server.world.store.items(SCHEDULES)]
 
 
+@pytest.mark.quick(0)
 def test_waiting_events_do_not_delay_the_next_leader() -> None:
     """All schedules pass a boundary at once, and the API server answers slowly when Events are written."""
 

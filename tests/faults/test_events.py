@@ -13,7 +13,7 @@ from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.adapters.kube.runtime.recorder import SERIES, EventRecorder
 from fivespot.core.api.common import Metadata
-from fivespot.core.decision.actions import Event, Severity
+from fivespot.core.decision.actions import Event, EventType
 from tests.support.faultyapi import FakeApi, fake_api
 from tests.support.faultyapi.faults import Answer, Cut, Hold, RequestEffect
 from tests.support.site.scenario import DESK, NAMESPACE, HandClock, gateway_to, install, run
@@ -34,7 +34,7 @@ class Told:
 
     def say(self, message: str = "it is full", *, name: str = DESK, reason: str = "Full") -> None:
         about = Metadata(name=name, namespace=NAMESPACE, uid=f"uid-of-{name}")
-        event = Event(severity=Severity.WARNING, reason=reason, message=message)
+        event = Event(severity=EventType.WARNING, reason=reason, message=message)
         self.recorder.record(about, "5spot.finos.org/v1beta1", "ScheduledMachine", event)
 
     async def published(self) -> list[Object]:
@@ -115,6 +115,7 @@ def test_series_does_not_follow_the_wall_clock() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_waiting_events_are_dropped_and_counted_at_the_end() -> None:
     async def scenario() -> None:
         async with telling() as here:
@@ -124,7 +125,8 @@ def test_waiting_events_are_dropped_and_counted_at_the_end() -> None:
                 here.say(name=f"desk-{number}")
             here.recorder.stop()
             await here.recorder.finish()
-            # The first request was in flight, so it may have been carried out. Only the other two count as dropped.
+            # The first request was in flight, so it may have been carried out.
+            # Only the other two count as dropped.
             assert len(here.dropped) == 2
             held.set()
 
@@ -149,6 +151,7 @@ def test_deleted_event_is_created_again_with_its_count() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_full_queue_drops_and_counts_events() -> None:
     async def scenario() -> None:
         async with telling() as here:

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from fivespot.adapters.apiserver.store import Change, Key
+from fivespot.adapters.apiserver.store import Key, Revision
 from fivespot.adapters.kube.client.errors import LeadershipLost
 from fivespot.adapters.kube.control.provider.controller import ProviderController
 from fivespot.adapters.kube.runtime.election.election_state import Timing
@@ -83,7 +83,7 @@ def test_status_that_others_rewrite_is_written_rarely(caplog: pytest.LogCaptureF
                 if (found := store.get(resource, key)) is not None:
                     store.put(resource, key, {**found, "status": {**found["status"], **theirs[resource]}})
 
-            def notice(change: Change) -> None:
+            def notice(change: Revision) -> None:
                 status, own = (change.new or {}).get("status"), theirs.get(change.resource)
                 if status and own and not own.items() <= status.items() and ours[change.resource] < MANY:
                     ours[change.resource] += 1

@@ -30,7 +30,7 @@ from tests.support.site.scenario import (
 
 BURST = 5000
 HELD_UP = 0.5
-"""The longest allowed delay of the event loop, in seconds of CPU time: other processes of a busy machine do not count.
+"""The longest allowed delay of the event loop, in CPU seconds: other busy processes do not count.
 
 The Lease is renewed every 2 seconds.
 """
@@ -59,6 +59,7 @@ def kind(name: str) -> Watched:
     return next(watched for watched in WATCHED if watched.stream.kind == name)
 
 
+@pytest.mark.slow
 def test_object_of_twenty_megabytes_is_read() -> None:
     async def scenario() -> None:
         async with fake_api() as server, gateway_to(server) as gateway:
@@ -76,8 +77,9 @@ def test_object_of_twenty_megabytes_is_read() -> None:
     run(scenario())
 
 
+@pytest.mark.slow
 def test_object_above_the_limit_is_skipped() -> None:
-    """A child cluster belongs to others, and its server may send anything. So the gateway limits the size of events."""
+    """The server of a child cluster may send anything. So the gateway limits the size of events."""
 
     async def scenario() -> None:
         async with fake_api(tls=True) as server:
@@ -104,11 +106,13 @@ def test_object_above_the_limit_is_skipped() -> None:
     run(scenario())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["ScheduledMachine", "Node"])
 def test_burst_of_changes_does_not_block_the_event_loop(name: str) -> None:
     async def scenario() -> None:
         async with following(kind(name)) as here:
-            # All changes are made before the measurement starts. It covers only their processing by the client.
+            # All changes are made before the measurement starts.
+            # It covers only their processing by the client.
             for number in range(BURST):
                 here.put("one", changed=str(number))
             async with measured() as late:
@@ -120,6 +124,7 @@ def test_burst_of_changes_does_not_block_the_event_loop(name: str) -> None:
     run(scenario())
 
 
+@pytest.mark.slow
 def test_requests_are_answered_during_a_burst() -> None:
     async def scenario() -> None:
         async with following(kind("ScheduledMachine")) as here:
@@ -135,6 +140,7 @@ def test_requests_are_answered_during_a_burst() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_slow_handler_loses_no_change() -> None:
     async def scenario() -> None:
         async with following(kind("ScheduledMachine")) as here:
@@ -171,6 +177,7 @@ def test_failing_handler_loses_no_change() -> None:
     everywhere(check)
 
 
+@pytest.mark.slow
 def test_thousand_changes_during_an_outage_are_read() -> None:
     async def scenario() -> None:
         async with following(kind("ScheduledMachine")) as here:
@@ -215,6 +222,7 @@ def test_thousand_changes_during_an_outage_are_read() -> None:
     run(scenario())
 
 
+@pytest.mark.slow
 def test_short_watches_leave_nothing_open() -> None:
     async def scenario() -> None:
         async with fake_api() as server, gateway_to(server) as gateway:
@@ -240,6 +248,7 @@ def test_short_watches_leave_nothing_open() -> None:
     run(scenario())
 
 
+@pytest.mark.slow
 def test_requests_work_beside_150_open_watches() -> None:
     async def scenario() -> None:
         async with fake_api() as server, gateway_to(server) as gateway:

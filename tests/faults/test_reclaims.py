@@ -25,6 +25,7 @@ PHASES: dict[str, Callable[[Site], bool]] = {
 }
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("server", ["management", "child"])
 @pytest.mark.parametrize("phase", PHASES)
 def test_reclaim_goes_on_after_an_outage(phase: str, server: str) -> None:
@@ -103,6 +104,7 @@ def test_machine_is_annotated_after_the_reclaim_is_stored() -> None:
     run_virtually(story)
 
 
+@pytest.mark.quick(2)
 @pytest.mark.parametrize("fault", [Answer(500), Answer(403, "Forbidden"), Silence()], ids=repr)
 @pytest.mark.parametrize("killed", [False, True])
 def test_work_stops_while_the_management_cluster_refuses(fault, killed: bool) -> None:

@@ -1,4 +1,4 @@
-"""Urgent work resumes within seconds after a fault, and a hanging webhook delays no removal. All times are virtual."""
+"""Urgent work resumes seconds after a fault, and a hanging webhook delays no removal. Time is virtual."""
 
 import asyncio
 
@@ -19,6 +19,7 @@ async def deleted_within(here: Lab, seconds: float) -> None:
     assert capi is None or "deletionTimestamp" in capi["metadata"]
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("verb", ["delete", None])
 @pytest.mark.parametrize(
     "effect",
@@ -87,6 +88,7 @@ def test_kill_switch_preempts_a_hanging_reconcile() -> None:
     run_virtually(story)
 
 
+@pytest.mark.quick(1)
 @pytest.mark.parametrize("verb", ["create", DRY_RUN])
 def test_hanging_creations_delay_no_removal(verb: str) -> None:
     async def story(clock: VirtualClock) -> None:

@@ -45,6 +45,7 @@ async def all_watched(every: list[Following], but: Watched | None = None) -> Non
 # 403
 
 
+@pytest.mark.quick(2)
 @pytest.mark.parametrize("watched", WATCHED, ids=str)
 def test_forbidden_kind_does_not_block_the_others(
     watched: Watched,
@@ -127,6 +128,7 @@ def test_throttled_list_is_not_repeated_early() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_list_waits_for_a_short_retry_after() -> None:
     async def scenario() -> None:
         async with fake_api() as server, gateway_to(server) as gateway:
@@ -219,7 +221,7 @@ def test_missing_token_is_logged_and_slows_requests_down(tmp_path: Path) -> None
                 await here.clock.asleep()
                 assert isinstance(here.watches.fault(here.stream), Unauthorized)
                 assert len(here.cache()) == len(here.watched.names)
-                assert here.reflector.restarts <= (21 if here.stream.urgent else 12)
+                assert here.reflector.restart_reasons.total() <= (21 if here.stream.urgent else 12)
                 here.change_everything("while nobody knows us")
             account.give("new")
             for here in every:

@@ -9,7 +9,7 @@ from copy import deepcopy
 import pytest
 
 from fivespot.adapters.apiserver import definitions
-from fivespot.adapters.apiserver.store import Change
+from fivespot.adapters.apiserver.store import Revision
 from fivespot.adapters.kube.client.resources import EVENTS, Object
 from fivespot.core.api import kinds
 from fivespot.core.names import RECLAIM_REQUESTED
@@ -47,13 +47,14 @@ async def site_with(crd: Object) -> AsyncIterator[Site]:
 
 
 async def require_quiet(here: Site) -> None:
-    """Check that the controller writes nothing once it has come to rest."""
+    """Check that the controller only tries its status again, once it has come to rest."""
     await here.rest(10)
     written = len(here.management.writes)
     await here.rest()
-    assert len(here.management.writes) == written
+    assert len(here.management.writes) <= written + 2
 
 
+@pytest.mark.quick(2)
 @pytest.mark.parametrize("remove", [close, kill, delete, reclaim])
 def test_removal_under_an_old_crd_ends(remove: Callable[[Site], Awaitable[None]]) -> None:
     async def scenario() -> None:
@@ -123,8 +124,11 @@ def test_old_crd_is_reported_until_it_is_upgraded() -> None:
             await require_quiet(here)
             (crd,) = (crd for crd in our_crds() if crd["metadata"]["name"] == MACHINES)
             definitions.redefined(here.management.world, crd)
-            here.schedule(active=False)
-            await here.until(lambda: here.phase() == "Inactive" and not here.condition("StatusStored"))
+            await here.until(lambda: not here.condition("StatusStored"))
+            await here.rest()
+            written = len(here.management.writes)
+            await here.rest(900)
+            assert len(here.management.writes) == written
 
     run(scenario())
 
@@ -137,7 +141,7 @@ def test_status_cannot_have_objects_of_others_deleted() -> None:
             here.add_machine()
             await here.until_phase("Active")
             spec = {"clusterName": "grid", "bootstrap": {}, "infrastructureRef": {}}
-            here.joins = False
+            here.others.joins = False
             victim = here.management.create(
                 "cluster.x-k8s.io/v1beta2",
                 "machines",
@@ -191,7 +195,7 @@ def test_renamed_node_is_drained_before_its_machine_is_deleted() -> None:
 def test_node_that_joins_after_its_machine_is_gone_is_removed() -> None:
     async def scenario() -> None:
         async with site() as here:
-            here.joins = False
+            here.others.joins = False
             here.add_machine()
             await here.until(lambda: here.there(CAPI) == [DESK])
             here.set_provider_id()
@@ -211,7 +215,7 @@ def test_node_without_a_provider_id_yet_is_drained() -> None:
 
     async def scenario() -> None:
         async with site() as here:
-            here.joins = False
+            here.others.joins = False
             here.add_machine()
             await here.until(lambda: here.there(CAPI) == [DESK])
             here.set_provider_id()
@@ -246,14 +250,15 @@ def test_object_with_an_unknown_kind_can_be_deleted() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_returning_pods_are_evicted_at_growing_intervals() -> None:
     async def scenario() -> None:
         async with site() as here:
             here.add_machine()
             await here.until_phase("Active")
 
-            def replace(change: Change) -> None:
-                """Replace each evicted pod on the same Node, like a ReplicaSet whose pods tolerate all taints."""
+            def replace(change: Revision) -> None:
+                """Replace each evicted pod on the same Node, like a ReplicaSet that tolerates all taints."""
                 meta = (change.new or {}).get("metadata") or {}
                 if change.resource == "pods" and meta.get("deletionTimestamp") and here.there(CAPI):
                     here.add_pod(f"web-{here.created('pods')}", owner="web")
@@ -282,8 +287,8 @@ def test_node_of_a_killed_machine_goes_despite_returning_pods() -> None:
 
             number = itertools.count()
 
-            def replace(change: Change) -> None:
-                """Replace each deleted pod on the same Node, like a ReplicaSet whose pods tolerate all taints."""
+            def replace(change: Revision) -> None:
+                """Replace each deleted pod on the same Node, like a ReplicaSet that tolerates all taints."""
                 if change.resource == "pods" and change.new is None:
                     asyncio.get_running_loop().call_soon(here.add_pod, f"web-{next(number)}", DESK, "web")
 

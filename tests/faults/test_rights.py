@@ -1,7 +1,8 @@
-"""The RBAC manifests grant exactly what the product needs. If a verb is missing, the product reports it and goes on.
+"""The RBAC manifests grant exactly what the product needs. It reports a missing verb, and goes on.
 
-The rights are read from deploy/, so new rules are tested, too. Each right is removed before a story that needs it, while
-another machine is already in the cluster. It is granted again after the product has reported it.
+The rights are read from deploy/, so new rules are tested, too. Each right is removed before a story that
+needs it, while another machine is already in the cluster. It is granted again after the product has reported
+it.
 """
 
 from __future__ import annotations
@@ -44,6 +45,8 @@ NEEDS = {
     ("pods", "list"): "no time at all",
     ("pods", "watch"): "a machine that closes, a budget in its way",
     ("pods", "delete"): "a reclaim in the drain",
+    ("pods/status", "patch"): "a reclaim in the drain",
+    ("child events", "create"): "a reclaim in the drain",
     ("pods/eviction", "create"): "a machine that closes, a budget in its way",
 }
 """The story for each right that not every machine needs. The other rights are tested with OPENS."""
@@ -64,16 +67,23 @@ UNSAID = {
         for verb in ("create", "get", "list", "watch", "update", "patch")
     ),
     ("secrets", "watch"),
+    ("pods/status", "patch"),
+    ("child events", "create"),
 }
-"""Rights whose absence is only logged. Without them no status can be written, or no machine is affected: the old
-kubeconfig remains in use."""
+"""Rights whose absence is only logged.
+
+Without them no status can be written, or no machine is affected: the old kubeconfig remains in use.
+"""
 
 
 def _word(right: Right) -> tuple[str, str]:
     resource = right.resources[0]
+    if (right.cluster, resource) == ("child", "events"):
+        return "child events", right.verb
     return (right.groups[0] if resource == "*" else resource), right.verb
 
 
+@pytest.mark.slow
 def test_shipped_roles_are_sufficient_and_fully_used() -> None:
     used: set[Right] = set()
     for name in {OPENS, *NEEDS.values()}:
@@ -154,7 +164,7 @@ def test_missing_right_is_named_and_works_after_the_grant(
 
 
 def _said(here: Lab, right: Right, log: str) -> bool:
-    """Whether the product has reported the missing right: in a machine's status, or in the log for UNSAID rights."""
+    """Whether the missing right is reported: in a machine's status, or in the log for UNSAID rights."""
     said = rf'grant verb "{right.verb}" on resource "({_named(right)})"'
     if _word(right) in UNSAID:
         return re.search(said, log) is not None
@@ -168,7 +178,7 @@ def _named(right: Right) -> str:
 
 
 def _is_calm(here: Lab) -> None:
-    """Check that the other machine has stayed in the cluster, and that its status reports no lasting problem."""
+    """Check that the other machine has stayed in the cluster, and reports no lasting problem."""
     assert here.status(CALM)["phase"] == "Active"
     assert here.status(CALM)["ready"] is True
     assert [c for c in here.changes if c.resource == CAPI and c.key[1] == CALM and c.new is None] == []

@@ -1,5 +1,7 @@
 """Two machines with one host take turns."""
 
+import pytest
+
 from fivespot.core.names import MACHINE_API_VERSION, RECLAIM_HOLD
 from tests.crashes.stories import ask_for_the_host, up
 from tests.support.site.lab import lab
@@ -64,6 +66,47 @@ def test_other_namespace_neither_sees_nor_blocks() -> None:
             await up(here)
             assert not here.condition("HostUnique")
             assert "HostUnique" not in str(here.management.world.store.get(MACHINES, ("default", "theirs")))
+            await here.end()
+
+    run_virtually(story)
+
+
+@pytest.mark.parametrize("killed", [DESK, "other"], ids=["the lent one", "the waiting one"])
+def test_kill_switch_belongs_to_the_host(killed) -> None:
+    async def story(clock: VirtualClock) -> None:
+        async with lab(clock) as here:
+            await here.live()
+            await up(here)
+            here.add_machine("other", infrastructureSpec=HOST)
+            await here.rest()
+            here.edit(killed, killSwitch=True)
+            await here.rest()
+            assert (here.phase(), here.phase("other"), here.created(CAPI)) == ("Terminated", "Terminated", 1)
+            (spared,) = {DESK, "other"} - {killed}
+            assert f"ScheduledMachine {killed}, which has the same host" in here.status(spared)["message"]
+            here.edit(killed, killSwitch=False, enabled=False)
+            await here.until_phase("Active", name=spared)
+            await here.end()
+
+    run_virtually(story)
+
+
+@pytest.mark.parametrize(("killed", "machines"), [("old", 2), ("new", 1)])
+def test_lent_machine_keeps_its_host_through_an_edit_and_a_restart(killed, machines) -> None:
+    hosts = {"old": HOST, "new": HOST | {"spec": {"address": "192.0.2.250"}}}
+
+    async def story(clock: VirtualClock) -> None:
+        async with lab(clock) as here:
+            await here.live()
+            await up(here)
+            here.edit(infrastructureSpec=hosts["new"])
+            await here.die()
+            await here.live()
+            await here.rest()
+            here.add_machine("other", infrastructureSpec=hosts[killed], killSwitch=True)
+            await here.until(lambda: here.phase("other") == "Terminated")
+            await here.rest()
+            assert (here.created(CAPI), here.phase()) == (machines, "Active")
             await here.end()
 
     run_virtually(story)

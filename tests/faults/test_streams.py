@@ -95,6 +95,7 @@ def test_watch_that_ended_normally_resumes() -> None:
     everywhere(check)
 
 
+@pytest.mark.quick(2)
 @pytest.mark.parametrize("code", [429, 500, 502, 503, 504])
 def test_watch_refused_for_a_moment_resumes(code: int) -> None:
     async def check(here: Following) -> None:
@@ -222,6 +223,7 @@ async def rarely_asked(here: Following) -> None:
     assert here.count("list") <= 12
 
 
+@pytest.mark.quick(1)
 @pytest.mark.parametrize(
     "error",
     [
@@ -248,6 +250,7 @@ def test_other_error_inside_a_watch_changes_no_cache(error: dict[str, Any]) -> N
     everywhere(check)
 
 
+@pytest.mark.quick(3)
 @pytest.mark.parametrize(
     "said",
     [
@@ -296,6 +299,7 @@ def test_event_sent_byte_by_byte_is_one_event() -> None:
     everywhere(check)
 
 
+@pytest.mark.quick(2)
 @pytest.mark.parametrize("character", ["\x85", "\u2028", "\u2029", "\x0b", "\x1c", "\U0001f984"], ids=ascii)
 def test_unicode_line_separator_does_not_split_an_event(character: str) -> None:
     async def check(here: Following) -> None:
@@ -310,7 +314,8 @@ def test_unicode_line_separator_does_not_split_an_event(character: str) -> None:
 def test_bookmark_advances_the_version_without_a_change() -> None:
     async def check(here: Following) -> None:
         told = list(here.told)
-        # Change another kind and forget the history up to this change: only the bookmark keeps the version current.
+        # Change another kind and forget the history up to this change:
+        # only the bookmark keeps the version current.
         here.server.create("v1", "configmaps", {"metadata": {"name": str(here.watched).lower()}}, "ns")
         here.server.bookmark()
         here.server.faults.on_streams(EndStream(), **here.match)

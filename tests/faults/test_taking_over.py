@@ -1,4 +1,4 @@
-"""Take over machines that finos/5-spot has created: they stay as they are, and leave when their schedule says so."""
+"""Take over machines that finos/5-spot has created: they stay as they are, and leave on schedule."""
 
 from __future__ import annotations
 

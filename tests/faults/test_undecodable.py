@@ -1,4 +1,4 @@
-"""Malformed objects among valid ones: each becomes Unknown and is logged. The others of its kind are not affected."""
+"""Malformed objects among valid ones: each becomes Unknown and is logged. The others are not affected."""
 
 import logging
 from collections.abc import Iterable
@@ -100,6 +100,7 @@ def merged(one: Any, other: Any) -> Any:
     return {key: merged(one[key], other.get(key)) if key in one else other[key] for key in {**other, **one}}
 
 
+@pytest.mark.quick(3)
 @pytest.mark.parametrize("watched", WATCHED, ids=str)
 def test_any_value_of_a_field_is_read_or_reported(watched: Watched, caplog: pytest.LogCaptureFixture) -> None:
     """An exception here would end the list of the whole kind, again after each retry."""
@@ -136,7 +137,7 @@ def test_object_with_invalid_metadata_affects_no_other(
             here.put(here.one, changed=changed)
         await here.until_current()
         assert here.count("list") == 1
-        assert here.reflector.restarts == 0
+        assert here.reflector.restart_reasons.total() == 0
 
     everywhere(check)
     unread = [record for record in caplog.records if "cannot be read and is left alone" in record.message]

@@ -1,4 +1,4 @@
-"""A 404 that only says "path not served", as from a server that is starting, says nothing about the object."""
+"""A 404 that only says "path not served", as from a starting server, says nothing about the object."""
 
 import pytest
 
@@ -13,6 +13,7 @@ from tests.support.site.virtual_time import VirtualClock, run_virtually
 UNSERVED = Answer(404, body=b"404 page not found")
 
 
+@pytest.mark.quick(1)
 @pytest.mark.parametrize("times", [1, 2, 5])
 def test_reclaim_is_stored_and_finished(times: int) -> None:
     async def story(clock: VirtualClock) -> None:

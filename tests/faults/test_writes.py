@@ -6,7 +6,7 @@ import pytest
 
 from fivespot.adapters.kube.runtime.election.election_state import Timing
 from fivespot.adapters.kube.runtime.election.elector import Elector
-from fivespot.core.names import RECLAIM_REQUESTED, RECLAIM_REQUESTED_AT
+from fivespot.core.names import LENT, LENT_VALUE, RECLAIM_REQUESTED, RECLAIM_REQUESTED_AT
 from tests.support.faultyapi import fake_api
 from tests.support.faultyapi.faults import Answer, Cut, MuteStream, RequestEffect
 from tests.support.site.lab import lab
@@ -95,11 +95,13 @@ def test_day_without_faults_gives_the_expected_result() -> None:
     run(a_day(Cut()))
 
 
+@pytest.mark.quick(2)
 @pytest.mark.parametrize("write", [*MANAGED, *IN_CHILD])
 def test_write_with_a_lost_response_is_not_repeated(write: str) -> None:
     run(a_day(Cut(after=True), write))
 
 
+@pytest.mark.quick(1)
 @pytest.mark.parametrize("label", [BOOTSTRAPS, HOSTS, CAPI])
 def test_object_created_with_a_lost_response_is_ours(label: str) -> None:
     """The watch is silent, too. So the second create finds the object of the first."""
@@ -113,14 +115,15 @@ def test_object_created_with_a_lost_response_is_ours(label: str) -> None:
             told = asyncio.Event()
             here.management.faults.on_streams(MuteStream(told), resource=label)
             here.management.faults.add(Cut(after=True), verb="create", resource=label)
-            # Keep the Node away: it would reveal the Machine.
-            here.joins = False
+            # Keep Cluster API away: its Node and its owner references would reveal the Machine.
+            here.others.adopts = False
             here.add_machine()
 
             await here.until(lambda: bool((here.machine().get("status") or {}).get("machineRef")))
             assert [e.code for e in here.management.audit if e.asked.verb == "create"].count(409) == 1
             told.set()
-            here.join(DESK)
+            here.others.adopts = True
+            here.others.look_again()
             await here.until_phase("Active")
             assert here.created(label) == 2
             assert sorted(here.there(label)) == [DESK, "first"]
@@ -128,6 +131,7 @@ def test_object_created_with_a_lost_response_is_ours(label: str) -> None:
     run(scenario())
 
 
+@pytest.mark.quick(2)
 @pytest.mark.parametrize("effect", LOST.values(), ids=LOST)
 def test_day_with_lost_responses_gives_the_same_result(
     effect: RequestEffect,
@@ -135,6 +139,7 @@ def test_day_with_lost_responses_gives_the_same_result(
     run(a_day(effect, *MANAGED, *IN_CHILD))
 
 
+@pytest.mark.quick(2)
 @pytest.mark.parametrize("effect", REFUSED.values(), ids=REFUSED)
 def test_day_with_refused_writes_gives_the_same_result(effect: RequestEffect) -> None:
     run(a_day(effect, *MANAGED, *IN_CHILD))
@@ -143,6 +148,7 @@ def test_day_with_refused_writes_gives_the_same_result(effect: RequestEffect) ->
 # The controller removes an old reclaim request by a JSON patch with `test` operations
 
 
+@pytest.mark.quick(1)
 @pytest.mark.parametrize("effect", LOST.values(), ids=LOST)
 def test_stale_request_with_a_lost_response_is_cleared_once(
     effect: RequestEffect,
@@ -152,9 +158,10 @@ def test_stale_request_with_a_lost_response_is_cleared_once(
             asked = {RECLAIM_REQUESTED: "true", RECLAIM_REQUESTED_AT: "2026-03-02T11:00:00Z"}
             node = {"metadata": {"name": DESK, "annotations": asked}, "spec": {"providerID": f"x://{DESK}"}}
             conditions = [{"type": "Ready", "status": "True"}]
+            node["metadata"].setdefault("labels", {})[LENT] = LENT_VALUE
             old = here.child.create("v1", "nodes", {**node, "status": {"conditions": conditions}})
             rule = here.child.faults.add(effect, verb="patch", resource="nodes")
-            here.joins = False
+            here.others.joins = False
             here.add_machine(killIfCommands=["game"])
             await here.until_phase("Pending")
             # Only status proves that the Node is an earlier Machine's.
@@ -166,7 +173,8 @@ def test_stale_request_with_a_lost_response_is_cleared_once(
                 },
                 lastJoin={"joinedAt": "2026-03-01T12:00:00Z"},
             )
-            here.join(DESK)
+            here.others.joins = True
+            here.others.look_again()
             await here.until_phase("Active")
             await here.rest(60)
             found = here.child.world.store.get("nodes", ("", DESK))
@@ -182,6 +190,7 @@ def test_stale_request_with_a_lost_response_is_cleared_once(
 # The Lease is renewed by PUT
 
 
+@pytest.mark.quick(1)
 @pytest.mark.parametrize("effect", LOST.values(), ids=LOST)
 def test_renewal_with_a_lost_response_keeps_leadership(effect: RequestEffect) -> None:
     async def scenario() -> None:
@@ -215,7 +224,10 @@ def test_renewal_with_a_lost_response_keeps_leadership(effect: RequestEffect) ->
 
 
 def test_pods_are_evicted_once_without_a_watch() -> None:
-    """The pods' watch is silent, so only the answers show which pods are evicted. Other changes requeue the machine."""
+    """The pods' watch is silent, so only the answers show which pods are evicted.
+
+    Other changes requeue the machine.
+    """
 
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:

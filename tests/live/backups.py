@@ -1,4 +1,4 @@
-"""Back up, lose and restore a fleet like common backup tools: they keep labels, annotations, finalizers and owners.
+"""Back up, lose and restore a fleet like common tools, which keep labels, annotations, finalizers and owners.
 
 They do not keep the status and the metadata that the API server sets. So a restored object has a new uid.
 """
@@ -19,7 +19,7 @@ _KEPT: Final = ("name", "namespace", "labels", "annotations", "finalizers", "own
 
 @attrs.frozen
 class Backup:
-    """The schedules and machines of one namespace, and the objects created for them. The Cluster is not included."""
+    """The schedules and machines of one namespace, and the objects created for them, without the Cluster."""
 
     namespace: str
     items: Mapping[str, Sequence[Mapping[str, Any]]]
@@ -47,7 +47,7 @@ class Backup:
             process.start()
 
     def restore(self, world: World, *kinds: str, owners: bool = False) -> None:
-        """Create the saved objects of these kinds. With `owners`, owner references get the machines' current uids."""
+        """Create the saved objects of these kinds. With `owners`, owner references get the current uids."""
         machines = {sm["metadata"]["name"]: sm for sm in world.get(self.namespace, "sm")} if owners else {}
         items = [_owned_by(machines, item) for kind in kinds for item in self.items[kind]]
         body = json.dumps({"apiVersion": "v1", "kind": "List", "items": items})

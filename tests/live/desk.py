@@ -1,7 +1,7 @@
-"""A desk that is lent to a cluster: a real kubelet and containerd, busy pods, the node agent, and Cluster API.
+"""A desk lent to a cluster: a real kubelet and containerd, busy pods, the node agent, and Cluster API.
 
-Management and child cluster have separate API servers. `Desk.reclaim` starts a program of the owner, and yields the
-time of each step of the reclaim.
+Management and child cluster have separate API servers. `Desk.reclaim` starts a program of the owner, and
+yields the time of each step of the reclaim.
 """
 
 from __future__ import annotations
@@ -48,7 +48,8 @@ class Desk:
     """The machine `desk-7`. A reclaim starts when its owner runs `program`.
 
     Attributes:
-        program: a copy of `sleep` with a unique name, so that the agent matches no other program of this computer.
+        program: a copy of `sleep` with a unique name, so that the agent matches no other program of this
+            computer.
     """
 
     world: World
@@ -87,7 +88,7 @@ class Desk:
         return [process for process in children if _name(process) == "sh"]
 
     def burn(self) -> list[psutil.Process]:
-        """Let the busy pods burn CPU, and return their processes. Do this once in each stay of the machine."""
+        """Let the busy pods burn CPU, and return their processes. Do this once per stay of the machine."""
         containers = self.containers()
         if containers:
             (self.program.parent / "start").write_text("")
@@ -100,7 +101,7 @@ class Desk:
 
     @contextlib.contextmanager
     def reclaim(self, burning: list[psutil.Process] | None = None) -> Iterator[TimeLine]:
-        """Start the owner's program, and wait until the machine has left. The program runs until the block ends."""
+        """Start the owner's program, and wait until the machine has left. It runs until the block ends."""
         containers = burning or self.burn()
         start = datetime.now(UTC)
         with self._agent_log() as log, running([self.program, "600"]) as pid:
@@ -112,7 +113,7 @@ class Desk:
             yield self._time_line(pid, start, stopped, logged)
 
     def require_out(self) -> None:
-        """Check that the program keeps the machine out of the cluster, and that none of its objects remain."""
+        """Check that the program keeps the machine out of the cluster, and none of its objects remain."""
         found = self.world.get(NAMESPACE, "sm", NAME)["status"]
         reason = f"process-match: {self.program.name}"
         assert (found["phase"], found["reclaim"]["state"], found["reclaim"]["reason"]) == (
@@ -125,7 +126,7 @@ class Desk:
         assert self.world.in_child.get(NAMESPACE, "node", NAME) is None
 
     def neighbour(self) -> tuple[str, dict[str, Any]]:
-        """Return uid and spec of the Node of the other machine, without the taints that Kubernetes sets and removes."""
+        """Return uid and spec of the other machine's Node, without the taints that Kubernetes manages."""
         found = self.world.in_child.get(NAMESPACE, "node", NEIGHBOUR)
         taints = [
             taint
@@ -228,7 +229,7 @@ def desk(
     folder: Path,
     name: str,
 ) -> Iterator[Desk]:
-    """Start all components, and bring the machine into the cluster. `name` is the name of the owner's program."""
+    """Start all components, and bring the machine into the cluster. `name` names the owner's program."""
     with contextlib.ExitStack() as stack:
         enter = stack.enter_context
         management, child = enter(start_control_plane()), enter(start_control_plane())

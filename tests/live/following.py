@@ -56,7 +56,7 @@ class Told:
         return found
 
     def kinds(self, since: int = 0) -> list[tuple[str, str]]:
-        """Return (name, `added`, `changed` or `deleted`) for each change after the first `since`, sorted by name."""
+        """Return (name, `added`, `changed` or `deleted`) for each change after the first `since`, by name."""
         words = {(True, False): "added", (False, False): "changed", (False, True): "deleted"}
         return sorted(
             (name, words[before == GONE, after == GONE]) for (_, name), before, after in self.changes[since:]
@@ -201,7 +201,7 @@ def _key(item: Object) -> Key:
 
 
 def asked(plane: ControlPlane, user: str, verb: str, resource: str) -> list[dict[str, Any]]:
-    """Return all answered requests of a user with this verb and resource, without a reflector's probes for the version."""
+    """Return a user's answered requests with this verb and resource, without a reflector's version probes."""
     return [
         event
         for event in plane.audit_events()

@@ -87,7 +87,10 @@ def apply(plane: ControlPlane, folder: str) -> None:
 
 
 def add_cluster(world: World, namespace: str) -> None:
-    """Create a namespace with a Cluster, and grant its kubeconfig. The kubeconfig has only the rights of deploy/child-cluster."""
+    """Create a namespace with a Cluster, and grant its kubeconfig.
+
+    The kubeconfig has only the rights of deploy/child-cluster.
+    """
     kubeconfig = world.child.kubeconfig_text(IN_CHILD).replace(world.child.url, f"https://{OUTSIDE[1]}")
     metadata = {"name": f"{CLUSTER}-kubeconfig", "namespace": namespace}
     data = {"value": base64.b64encode(kubeconfig.encode()).decode()}
@@ -110,7 +113,7 @@ def requests(plane: ControlPlane, user: str) -> set[tuple[str, str, str]]:
 
 
 def _named(target: dict[str, Any]) -> str:
-    """Return the resource as docs/permissions.md names it, such as `scheduledmachines/status.5spot.finos.org`."""
+    """Return the resource as in docs/permissions.md, such as `scheduledmachines/status.5spot.finos.org`."""
     resource = "/".join(filter(None, (target["resource"], target.get("subresource"))))
     return ".".join(filter(None, (resource, target.get("apiGroup"))))
 

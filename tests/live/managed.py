@@ -3,13 +3,15 @@
 import base64
 import contextlib
 import json
+import uuid
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any, Final
 from urllib.parse import urlsplit
 
-from fivespot.adapters.sandbox.kubelets import Hosts
+from fivespot.adapters.sandbox.kubelets import ProviderHosts
 from fivespot.core.doctor.permissions import kubeconfig_roles
+from fivespot.core.names import LENT
 from tests.live import product
 from tests.live.product import ADMINS, CONTROLLER, IN_CHILD, PROVIDER, ROOT, STAND_IN, World
 from tests.support import provider_crds
@@ -31,7 +33,7 @@ _ROLES: Final = (("clusterrolebinding", "clusterrole"), ("rolebinding", "role"))
 
 
 def install(plane: ControlPlane, child: ControlPlane | None = None, release: Release = V2) -> None:
-    """Install our CRDs and those of k0smotron, and grant our rights in both clusters, but omit Cluster API."""
+    """Install our CRDs and those of k0smotron, grant our rights in both clusters, but omit Cluster API."""
     child = child or plane
     provider_crds.install(plane, release.crds)
     product.install(plane)
@@ -53,7 +55,7 @@ def world(
     plane: ControlPlane,
     folder: Path,
     child: ControlPlane | None = None,
-    hosts: Hosts | None = None,
+    hosts: ProviderHosts | None = None,
     *,
     release: Release = V2,
     users: Sequence[str] = (CONTROLLER, PROVIDER),
@@ -81,7 +83,7 @@ def host(running: World, name: str) -> Host:
 
 
 def namespaces_with_clusters(running: World, *namespaces: str) -> None:
-    """Create namespaces with a Cluster each, and wait until Cluster API considers the Clusters provisioned."""
+    """Create namespaces with a Cluster each, and wait until Cluster API reports them as provisioned."""
     running.apply(*(document for namespace in namespaces for document in _with_cluster(running, namespace)))
     provisioned = "--for=jsonpath={.status.initialization.controlPlaneInitialized}=true"
     running.plane.kubectl("wait", CLUSTERS, "--all", "-A", provisioned, "--timeout=300s")
@@ -128,7 +130,7 @@ def _secret(namespace: str, name: str, value: str) -> dict[str, Any]:
 
 
 def machine(namespace: str, name: str, release: Release = V2, **spec: Any) -> dict[str, Any]:
-    """Return a machine of the Cluster on the schedule `nights`, with its own host and the kubeconfig for 5-Spot's role."""
+    """Return a machine of the Cluster on the schedule `nights`, with its own host and 5-Spot's kubeconfig."""
     made = product.machine(namespace, name, kubeconfigSecretRef={"name": "for-5spot"})
     made["spec"]["bootstrapSpec"]["apiVersion"] = release.configs.api_version
     made["spec"]["infrastructureSpec"]["apiVersion"] = release.remote_machines.api_version
@@ -138,10 +140,20 @@ def machine(namespace: str, name: str, release: Release = V2, **spec: Any) -> di
 
 
 def active(running: World, namespace: str, **spec: Any) -> str:
-    """Create a machine, wait until it is Active, and return its name."""
+    """Create a machine, wait until it has joined, and return its name."""
     name = f"{namespace}-1"
     running.apply(product.open_now(namespace), machine(namespace, name, k0smotron(running).release, **spec))
     running.wait_for_phases(namespace, {name: "Active"})
+    # The phase waits neither for Cluster API nor for the label.
+    wait_until(
+        lambda: (
+            running.get(namespace, MACHINES, name).get("status", {}).get("phase") == "Running"
+            and LENT in running.in_child.get(namespace, "node", name)["metadata"]["labels"]
+        ),
+        seconds=60,
+        what=f"Machine {name} is Running, and its Node is labelled",
+        every=0.2,
+    )
     return name
 
 
@@ -165,21 +177,22 @@ def require_nothing_left(running: World, namespace: str, name: str) -> None:
     assert not any(left.values()), left
 
 
-def wait_for_reason(running: World, namespace: str, name: str, reason: str) -> str:
-    """Wait until a machine is not Ready for this reason, and return the message."""
+def wait_for_reason(running: World, namespace: str, name: str, reason: str, message: str = "") -> str:
+    """Wait until a machine is not Ready for this reason, with any message or this one. Return the message."""
     try:
         return wait_until(
-            lambda: _message(running.condition(namespace, name, "Ready"), reason),
+            lambda: _message(running.condition(namespace, name, "Ready"), reason, message),
             seconds=60,
-            what=f"{name} says {reason}",
+            what=f"{name} says {reason} {message}",
             every=0.2,
         )
     except TimeoutError as error:
         raise AssertionError(f"{error}: {running.get(namespace, 'sm', name).get('status')}") from error
 
 
-def _message(condition: dict[str, Any], reason: str) -> str:
-    return str(condition["message"]) if condition.get("reason") == reason else ""
+def _message(condition: dict[str, Any], reason: str, wanted: str) -> str:
+    found = str(condition["message"]) if condition.get("reason") == reason else ""
+    return found if wanted in ("", found) else ""
 
 
 def event_reasons(running: World, namespace: str, name: str) -> list[str]:
@@ -231,11 +244,29 @@ def wait_for_pause(running: World, namespace: str, name: str, *, paused: bool = 
     status = "True" if paused else "False"
 
     def said() -> bool:
-        conditions = running.get(namespace, MACHINES, name)["status"].get("conditions", [])
-        return any((entry["type"], entry["status"]) == ("Paused", status) for entry in conditions)
+        return _has_paused(running, namespace, name, status)
 
-    # After a change of the served versions, Cluster API's informers retry with a back-off of up to 30 s (client-go).
+    # After a change of the served versions,
+    # Cluster API's informers retry with a back-off of up to 30 s (client-go).
     wait_until(said, seconds=90, what=f"Cluster API says Paused={status} of {name}")
+
+
+def requeue_until_paused(running: World, namespace: str, name: str) -> None:
+    """Annotate a Machine until Cluster API reports the pause of its Cluster.
+
+    Cluster API requeues no Machine when a pause begins, and its cache may get the annotation first.
+    """
+
+    def reported() -> bool:
+        annotate(running, namespace, MACHINES, name, "example.com/note", str(uuid.uuid4()))
+        return _has_paused(running, namespace, name, "True")
+
+    wait_until(reported, seconds=90, what=f"Cluster API says Paused=True of {name}", every=1)
+
+
+def _has_paused(running: World, namespace: str, name: str, status: str) -> bool:
+    conditions = running.get(namespace, MACHINES, name)["status"].get("conditions", [])
+    return any((entry["type"], entry["status"]) == ("Paused", status) for entry in conditions)
 
 
 def set_status(running: World, namespace: str, kind: str, name: str, status: dict[str, Any]) -> None:

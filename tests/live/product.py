@@ -16,7 +16,7 @@ from typing import Any
 import attrs
 import yaml
 
-from fivespot.adapters.sandbox.kubelets import Hosts
+from fivespot.adapters.sandbox.kubelets import ProviderHosts
 from fivespot.core.names import RECLAIM_REQUESTED, SYSTEM_NAMESPACE
 from tests.cli.running import run
 from tests.support import builders
@@ -59,7 +59,7 @@ class Process:
             )
 
     def logged(self) -> list[dict[str, Any]]:
-        """Return the log's JSON entries. The last lines before an exit may be plain text, which is left out."""
+        """Return the log's JSON entries. The last lines before an exit may be plain text: leave them out."""
         lines = self.log.read_text().splitlines()
         return [json.loads(line) for line in lines if line.startswith("{") and line.endswith("}")]
 
@@ -164,12 +164,15 @@ class World:
         return [entry["message"] for entry in self.controller.logged()].count("leading")
 
     def writes(self, *users: str, since: datetime | None = None) -> list[dict[str, Any]]:
-        """Return the writes of these users in order, from the audit log, without those of Events and Leases."""
+        """Return the writes of these users in order, from the audit log, except for Events and Leases."""
         changes = ("create", "update", "patch", "delete")
         return [event for event in self.requests(*users, since=since) if event["verb"] in changes]
 
     def requests(self, *users: str, since: datetime | None = None) -> list[dict[str, Any]]:
-        """Return the completed requests of these users, except for Events and Leases. Watches complete at their end."""
+        """Return the completed requests of these users, except for Events and Leases.
+
+        Watches complete at their end.
+        """
         start = f"{since:%Y-%m-%dT%H:%M:%S.%f}Z" if since is not None else ""
         return [
             event
@@ -184,13 +187,13 @@ class World:
 def install(plane: ControlPlane) -> None:
     """Install what our processes need: our CRDs, and the namespace for their Leases."""
     plane.kubectl("apply", "-f", str(ROOT / "deploy" / "crds"))
-    plane.kubectl("wait", "--for=condition=Established", "--timeout=300s", "crd", "-l", "!none")
+    plane.wait_for_definitions()
     namespace = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": SYSTEM_NAMESPACE}}
     plane.kubectl("apply", "-f", "-", input=json.dumps(namespace))
 
 
 def wait_until_allowed(plane: ControlPlane, user: str, verb: str, resource: str, *options: str) -> None:
-    """Wait until the API server has read a new role and its binding. Before that, it refuses the user's requests."""
+    """Wait until the API server has read a new role and its binding. Until then, it refuses the user."""
     question = ("auth", "can-i", verb, resource, f"--as={user}", *options)
     wait_until(
         lambda: plane.kubectl(*question, check=False).strip() == "yes",
@@ -226,7 +229,7 @@ def install_node_agent(plane: ControlPlane, folder: str = "node-agent", image: s
 
 @contextlib.contextmanager
 def world(
-    plane: ControlPlane, folder: Path, child: ControlPlane | None = None, hosts: Hosts | None = None
+    plane: ControlPlane, folder: Path, child: ControlPlane | None = None, hosts: ProviderHosts | None = None
 ) -> Iterator[World]:
     """Install and run everything during the block. If there is a `child`, the Nodes are there.
 
@@ -245,11 +248,11 @@ def processes(
     child: ControlPlane | None = None,
     *,
     stand_in: InThread | None = None,
-    hosts: Hosts | None = None,
+    hosts: ProviderHosts | None = None,
     users: Sequence[str] = (CONTROLLER, PROVIDER),
     groups: Sequence[str] = ADMINS,
 ) -> Iterator[World]:
-    """Run controller and provider as `users` in `groups`, and a stand-in, during the block. Install what they need before.
+    """Install and run controller and provider, as `users` in `groups`, and a stand-in during the block.
 
     The default stand-in replaces all of Cluster API.
     """
@@ -279,7 +282,7 @@ def processes(
 
 
 def _stand_in(
-    plane: ControlPlane, child: ControlPlane, folder: Path, hosts: Hosts | None
+    plane: ControlPlane, child: ControlPlane, folder: Path, hosts: ProviderHosts | None
 ) -> Process | InThread:
     identities = [cluster.kubeconfig(STAND_IN, ADMINS) for cluster in (plane, child)]
     if hosts is not None:
@@ -300,7 +303,7 @@ def grant_kubeconfigs(plane: ControlPlane) -> None:
 def namespace_with_cluster(
     running: World, namespace: str, cluster: str, child_groups: Sequence[str] = ADMINS
 ) -> None:
-    """Create a namespace with a Cluster. Its kubeconfig is for the child cluster, as a user in `child_groups`."""
+    """Create a namespace with a Cluster. Its kubeconfig is for a child cluster's user in `child_groups`."""
     text = running.child.kubeconfig_text(IN_CHILD, child_groups)
     running.apply(
         {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": namespace}},

@@ -1,4 +1,4 @@
-"""The admission policies in deploy/ on a real API server: what they refuse, and that they never block an emergency."""
+"""The admission policies of deploy/ on a real API server: what they refuse. They never block an emergency."""
 
 import json
 import re
@@ -37,7 +37,7 @@ CLEAR = {"metadata": {"annotations": {RECLAIM_REQUESTED: None, RECLAIM_REASON: N
 
 @pytest.fixture(scope="module")
 def plane(start_control_plane: StartControlPlane) -> Iterator[ControlPlane]:
-    """A cluster with all policies in force. Its CRD of ScheduledMachines accepts schedules of any API group."""
+    """A cluster with all policies in force. Its ScheduledMachine CRD accepts schedules of any API group."""
     with start_control_plane() as started:
         crds.install(started)
         product.install(started)
@@ -76,7 +76,7 @@ def foreign(name: str) -> dict[str, Any]:
 
 
 def refused(plane: ControlPlane, node: str, patch: Mapping[str, Any], user: Path, *more: str) -> str:
-    """Patch a Node as this user. Return the reason of a refusal, or an empty text if the patch was accepted."""
+    """Patch a Node as this user. Return the reason of a refusal, or an empty text if it was accepted."""
     try:
         plane.kubectl(
             *("patch", "node", node, "--type=merge", "-p", json.dumps(patch), *more), kubeconfig=user

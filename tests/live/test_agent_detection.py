@@ -81,7 +81,10 @@ def busy_machine(other: bytes) -> Iterator[None]:
 
 
 def test_each_of_a_thousand_programs_is_reported_once(tmp_path: Path) -> None:
-    """Each program runs until it is reported. `tests/bench/test_agent.py` has programs that end after a millisecond."""
+    """Each program runs until it is reported.
+
+    `tests/bench/test_agent.py` has programs that end after a millisecond.
+    """
     name, last = unique(), unique()
     path, other = program(tmp_path, name), program(tmp_path, unique())
     with agent(config(tmp_path, name, last)) as watching, busy_machine(other), ExitStack() as programs:
@@ -91,6 +94,25 @@ def test_each_of_a_thousand_programs_is_reported_once(tmp_path: Path) -> None:
         programs.enter_context(running([program(tmp_path, last), "600"]))
         found = [line["pid"] for line in reported(watching, last)]
     assert sorted(found) == sorted(pids)
+
+
+def test_exception_spares_programs_that_end_unread(tmp_path: Path) -> None:
+    name, last, listed = unique(), unique(), tmp_path / "reclaim.toml"
+    path = program(tmp_path, name)
+    listed.write_text(f'programs = ["{name}", "except:exact:{name} 0", "{last}"]\n')
+    with agent(listed) as watching, ExitStack() as programs:
+        watching.expect("detector netlink")
+        watching.process.send_signal(signal.SIGSTOP)
+        programs.callback(watching.process.send_signal, signal.SIGCONT)
+        for _ in range(5):
+            ended = programs.enter_context(subprocess.Popen([path, "0"]))
+            os.waitid(os.P_PID, ended.pid, os.WEXITED | os.WNOWAIT)
+        real = programs.enter_context(running([path, "600"]))
+        wait_until_asleep([real])
+        watching.process.send_signal(signal.SIGCONT)
+        assert watching.expect(f"{name} runs")["pid"] == real
+        programs.enter_context(running([program(tmp_path, last), "600"]))
+        assert reported(watching, last) == []
 
 
 def test_new_agent_reports_a_program_that_runs_already(tmp_path: Path) -> None:

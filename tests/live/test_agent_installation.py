@@ -4,22 +4,25 @@ import asyncio
 import itertools
 import json
 import os
+import re
 import shutil
 import signal
 import subprocess
 import sys
 from collections.abc import Iterator
 from pathlib import Path
+from uuid import uuid4
 
 import attrs
+import psutil
 import pytest
 
 from fivespot.adapters.node.host import host_identity
-from fivespot.adapters.node.service import CONFIG, OWNER_FIRST_UNIT, PROGRAM, UNIT, UNIT_NAME
-from fivespot.core.names import RECLAIM_REASON, SYSTEM_NAMESPACE
+from fivespot.adapters.node.service import CONFIG, OWNER_FIRST_UNIT, PROGRAM, PROXY, UNIT, UNIT_NAME
+from fivespot.core.names import AGENT_LABEL, RECLAIM_REASON, SYSTEM_NAMESPACE
+from tests.adapters.node.started import SLEEP, running, unique
 from tests.adapters.node.started import program as copy_of_sleep
-from tests.adapters.node.started import running, unique
-from tests.agent.nodes import Scene, run
+from tests.agent.nodes import NO_NODE, Scene, run
 from tests.agent.nodes import node as node_of
 from tests.agent.running import RunningAgent
 from tests.support.controlplane.pytest_plugin import StartControlPlane
@@ -112,10 +115,35 @@ def test_service_is_installed_updated_and_removed(installer: Installer) -> None:
     assert installer.uninstall() == 0
 
 
+def test_flags_and_proxy_reach_the_service(installer: Installer) -> None:
+    config = installer.folder / "reclaim.toml"
+    config.write_text('match_commands = ["java"]\n')
+
+    def service(proxy: str, *options: str) -> list[str]:
+        """Install, and return the variables and the arguments of the service."""
+        inside = ("env", f"HTTPS_PROXY={proxy}", "RECLAIM_DETECTOR=poll")
+        done = installer("install", f"--config={config}", *options, inside=inside)
+        assert done.returncode == 0, done.stderr
+        process = f"/proc/{installer.host.agent_pid()}"
+        return installer.host.run("cat", f"{process}/environ", f"{process}/cmdline").split("\0")[:-1]
+
+    try:
+        assert "HTTPS_PROXY" not in str(service("http://127.0.0.1:1")), "by hand"
+        for proxy in ("http://127.0.0.1:1", 'http://a:$b%40"\\`@127.0.0.1:1'):
+            found = service(proxy, "--while-labelled", "--skip-host-id-check")
+            assert f"HTTPS_PROXY={proxy}" in found
+            assert found[-2:] == ["--detector=poll", "--skip-host-id-check"]
+        assert installer.host.run("stat", "--format=%a", PROXY) == "600\n"
+    finally:
+        assert installer.uninstall() == 0
+    assert not (installer.host.root / PROXY.relative_to("/")).exists()
+
+
 def test_interrupted_installation_is_completed(installer: Installer) -> None:
     killed = 0
     for call in ("fsync", "rename", "vfork"):
-        # These system calls come while a file is written, before it is put in place, and before systemctl runs.
+        # These system calls come while a file is written,
+        # before it is put in place, and before systemctl runs.
         for number in itertools.count(1):
             program = f"{call}-{number}"
             installer.host.run("rm", "-f", PROGRAM)
@@ -137,7 +165,10 @@ def test_interrupted_installation_is_completed(installer: Installer) -> None:
 
 def test_only_a_damaged_service_needs_a_repair(installer: Installer) -> None:
     def is_running() -> bytes:
-        code = f"from fivespot.adapters.node.service import *; print(is_running('{installer.host.root}', owner_first=True))"
+        code = (
+            "from fivespot.adapters.node.service import *; "
+            f"print(is_running('{installer.host.root}', owner_first=True))"
+        )
         return subprocess.check_output([*installer.host.beside, sys.executable, "-c", code])
 
     assert installer.install("java", "--owner-first") == 0
@@ -222,10 +253,108 @@ def test_owner_first_unit_rests_after_a_rollback(installer: Installer, older: st
     assert host.left_of_agent() == []
 
 
-def test_host_that_left_its_cluster_removes_the_agent(installer: Installer) -> None:
-    assert installer.install("java", "--while-labelled") == 0
-    (installer.host.root / KUBECONFIG.removeprefix("/")).unlink()
-    wait_until(lambda: installer.host.left_of_agent() == [], seconds=60, what="the agent is gone")
+def start_kubernetes(host: SystemdHost) -> tuple[str, str]:
+    """Start a process named kubelet, and one in the control group of a pod. Return their units."""
+    kubelet, pod = unique(), unique()
+    host.run("cp", "--remove-destination", SLEEP, "/tmp/kubelet")
+    start = ("systemd-run", "--service-type=exec")
+    host.run(*start, f"--unit={kubelet}", "/tmp/kubelet", "600")
+    host.run(*start, f"--unit={pod}", f"--slice=pod{uuid4().hex}.slice", "sleep", "600")
+    return kubelet, pod
+
+
+def await_log(host: SystemdHost, pattern: str) -> None:
+    """Wait for a line of the agent that runs now."""
+    journal = ("journalctl", f"_PID={host.agent_pid()}")
+    wait_until(lambda: re.search(pattern, host.run(*journal)), seconds=120, what=pattern, every=0.5)
+
+
+def await_removal(host: SystemdHost) -> None:
+    wait_until(lambda: host.left_of_agent() == [], seconds=120, what="the agent is gone", every=0.5)
+
+
+async def lend(installer: Installer, scene: Scene) -> None:
+    """Give the host a labelled Node, and install both services as the pod does."""
+    scene.set_age(3600, labels={AGENT_LABEL: "enabled"})
+    scene.stored()["status"].update(node_of(host=host_identity())["status"])
+    (installer.host.root / KUBECONFIG.removeprefix("/")).write_text(scene.kubeconfig.read_text())
+    assert installer.install(unique(), "--while-labelled", "--owner-first", "--node-name=desk-7") == 0
+    await asyncio.to_thread(await_log, installer.host, "node: ok")
+
+
+async def ask(host: SystemdHost, command: str) -> str:
+    """Run a command of the owner. The agent then reads its Node at once."""
+    return await asyncio.to_thread(host.run, PROGRAM, command, check=False)
+
+
+def test_services_outlast_the_kubeconfig_until_pods_end(installer: Installer) -> None:
+    host = installer.host
+    kubelet, pod = start_kubernetes(host)
+    assert installer.install("java", "--while-labelled", "--owner-first") == 0
+    (host.root / KUBECONFIG.removeprefix("/")).unlink()
+    await_log(host, "kubelet.conf is gone; the agent stays .* comm=kubelet")
+    host.run("systemctl", "stop", kubelet)
+    await_log(host, "the agent stays .* comm=sleep")
+    assert host.run("systemctl", "is-active", UNIT_NAME, OWNER_FIRST_UNIT.name) == "active\nactive\n"
+    host.run("systemctl", "stop", pod)
+    await_removal(host)
+
+
+def test_services_outlast_the_node_but_not_its_label(installer: Installer) -> None:
+    host = installer.host
+
+    async def logs(pattern: str) -> None:
+        await ask(host, "status")
+        await asyncio.to_thread(await_log, host, pattern)
+
+    async def story(scene: Scene) -> None:
+        kubelet, pod = start_kubernetes(host)
+        await lend(installer, scene)
+        scene.api.faults.add(NO_NODE, times=None)
+        await logs("the Node was deleted; the agent stays .* comm=kubelet")
+        # The kubelet registers again, without the label.
+        scene.change(labels={})
+        scene.api.faults.clear()
+        await logs("(?s)the agent stays.*node: ok")
+        host.run("systemctl", "stop", kubelet)
+        await logs("the agent stays .* comm=sleep")
+        assert host.run("systemctl", "is-active", UNIT_NAME, OWNER_FIRST_UNIT.name) == "active\nactive\n"
+        scene.change(labels={AGENT_LABEL: "enabled"})
+        await logs("the agent stays installed")
+        scene.change(labels={})
+        await ask(host, "status")
+        await asyncio.to_thread(await_removal, host)
+        host.run("systemctl", "stop", pod)
+
+    run(story, installer.folder)
+
+
+def test_request_in_an_outage_outlasts_the_service(installer: Installer) -> None:
+    host = installer.host
+
+    def await_waiting_request() -> None:
+        wait_until(
+            lambda: "it has not reached the cluster" in host.run(PROGRAM, "status", check=False),
+            seconds=120,
+            what="a request waits",
+        )
+
+    async def story(scene: Scene) -> None:
+        await lend(installer, scene)
+        scene.api.faults.add(Answer(503), times=None)
+        await ask(host, "request")
+        await asyncio.to_thread(await_waiting_request)
+        # A crash leaves no time to store anything.
+        host.run("systemctl", "kill", "--signal=KILL", UNIT_NAME)
+        host.run("systemctl", "restart", UNIT_NAME)
+        await asyncio.to_thread(await_waiting_request)
+        scene.api.faults.clear()
+        await asyncio.to_thread(await_log, host, "requested the machine back")
+        assert scene.annotations()[RECLAIM_REASON] == "owner-request: uid 0"
+        assert installer.uninstall() == 0
+        assert host.left_of_agent() == []
+
+    run(story, installer.folder)
 
 
 def test_installation_by_hand_serves_each_join(
@@ -270,7 +399,7 @@ def pod() -> Iterator[int]:
 
 def test_weights_are_kept_and_restored(installer: Installer, pod: int) -> None:
     host = installer.host
-    top = host.allow_cpu_weights()
+    top = host.allow_controller("cpu")
     file, scale = ("cpu.shares", 10.24) if (top / "cpu.shares").exists() else ("cpu.weight", 1)
 
     def weights() -> list[int]:
@@ -279,6 +408,9 @@ def test_weights_are_kept_and_restored(installer: Installer, pod: int) -> None:
 
     def await_weights(*wanted: int) -> None:
         wait_until(lambda: weights() == list(wanted), seconds=60, what=f"the weights are {wanted}")
+        # The agent writes the files first. Until it has set the slice too, it would overwrite our next value.
+        show = ("systemctl", "show", "--value", "--property=CPUWeight", "kubepods.slice")
+        wait_until(lambda: host.run(*show) == f"{wanted[1]}\n", seconds=60, what="the slice has its weight")
 
     def kubelets_write(weight: int) -> None:
         """Write the weight as the drivers systemd and cgroupfs do."""
@@ -306,6 +438,26 @@ def test_weights_are_kept_and_restored(installer: Installer, pod: int) -> None:
     assert installer.uninstall() == 0
     await_weights(500, 500, 100)
     assert host.left_of_agent() == []
+
+
+def test_memory_limit_of_a_slice_is_kept_and_restored(installer: Installer) -> None:
+    host, kubelets = installer.host, 2**42
+    top = host.allow_controller("memory") / "kubepods.slice"
+    host.run("systemd-run", "--slice=kubepods.slice", "sleep", "600")
+    host.run("systemctl", "set-property", "--runtime", "kubepods.slice", f"MemoryMax={kubelets}")
+    (file,) = (path for name in ("memory.max", "memory.limit_in_bytes") if (path := top / name).exists())
+
+    def await_our_limit() -> None:
+        wait_until(lambda: int(file.read_text()) < psutil.virtual_memory().total, seconds=60, what="a limit")
+
+    assert installer.install("java", "--owner-first") == 0
+    await_our_limit()
+    host.run("systemctl", "set-property", "--runtime", "kubepods.slice", f"MemoryMax={kubelets // 2}")
+    await_our_limit()
+    host.run("systemctl", "daemon-reload")
+    await_our_limit()
+    assert installer.uninstall() == 0
+    assert int(file.read_text()) == kubelets // 2
 
 
 def test_host_without_systemd_is_refused(agent_file: Path, tmp_path: Path) -> None:

@@ -60,7 +60,7 @@ def script_environment(plane: ControlPlane, programs: Path, name: str) -> dict[s
 
 
 def bound_token(plane: ControlPlane, name: str, folder: Path) -> Path:
-    """Return a kubeconfig with the token of a pod on this Node. The token is in a separate file, as in a real pod."""
+    """Return a kubeconfig with the token of a pod on this Node. As in a pod, the token is a file."""
     plane.kubectl("apply", "-f", "-", input=json.dumps(RIGHTS))
     plane.kubectl("create", "serviceaccount", name)
     plane.kubectl(
@@ -137,7 +137,7 @@ def test_shell_script_writes_the_same_annotations(
 def test_match_is_delivered_after_an_outage(
     control_plane: ControlPlane, agent_file: Path, tmp_path: Path
 ) -> None:
-    """The program starts and ends while the API server is down, so only the kept match can cause the request."""
+    """The program starts and ends while the API server is down, so only the kept match causes the request."""
     name = unique()
     register(control_plane, name)
     config = tmp_path / "reclaim.toml"

@@ -89,7 +89,8 @@ def test_machines_are_drained_one_by_one_except_a_killed_one(world: World) -> No
     wait_until(lambda: waits("middle") and waits("low"), seconds=20, what="two machines wait for the slot")
     world.patch(NAMESPACE, "sm", "low", {"spec": {"killSwitch": True}})
     world.wait_for_phases(NAMESPACE, {"low": "Terminated"})
-    assert _order(world, "delete") == ["low"]
+    # A slow server receives an urgent request twice.
+    assert set(_order(world, "delete")) == {"low"}
     assert waits("middle")
     world.patch(NAMESPACE, "pod", "slow", {"metadata": {"finalizers": None}})
     world.wait_for_phases(NAMESPACE, {"high": "Inactive", "middle": "Inactive"})

@@ -7,11 +7,7 @@ from typing import Any
 
 import pytest
 
-from fivespot.core.names import (
-    MACHINE_LABEL,
-    PAUSED,
-    UNPAUSED,
-)
+from fivespot.core.names import MACHINE_LABEL, PAUSED, UNPAUSED
 from tests.live import managed, product
 from tests.live.managed import CLUSTER, CLUSTERS, CREATED, HOSTS, MACHINES, USERS, machine
 from tests.live.product import CONTROLLER, IN_CHILD, World
@@ -27,7 +23,7 @@ NAMESPACES = (
     *("noted-machines", "noted-sm", "held"),
     *("cascade-background", "cascade-orphan"),
 )
-"""One namespace for each test, because schedules and changes of a Cluster affect all machines of a namespace."""
+"""One namespace for each test, because schedules and changes of a Cluster affect all its machines."""
 
 
 @pytest.fixture(scope="module")
@@ -36,7 +32,10 @@ def world(
     make_cluster_api: MakeClusterApi,
     tmp_path_factory: pytest.TempPathFactory,
 ) -> Iterator[World]:
-    """The product with a real Cluster API. In the shared control plane, a stand-in would reconcile the same kinds."""
+    """The product with a real Cluster API.
+
+    In the shared control plane, a stand-in would reconcile the same kinds.
+    """
     with start_control_plane() as plane, make_cluster_api(plane) as api:
         api.install()
         api.start()
@@ -60,7 +59,8 @@ def test_machine_joins_is_drained_and_leaves(world: World) -> None:
     of_machines = [
         e for e in world.writes(CONTROLLER, since=begun) if e["objectRef"]["resource"] == "machines"
     ]
-    # The create request contained all fields that are checked above. The controller could crash before a later patch.
+    # The create request contained all fields that are checked above.
+    # The controller could crash before a later patch.
     assert [(e["verb"], e["objectRef"]["apiVersion"]) for e in of_machines] == [("create", "v1beta2")]
 
     world.apply(managed.pod(namespace, "work", name))
@@ -141,23 +141,28 @@ def test_deleted_cluster_deletes_its_machines(world: World) -> None:
     for kind in CREATED:
         assert world.get(namespace, kind) == []
     managed.wait_until_out(world, namespace, name)
-    # No drain delays the Machine. Afterwards, the controller removes the Node if the child cluster still answers.
+    # No drain delays the Machine.
+    # Afterwards, the controller removes the Node if the child cluster still answers.
     writes = [
         (e["verb"], e["objectRef"]["resource"]) for e in world.writes(CONTROLLER, IN_CHILD, since=begun)
     ]
     assert ("create", "pods") not in writes[: writes.index(("delete", "machines"))]
-    message = managed.wait_for_reason(world, namespace, name, "Provisioning")
-    assert message == f"Cluster {CLUSTER} does not exist: create it, or correct spec.clusterName"
+    message = f"Cluster {CLUSTER} does not exist: create it, or correct spec.clusterName"
+    managed.wait_for_reason(world, namespace, name, "Provisioning", message)
     world.plane.kubectl("delete", "node", name, "--ignore-not-found")
 
 
 def test_paused_cluster_keeps_its_machines_until_unpaused(world: World) -> None:
-    """Cluster API does not requeue Machines when a Cluster is unpaused. Without our annotation, it needs minutes."""
+    """Cluster API does not requeue Machines when a Cluster is unpaused.
+
+    Without our annotation, it needs minutes.
+    """
     namespace = "pause"
     name = managed.active(world, namespace)
     before = managed.uids(world, namespace, name)
     begun = datetime.now(UTC)
     world.patch(namespace, CLUSTERS, CLUSTER, {"spec": {"paused": True}})
+    _wait_until_pause_is_seen(world, namespace, name)
     world.apply(product.closed_now(namespace))
     message = managed.wait_for_reason(world, namespace, name, "Paused")
     assert message == f"paused by spec.paused of Cluster {CLUSTER}"
@@ -165,7 +170,8 @@ def test_paused_cluster_keeps_its_machines_until_unpaused(world: World) -> None:
     changed = {e["objectRef"]["resource"] for e in world.writes(CONTROLLER, IN_CHILD, since=begun)}
     assert changed == {"scheduledmachines"}
 
-    # With the kill switch, the controller deletes the Machine despite the pause. Cluster API waits with the removal.
+    # With the kill switch, the controller deletes the Machine despite the pause.
+    # Cluster API waits with the removal.
     world.patch(namespace, "sm", name, {"spec": {"killSwitch": True}})
     managed.wait_for_going(world, namespace, MACHINES, name)
     managed.wait_for_pause(world, namespace, name)
@@ -175,18 +181,30 @@ def test_paused_cluster_keeps_its_machines_until_unpaused(world: World) -> None:
     managed.require_nothing_left(world, namespace, name)
 
 
+def _wait_until_pause_is_seen(world: World, namespace: str, name: str) -> None:
+    """The controller has a watch for each kind, so it may see a later change of the schedule first."""
+    wait_until(
+        lambda: "paused by" in world.get(namespace, "sm", name)["status"]["message"],
+        seconds=30,
+        what="the status names the pause",
+    )
+
+
 def test_machine_is_requeued_after_a_pause_without_a_removal(world: World) -> None:
     namespace = "awake"
     name = managed.active(world, namespace)
     world.patch(namespace, CLUSTERS, CLUSTER, {"spec": {"paused": True}})
-    # Cluster API does not requeue Machines at the start of a pause, either. An annotation makes it notice the pause.
-    managed.annotate(world, namespace, MACHINES, name, "example.com/note", "look")
-    managed.wait_for_pause(world, namespace, name)
+    managed.requeue_until_paused(world, namespace, name)
     world.patch(namespace, CLUSTERS, CLUSTER, {"spec": {"paused": False}})
     managed.wait_for_pause(world, namespace, name, paused=False)
     generation = world.get(namespace, CLUSTERS, CLUSTER)["metadata"]["generation"]
-    annotations = world.get(namespace, MACHINES, name)["metadata"]["annotations"]
-    assert annotations[UNPAUSED] == str(generation)
+    wait_until(
+        lambda: (
+            world.get(namespace, MACHINES, name)["metadata"]["annotations"].get(UNPAUSED) == str(generation)
+        ),
+        seconds=30,
+        what="the Machine has the generation of its Cluster",
+    )
 
 
 @pytest.mark.parametrize("kind", [MACHINES, "sm"])
@@ -196,6 +214,7 @@ def test_pause_annotation_delays_a_removal(world: World, kind: str) -> None:
     before = managed.uids(world, namespace, name)
     # The annotation pauses whatever its value is.
     managed.annotate(world, namespace, kind, name, PAUSED, "false")
+    _wait_until_pause_is_seen(world, namespace, name)
     world.apply(product.closed_now(namespace))
     assert PAUSED in managed.wait_for_reason(world, namespace, name, "Paused")
     assert managed.uids(world, namespace, name) == before
@@ -207,7 +226,7 @@ def test_pause_annotation_delays_a_removal(world: World, kind: str) -> None:
 
 
 def test_node_that_is_slow_to_go_delays_a_new_machine(world: World) -> None:
-    """Cluster API requests the Node's deletion, but does not wait for it. A new Machine would find the old Node."""
+    """Cluster API deletes the Node, but does not wait for that. A new Machine would find the old Node."""
     namespace = "slow"
     name = managed.active(world, namespace)
     stale = managed.uids(world, namespace, name)["node"]
@@ -216,8 +235,8 @@ def test_node_that_is_slow_to_go_delays_a_new_machine(world: World) -> None:
     managed.wait_for_going(world, namespace, "node", name)
     wait_until(lambda: world.get(namespace, MACHINES) == [], seconds=30, what="the Machine is gone")
     world.apply(product.open_now(namespace))
-    message = managed.wait_for_reason(world, namespace, name, "WaitingForPrevious")
-    assert message == f"deleting Node {name}, whose Machine is gone"
+    message = f"deleting Node {name}, whose Machine is gone"
+    managed.wait_for_reason(world, namespace, name, "WaitingForPrevious", message)
     assert world.get(namespace, MACHINES) == []
     world.patch(namespace, "node", name, {"metadata": {"finalizers": None}})
     world.wait_for_phases(namespace, {name: "Active"})
@@ -248,8 +267,8 @@ def test_new_machine_waits_for_the_deletion_of_the_old_one(world: World) -> None
     world.apply(product.closed_now(namespace))
     managed.wait_for_going(world, namespace, HOSTS, name)
     world.apply(product.open_now(namespace))
-    message = managed.wait_for_reason(world, namespace, name, "WaitingForPrevious")
-    assert message == f"waiting for the previous Machine {name} to be deleted"
+    message = f"waiting for the previous Machine {name} to be deleted"
+    managed.wait_for_reason(world, namespace, name, "WaitingForPrevious", message)
     assert managed.uids(world, namespace, name) == before
     managed.host(world, name).ssh = Ssh.WORKS
     world.wait_for_phases(namespace, {name: "Active"})

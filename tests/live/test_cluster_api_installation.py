@@ -1,7 +1,7 @@
-"""Cluster API is installed late, serves an old version, is upgraded and removed. A fleet is restored from a backup.
+"""Cluster API is installed late, serves an old version, is upgraded and removed. A backup is restored.
 
-The tests depend on their order: each uses Cluster API, and the machine in the namespace `old`, as the one before left
-them.
+The tests depend on their order: each uses Cluster API, and the machine in the namespace `old`, as the one
+before left them.
 """
 
 import contextlib
@@ -84,7 +84,8 @@ def test_machine_of_the_old_api_version_survives_an_upgrade(world: World, api: C
         assert _created_in(world, name) == OLD
         _it_refers_to_its_host_as_the_old_version_does(found, namespace)
 
-    # Cluster API's manager needs the new version. Our controller looks for a better version every five minutes.
+    # Cluster API's manager needs the new version.
+    # Our controller looks for a better version every five minutes.
     world.wait_for_phases(namespace, {name: "Active"})
     found = world.get(namespace, MACHINES, name)
     reference = {"apiGroup": "infrastructure.cluster.x-k8s.io", "kind": "RemoteMachine", "name": name}
@@ -120,20 +121,19 @@ def _in(version: str, world: World, namespace: str, name: str) -> Any:
 
 def _created_in(world: World, name: str) -> str:
     """Return the version in which our controller last created the Machine with this name."""
-    created = [
-        event["objectRef"]
-        for event in world.writes(CONTROLLER)
-        if event["verb"] == "create" and event["objectRef"]["resource"] == "machines"
-    ]
-    return [target["apiVersion"] for target in created if target.get("name") == name][-1]
+
+    def versions() -> list[str]:
+        created = (event["objectRef"] for event in world.writes(CONTROLLER) if event["verb"] == "create")
+        return [it["apiVersion"] for it in created if (it["resource"], it.get("name")) == ("machines", name)]
+
+    return wait_until(versions, seconds=30, what="the audit log has the creation")[-1]
 
 
 def test_end_of_a_pause_is_seen_in_the_old_api_version(world: World) -> None:
     """The controller still uses the old version, in which the condition is in another field."""
     namespace, name = "old", "old-1"
     world.patch(namespace, CLUSTERS, CLUSTER, {"spec": {"paused": True}})
-    managed.annotate(world, namespace, MACHINES, name, "example.com/note", "look")
-    managed.wait_for_pause(world, namespace, name)
+    managed.requeue_until_paused(world, namespace, name)
     world.patch(namespace, CLUSTERS, CLUSTER, {"spec": {"paused": False}})
     managed.wait_for_pause(world, namespace, name, paused=False)
 
@@ -144,7 +144,13 @@ def test_terminal_failure_is_seen_in_the_old_api_version(world: World) -> None:
     world.apply(machine(namespace, name, V1))
     world.wait_for_phases(namespace, {name: "Error"})
     assert _created_in(world, name) == OLD
-    assert _in(OLD, world, namespace, name)["status"]["failureReason"] == "ProvisionFailed"
+    # The controller reads the failure on the RemoteMachine, before Cluster API has copied it.
+    wait_until(
+        lambda: _in(OLD, world, namespace, name)["status"].get("failureReason") == "ProvisionFailed",
+        seconds=60,
+        what="the Machine has the failure",
+        every=0.2,
+    )
     world.plane.kubectl("delete", "sm", name, "-n", namespace, "--timeout=300s")
 
 
@@ -186,7 +192,7 @@ def test_uninstalled_cluster_api_removes_no_machine(world: World, api: ClusterAp
 
 @pytest.fixture
 def lost(world: World, request: pytest.FixtureRequest) -> tuple[str, Backup, dict[str, Any]]:
-    """Run a fleet, back it up, and lose all its objects. Return its namespace, the backup and the uids of its Nodes."""
+    """Run a fleet, back it up, and lose its objects. Return its namespace, the backup and its Nodes' uids."""
     namespace = str(request.param)
     names = [f"{namespace}-{number}" for number in range(3)]
     managed.namespaces_with_clusters(world, namespace)
@@ -221,8 +227,10 @@ def test_fleet_is_restored_below_existing_owners(
 def test_outdated_owners_are_corrected_after_a_restore(
     world: World, lost: tuple[str, Backup, dict[str, Any]]
 ) -> None:
-    """The garbage collector would delete objects whose owners have other uids. It is stopped until the controller has
-    corrected the owners, which it does even during a pause."""
+    """The garbage collector would delete objects whose owners have other uids.
+
+    It is stopped until the controller has corrected the owners, which it does even during a pause.
+    """
     namespace, backup, nodes = lost
     begun = datetime.now(UTC)
     world.plane.kill("kube-controller-manager")
@@ -248,9 +256,10 @@ def _it_runs_as_before(world: World, namespace: str, nodes: dict[str, Any]) -> N
 
 
 def _cluster_api_has_taken_it_up(world: World, namespace: str, nodes: dict[str, Any]) -> None:
-    """Wait until the Machines have their Nodes, and check that each is the only Machine that owns its host's objects.
+    """Wait until the Machines have their Nodes, and check that each alone owns its host's objects.
 
-    They never become Running: k0smotron does not restore the status of a RemoteMachine that has a provider id.
+    They never become Running: k0smotron does not restore the status of a RemoteMachine that has a provider
+    id.
     """
     for name in nodes:
         wait_until(
@@ -265,7 +274,7 @@ def _cluster_api_has_taken_it_up(world: World, namespace: str, nodes: dict[str, 
 
 
 def _owned(world: World, namespace: str, kind: str) -> bool:
-    """Whether each object of a kind has the ScheduledMachine with its name as an owner, with the right uid."""
+    """Whether each object of a kind has the ScheduledMachine of its name as owner, with the right uid."""
     uids = {sm["metadata"]["name"]: sm["metadata"]["uid"] for sm in world.get(namespace, "sm")}
     found = {
         item["metadata"]["name"]: owner["uid"]

@@ -66,7 +66,8 @@ def test_override_names_the_missing_crd(plane: ControlPlane) -> None:
     status, (_, line) = _ended("override", "sm/desk-1", "on", "-n", "default", "--kubeconfig", identity)
     assert status == 1
     assert line == (
-        "Error: patch scheduledmachines.5spot.finos.org default/desk-1: 404 page not found (404); the cluster does not serve "
+        "Error: patch scheduledmachines.5spot.finos.org default/desk-1: "
+        "404 page not found (404); the cluster does not serve "
         "scheduledmachines.5spot.finos.org: is its CustomResourceDefinition installed?"
     )
 
@@ -142,7 +143,10 @@ def test_controller_names_a_missing_permission_and_waits_for_it(
         )
         _wait_for_entry(
             controller,
-            'grant verb "get" on resource "leases" in API group "coordination.k8s.io" in namespace 5spot-system',
+            (
+                'grant verb "get" on resource "leases" in API group '
+                '"coordination.k8s.io" in namespace 5spot-system'
+            ),
             level="warning",
             lease="5spot-system/5spot-leader",
         )

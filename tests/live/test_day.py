@@ -35,7 +35,7 @@ def world(control_plane: ControlPlane, tmp_path_factory: pytest.TempPathFactory)
 
 @pytest.fixture(scope="module")
 def story(world: World) -> tuple[list[dict[str, Any]], datetime, datetime]:
-    """Two machines whose window opens and closes during other tests. A later test compares them with `simulate`."""
+    """Two machines whose window opens and closes in other tests. A later test compares with `simulate`."""
     product.namespace_with_cluster(world, "story", "grid")
     opens = product.next_full_minute(45)
     closes = opens + timedelta(minutes=3)
@@ -87,9 +87,13 @@ def _the_window_opens(world: World, day: str, opens: datetime) -> None:
             created = parse_instant(meta["creationTimestamp"])
             assert opens <= created <= opens + LATE
     for name in NAMES:
+        wait_until(
+            lambda of=name: world.condition(day, of, "NodeTainted").get("status") == "True",
+            seconds=30,
+            what=f"{name} says that its Node is tainted",
+        )
         taints = world.get(day, "node", name)["spec"]["taints"]
         assert {"key": "example.com/borrowed", "value": "true", "effect": "NoSchedule"} in taints
-        assert world.condition(day, name, "NodeTainted")["status"] == "True"
     shown = world.plane.kubectl("get", "sm", "-n", day)
     assert re.search(
         r"NAME +PHASE +READY +INSCHEDULE +ENABLED +SCHEDULE +REASON +NEXT +KILLSWITCH +AGE", shown
@@ -105,7 +109,7 @@ def _the_window_opens(world: World, day: str, opens: datetime) -> None:
 
 
 def _it_cost_no_more_than_it_must(world: World, day: str, opens: datetime) -> None:
-    """Check that each machine took three creates and a status update, and no reads: the watches deliver everything."""
+    """Check that a machine took three creates and a status update, and no reads: watches deliver all."""
     targets = [
         event.get("objectRef", {}) | {"verb": event["verb"]}
         for event in world.requests(CONTROLLER, since=opens)
@@ -142,9 +146,7 @@ def _the_provider_is_deleted(world: World, day: str) -> None:
         assert world.get(day, "sm", name)["status"]["decidedBy"] == "Held"
     assert world.phases(day) == dict.fromkeys(NAMES, "Active")
     assert {item["metadata"]["uid"] for item in world.get(day, CREATED[0])} == uids
-    resources = {
-        (event["objectRef"]["resource"], event["verb"]) for event in world.writes(CONTROLLER, since=before)
-    }
+    resources = {(event["objectRef"]["resource"], event["verb"]) for event in _about(world, day, before)}
     assert resources <= {("scheduledmachines", "patch")}
 
 
@@ -161,7 +163,8 @@ def _it_comes_back_closed(world: World, day: str) -> None:
     )
     world.apply(product.closed_now(day))
 
-    # The budget allows one eviction. The other two pods are protected, and the status of their machines names them.
+    # The budget allows one eviction.
+    # The other two pods are protected, and the status of their machines names them.
     def protected() -> list[str]:
         shutdowns = [sm["status"].get("shutdown") or {} for sm in world.get(day, "sm")]
         return [text for shutdown in shutdowns for text in shutdown.get("blockedBy", [])]
@@ -187,7 +190,7 @@ def _it_comes_back_closed(world: World, day: str) -> None:
 
 
 def _removed_in_order(world: World, day: str) -> None:
-    """All pods of a machine are evicted before its Machine is deleted. The controller deletes nothing else."""
+    """A machine's pods are evicted before its Machine is deleted. The controller deletes nothing else."""
     for name in NAMES:
         mine = [
             event
@@ -223,7 +226,7 @@ def _people_overrule_it(world: World, day: str) -> None:
 
 
 def test_pod_with_two_budgets_does_not_block_other_pods(world: World) -> None:
-    """The API server always refuses to evict a pod with two budgets. Other pods only wait for their own budget."""
+    """The API server always refuses to evict a pod with two budgets. Other pods wait for their budget."""
     namespace = "budgets"
     product.namespace_with_cluster(world, namespace, "grid")
     world.apply(product.open_now(namespace), machine(namespace, "box-b"))
@@ -257,7 +260,7 @@ def test_pod_with_two_budgets_does_not_block_other_pods(world: World) -> None:
 def test_killed_controller_ends_in_the_same_place(
     world: World, story: tuple[list[dict[str, Any]], datetime, datetime]
 ) -> None:
-    """Send a real SIGKILL once while a machine joins, and once while it leaves. `tests/crashes` tests every write."""
+    """Send a real SIGKILL while a machine joins, and while it leaves. `tests/crashes` tests every write."""
     _, _, closes = story
     namespace, name, writes = "crash", "box-1", 3
     product.namespace_with_cluster(world, namespace, "grid")

@@ -1,4 +1,4 @@
-"""`5spot doctor` on real clusters: it finds nothing on a healthy site, and names each problem with its fix."""
+"""`5spot doctor` on real clusters: it finds nothing on a healthy site, and names each problem and its fix."""
 
 import base64
 import json
@@ -150,6 +150,25 @@ def test_missing_right_is_named_until_it_is_granted(world: World, admin: Path) -
     wait_until(lambda: not denied(), seconds=30, what="it has been given back")
 
 
+def test_missing_optional_rights_are_only_warnings(world: World, admin: Path) -> None:
+    role = ("5spot-system", "clusterrole", "5spot-controller-in-child")
+    rules = [
+        rule for rule in world.get(*role)["rules"] if rule["resources"][0] not in ("pods/status", "events")
+    ]
+    world.patch(*role, {"rules": rules})
+    try:
+        wait_until(lambda: troubles(examined(admin)[1]), seconds=30, what="the authorizer has seen it")
+        status, findings = examined(admin)
+    finally:
+        world.plane.kubectl("apply", "-f", str(ROOT / "deploy" / "child-cluster" / "rbac.yaml"))
+        product.wait_until_allowed(world.plane, IN_CHILD, "create", "events.events.k8s.io")
+    marks, events = (finding for finding in findings if finding["level"] != "ok")
+    assert (status, marks["level"], events["level"]) == (0, "warning", "warning")
+    assert marks["message"] == "may not patch pods/status, so a Job counts a reclaim as its own failure"
+    assert marks["fix"].endswith("resources: [pods/status], verbs: [patch]")
+    assert events["fix"].endswith("[events.k8s.io], resources: [events], verbs: [create]")
+
+
 def test_default_checks_the_controller_not_the_caller(world: World, admin: Path) -> None:
     def found() -> dict[str, str]:
         return troubles(doctor(admin, "--allow-local-child")[1])
@@ -165,6 +184,16 @@ def test_default_checks_the_controller_not_the_caller(world: World, admin: Path)
     to_group = ("--role=5spot-kubeconfigs", "--group=system:serviceaccounts:5spot-system")
     world.plane.kubectl("create", "rolebinding", "to-group", "-n", SITE, *to_group)
     wait_until(lambda: "permissions" not in found(), seconds=60, what="the role of the group counts")
+
+
+def test_policy_without_its_binding_is_named(world: World, admin: Path) -> None:
+    def found() -> str:
+        return troubles(doctor(admin, "--allow-local-child")[1]).get("admission policies", "")
+
+    world.plane.kubectl("delete", "validatingadmissionpolicybinding", "5spot-drain-first")
+    assert "5spot-drain-first refuses nothing: it has no ValidatingAdmissionPolicyBinding" in found()
+    world.plane.kubectl("apply", "-f", str(ROOT / "deploy" / "controller" / "admission.yaml"))
+    assert found() == ""
 
 
 def test_caller_without_rights_gets_no_all_clear(world: World) -> None:
@@ -243,7 +272,9 @@ def test_every_problem_of_a_fleet_has_a_fix(world: World, admin: Path) -> None:
         what="the condition of a machine is reported",
     )
     status, findings = examined(admin)
-    found = troubles([finding for finding in findings if finding["section"] != "machines"])
+    # The warnings about optional rights have the subject of the required ones.
+    required = [one for one in findings if one["level"] == "failed" or "may not" not in one["message"]]
+    found = troubles([finding for finding in required if finding["section"] != "machines"])
     assert status == 1
     expected = {
         f"Cluster {BROKEN}/nowhere": "does not exist, but 1 machine refers to it",
@@ -251,7 +282,9 @@ def test_every_problem_of_a_fleet_has_a_fix(world: World, admin: Path) -> None:
         f"dry run of {BROKEN}/m-version": "v1alpha9",
         f"Cluster {BROKEN}/runs": "is paused",
         "UnheardOfMachine of infrastructure.cluster.x-k8s.io": "the cluster serves no kind UnheardOfMachine",
-        "RemoteMachine of infrastructure.cluster.x-k8s.io": "1 machine asks for v1alpha9, which is not served",
+        "RemoteMachine of infrastructure.cluster.x-k8s.io": (
+            "1 machine asks for v1alpha9, which is not served"
+        ),
         f"ManualSpotSchedule {BROKEN}/nobody": "does not exist in this namespace",
         f"Secret {BROKEN}/bare-kubeconfig": "KubeconfigMissing: it does not exist",
         f"Secret {BROKEN}/nowhere-kubeconfig": "KubeconfigMissing: it does not exist",
@@ -346,9 +379,7 @@ def test_older_crd_is_reported_with_its_missing_fields(bare: ControlPlane) -> No
     schema = definition["spec"]["versions"][0]["schema"]["openAPIV3Schema"]
     del schema["properties"]["status"]["properties"]["lastNode"]
     bare.kubectl("apply", "-f", "-", input=json.dumps(definition))
-    bare.kubectl(
-        "wait", "--for=condition=Established", "--timeout=300s", f"crd/{definition['metadata']['name']}"
-    )
+    bare.wait_for_definitions(f"crd/{definition['metadata']['name']}")
     kubeconfig = bare.kubeconfig("test:admin", ADMINS)
     wait_until(
         lambda: "lacks status.lastNode," in troubles(doctor(kubeconfig)[1]).get("ScheduledMachine", ""),

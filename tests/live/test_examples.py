@@ -1,4 +1,4 @@
-"""The examples, the output of `init` and the manifests in the docs pass strict validation against the real CRDs of k0smotron."""
+"""The examples, the output of `init` and the docs' manifests pass k0smotron's real CRDs, strictly."""
 
 import re
 from collections.abc import Iterator

@@ -1,4 +1,4 @@
-"""The gateway and the reflector with a real API server: all operations, and the errors that they can raise."""
+"""The gateway and the reflector with a real API server: all operations, and their errors."""
 
 from __future__ import annotations
 
@@ -36,7 +36,6 @@ from fivespot.adapters.kube.client.resources import (
     CRDS,
     EVENTS,
     LEASES,
-    NAMESPACES,
     NODES,
     PODS,
     SECRETS,
@@ -49,6 +48,7 @@ from tests.live.following import tried, until
 from tests.support.applying import apply
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.pytest_plugin import StartControlPlane
+from tests.support.resources import NAMESPACES
 
 PDBS = Resource("policy", "v1", "poddisruptionbudgets", "PodDisruptionBudget", namespaced=True)
 
@@ -445,7 +445,7 @@ def test_reflector_caches_own_writes_at_once(control_plane: ControlPlane) -> Non
                     ("deleted", "a"),
                     ("deleted", "b"),
                 ]
-                assert (reflector.items(), reflector.restarts, seen.served) == ([], 0, [])
+                assert (reflector.items(), reflector.restart_reasons.total(), seen.served) == ([], 0, [])
 
     run(scenario())
 
@@ -482,7 +482,8 @@ def test_unserved_kind_is_never_a_deletion(control_plane: ControlPlane) -> None:
             await until(lambda: reflector._heard > heard, "the stream is open")
             await gateway.delete(CRDS, None, f"oddities.{group}")
             await stream
-            # The server first deletes all objects, and reports that. The end of the kind itself is not a deletion.
+            # The server first deletes all objects, and reports that.
+            # The end of the kind itself is not a deletion.
             told = list(seen.changes)
             while reflector.served:
                 await asyncio.sleep(0.05)
@@ -515,7 +516,7 @@ def test_reflector_survives_a_killed_server(start_control_plane: StartControlPla
                     await gateway.delete(CONFIG_MAPS, ns, "a")
                     await until(lambda: reflector.get(ns, "b") is not None, "b")
                     await until(lambda: reflector.get(ns, "a") is None, "a goes")
-                    assert reflector.restarts >= 1
+                    assert reflector.restart_reasons.total() >= 1
                     assert reflector.failing is None
                     # The restarted server has no events from before.
                     with pytest.raises(Gone):

@@ -2,7 +2,8 @@
 
 `tests/core/schedule/test_golden.py` checks every vector.
 
-The test sets the clock to the instants of the vectors, to each transition that they name, and to the second before it.
+The test sets the clock to the instants of the vectors, to each transition that they name, and to the second
+before it.
 """
 
 import asyncio
@@ -16,7 +17,7 @@ import attrs
 import pytest
 
 from fivespot.adapters.kube.client.gateway import Gateway
-from fivespot.adapters.kube.client.resources import NAMESPACES, Object, Resource
+from fivespot.adapters.kube.client.resources import Object, Resource
 from fivespot.adapters.kube.control.provider.controller import ProviderController
 from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.adapters.kube.runtime.watch_state import version_of
@@ -28,6 +29,8 @@ from tests.live import product
 from tests.live.following import Kept
 from tests.live.walking import SECOND, Moment, SetClock, Walk, walks
 from tests.support.controlplane.controlplane import ControlPlane
+from tests.support.controlplane.waiting import wait_until
+from tests.support.resources import NAMESPACES
 
 NAMESPACE, USER = "golden", "test:golden"
 WALKS = tuple(walks())[::18]
@@ -107,7 +110,7 @@ def here(control_plane: ControlPlane, runner: asyncio.Runner) -> Iterator[Stage]
 
 
 async def walked(here: Stage, walk: Walk) -> None:
-    """Walk through all moments. The controller must write exactly when the published status is no longer right."""
+    """Walk through all moments. The controller must write exactly when the published status is outdated."""
     version, status = "", dict[str, Any]()
     for moment in walk.moments:
         here.clock.stand_at(moment.at)
@@ -163,8 +166,13 @@ def test_published_answers_match_the_oracle(runner: asyncio.Runner, here: Stage,
 
 
 def test_nothing_is_written_between_transitions(control_plane: ControlPlane, here: Stage) -> None:
-    """The server's audit log has exactly the expected number of status updates for each object of the tests above."""
-    written = Counter(
+    """The server's audit log has exactly the expected status updates for each object of the tests above."""
+    wait_until(lambda: _written(control_plane) >= here.written, seconds=30, what="the last write is logged")
+    assert _written(control_plane) == here.written
+
+
+def _written(control_plane: ControlPlane) -> Counter[str]:
+    return Counter(
         event["objectRef"]["name"]
         for event in control_plane.audit_events()
         if event["user"].get("username") == USER
@@ -176,4 +184,3 @@ def test_nothing_is_written_between_transitions(control_plane: ControlPlane, her
         # The clock may be set for the next walk before the controller has noticed the deletion.
         and event["responseStatus"]["code"] != GONE
     )
-    assert written == here.written

@@ -1,6 +1,7 @@
 """Install, upgrade and uninstall on a real server, with the commands of the manual.
 
-The controllers run as processes under the chart's accounts. test_installation.py runs the same Deployments as pods.
+The controllers run as processes under the chart's accounts. test_installation.py runs the same Deployments as
+pods.
 """
 
 import shutil
@@ -10,6 +11,7 @@ from pathlib import Path
 import pytest
 import yaml
 
+from fivespot._version import VERSION
 from tests.docs.sections import blocks, environment_with, script
 from tests.live import managed, product
 from tests.live.installed import ACCOUNTS
@@ -21,8 +23,11 @@ from tests.support.shipped import output_of
 from tests.support.standins import crds
 
 FLOOR = "floor-2"
-CRD = "deploy/crds/scheduledmachines.5spot.finos.org.yaml"
+CRD = "deploy/chart/files/crds/scheduledmachines.5spot.finos.org.yaml"
+IMAGE = "registry.example.com/5spot"
+AGENT = "--set nodeAgent.enabled=true,controller.enabled=false,providers.enabled=false"
 Follow = Callable[[str, str], str]
+Shell = Callable[[str], str]
 
 
 @pytest.fixture
@@ -33,13 +38,26 @@ def plane(start_control_plane: StartControlPlane) -> Iterator[ControlPlane]:
 
 
 @pytest.fixture
-def follow(plane: ControlPlane, tools: Path, control_plane_programs: Path, tmp_path: Path) -> Follow:
-    """Runs the commands below a heading of a page, beside a copy of deploy/ and the values of the manual."""
+def helm(request: pytest.FixtureRequest, tools: Path) -> Path:
+    """The folder with Helm 4, or with the Helm that the test names."""
+    return tools.parents[1] / getattr(request, "param", "tools") / "bin"
+
+
+@pytest.fixture
+def shell(plane: ControlPlane, helm: Path, control_plane_programs: Path, tmp_path: Path) -> Shell:
+    """Runs commands beside a copy of deploy/ and the values of the manual."""
     shutil.copytree(ROOT / "deploy", tmp_path / "deploy", symlinks=True)
     (tmp_path / "values.yaml").write_text(*blocks("installing.md", "With Helm", "yaml"))
-    environment = environment_with(tools, control_plane_programs.resolve())
+    environment = environment_with(helm, control_plane_programs.resolve())
     environment |= {"KUBECONFIG": str(plane.admin_kubeconfig), "HOME": str(tmp_path)}
-    return lambda page, heading: output_of(*script(page, heading), cwd=tmp_path, env=environment)
+    assert (helm / "helm").exists()
+    return lambda text: output_of("bash", "-euo", "pipefail", "-c", text, cwd=tmp_path, env=environment)
+
+
+@pytest.fixture
+def follow(shell: Shell) -> Follow:
+    """Runs the commands below a heading of a page."""
+    return lambda page, heading: shell(script(page, heading)[-1])
 
 
 def remove_field(file: Path, field: str) -> None:
@@ -65,13 +83,15 @@ def identities(world: World) -> dict[str, object]:
     }
 
 
-@pytest.mark.oldest
+@pytest.mark.parametrize(
+    "helm", ["helm3", pytest.param("tools", marks=pytest.mark.oldest)], ids=["helm3", "helm4"], indirect=True
+)
 def test_machines_outlive_upgrade_and_uninstall(plane: ControlPlane, follow: Follow, tmp_path: Path) -> None:
     crds.install(plane)
     remove_field(tmp_path / CRD, "priority")
     follow("installing.md", "With Helm")
     follow("installing.md", "The node agent")
-    plane.kubectl("wait", "--for=condition=Established", "--timeout=300s", "crd", "--all")
+    plane.wait_for_definitions()
     other_secret = ("auth", "can-i", "get", "secret/other", "-n", FLOOR, f"--as={ACCOUNTS[0]}")
     assert plane.kubectl(*other_secret, check=False).strip() == "no"
 
@@ -88,7 +108,10 @@ def test_machines_outlive_upgrade_and_uninstall(plane: ControlPlane, follow: Fol
 
         assert not stores_priority(world)
         shutil.copy(ROOT / CRD, tmp_path / CRD)
+        # A namespace that was replaced by hand has no owner. The upgrade must not drop it from the release.
+        plane.kubectl("annotate", "namespace", "5spot-node-agent", "meta.helm.sh/release-name-")
         follow("upgrading.md", "With Helm")
+        assert "Terminating" not in plane.kubectl("get", "namespace")
         wait_until(lambda: stores_priority(world), seconds=60, what="the new CRD is in force")
 
         # Without a kubelet, nothing else stops the processes of the deleted Deployments.
@@ -105,11 +128,41 @@ def test_machines_outlive_upgrade_and_uninstall(plane: ControlPlane, follow: Fol
         assert identities(world).items() > before.items()
 
 
-def test_helm_takes_over_other_installations(plane: ControlPlane, follow: Follow) -> None:
+def images(plane: ControlPlane) -> set[str]:
+    return set(plane.kubectl("get", "deployment,daemonset", "-A", "-o", "jsonpath={..image}").split())
+
+
+@pytest.mark.parametrize("helm", ["helm3", "tools"], ids=["helm3", "helm4"], indirect=True)
+def test_takeover_upgrade_and_rollback(
+    plane: ControlPlane, follow: Follow, shell: Shell, tmp_path: Path
+) -> None:
     follow("installing.md", "With only the package")
-    uids = ("get", "crd,deployment", "-A", "-o", "jsonpath={.items[*].metadata.uid}")
+    uids = ("get", "crd,deployment,daemonset,namespace", "-A", "-o", "jsonpath={.items[*].metadata.uid}")
     before = plane.kubectl(*uids)
     assert "created" not in follow("installing.md", "With kustomize")
-    follow("upgrading.md", "From kustomize to Helm")
-    assert plane.kubectl(*uids) == before
+    values, chart = tmp_path / "values.yaml", tmp_path / "deploy/chart/Chart.yaml"
+    old, new = (f"sha256:{digit * 64}" for digit in "01")
+    values.write_text(values.read_text().replace("image:\n", f"image:\n  digest: {old}\n"))
+    flags = " --take-ownership" + (" --server-side=false" if "v4." in shell("helm version --short") else "")
+    takeover = script("upgrading.md", "From kustomize to Helm")[-1]
+    shell(takeover.replace(" --take-ownership --server-side=false", flags))
+    shell(script("installing.md", "The node agent")[-1] + flags)
     assert "- --max-draining=10" in plane.kubectl("get", "deployment", "-n", "5spot-system", "-o", "yaml")
+    assert images(plane) == {f"{IMAGE}:{VERSION}@{old}"}
+
+    chart.write_text(chart.read_text().replace(VERSION, "9.0.0"))
+    with pytest.raises(
+        AssertionError, match=r"DaemonSet 5spot-reclaim-agent already runs: set the digest of 9"
+    ):
+        shell("helm upgrade 5spot-agent deploy/chart -n 5spot-system --reuse-values")
+    values.write_text(values.read_text().replace(old, new))
+    follow("upgrading.md", "With Helm")
+    assert images(plane) == {f"{IMAGE}:9.0.0@{new}"}
+    shell("helm rollback 5spot -n 5spot-system && helm rollback 5spot-agent -n 5spot-system")
+    assert images(plane) == {f"{IMAGE}:{VERSION}@{old}"}
+    assert plane.kubectl(*uids) == before
+
+    # Namespaces that were there before outlast a release, wherever Helm stores it.
+    shell(f"helm uninstall 5spot-agent -n 5spot-system && helm install agent deploy/chart -n {FLOOR} {AGENT}")
+    shell(f"helm upgrade agent deploy/chart -n {FLOOR} {AGENT} && helm uninstall agent -n {FLOOR}")
+    assert "Terminating" not in plane.kubectl("get", "namespace")

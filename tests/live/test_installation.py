@@ -1,4 +1,4 @@
-"""A day of 5-Spot as users install it: from the image, with `kubectl apply -k`, as pods under the shipped accounts."""
+"""A day of 5-Spot as users install it: the image, `kubectl apply -k`, pods under the shipped accounts."""
 
 from collections.abc import Iterator
 from datetime import UTC, datetime

@@ -1,4 +1,4 @@
-"""Tenants cannot use other namespaces, and the controller refuses invalid references even if the schema accepts them.
+"""Tenants cannot use other namespaces, and the controller refuses invalid references that pass the schema.
 
 `tests/live/test_parity.py` checks the released schema.
 """

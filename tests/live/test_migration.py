@@ -85,9 +85,7 @@ def test_machine_of_v1alpha1_keeps_its_objects(
     with start_control_plane() as plane:
         crds.install(plane)
         plane.kubectl("apply", "-f", "-", input=json.dumps(old_crd()))
-        plane.kubectl(
-            "wait", "--for=condition=Established", "--timeout=300s", "crd/scheduledmachines.5spot.finos.org"
-        )
+        plane.wait_for_definitions("crd/scheduledmachines.5spot.finos.org")
         plane.kubectl("create", "namespace", NAMESPACE)
         machine = product.machine(NAMESPACE, NAME)
         machine["apiVersion"] = "5spot.finos.org/v1alpha1"

@@ -1,4 +1,4 @@
-"""The dashboard and the alerts in a real Prometheus, which scrapes a leader, its standby and the providers."""
+"""Dashboard and alerts in a real Prometheus, which scrapes a leader, its standby and the providers."""
 
 import re
 import shlex

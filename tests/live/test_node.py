@@ -60,7 +60,8 @@ def begin(plane: ControlPlane, programs: NodePrograms, name: str = "real-1") -> 
     return node
 
 
-# This list is written by hand, not taken from `host`. Otherwise the test would miss a setting that `host` forgets.
+# This list is written by hand, not taken from `host`.
+# Otherwise the test would miss a setting that `host` forgets.
 SETTINGS = (
     "kernel/keys/root_maxbytes",
     "kernel/keys/root_maxkeys",
@@ -143,7 +144,10 @@ def node(
 def test_stopped_node_leaves_nothing_behind(
     before: set[tuple[str, str]], node: Node, control_plane: ControlPlane
 ) -> None:
-    processes = psutil.Process(node.pids["host"]).children(recursive=True)
+    parent = psutil.Process(node.pids["host"])
+    # A pod is Ready before its shell has started a process, and before runc has ended.
+    wait_until(lambda: _have_started(parent), seconds=30, what="the pods sleep")
+    processes = parent.children(recursive=True)
     names = [process.name() for process in processes]
     # Each pod has two sleep processes: the pause container, and the one that its shell waits for.
     assert {name: names.count(name) for name in sorted(set(names))} == {
@@ -156,6 +160,14 @@ def test_stopped_node_leaves_nothing_behind(
     node.stop()
     _nothing_is_left(before, during, processes)
     assert control_plane.kubectl("get", "node", node.name, "-o", "name").strip() == f"node/{node.name}"
+
+
+def _have_started(parent: psutil.Process) -> bool:
+    try:
+        names = [process.name() for process in parent.children(recursive=True)]
+    except psutil.NoSuchProcess:
+        return False
+    return names.count("sleep") >= 4 and not any(name.startswith("runc") for name in names)
 
 
 def test_killed_tests_leave_nothing_behind(

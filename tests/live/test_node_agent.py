@@ -34,7 +34,7 @@ pytestmark = pytest.mark.xdist_group("node")
 
 NAMESPACE = "5spot-node-agent"
 IN_SYSTEMD, PLAIN = "desk-7", "desk-8"
-"""The nodes. The host of the first one runs systemd. Only pods of the second one can use the process connector."""
+"""The nodes. The first one's host runs systemd. Only pods of the second one can use the process connector."""
 
 
 @attrs.frozen
@@ -56,7 +56,7 @@ class Site:
         self.plane.kubectl("label", "node", node, f"{AGENT_LABEL}=enabled", "--overwrite")
 
     def opt_out(self, node: str) -> None:
-        """Remove the ConfigMap and the label, as the controller does for an empty list. Wait until the pod has gone."""
+        """Remove ConfigMap and label, as the controller does for an empty list. Await the pod's end."""
         self.plane.kubectl("delete", "configmap", f"{AGENT_CONFIG_PREFIX}{node}", "-n", SYSTEM_NAMESPACE)
         self.plane.kubectl("label", "node", node, f"{AGENT_LABEL}-")
         wait_until(lambda: not self.pods(), seconds=60, what="the pod is gone")

@@ -11,8 +11,9 @@ import yaml
 
 from fivespot.core.api.codec import decode, encode
 from fivespot.core.api.kinds import KINDS, Kind
+from fivespot.core.api.machine_status import ScheduledMachineStatus
 from fivespot.core.api.providers import ProviderStatus
-from fivespot.core.api.scheduled_machine import ScheduledMachine, ScheduledMachineStatus
+from fivespot.core.api.scheduled_machine import ScheduledMachine
 from tests.support import builders
 from tests.support.builders import Manifest, changed
 from tests.support.controlplane.controlplane import ControlPlane
@@ -90,6 +91,7 @@ FULL_STATUS: Manifest = {
         "reason": "process-match: java",
         "requestedAt": "whenever",
         "observedAt": INSTANT,
+        "receivedAt": INSTANT,
         "podsDeletedAt": INSTANT,
         "node": {"name": "desk-042", "uid": "u4"},
         "history": [

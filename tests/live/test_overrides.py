@@ -1,4 +1,4 @@
-"""Manual and composite schedules on a real API server: an override that expires, and schedules that combine others."""
+"""Manual and composite schedules on a real API server: an override that expires, and combinations."""
 
 import sys
 from collections.abc import Iterator

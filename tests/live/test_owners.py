@@ -1,4 +1,4 @@
-"""Programs that follow owner references, with a real Cluster API: the garbage collector and `clusterctl move`."""
+"""Users of owner references, with a real Cluster API: the garbage collector and `clusterctl move`."""
 
 import subprocess
 from collections.abc import Iterator
@@ -86,7 +86,7 @@ def _run_protected_pod(world: World, namespace: str, node: str) -> None:
 def target(
     world: World, start_control_plane: StartControlPlane, make_cluster_api: MakeClusterApi, tmp_path: Path
 ) -> Iterator[World]:
-    """A second management cluster with all controllers. It reaches the same hosts and the same child cluster."""
+    """A second management cluster with all controllers. It reaches the same hosts and child cluster."""
     with start_control_plane() as plane, make_cluster_api(plane, world.child) as api:
         api.install()
         api.start()
@@ -135,7 +135,7 @@ def test_moved_fleet_keeps_its_hosts_and_holds(
 
 
 def _move(clusterctl: Path, source: World, target: World) -> None:
-    """Move the fleet as docs/backup.md says, but grant the kubeconfig first: then both controllers could harm the Node."""
+    """Follow docs/backup.md, but grant the kubeconfig first: then both controllers could harm the Node."""
     target.plane.kubectl("create", "namespace", FLEET)
     target.apply(*kubeconfig_roles([(FLEET, "for-5spot")], {"kind": "User", "name": CONTROLLER}))
     kubectl = source.plane.kubectl

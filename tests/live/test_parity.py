@@ -38,7 +38,10 @@ def test_server_agrees_with_the_table(server: Server, subtests: pytest.Subtests)
 
 
 def _meet(one: str, other: str) -> bool:
-    """Whether one field contains the other. In metadata, the server names an outer field where we name an inner one."""
+    """Whether one field contains the other.
+
+    In metadata, the server names an outer field where we name an inner one.
+    """
     return one.startswith(other) or other.startswith(one)
 
 

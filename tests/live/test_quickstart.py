@@ -1,4 +1,4 @@
-"""Every manifest of docs/quickstart.md is accepted by a real API server, and the machine of the page joins and leaves."""
+"""A real API server accepts every manifest of docs/quickstart.md, and its machine joins and leaves."""
 
 import base64
 import re
@@ -31,7 +31,7 @@ def world(start_control_plane: StartControlPlane, tmp_path: Path) -> Iterator[Wo
         running.apply(
             *(crd(group, "v1beta2", kind, plural, older=("v1beta1",)) for group, _, kind, plural in KINDS)
         )
-        control_plane.kubectl("wait", "--for=condition=Established", "--timeout=300s", "crd", "--all")
+        control_plane.wait_for_definitions()
         yield running
     control_plane.stop()
 

@@ -1,7 +1,7 @@
 """Drain a real node: pods end in their own time, budgets are enforced, and the kubelet starts and stops.
 
-When a schedule changes, the host's kubelet starts or stops. All that happens to the pods in between is the product's
-work. The audit log shows who did what, and when.
+When a schedule changes, the host's kubelet starts or stops. All that happens to the pods in between is the
+product's work. The audit log shows who did what, and when.
 """
 
 from __future__ import annotations
@@ -16,8 +16,10 @@ import attrs
 import psutil
 import pytest
 
+from fivespot.core.decision.node.stop_work import HEAD_START
 from fivespot.core.instant import parse_instant
 from fivespot.core.names import CORDONED_BY, RECLAIM_REASON, RECLAIM_REQUESTED, SKIP_REMEDIATION
+from fivespot.core.reconcile.urgency import URGENT_PATIENCE
 from tests.live import product
 from tests.live.product import CONTROLLER, IN_CHILD, PROVIDER, World, machine
 from tests.support.controlplane.commands import DEFAULT_CONTROLLERS
@@ -114,8 +116,8 @@ class Lab:
     def when(
         self, verb: str, resource: str, namespace: str, name: str, user: str, subresource: str | None = None
     ) -> datetime:
-        """Return the time of a user's only successful request of this kind."""
-        (at,) = (
+        """Return the time of a user's first successful request of this kind. Urgent ones may be repeated."""
+        return min(
             parse_instant(event["requestReceivedTimestamp"])
             for event in self.world.writes(user)
             if event["verb"] == verb
@@ -124,7 +126,6 @@ class Lab:
             and (event["objectRef"].get("namespace"), event["objectRef"].get("name")) == (namespace, name)
             and event["responseStatus"]["code"] < 300
         )
-        return at
 
     def is_gone(self, namespace: str, name: str) -> None:
         """Check that nothing runs on the host, and that its Node and Machine have gone."""
@@ -257,7 +258,16 @@ def test_killed_host_leaves_without_waiting_for_its_pods(lab: Lab) -> None:
     wait_until(
         lambda: lab.world.get("back", MACHINES, "back") is None, seconds=30, what="the Machine is gone"
     )
-    assert not lab.world.writes(IN_CHILD, since=begun), "nothing is asked of pods or Node"
+    # If the Node outlasts the head start of the Machine's deletion, the controller stops its pods.
+    asked = lab.world.writes(IN_CHILD, since=begun)
+    deleted = next(
+        parse_instant(write["requestReceivedTimestamp"])
+        for write in lab.world.writes(CONTROLLER, since=begun)
+        if (write["verb"], write["objectRef"]["resource"]) == ("delete", "machines")
+    )
+    earliest = min(deleted, begun + timedelta(seconds=HEAD_START))
+    assert all(parse_instant(write["requestReceivedTimestamp"]) > earliest for write in asked)
+    assert not [write for write in asked if write["objectRef"].get("subresource") == "eviction"]
     lab.is_gone("back", "back")
 
 
@@ -311,7 +321,7 @@ def test_terminating_pod_is_awaited_and_not_evicted(lab: Lab) -> None:
 
 
 def test_pod_of_a_deleted_namespace_is_awaited(lab: Lab) -> None:
-    """The API server refuses evictions in such a namespace. The namespace controller deletes the pod, and we wait."""
+    """Evictions are refused in such a namespace. The namespace controller deletes the pod, and we wait."""
     lab.up("host")
     lab.world.plane.kubectl("create", "namespace", "guests")
     lab.world.plane.kubectl(
@@ -340,7 +350,7 @@ def test_pod_of_a_deleted_namespace_is_awaited(lab: Lab) -> None:
 
 
 def test_both_timeouts_end_a_drain_and_cap_grace_periods(lab: Lab) -> None:
-    """With `Force`, the machine is deleted at the end of the shorter time limit, even if pods are still protected."""
+    """With `Force`, the machine is deleted at the shorter time limit, even if pods are still protected."""
     seconds = {"drain-bound": 40, "whole-bound": 30}
     lab.up("bounds", "drain-bound", nodeDrainTimeout="40s", onDrainTimeout="Force")
     lab.world.apply(machine("bounds", "whole-bound", gracefulShutdownTimeout="30s", nodeDrainTimeout="5m"))
@@ -376,7 +386,7 @@ def test_both_timeouts_end_a_drain_and_cap_grace_periods(lab: Lab) -> None:
 
 
 def test_cancelled_drain_removes_only_our_cordon(lab: Lab) -> None:
-    """With `Hold`, no time limit deletes a machine. Both Nodes return to their earlier state, and their pods run on."""
+    """With `Hold`, no time limit deletes a machine. Both Nodes are restored, and their pods run on."""
     names = ("ours", "theirs")
     lab.up("minds", *names, nodeDrainTimeout="1s", onDrainTimeout="Hold")
     lab.world.apply(_budget("minds", "guarded"))
@@ -465,7 +475,7 @@ def test_pods_of_a_dead_kubelet_are_not_awaited(lab: Lab) -> None:
 
 @pytest.mark.oldest
 def test_reclaim_stops_containers_before_the_host(lab: Lab) -> None:
-    """Hooks, grace periods and budgets are ignored. The host stays up until its kubelet has killed the containers."""
+    """Hooks, grace periods and budgets are ignored. The host stays up until its containers are killed."""
     lab.up("owner", killIfCommands=["java"])
     hook = {"lifecycle": {"preStop": {"sleep": {"seconds": 600}}}}
     lab.world.apply(_budget("owner", "stubborn"))
@@ -479,6 +489,7 @@ def test_reclaim_stops_containers_before_the_host(lab: Lab) -> None:
     assert shells
     # Stop the stand-in for the provider, so that the host stays up.
     lab.world.stand_in.stop()
+    begun = datetime.now(UTC)
     try:
         lab.world.plane.kubectl(
             "annotate", "node", "owner", f"{RECLAIM_REQUESTED}=true", f"{RECLAIM_REASON}=java"
@@ -497,7 +508,11 @@ def test_reclaim_stops_containers_before_the_host(lab: Lab) -> None:
     lab.world.wait_for_phases("owner", {"owner": "Disabled"})
     assert lab.evictions("owner") == {}
     pod_deleted_at = lab.when("delete", "pods", "owner", "stubborn", IN_CHILD)
-    assert lab.deleted_at("owner", "owner") - pod_deleted_at >= timedelta(seconds=3.4)
+    deleted_at = lab.deleted_at("owner", "owner")
+    assert deleted_at - begun >= timedelta(seconds=URGENT_PATIENCE)
+    # If the pod's deletion is late, the owner does not wait for all of the time after it.
+    if pod_deleted_at - begun < timedelta(seconds=HEAD_START):
+        assert deleted_at - pod_deleted_at >= timedelta(seconds=3.4)
     lab.is_gone("owner", "owner")
 
 

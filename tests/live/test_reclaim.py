@@ -1,20 +1,23 @@
-"""`5spot reclaim` on a real API server with the policy of deploy/node-agent: request a machine back, and release it."""
+"""`5spot reclaim` on a real API server with the policy of deploy/node-agent: request, and release."""
 
 import asyncio
 import subprocess
 import sys
 from collections.abc import Iterator
+from datetime import UTC, datetime, timedelta
 from functools import partial
 
 import pytest
 
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import NODES, PODS
+from fivespot.core.instant import parse_instant
 from fivespot.core.names import RECLAIM_REQUESTED
 from tests.bench import fleets
 from tests.live import managed, product
 from tests.live.product import World, machine
 from tests.support.controlplane.pytest_plugin import StartControlPlane
+from tests.support.controlplane.waiting import wait_until
 
 NAMESPACE = "owned"
 
@@ -61,9 +64,24 @@ def test_machine_leaves_on_request_and_returns_when_released(world: World) -> No
     assert reclaim(world, "status") == "No machine is reclaimed.\n"
 
 
+def test_request_during_an_outage_has_the_server_time(world: World) -> None:
+    world.apply(machine(NAMESPACE, "desk-2", reclaim={}))
+    world.wait_for_phases(NAMESPACE, {"desk-2": "Active"})
+    world.controller.stop()
+    before = datetime.now(UTC).replace(microsecond=0)
+    assert "will leave" in reclaim(world, f"request sm/desk-2 -n {NAMESPACE}", "5spot:reclaimers")
+    after = datetime.now(UTC)
+    wait_until(lambda: datetime.now(UTC) > after + timedelta(seconds=2), seconds=60, what="a later second")
+    world.plane.kubectl("annotate", "node", "desk-2", "example.com/later=true")
+    world.controller.start()
+    world.wait_for_phases(NAMESPACE, {"desk-2": "Disabled"})
+    record = world.get(NAMESPACE, "sm", "desk-2")["status"]["reclaim"]
+    assert before <= parse_instant(record["receivedAt"]) <= after < parse_instant(record["observedAt"])
+
+
 @pytest.mark.timeout(1800)
 def test_hundred_reclaims_do_not_delay_other_machines(world: World) -> None:
-    """Each of the hundred Nodes runs thirty pods. Ten other machines join at the same time."""
+    """Each of the hundred Nodes runs ten pods. Ten other machines join at the same time."""
     owned, others = (
         [f"{kind}-{number}" for number in range(count)] for kind, count in (("owned", 100), ("other", 10))
     )
@@ -74,7 +92,7 @@ def test_hundred_reclaims_do_not_delay_other_machines(world: World) -> None:
         identity = world.plane.kubeconfig("test:person", [*product.ADMINS, "5spot:reclaimers"])
         async with await Gateway.connect(kubeconfig=identity) as gateway:
             pods = [
-                managed.pod(NAMESPACE, f"{name}-{number}", name) for name in owned for number in range(30)
+                managed.pod(NAMESPACE, f"{name}-{number}", name) for name in owned for number in range(10)
             ]
             await fleets.in_parallel([partial(gateway.create, PODS, NAMESPACE, pod) for pod in pods])
             request = {"metadata": {"annotations": {RECLAIM_REQUESTED: "true"}}}

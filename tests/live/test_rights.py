@@ -46,7 +46,8 @@ def world(
         for part in ("controller", "providers"):
             plane.kubectl("apply", "-k", str(DEPLOY / part))
         plane.kubectl("apply", "-f", str(DEPLOY / "child-cluster" / "rbac.yaml"))
-        # In most other tests, the user of the child's kubeconfig is an administrator. Here it gets only our role.
+        # In most other tests, the user of the child's kubeconfig is an administrator.
+        # Here it gets only our role.
         bound = ("--clusterrole=5spot-controller-in-child", f"--user={IN_CHILD}")
         plane.kubectl("create", "clusterrolebinding", "in-child", *bound)
         for account in ACCOUNTS:
@@ -79,7 +80,7 @@ def world(
 def test_shipped_roles_are_sufficient_for_a_machine(world: World) -> None:
     taint = {"key": "example.com/lent", "value": "true", "effect": "NoSchedule"}
     world.apply(
-        product.open_now(NAMESPACE),
+        product.closed_now(NAMESPACE),
         machine(NAMESPACE, "box-1", nodeTaints=[taint]),
         machine(NAMESPACE, "box-2"),
     )
@@ -90,6 +91,14 @@ def test_shipped_roles_are_sufficient_for_a_machine(world: World) -> None:
         seconds=30,
         what="the condition names the command that grants the kubeconfig",
     )
+    assert world.condition(NAMESPACE, "box-1", "AsWanted")["status"] == "False"
+    world.apply(product.open_now(NAMESPACE))
+    wait_until(
+        lambda: "not joining without access" in world.condition(NAMESPACE, "box-1", "Ready")["message"],
+        seconds=30,
+        what="the machine with taints waits",
+    )
+    assert not world.get(NAMESPACE, "machines.cluster.x-k8s.io", "box-1")
     product.grant_kubeconfigs(world.plane)
     world.wait_for_phases(NAMESPACE, {"box-1": "Active", "box-2": "Active"})
     node = world.get(NAMESPACE, "sm", "box-1")["status"]["nodeRef"]["name"]

@@ -100,6 +100,11 @@ def test_kubectl_works_with_the_sandbox(kubectl: Kubectl, speed: str) -> None:
     assert "created" in kubectl("create", "-f", "-", input=manifests(machine()))
     refused = kubectl("apply", "-f", "-", input=manifests(machine(clusterNam="x")), fails=True)
     assert 'unknown field "spec.clusterNam"' in refused
+    listed = {"apiVersion": "v1", "kind": "List", "items": [machine()]}
+    assert "desk-99" in kubectl("apply", "-f", "-", input=json.dumps(listed))
+    listed["items"] = [machine(clusterNam="x")]
+    refused = kubectl("apply", "-f", "-", input=json.dumps(listed), fails=True)
+    assert 'unknown field "spec.clusterNam"' in refused
     taint = {"key": "5spot.finos.org/x", "effect": "NoSchedule"}
     refused = kubectl("apply", "-f", "-", input=manifests(machine(nodeTaints=[taint])), fails=True)
     assert "spec.nodeTaints[0].key" in refused

@@ -1,4 +1,4 @@
-"""Faults that a real API server can have: compacted versions, ended streams, replaced tokens, removed permissions,
+"""Faults of a real API server: compacted versions, ended streams, replaced tokens, removed permissions,
 killed or stopped servers, and kinds that are deleted and return with other names or versions.
 """
 
@@ -29,7 +29,7 @@ from fivespot.adapters.kube.client.errors import (
     Unavailable,
 )
 from fivespot.adapters.kube.client.gateway import Gateway
-from fivespot.adapters.kube.client.resources import CONFIG_MAPS, CRDS, NAMESPACES, SECRETS, Object, Resource
+from fivespot.adapters.kube.client.resources import CONFIG_MAPS, CRDS, SECRETS, Object, Resource
 from fivespot.adapters.kube.runtime.watch_state import Key, version_of, whole
 from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
 from tests.live import product
@@ -53,6 +53,7 @@ from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.controlplane.relay import Relay, relay
 from tests.support.controlplane.waiting import wait_until
+from tests.support.resources import NAMESPACES
 
 SCHEDULED = Resource("5spot.finos.org", "v1beta1", "scheduledmachines", "ScheduledMachine", namespaced=True)
 DISABLED = {"spec": {"enabled": False}}
@@ -61,7 +62,7 @@ CAPI_MACHINES = "machines.cluster.x-k8s.io"
 
 @pytest.fixture(scope="module")
 def forgetful(start_control_plane: StartControlPlane) -> Iterator[ControlPlane]:
-    """A server that compacts every second. It has no watch cache for ConfigMaps, so compacted versions are gone."""
+    """A server that compacts every second. It has no watch cache for ConfigMaps, so old versions are gone."""
     with start_control_plane(
         controllers=["serviceaccount-controller"],
         extra_apiserver_args=["--etcd-compaction-interval=1s", "--watch-cache-sizes=configmaps#0"],
@@ -83,7 +84,8 @@ def world(plane: ControlPlane, tmp_path_factory: pytest.TempPathFactory) -> Iter
     folder = tmp_path_factory.mktemp("product")
     with product.world(plane, folder) as running_world:
         running_world.controller.stop()
-        # A leader ends if it cannot renew its Lease for ten seconds. A busy server may need longer to restart.
+        # A leader ends if it cannot renew its Lease for ten seconds.
+        # A busy server may need longer to restart.
         running_world.provider.stop()
         running_world.provider.command = [*running_world.provider.command, "--no-leader-elect"]
         running_world.provider.start()
@@ -265,7 +267,8 @@ def test_list_with_expired_pages_is_completed(
 
             async def expire() -> None:
                 await line.held.wait()
-                # Write two versions after the page that was read. When the first of them is compacted, so is the page.
+                # Write two versions after the page that was read.
+                # When the first of them is compacted, so is the page.
                 later = await here.put(CONFIG_MAPS, "later", at=str(time.monotonic()))
                 await here.put(CONFIG_MAPS, "later", at=str(time.monotonic()))
                 await forgotten(here.admin, CONFIG_MAPS, here.namespace, later)
@@ -305,7 +308,7 @@ def test_watches_that_end_normally_resume_without_a_list(plane: ControlPlane) ->
             reflector = told.reflector(gateway, SECRETS, namespace=here.namespace, lasting=(1.0, 1.0))
             async with running(reflector):
                 turn = 0
-                while reflector.restarts < 5:
+                while reflector.restart_reasons.total() < 5:
                     name = f"s{turn % 7}"
                     versions = written.setdefault(name, [])
                     if len(versions) % 4 == 3:
@@ -316,9 +319,9 @@ def test_watches_that_end_normally_resume_without_a_list(plane: ControlPlane) ->
                     turn += 1
                 last = await here.put(SECRETS, "last")
                 await until(lambda: told.versions().get("last") == [last], "the last change is told")
-                assert reflector.restart_reasons == {"end": reflector.restarts}
+                assert reflector.restart_reasons == {"end": reflector.restart_reasons.total()}
                 assert told.versions() == {**written, "last": [last]}, "every change once, in order"
-                print(f"natural ends: {reflector.restarts}, {turn} changes")
+                print(f"natural ends: {reflector.restart_reasons.total()}, {turn} changes")
             assert codes(asked(plane, here.user, "list", "secrets")) == [200]
 
     run(scenario())
@@ -348,8 +351,8 @@ def test_bookmarks_keep_an_idle_watch_current(plane: ControlPlane) -> None:
                     lambda: int(reflector._state.version or 0) >= int(busy), "a bookmark moves the version"
                 )
                 assert told.changes == []
-                ended = reflector.restarts
-                await until(lambda: reflector.restarts > ended, "the watch ends")
+                ended = reflector.restart_reasons.total()
+                await until(lambda: reflector.restart_reasons.total() > ended, "the watch ends")
                 await here.admin.create(
                     SECRETS, here.namespace, {"metadata": {"name": "quiet", "labels": {"quiet": "yes"}}}
                 )
@@ -386,7 +389,7 @@ class Account:
         new.replace(self.folder / "token")
 
     def answers_to(self, name: str) -> list[int]:
-        """Return the HTTP status of each request for a ConfigMap. Do not filter by user: a refused token has none."""
+        """Return the HTTP status of every user's requests for a ConfigMap: a refused token has no user."""
         wanted = f"/api/v1/namespaces/{self.namespace}/configmaps/{name}"
         return [
             event["responseStatus"]["code"]
@@ -449,17 +452,19 @@ def test_token_replaced_in_time_interrupts_nothing(account: Account) -> None:
                     Unauthorized,
                     "the server refuses the old token",
                 )
-                done, ends = list(rounds), reflector.restarts
+                done, ends = list(rounds), reflector.restart_reasons.total()
                 await until(
                     lambda: all(now >= then + 5 for now, then in zip(rounds, done, strict=True)),
                     "the requests go on",
                 )
-                await until(lambda: reflector.restarts > ends, "a stream begins with the new token")
+                await until(
+                    lambda: reflector.restart_reasons.total() > ends, "a stream begins with the new token"
+                )
                 account.plane.kubectl("create", "configmap", "late", "-n", account.namespace)
                 await until(lambda: ("late", "added") in told.kinds(), "the stream tells")
                 stop.set()
                 await asyncio.gather(*workers)
-                assert reflector.restart_reasons == {"end": reflector.restarts}
+                assert reflector.restart_reasons == {"end": reflector.restart_reasons.total()}
         answers = account.answers_to("a")
         print(f"token replaced: {len(answers)} requests, {answers.count(401)} sent twice")
         assert set(answers) <= {200, 401}
@@ -493,7 +498,7 @@ def test_token_replaced_late_is_used_by_the_next_request(account: Account) -> No
                 answers = account.answers_to("b")
                 assert answers.count(200) == 8
                 assert 1 <= answers.count(401) <= 8, "sent once more, and no oftener"
-                assert (reflector.restarts, reflector.failing) == (0, None)
+                assert (reflector.restart_reasons.total(), reflector.failing) == (0, None)
 
     run(scenario())
 
@@ -576,7 +581,7 @@ def test_cache_is_correct_after_a_killed_server(
             reflector = told.reflector(gateway, SCHEDULED, namespace=here.namespace)
 
             async def persist(attempt: Any, done: type[ApiError]) -> None:
-                """Repeat a request until it succeeds. The error `done` shows that an unanswered attempt succeeded."""
+                """Repeat a request until it succeeds. The error `done` shows an unanswered success."""
                 while True:
                     try:
                         await attempt()
@@ -618,7 +623,8 @@ def test_cache_is_correct_after_a_killed_server(
                 right = time.monotonic()
                 print(
                     f"server killed: {count} machines in {written - begun:.1f} s; cache right "
-                    f"{right - back:.1f} s after the server was back, {right - written:.1f} s after the last write"
+                    f"{right - back:.1f} s after the server was back, "
+                    f"{right - written:.1f} s after the last write"
                 )
                 assert len(reflector) == count - count // 10
                 last = {name: versions[-1] for name, versions in told.versions().items()}
@@ -672,7 +678,8 @@ def test_stopped_etcd_is_unavailable_and_no_write_is_repeated(plane: ControlPlan
                 await tried(lambda: gateway.get(SECRETS, here.namespace, "before"), Unavailable)
                 woken = time.monotonic() - begun - paused
                 for name in names:
-                    # The create may have succeeded or not. Create what is missing, so that there is one of each.
+                    # The create may have succeeded or not.
+                    # Create what is missing, so that there is one of each.
                     try:
                         await gateway.get(SECRETS, here.namespace, name)
                     except NotFound:
@@ -682,7 +689,8 @@ def test_stopped_etcd_is_unavailable_and_no_write_is_repeated(plane: ControlPlan
                 right = time.monotonic() - begun - paused
                 await cache_is_right(reflector, here.admin, here.namespace)
                 print(
-                    f"etcd stood still for {paused:.1f} s: first answer {woken:.1f} s later, cache right {right:.1f} s later"
+                    f"etcd stood still for {paused:.1f} s: first answer {woken:.1f} s later, "
+                    f"cache right {right:.1f} s later"
                 )
                 kinds = told.kinds()
                 assert [kinds.count((name, "added")) for name in names] == [1] * len(names)
@@ -709,7 +717,7 @@ def _crd(group: str, version: str, plural: str, *, served: tuple[str, ...]) -> O
 
 @attrs.define
 class Heard:
-    """The reports of a Watches object about one stream: changes, and whether the kind is served at each state change."""
+    """The reports of Watches about one stream: changes, and at each new state whether the kind is served."""
 
     changes: list[tuple[str, str]] = attrs.field(factory=list)
     served: list[bool] = attrs.field(factory=list)
@@ -781,7 +789,8 @@ def test_deleted_kind_is_found_under_its_new_plural(plane: ControlPlane) -> None
                 await here.admin.create(CRDS, None, _crd(group, "v2", "strangenesses", served=("v2",)))
                 body = {"metadata": {"name": "b"}}
                 await tried(lambda: here.admin.create(new, here.namespace, body), NotFound, Unavailable)
-                # Discovery remembers for 30 s that the kind is missing. A 404 for the old path makes it ask again.
+                # Discovery remembers for 30 s that the kind is missing.
+                # A 404 for the old path makes it ask again.
                 with pytest.raises(NotFound):
                     await here.admin.list(old)
                 await until(lambda: heard.served[-1] is True, "the kind is found again")
@@ -851,7 +860,8 @@ def test_permission_lost_by_the_controller_removes_no_machine(
     read = len(world.controller.logged())
     taken = datetime.now(UTC)
     _take_away(world.plane, "capi-machines")
-    # The server checks the permissions of a watch only when it begins. Restart it, so that all watches begin again.
+    # The server checks the permissions of a watch only when it begins.
+    # Restart it, so that all watches begin again.
     world.plane.kill("kube-apiserver")
     world.plane.restart("kube-apiserver")
 
@@ -882,7 +892,7 @@ def test_permission_lost_by_the_controller_removes_no_machine(
 
 
 def test_deleted_provider_kind_removes_no_machine(world: World) -> None:
-    """The server deletes all objects before the kind. Neither these deletions nor the missing kind remove a machine."""
+    """The server deletes all objects before the kind. Neither that nor the missing kind removes a machine."""
     namespace, crd = "unanswered", "timebasedspotschedules.spotschedules.5spot.finos.org"
     product.namespace_with_cluster(world, namespace, "grid")
     world.apply(product.open_now(namespace), machine(namespace, "held"))

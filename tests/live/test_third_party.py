@@ -1,6 +1,5 @@
-"""The example provider in deploy/examples/third-party controls a machine with forty lines and without our code."""
+"""The example provider in deploy/examples/third-party controls a machine without our code."""
 
-import os
 import sys
 from collections.abc import Iterator
 from pathlib import Path
@@ -21,24 +20,15 @@ REFERENCE = {"apiVersion": "spotschedules.5spot.finos.org/v1", "kind": "LockSpot
 @pytest.fixture(scope="module")
 def world(
     start_control_plane: StartControlPlane,
-    control_plane_programs: Path,
     tmp_path_factory: pytest.TempPathFactory,
 ) -> Iterator[World]:
     """The controller, with the example instead of our providers, and the CRD of the example's kind."""
     plane, folder = start_control_plane(), tmp_path_factory.mktemp("product")
     with product.world(plane, folder) as running:
         product.namespace_with_cluster(running, NAMESPACE, "grid")
-        environment = {
-            "KUBECONFIG": str(plane.kubeconfig(USER, ADMINS)),
-            "PATH": f"{control_plane_programs}{os.pathsep}{os.environ['PATH']}",
-        }
+        environment = {"KUBECONFIG": str(plane.kubeconfig(USER, ADMINS))}
         plane.kubectl("apply", "-f", str(EXAMPLE / "crd.yaml"))
-        plane.kubectl(
-            "wait",
-            "--for=condition=Established",
-            "--timeout=300s",
-            "crd/lockspotschedules.spotschedules.5spot.finos.org",
-        )
+        plane.wait_for_definitions("crd/lockspotschedules.spotschedules.5spot.finos.org")
         line = [sys.executable, str(EXAMPLE / "provider.py"), "0.2"]
         example = Process(line, folder / "third-party.log", environment)
         example.start()

@@ -1,4 +1,4 @@
-"""A management cluster and a separate child cluster: which requests go where, and what happens if the child is down."""
+"""Separate management and child clusters: which requests go where, and what happens if the child is down."""
 
 from __future__ import annotations
 
@@ -13,6 +13,7 @@ from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import SECRETS
 from fivespot.adapters.kube.control.machine.children import Child, ChildKey, Children
 from fivespot.core.instant import parse_instant
+from fivespot.core.names import LENT
 from tests.live import product
 from tests.live.following import HurriedClock, port_of, through, until
 from tests.live.product import ADMINS, CONTROLLER, IN_CHILD, PROVIDER, World, machine
@@ -25,7 +26,8 @@ NAMESPACE, NAME = "apart", "desk-1"
 CREATED = ("machines.cluster.x-k8s.io", "k0sworkerconfigs", "remotemachines")
 TAINT = {"key": "example.com/borrowed", "value": "true", "effect": "NoSchedule"}
 
-# Without controllers for Nodes and pods, only the product could change the test's Node and pod in this cluster.
+# Without controllers for Nodes and pods,
+# only the product could change the test's Node and pod in this cluster.
 MANAGEMENT_CONTROLLERS = (
     "garbage-collector-controller",
     "namespace-controller",
@@ -38,7 +40,10 @@ MANAGEMENT_CONTROLLERS = (
 def world(
     start_control_plane: StartControlPlane, tmp_path_factory: pytest.TempPathFactory
 ) -> Iterator[World]:
-    """The product with two control planes. The management cluster has a Node and a pod named like those in the child."""
+    """The product with two control planes.
+
+    The management cluster has a Node and a pod named like those in the child.
+    """
     with (
         start_control_plane(controllers=MANAGEMENT_CONTROLLERS) as management,
         start_control_plane() as child,
@@ -89,6 +94,16 @@ def _uids(world: World) -> dict[str, str]:
     return {kind: item["metadata"]["uid"] for kind, item in found.items()}
 
 
+def _wait_for_taint_and_label(world: World) -> None:
+    """The phase Active waits for neither."""
+
+    def written() -> bool:
+        node = world.in_child.get(NAMESPACE, "node", NAME)
+        return TAINT in node["spec"].get("taints", []) and LENT in node["metadata"]["labels"]
+
+    wait_until(written, seconds=30, what="the Node has its taint and its label")
+
+
 def _moment(event: dict[str, Any]) -> datetime:
     return parse_instant(event["requestReceivedTimestamp"])
 
@@ -101,8 +116,8 @@ def test_machine_and_node_are_in_two_clusters(world: World) -> None:
     world.apply(product.open_now(NAMESPACE))
     world.wait_for_phases(NAMESPACE, {NAME: "Active"})
     assert world.condition(NAMESPACE, NAME, "ChildClusterReachable")["status"] == "True"
+    _wait_for_taint_and_label(world)
     node = world.in_child.get(NAMESPACE, "node", NAME)
-    assert TAINT in node["spec"]["taints"]
     assert world.get(NAMESPACE, "sm", NAME)["status"]["nodeRef"]["uid"] == node["metadata"]["uid"]
     assert world.child.kubectl("get", "crd", "-o", "name") == "", "the child knows none of our kinds"
 
@@ -117,12 +132,13 @@ def test_machine_and_node_are_in_two_clusters(world: World) -> None:
     assert [world.get(NAMESPACE, kind) for kind in CREATED] == [[], [], []]
     assert world.in_child.get(NAMESPACE, "node", NAME) is None
     assert world.in_child.get(NAMESPACE, "pod", "work") is None
-    phases = [
-        entry["phase"]
-        for entry in world.controller.logged()
-        if "phase" in entry and entry["machine"] == f"{NAMESPACE}/{NAME}"
-    ]
-    assert phases == ["Inactive", "Pending", "Active", "ShuttingDown", "Inactive"]
+
+    def phases() -> list[str]:
+        entries = (entry for entry in world.controller.logged() if "phase" in entry)
+        return [entry["phase"] for entry in entries if entry["machine"] == f"{NAMESPACE}/{NAME}"]
+
+    wait_until(lambda: phases()[-1] == "Inactive", seconds=30, what="the last phase is logged")
+    assert phases() == ["Inactive", "Pending", "Active", "ShuttingDown", "Inactive"]
 
     writes = world.in_child.writes(IN_CHILD, since=begun)
     evictions = [event for event in writes if event["objectRef"].get("subresource") == "eviction"]
@@ -148,7 +164,8 @@ def _each_cluster_was_asked_for_its_own(world: World) -> None:
         "events",
     } <= of_management
     assert not {name for name in of_management if name.partition("/")[0] in ("nodes", "pods")}
-    assert _asked_of(child, IN_CHILD) == {"nodes", "pods", "pods/eviction"}
+    wait_until(lambda: "events" in _asked_of(child, IN_CHILD), seconds=60, what="the Event of the eviction")
+    assert _asked_of(child, IN_CHILD) == {"nodes", "pods", "pods/eviction", "events"}
     assert _asked_of(management, IN_CHILD) == set()
     for user in (CONTROLLER, PROVIDER):
         assert _asked_of(child, user) == set()
@@ -157,6 +174,7 @@ def _each_cluster_was_asked_for_its_own(world: World) -> None:
 def test_unreachable_child_changes_nothing_until_it_returns(world: World) -> None:
     world.apply(product.open_now(NAMESPACE), machine(NAMESPACE, NAME, nodeTaints=[TAINT]))
     world.wait_for_phases(NAMESPACE, {NAME: "Active"})
+    _wait_for_taint_and_label(world)
     before = _uids(world)
     assert world.controller.popen is not None
     pid = world.controller.popen.pid
@@ -210,7 +228,10 @@ def test_unreachable_child_changes_nothing_until_it_returns(world: World) -> Non
 
 
 def test_idle_child_is_reachable_after_a_broken_watch(world: World) -> None:
-    """Without changes, the last event may be a minute old. A child is only unreachable after failing for some time."""
+    """Without changes, the last event may be a minute old.
+
+    A child is only unreachable after failing for some time.
+    """
     key = ChildKey(namespace=NAMESPACE, secret="through-relay", entry="value")
 
     async def scenario() -> None:
@@ -247,7 +268,7 @@ def test_idle_child_is_reachable_after_a_broken_watch(world: World) -> None:
 
 
 def test_late_node_deletion_is_no_returned_node(world: World) -> None:
-    """The Machine and its Node are in different clusters, so the news of the Node's deletion may come late."""
+    """The Machine and its Node are in different clusters, so the Node's deletion may be reported late."""
     namespace, name = "glimpses", "desk-2"
 
     def prepare(kubeconfig: str) -> None:

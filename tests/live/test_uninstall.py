@@ -24,7 +24,7 @@ def world(control_plane: ControlPlane, tmp_path_factory: pytest.TempPathFactory)
 
 
 def _await_garbage_collector(world: World) -> None:
-    """Wait until it has noticed the new kinds, which takes up to 30 s. Before that, it orphans no dependents."""
+    """Wait until it notices the new kinds, which takes up to 30 s. Before that, it orphans no dependents."""
     probe = product.closed_now(NAMESPACE)
     owner = {"apiVersion": "5spot.finos.org/v1beta1", "kind": "ScheduledMachine", "name": "x", "uid": "x"}
     probe["metadata"] |= {"name": "probe", "ownerReferences": [owner]}

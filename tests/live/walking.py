@@ -19,7 +19,7 @@ class SetClock(FakeClock):
     """A clock that a test can set forward and back. It wakes the sleepers whose deadline has passed."""
 
     def stand_at(self, at: datetime) -> None:
-        """Set the wall clock exactly. Over the centuries between the vectors, `advance` would lose microseconds."""
+        """Set the wall clock exactly. Over the centuries between the vectors, `advance` would drift."""
         self._now = at
         self._wake()
 
@@ -29,7 +29,8 @@ class Moment:
     """The expected answer at one instant.
 
     Attributes:
-        row: the golden vector, or None if only `active` is known here, because another vector's transition implies it.
+        row: the golden vector, or None if only `active` is known here, because another vector's transition
+            implies it.
     """
 
     at: datetime
@@ -37,7 +38,7 @@ class Moment:
     row: dict[str, Any] | None = None
 
     def agrees(self, published: str | None) -> bool:
-        """Whether a published `nextTransitionTime` matches the vector. Without a vector, any value matches."""
+        """Whether a published `nextTransitionTime` matches the vector. Without one, any value matches."""
         if self.row is None:
             return True
         if self.row["next_transition"] is None:
@@ -47,7 +48,7 @@ class Moment:
 
 @attrs.frozen(kw_only=True)
 class Walk:
-    """One spec, with the instants of its vectors, their next transitions, and the second before each transition."""
+    """One spec, with the instants of its vectors, their next transitions, and the second before each."""
 
     name: str
     kind: str
@@ -62,7 +63,7 @@ class Walk:
 
 
 def known_instants() -> Iterator[dict[str, Any]]:
-    """Return the vectors that our tzdata can answer. Years before 1000 are left out: a status cannot express them."""
+    """Return the vectors that our tzdata can answer. A status cannot express years before 1000."""
     known = tzdata_version() >= vectors.RELEASE
     return (
         row

@@ -16,7 +16,7 @@ tests:
   - alertname: FiveSpotControllerHasNoLeader
     eval_time: 14m
     exp_alerts:
-    - exp_labels: {severity: critical}
+    - exp_labels: {severity: critical, namespace: 5spot-system}
       exp_annotations:
         summary: "No controller leads, so no host goes back to its owner."
         runbook: docs/runbook.md#fivespotcontrollerhasnoleader
@@ -24,7 +24,7 @@ tests:
   - alertname: FiveSpotProvidersHaveNoLeader
     eval_time: 23m
     exp_alerts:
-    - exp_labels: {severity: critical}
+    - exp_labels: {severity: critical, namespace: 5spot-system}
       exp_annotations:
         summary: "No provider leads, so no window opens or closes."
         runbook: docs/runbook.md#fivespotprovidershavenoleader
@@ -41,7 +41,7 @@ tests:
   - alertname: FiveSpotHostLentTooLong
     eval_time: 1m
     exp_alerts:
-    - exp_labels: {severity: critical}
+    - exp_labels: {severity: critical, namespace: 5spot-system}
       exp_annotations:
         summary: "Hosts that should be back with their owners: 1."
         runbook: docs/runbook.md#fivespothostlenttoolong
@@ -101,7 +101,7 @@ tests:
   - alertname: FiveSpotAgentNotReady
     eval_time: 8m
     exp_alerts:
-    - exp_labels: {severity: warning}
+    - exp_labels: {severity: warning, namespace: 5spot-system}
       exp_annotations:
         summary: "Hosts on which no agent watches for the owner: 2."
         runbook: docs/runbook.md#fivespotagentnotready
@@ -119,10 +119,38 @@ tests:
   - alertname: FiveSpotReclaimSlow
     eval_time: 16m
     exp_alerts:
-    - exp_labels: {severity: warning}
+    - exp_labels: {severity: warning, namespace: 5spot-system}
       exp_annotations:
         summary: "A reclaim in the last 15 minutes took more than 10 seconds."
         runbook: docs/runbook.md#fivespotreclaimslow
+- name: a child cluster out of reach is critical only for lent hosts
+  interval: 1m
+  input_series:
+  - series: fivespot_machines_out_of_reach{namespace="floor-2", pod="a"}
+    values: 3x4 0x15
+  - series: fivespot_machines_out_of_reach{namespace="floor-2", pod="b"}
+    values: 3x4 0x15
+  - series: fivespot_machines_out_of_reach{namespace="floor-3", pod="a"}
+    values: 0x20
+  - series: fivespot_machine_faults{namespace="floor-3", condition="ChildClusterReachable", reason="PermissionDenied"}
+    values: 1x20
+  alert_rule_test:
+  - {alertname: FiveSpotLentHostOutOfReach, eval_time: 1m, exp_alerts: []}
+  - {alertname: FiveSpotLentHostOutOfReach, eval_time: 16m, exp_alerts: []}
+  - alertname: FiveSpotLentHostOutOfReach
+    eval_time: 2m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: floor-2}
+      exp_annotations:
+        summary: "Lent hosts in floor-2 that their owners cannot reclaim: 3."
+        runbook: docs/runbook.md#fivespotlenthostoutofreach
+  - alertname: FiveSpotMachineFault
+    eval_time: 16m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: floor-3, reason: PermissionDenied}
+      exp_annotations:
+        summary: "Machines in floor-3 report PermissionDenied."
+        runbook: docs/runbook.md#fivespotmachinefault
 - name: a blocked drain is reported before its default time-out
   interval: 1m
   input_series:

@@ -1,4 +1,4 @@
-"""The alerts and the machine-hours, on made-up series in promtool. tests/live/test_monitoring.py has real series."""
+"""Alerts and machine-hours on made-up series in promtool. tests/live/test_monitoring.py has real series."""
 
 import re
 import shutil
@@ -30,6 +30,11 @@ def _promtool(folder: Path, cases: str) -> None:
 def test_each_alert_fires_and_keeps_quiet(tmp_path: Path) -> None:
     assert set(re.findall(r"alertname: (\w+)", CASES)) == ALERTS.keys()
     _promtool(tmp_path, CASES)
+
+
+def test_each_alert_has_a_namespace() -> None:
+    for name, rule in ALERTS.items():
+        assert "namespace" in rule["labels"] or re.match(r"max by \([^)]*namespace", rule["expr"]), name
 
 
 def test_each_alert_is_in_the_runbook() -> None:

@@ -1,4 +1,4 @@
-"""The chart, the kustomize folders and `5spot manifests` install the same, and each value of the chart has its effect."""
+"""The chart, the kustomize folders and `5spot manifests` install the same, and each chart value works."""
 
 import json
 import re
@@ -11,10 +11,12 @@ import pytest
 import yaml
 
 from fivespot._version import VERSION
+from fivespot.agent.install import install_command
 from fivespot.cli.commands import controller, provider
 from fivespot.core.api.allowed import _GUARDED
 from tests.cli.running import ROOT, run
 from tests.docs.sections import blocks
+from tests.support.prometheus.shipped import ALERTS
 from tests.support.shipped import output_of
 
 CHART = ROOT / "deploy" / "chart"
@@ -112,7 +114,7 @@ def test_limits_are_flags_of_the_controller(helm: Render) -> None:
 def test_pod_values_reach_every_workload(helm: Render) -> None:
     resources = {"requests": {"cpu": 1, "memory": "1Gi"}, "limits": {"memory": "2Gi"}}
     variable, marks, digest = {"name": "A", "value": "1"}, {"team": "grid"}, f"sha256:{'0' * 64}"
-    common = {"resources": resources, "extraArgs": ["-x"], "extraEnv": [variable]}
+    common = {"resources": resources, "extraArgs": ["--poll"], "extraEnv": [variable]}
     common |= {"podLabels": marks, "podAnnotations": marks}
     placement = {"nodeSelector": marks, "tolerations": [{"key": "a"}], "priorityClassName": "high"}
     found = helm(
@@ -125,12 +127,68 @@ def test_pod_values_reach_every_workload(helm: Render) -> None:
     for name in (CONTROLLER, PROVIDER, AGENT):
         pod, main = found[name]["spec"]["template"], container(found[name])
         assert (main["image"], main["imagePullPolicy"]) == (f"example.com:5000/a:1@{digest}", "Never")
-        assert (main["resources"], main["args"][-1], main["env"][-1]) == (resources, "-x", variable)
+        assert (main["resources"], main["args"][-1], main["env"][-1]) == (resources, "--poll", variable)
         assert pod["spec"]["imagePullSecrets"] == [{"name": "registry"}]
         assert pod["metadata"]["labels"].keys() >= {"app", "team"}
         assert pod["metadata"]["annotations"]["team"] == "grid"
     assert found[CONTROLLER]["spec"]["template"]["spec"].items() >= placement.items()
     assert [found[name]["spec"]["replicas"] for name in (CONTROLLER, PROVIDER)] == [0, 2]
+
+
+def test_usual_values_add_to_the_defaults(helm: Render) -> None:
+    volume, mount = {"name": "ca", "emptyDir": {}}, {"name": "ca", "mountPath": "/ca"}
+    common = {
+        "extraVolumes": [volume],
+        "extraVolumeMounts": [mount],
+        "podSecurityContext": {"runAsUser": 2000001},
+    }
+    common |= {"securityContext": {"readOnlyRootFilesystem": False}}
+    spread = {"topologySpreadConstraints": [{"topologyKey": "zone"}]}
+    found = helm(
+        image={"tag": 1234567},
+        commonLabels={"owner": "a"},
+        kubeconfigSecrets={"floor": ["grid"]},
+        prometheus={"url": "https://example.com", "caSecret": {"name": "pki"}},
+        controller=common | spread,
+        providers=common,
+        nodeAgent=common | ON | {"mode": "pod"},
+        monitoring=ON,
+    )
+    assert {each["metadata"]["labels"]["owner"] for each in found.values()} == {"a"}
+    for name in (CONTROLLER, PROVIDER, AGENT):
+        pod, main = found[name]["spec"]["template"], container(found[name])
+        assert (main["image"], pod["metadata"]["labels"]["owner"]) == ("localhost/5spot:1234567", "a")
+        assert volume in pod["spec"]["volumes"]
+        assert mount in main["volumeMounts"]
+        assert len(pod["spec"]["volumes"]) == len(main["volumeMounts"]) > 1
+        assert pod["spec"]["securityContext"]["runAsUser"] == 2000001
+        assert main["securityContext"]["readOnlyRootFilesystem"] is False
+        assert main["securityContext"]["capabilities"]["drop"] == ["ALL"]
+    (zones,) = found[CONTROLLER]["spec"]["template"]["spec"]["topologySpreadConstraints"]
+    assert (zones["topologyKey"], zones["labelSelector"]) == ("zone", found[CONTROLLER]["spec"]["selector"])
+
+
+def test_agent_takes_the_flags_of_its_mode(helm: Render) -> None:
+    flags = [option.opts[0] for option in install_command.params if option.name != "owner_first"]
+    assert container(helm(nodeAgent=ON | {"extraArgs": flags})[AGENT])["args"][3:] == flags
+    pod = helm(nodeAgent=ON | {"mode": "pod", "extraArgs": ["--dry-run", "--metrics-port", "9000"]})
+    assert container(pod[AGENT])["readinessProbe"]["httpGet"]["port"] == 9000
+
+
+def test_policies_allow_proxy_and_dns_of_openshift(helm: Render) -> None:
+    proxies = {"HTTPS_PROXY": "http://a:1@proxy:3128/", "http_proxy": "socks5://proxy", "NO_PROXY": "a:1"}
+    found = helm(providers={"extraEnv": [{"name": name, "value": url} for name, url in proxies.items()]})
+    rules = [found[f"NetworkPolicy/5spot-{name}"]["spec"]["egress"] for name in ("controller", "provider")]
+    assert all({"port": 5353, "protocol": "UDP"} in egress[0]["ports"] for egress in rules)
+    assert rules[1][1:] == [{"ports": [{"port": 3128}]}, {"ports": [{"port": 1080}]}]
+
+
+def test_one_alert_is_off_and_flux_spares_the_dashboard(helm: Render) -> None:
+    found = helm(monitoring=ON | {"disabledAlerts": ["FiveSpotHostNotJoining"]})
+    left = {rule["alert"] for rule in found["PrometheusRule/5spot"]["spec"]["groups"][0]["rules"]}
+    assert ALERTS.keys() - left == {"FiveSpotHostNotJoining"}
+    (dashboard,) = (each for each in found.values() if "${" in str(each))
+    assert dashboard["metadata"]["annotations"] == {"kustomize.toolkit.fluxcd.io/substitute": "disabled"}
 
 
 def test_prometheus_secrets_are_the_providers_files(helm: Render) -> None:
@@ -196,6 +254,10 @@ def test_parts_can_be_left_out(helm: Render) -> None:
         ({"controller": {"podLabels": {"app": "a"}}}, "podLabels"),
         ({"providers": {"resources": {"limits": {"memory": "1GB"}}}}, "memory"),
         ({"nodeAgent": {"mode": "systemd"}}, "mode"),
+        ({"nodeAgent": ON | {"extraArgs": ["--dry-run"]}}, "--dry-run"),
+        ({"image": {"tag": 1.1}}, "tag"),
+        ({"commonLabels": {"app": "a"}}, "commonLabels"),
+        ({"monitoring": ON | {"disabledAlerts": ["FiveSpotTypo"]}}, "FiveSpotTypo"),
         ({"prometheus": {"url": "http://a", "tokenSecret": {"name": "a"}}}, "https"),
         ({"prometheus": {"url": "http://a", "caSecret": {"name": "a"}}}, "https"),
         ({"prometheus": {"url": "http://a", "tenant": "a b"}}, "tenant"),

@@ -1,8 +1,10 @@
-"""Wheel and sdist are complete, and the wheel runs on every Python of this machine."""
+"""Each way of installing works, on every Python of this machine and with the lowest declared versions."""
 
+import shlex
 import shutil
 import subprocess
 import sys
+import sysconfig
 import tarfile
 import zipfile
 from pathlib import Path
@@ -10,6 +12,7 @@ from pathlib import Path
 import pytest
 
 from deploy.release.distributions import ROOT, build
+from tests.releases.printed import INPUTS, ORDER, Printed, recorded, results
 from tests.support.shipped import install, output_of
 
 VERSIONS = ("3.11", "3.12", "3.13", "3.14")
@@ -56,6 +59,65 @@ def test_wheel_installs_and_runs(wheel: Path, tmp_path: Path, version: str) -> N
     _use(home, tmp_path)
 
 
+@pytest.mark.parametrize("way", ["zip", "editable"])
+def test_checkout_without_links_installs(tmp_path: Path, way: str) -> None:
+    checkout, home = tmp_path / "5-spot", tmp_path / "venv"
+    for name in ("adapters", "agent", "cli", "core", "deploy", "src"):
+        shutil.copytree(ROOT / name, checkout / name, symlinks=True, ignore=shutil.ignore_patterns("*.pyc"))
+    for link in [path for path in checkout.rglob("*") if path.is_symlink()]:
+        link.unlink()
+    for name in ("pyproject.toml", "README.md", "LICENSE"):
+        shutil.copy(ROOT / name, checkout)
+    output_of(sys.executable, "-m", "venv", "--without-pip", home)
+    # The dependencies are those of this process. Python does not read the .pth files of that folder.
+    (packages,) = home.glob("lib/*/site-packages")
+    (packages / "dependencies.pth").write_text(sysconfig.get_path("purelib"))
+    source = (
+        [shutil.make_archive(str(checkout), "zip", tmp_path, checkout.name)]
+        if way == "zip"
+        else ["--editable", checkout]
+    )
+    flags = ("--no-index", "--no-deps", "--no-build-isolation", "--no-compile", "--ignore-installed")
+    output_of(sys.executable, "-m", "pip", "--python", home / "bin" / "python", "install", *flags, *source)
+    found = output_of(home / "bin" / "python", "-c", "import fivespot.core as core; print(core.__file__)")
+    assert Path(found.strip()).is_relative_to(tmp_path)
+    _use(home, tmp_path)
+
+
+MAIN_COMMANDS = (
+    "5spot lint fleet.yaml",
+    "5spot simulate fleet.yaml DAY -l floor=1 --script script.yaml",
+    "5spot diff fleet.yaml changed.yaml DAY",
+    "5spot init hosts.csv --cluster grid --timezone UTC --k0s-version v1.31.2+k0s.0",
+    "5spot calendar --ics lectures.ics --name lectures --timezone UTC --years 2026 --during closed",
+    "5spot status -A CLUSTER",
+    "5spot explain held -n ns CLUSTER",
+    "5spot doctor CLUSTER",
+    "5spot reclaim release sm/held -n ns CLUSTER",
+    "5spot-agent match --config reclaim.toml --proc-root proc",
+)
+
+
+def test_lowest_versions_run_the_main_commands(lowest_wheel: Path) -> None:
+    def run(words: list[str]) -> Printed:
+        command = [lowest_wheel / words[0], *words[1:]]
+        done = subprocess.run(command, cwd=INPUTS, capture_output=True, text=True, check=False)
+        assert done.stdout, f"{shlex.join(words)}: {done.stderr}"
+        assert "Traceback" not in done.stderr, done.stderr
+        return Printed(done.stdout, done.returncode)
+
+    released = {line: was.status for release in ORDER for line, was in recorded(release).items()}
+    statuses = {line: now.status for line, now in results(MAIN_COMMANDS, run, ORDER[-1]).items()}
+    assert statuses == {line: released[line] for line in MAIN_COMMANDS}
+
+
+def test_lowest_versions_run_the_sandbox_and_the_extras(lowest_wheel: Path, tmp_path: Path) -> None:
+    _use(lowest_wheel.parent, tmp_path)
+    assert "Every machine did what" in output_of(lowest_wheel / "5spot", "sandbox", "--for", "20m")
+    assert "2027-12-28" in output_of(lowest_wheel / "5spot", "calendar", "XLON", "--years", "2027")
+    output_of(lowest_wheel / "python", "-c", "import psutil, fivespot.adapters.node.pyroute2_connector")
+
+
 def _use(home: Path, folder: Path) -> None:
     assert output_of(home / "bin" / "5spot", "--version").startswith("5spot ")
     assert output_of(home / "bin" / "5spot-agent", "--version").startswith("5spot-agent ")
@@ -68,3 +130,4 @@ def _use(home: Path, folder: Path) -> None:
     simulate = ("simulate", examples, "--from", "2026-03-02T00:00:00Z", "--output", "json")
     assert '"hoursActive"' in output_of(home / "bin" / "5spot", *simulate)
     assert "</html>" in output_of(home / "bin" / "5spot", "simulate", examples, "--output", "html")
+    assert "kind: Deployment" in output_of(home / "bin" / "5spot", "manifests", "--image", "5spot:1")

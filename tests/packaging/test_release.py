@@ -1,4 +1,4 @@
-"""Build and verify a release with the commands of docs/releases.md, with a throwaway key and without a network."""
+"""Build and verify a release with the commands of docs/releases.md, with a throwaway key, offline."""
 
 import json
 import re
@@ -9,6 +9,7 @@ from functools import partial
 from pathlib import Path
 
 import pytest
+import yaml
 
 from deploy.release.vex import VULNERABLE_MODULES
 from fivespot._version import VERSION
@@ -114,7 +115,7 @@ def test_packaged_chart_equals_the_folder(offline: Run, built: Path) -> None:
         ("5spot-image-*", {"5spot", "aiohttp", "libc6", "libssl3", "libssl-dev"}, {"pip", "bash", "pytest"}),
         (
             "5spot-agent-*",
-            {"5spot", "attrs", "pyyaml", "libssl-dev", "libpython3.11-dev"},
+            {"5spot", "attrs", "jeepney", "pyyaml", "libssl-dev", "libpython3.11-dev"},
             {"aiohttp", "gcc"},
         ),
     ],
@@ -122,6 +123,13 @@ def test_packaged_chart_equals_the_folder(offline: Run, built: Path) -> None:
 def test_sbom_lists_the_contents(built: Path, pattern: str, present: set[str], absent: set[str]) -> None:
     components = json.loads(one(built, f"{pattern}.cdx.json").read_text())["components"]
     assert {each["name"] for each in components if each.get("version")} & (present | absent) == present
+
+
+@pytest.mark.parametrize("pattern", ["5spot-image-*", "5spot-agent-*"])
+def test_sbom_names_the_source_of_ssl(built: Path, pattern: str) -> None:
+    components = json.loads(one(built, f"{pattern}.cdx.json").read_text())["components"]
+    (found,) = (each for each in components if each.get("purl", "").endswith("#Modules/_ssl.c"))
+    assert f"_{found['version']}.orig.tar" in found["description"]
 
 
 def test_vex_names_only_code_that_is_absent(built: Path) -> None:
@@ -138,6 +146,18 @@ def test_vex_names_only_code_that_is_absent(built: Path) -> None:
         assert [name for name in names if name.encode() in content] == ["http/client.py"]
 
 
+def test_vex_names_the_products_of_the_sboms(built: Path) -> None:
+    subjects = [
+        json.loads(one(built, f"5spot-{name}-*.cdx.json").read_text())["metadata"]["component"]
+        for name in ("agent", "image")
+    ]
+    statements = json.loads(one(built, "*.openvex.json").read_text())["statements"]
+    products = [product for statement in statements for product in statement["products"]]
+    assert {(each["@id"], each["hashes"]["sha-256"]) for each in products} == {
+        (each["purl"], each["hashes"][0]["content"]) for each in subjects
+    }
+
+
 def test_release_without_a_key_names_the_variable(offline: Run, built: Path) -> None:
     with pytest.raises(AssertionError, match="COSIGN_KEY=FILE"):
         offline("make", "release", "COSIGN_KEY=", cwd=built)
@@ -146,6 +166,13 @@ def test_release_without_a_key_names_the_variable(offline: Run, built: Path) -> 
 def test_workflow_is_valid_and_calls_our_targets(tools: Path) -> None:
     (workflow,) = (ROOT / ".github" / "workflows").iterdir()
     output_of(tools / "actionlint", workflow)
-    called = set(" ".join(re.findall("run: make ([a-z -]+)", workflow.read_text())).split())
+    called = set(" ".join(re.findall("(?:run: make|[.]ci/run) ([a-z -]+)", workflow.read_text())).split())
     targets = set(re.findall("^([a-z-]+):", (ROOT / "Makefile").read_text(), re.MULTILINE))
-    assert {"test", "release"} <= called <= targets
+    assert {"test", "test-packaging", "release"} <= called <= targets
+
+
+def test_signing_job_uses_no_action_and_waits_for_tests() -> None:
+    jobs = yaml.safe_load((ROOT / ".github/workflows/build.yaml").read_text())["jobs"]
+    (signing,) = (job for job in jobs.values() if "secrets." in str(job))
+    assert [step["uses"] for step in signing["steps"] if "uses" in step] == []
+    assert set(signing["needs"]) == {"test", "packaging"}

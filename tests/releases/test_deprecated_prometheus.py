@@ -20,7 +20,7 @@ CA = {"tls": {"caSecretRef": {"name": "trust", "key": "ca.crt"}}}
 
 
 def _query(url: str, **spec: Any) -> tuple[bool | str, int]:
-    """Return the result or the refusal, and the number of requests that the servers `{ours}` and `{other}` got."""
+    """Return the result or the refusal, and how many requests the servers `{ours}` and `{other}` got."""
 
     async def scenario() -> tuple[bool | str, int]:
         async with (
@@ -73,6 +73,8 @@ def test_migrate_turns_credentials_into_flags(tmp_path: Path) -> None:
     done = run("migrate", file)
     assert (done.status, yaml.safe_load(done.out)["spec"]) == (0, kept)
     assert done.err == (
-        "PrometheusSpotSchedule lab/idle: start `5spot provider run` with --prometheus-url https://prometheus.example.com, "
-        "--prometheus-token-file FILE (key value of Secret reader), --prometheus-ca-file FILE (key ca.crt of Secret trust)\n"
+        "PrometheusSpotSchedule lab/idle: start `5spot provider run` with "
+        "--prometheus-url https://prometheus.example.com, "
+        "--prometheus-token-file FILE (key value of Secret reader), "
+        "--prometheus-ca-file FILE (key ca.crt of Secret trust)\n"
     )

@@ -1,4 +1,4 @@
-"""The agent of 3cd6df6 requests the machine back with the ConfigMap that today's controller writes."""
+"""The agent of each release requests the machine back with the ConfigMap that today's controller writes."""
 
 import asyncio
 import os
@@ -8,7 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from fivespot.core.agent.config_map import FULL_KEY
+from fivespot.core.agent.config import parse
+from fivespot.core.agent.config_map import FULL_KEY, text_in
 from fivespot.core.names import RECLAIM_REASON, SYSTEM_NAMESPACE
 from tests.adapters.node.started import program, running, unique
 from tests.agent.nodes import Scene, run
@@ -18,16 +19,16 @@ from tests.support.site.virtual_time import VirtualClock, run_virtually
 
 pytestmark = pytest.mark.slow
 
-ARCHIVE = Path(__file__).parent / "agents" / "3cd6df6.zip"
+AGENTS = Path(__file__).parent / "agents"
 
 
-def released_agent(*arguments: str | Path) -> subprocess.CompletedProcess[str]:
+def released_agent(release: str, *arguments: str | Path) -> subprocess.CompletedProcess[str]:
     command = [sys.executable, "-c", "from fivespot.agent.main import main; main()", *arguments]
-    environment = {**os.environ, "PYTHONPATH": str(ARCHIVE)}
+    environment = {**os.environ, "PYTHONPATH": str(AGENTS / f"{release}.zip")}
     return subprocess.run(command, env=environment, capture_output=True, text=True, timeout=240, check=False)
 
 
-def written_for(entries: list[str]) -> dict[str, str]:
+def written_for(entries: list[str], *, on_unlock: bool) -> dict[str, str]:
     """Return the data of the ConfigMap after a list with a prefix was changed to `entries`."""
     data: dict[str, str] = {}
 
@@ -37,7 +38,7 @@ def written_for(entries: list[str]) -> dict[str, str]:
             await here.live()
             await up(here, told=False, killIfCommands=["exact:code"])
             await here.rest(10)
-            here.edit(killIfCommands=entries)
+            here.edit(killIfCommands=entries, reclaim={"onUnlock": on_unlock})
             await here.rest(10)
             found = here.child.world.store.get("configmaps", (SYSTEM_NAMESPACE, f"reclaim-agent-{DESK}"))
             assert found is not None
@@ -48,10 +49,17 @@ def written_for(entries: list[str]) -> dict[str, str]:
     return data
 
 
-@pytest.mark.parametrize("prefixed", [False, True])
-def test_released_agent_requests_the_machine_back(tmp_path: Path, prefixed: bool) -> None:
+@pytest.mark.parametrize("release", sorted(file.stem for file in AGENTS.glob("*.zip")))
+@pytest.mark.parametrize(
+    ("prefixed", "on_unlock"), [(False, False), (True, False), (False, True), (True, True)]
+)
+def test_released_agent_requests_the_machine_back(
+    tmp_path: Path, release: str, prefixed: bool, on_unlock: bool
+) -> None:
     name = unique()
-    data = written_for([f"exact:nocase:{name}", "except:GradleDaemon"] if prefixed else [name, f"{name} -b"])
+    entries = [f"exact:nocase:{name}", "except:GradleDaemon"] if prefixed else [name, f"{name} -b"]
+    data = written_for(entries, on_unlock=on_unlock)
+    assert parse(text_in(data).encode()).on_unlock is on_unlock
     assert (FULL_KEY in data) is prefixed
 
     async def story(scene: Scene) -> None:
@@ -60,13 +68,14 @@ def test_released_agent_requests_the_machine_back(tmp_path: Path, prefixed: bool
         scene.api.create("v1", "configmaps", config_map, SYSTEM_NAMESPACE)
         options = ("--from-cluster", "--once", "--poll", "--skip-host-id-check", "--node-name=desk-7")
         files = ("--kubeconfig", scene.kubeconfig, "--config", tmp_path / "reclaim.toml")
-        done = await asyncio.to_thread(released_agent, "run", *options, *files)
+        done = await asyncio.to_thread(released_agent, release, "run", *options, *files)
         assert scene.annotations().get(RECLAIM_REASON) == f"process-match: {name}", done.stderr
 
     with running([program(tmp_path, name.upper() if prefixed else name), "600"]):
         run(story, tmp_path)
 
 
-def test_released_agent_refuses_the_key_programs(tmp_path: Path) -> None:
+def test_agent_of_3cd6df6_refuses_the_key_programs(tmp_path: Path) -> None:
     (tmp_path / "full.toml").write_text('programs = ["exact:code"]')
-    assert "there is no such key" in released_agent("match", "--config", tmp_path / "full.toml").stderr
+    done = released_agent("3cd6df6", "match", "--config", tmp_path / "full.toml")
+    assert "there is no such key" in done.stderr

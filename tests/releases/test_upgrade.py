@@ -3,26 +3,37 @@
 import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
+from typing import Any
 
 import pytest
 
 from fivespot.adapters.apiserver.schemas import unknown
 from fivespot.adapters.kube.client.fleet import read_machines
-from fivespot.adapters.kube.control.provider.controller import provider_controllers
+from fivespot.adapters.kube.control.provider.controller import ProviderController
 from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.cli.commands.override import replace_override
 from fivespot.core import Fleet
-from fivespot.core.names import RECLAIM_RELEASE, SKIP_REMEDIATION
+from fivespot.core.names import (
+    AGENT_TAINT,
+    HOURS_LEFT,
+    LEAVES_AT,
+    LENT,
+    RECLAIM_RELEASE,
+    SKIP_REMEDIATION,
+    SYSTEM_NAMESPACE,
+)
 from fivespot.core.provider.kinds import PROVIDER_KINDS
 from fivespot.core.selection import Selection
 from tests.releases.stored import AGE, FIRST, RELEASES, objects_of, restore
+from tests.releases.stored.story import stored
+from tests.support.faultyapi.server import DRY_RUN
 from tests.support.site.lab import Lab, lab
 from tests.support.site.scenario import NAMESPACE, NOON, gateway_to
-from tests.support.site.site import CAPI
+from tests.support.site.site import CAPI, MACHINES
 from tests.support.site.standins import MADE
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
-pytestmark = pytest.mark.parametrize("release", RELEASES)
+every_release = pytest.mark.parametrize("release", RELEASES)
 
 PHASES = {
     "active": "Active",
@@ -32,19 +43,25 @@ PHASES = {
     "overridden": "Active",
     "queried": "Active",
 }
+SINCE_16B439C = {"noticed": "Active", "watched": "Active", "waiting": "Disabled"}
+
+
+def _stored_phases(release: str) -> dict[str, str]:
+    return PHASES if release in (FIRST, "3cd6df6") else PHASES | SINCE_16B439C
 
 
 @asynccontextmanager
 async def upgraded(release: str, clock: VirtualClock) -> AsyncIterator[Lab]:
-    """Run the controller and the providers, without a Prometheus server, for two minutes on a release's objects."""
+    """Run the controller and the providers, without Prometheus, for two minutes on a release's objects."""
     await asyncio.sleep(AGE)
     async with lab(clock) as here, gateway_to(here.management) as gateway:
         here.others.joins = False
+        here.child.create("v1", "namespaces", {"metadata": {"name": SYSTEM_NAMESPACE}})
         restore(release, here.management, here.child)
         # The invariants are about the controller's changes, not about the order of the file.
         here.broken.clear()
         here.changes.clear()
-        providers = provider_controllers(PROVIDER_KINDS, gateway, clock, clock_trusted_from=NOON)
+        providers = [ProviderController(gateway, clock, of, clock_trusted_from=NOON) for of in PROVIDER_KINDS]
         async with asyncio.TaskGroup() as group:
             tasks = [group.create_task(provider.run(no_election)) for provider in providers]
             await here.live()
@@ -60,10 +77,17 @@ def _phases(here: Lab) -> dict[str, str]:
     return {name: here.phase(name) for name in PHASES}
 
 
+def _without_new_labels(node: Any) -> Any:
+    meta = node["metadata"]
+    labels = {key: value for key, value in meta.get("labels", {}).items() if key not in (LENT, HOURS_LEFT)}
+    return {**node, "metadata": {**meta, "labels": labels, "resourceVersion": "", "managedFields": []}}
+
+
 def _refer_to(here: Lab, name: str, schedule: str) -> None:
     here.edit(name, schedule={**here.machine("active")["spec"]["schedule"], "name": schedule})
 
 
+@every_release
 def test_stored_objects_lose_no_field(release: str) -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
@@ -75,15 +99,23 @@ def test_stored_objects_lose_no_field(release: str) -> None:
 
     ours = [item for item in objects_of(release) if "5spot" in item["apiVersion"]]
     fleet = Fleet.from_documents(ours)
-    assert (len(fleet.machines), fleet.problems) == (len(PHASES), ())
+    assert (len(fleet.machines), fleet.problems) == (len(_stored_phases(release)), ())
     run_virtually(story)
 
 
+@every_release
 def test_upgrade_touches_no_machine(release: str) -> None:
     async def story(clock: VirtualClock) -> None:
         async with upgraded(release, clock) as here:
-            assert [change for change in here.changes if change.resource in (*MADE, "nodes", "pods")] == []
-            for name, phase in PHASES.items():
+            touched = (*MADE, "pods", "configmaps")
+            assert [change for change in here.changes if change.resource in touched] == []
+            # A Node gets the new labels in one write, and nothing else.
+            nodes = [change for change in here.changes if change.resource == "nodes"]
+            assert len(nodes) == len({change.key for change in nodes})
+            for change in nodes:
+                assert _without_new_labels(change.new) == _without_new_labels(change.old)
+            assert here.node("active")["metadata"]["labels"][LENT] == "true"
+            for name, phase in _stored_phases(release).items():
                 assert {here.phase(name), *here.phases(name)} == {phase}
             schedule = here.get("prometheusspotschedules.spotschedules.5spot.finos.org", "idle") or {}
             (ready,) = schedule["status"]["conditions"]
@@ -94,6 +126,8 @@ def test_upgrade_touches_no_machine(release: str) -> None:
     run_virtually(story)
 
 
+@pytest.mark.quick(1)
+@every_release
 def test_join_and_drain_finish_after_an_upgrade(release: str) -> None:
     async def story(clock: VirtualClock) -> None:
         async with upgraded(release, clock) as here:
@@ -107,10 +141,12 @@ def test_join_and_drain_finish_after_an_upgrade(release: str) -> None:
     run_virtually(story)
 
 
+@pytest.mark.quick(0)
+@every_release
 def test_every_state_can_be_undone_after_an_upgrade(release: str) -> None:
     async def story(clock: VirtualClock) -> None:
         async with upgraded(release, clock) as here:
-            for name in ("active", "pending", "queried"):
+            for name in _stored_phases(release).keys() - {"draining", "held", "overridden"}:
                 _refer_to(here, name, "closed")
             _refer_to(here, "draining", "open")
             found = await read_machines(here.gateway, Selection(names=(f"{NAMESPACE}/overridden",)))
@@ -131,3 +167,42 @@ def test_every_state_can_be_undone_after_an_upgrade(release: str) -> None:
             assert (here.shutdown("draining"), here.created(CAPI)) == ({}, 1)
 
     run_virtually(story)
+
+
+def test_hold_survives_the_loss_of_its_status() -> None:
+    """A backup has only the annotation."""
+
+    async def story(clock: VirtualClock) -> None:
+        await asyncio.sleep(AGE)
+        async with lab(clock) as here:
+            restore("16b439c", here.management, here.child)
+            restored = {**here.machine("held"), "status": {}}
+            here.management.world.store.put(MACHINES, (NAMESPACE, "held"), restored)
+            await here.live()
+            await here.rest()
+            assert (here.phase("held"), here.made("held")) == ("Disabled", [])
+            assert here.status("held")["reclaim"]["reason"] == "process-match: java"
+            await here.end()
+
+    run_virtually(story)
+
+
+@pytest.mark.quick(0)
+def test_heartbeat_notice_and_dry_run_still_count() -> None:
+    async def story(clock: VirtualClock) -> None:
+        async with upgraded("16b439c", clock) as here:
+            assert here.condition("AgentReady", "watched")["status"] == "True"
+            assert [entry for entry in here.management.audit if entry.asked.verb == DRY_RUN] == []
+            assert LEAVES_AT in here.node("noticed")["metadata"]["labels"]
+            here.edit("noticed", notice=None)
+            await here.rest(300)
+            assert LEAVES_AT not in here.node("noticed")["metadata"].get("labels", {})
+            assert AGENT_TAINT in [taint["key"] for taint in here.node("watched")["spec"]["taints"]]
+
+    run_virtually(story)
+
+
+@pytest.mark.quick(0)
+def test_story_for_the_next_release_reaches_every_state() -> None:
+    machines = [item for item in run_virtually(stored) if item["kind"] == "ScheduledMachine"]
+    assert {item["metadata"]["name"]: item["status"]["phase"] for item in machines} == PHASES | SINCE_16B439C

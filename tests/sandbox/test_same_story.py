@@ -5,18 +5,18 @@ from typing import Any
 
 import pytest
 
-from fivespot.adapters.files.fleet import read_documents
 from fivespot.adapters.sandbox.virtual_time import IdleSelector, VirtualClock, run
 from fivespot.cli.sandbox.controllers import Manifests, sandbox
 from fivespot.cli.sandbox.phases import Phases
 from fivespot.core.api.allowed import DEFAULT_GROUPS
-from fivespot.core.decision.agent_readiness import AGENT_PROBLEMS
+from fivespot.core.decision.node.agent_readiness import AGENT_PROBLEMS
 from fivespot.core.fleet import Document, Fleet
 from fivespot.core.simulation.delays import Delays
 from fivespot.core.simulation.deviations import deviations
 from fivespot.core.simulation.run import simulate
 from tests.cli.running import EXAMPLES
 from tests.support import builders
+from tests.support.documents import read_documents
 
 START = datetime(2026, 3, 2, 5, tzinfo=UTC)
 DELAYS = Delays(provision=timedelta(seconds=90), join=timedelta(seconds=20), remove=timedelta(seconds=45))

@@ -18,7 +18,8 @@ from tests.support.gobuild.programs import skip_or_fail
 TAB, ENTER, ESCAPE, UP, DOWN = "\ue004", "\ue007", "\ue00c", "\ue013", "\ue015"
 _FLAGS = (
     "--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
-    "--disable-component-update", "--disable-sync", "--disable-dev-shm-usage", "--hide-scrollbars", "--disable-lcd-text",
+    "--disable-component-update", "--disable-sync", "--disable-dev-shm-usage",
+    "--hide-scrollbars", "--disable-lcd-text",
     "--host-resolver-rules=MAP * ~NOTFOUND", "--no-proxy-server",
 )  # fmt: skip
 
@@ -71,7 +72,8 @@ class Browser:
     def texts(self, selector: str) -> list[str]:
         """Return the text of each visible element."""
         return self.value(
-            f"[...document.querySelectorAll({selector!r})].filter(e => e.checkVisibility()).map(e => e.textContent)"
+            f"[...document.querySelectorAll({selector!r})].filter(e => "
+            "e.checkVisibility()).map(e => e.textContent)"
         )
 
     def click(self, selector: str) -> None:
@@ -83,7 +85,7 @@ class Browser:
         self._post("actions", actions=[{"type": "key", "id": "keyboard", "actions": actions}])
 
     def console(self) -> list[str]:
-        """Return the messages since the last call. They include what the Content-Security-Policy has blocked."""
+        """Return the messages since the last call. They include what the Content-Security-Policy blocks."""
         return [entry["message"] for entry in self._post("se/log", type="browser")]
 
     def screenshot(self, path: Path) -> None:

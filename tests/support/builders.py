@@ -1,4 +1,4 @@
-"""Manifests with sensible defaults, and functions to change them, so that a test names only what matters to it."""
+"""Manifests with defaults, and functions to change them, so that a test names only what matters to it."""
 
 import copy
 import re
@@ -16,7 +16,7 @@ _STEP = re.compile(r"\[(\d+)\]|([^.\[\]]+)")
 
 
 def scheduled_machine(name: str = "desk-042", **spec: Any) -> Manifest:
-    """A ScheduledMachine with every required field, and its own host; `spec` replaces or adds fields of its spec."""
+    """A ScheduledMachine with every required field, and its own host; `spec` replaces or adds fields."""
     return {
         "apiVersion": _MACHINE_GROUP,
         "kind": "ScheduledMachine",
@@ -83,7 +83,7 @@ def reference(name: str = "nights", kind: str = "TimeBasedSpotSchedule") -> Mani
 
 
 def changed(manifest: Manifest, changes: Mapping[str, Any]) -> Manifest:
-    """Return a copy with some fields changed. A path such as `spec.windows[0].start` creates missing mappings."""
+    """Return a changed copy. A path such as `spec.windows[0].start` creates missing mappings."""
     found = copy.deepcopy(manifest)
     for path, value in changes.items():
         _set(found, path, value)

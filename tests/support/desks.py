@@ -12,7 +12,7 @@ from anyio.from_thread import start_blocking_portal
 from fivespot.core.api.codec import encode
 from fivespot.core.api.kinds import KINDS, crd, kind_of
 from fivespot.core.fleet import Fleet
-from fivespot.core.names import LAST_APPLIED
+from fivespot.core.names import LAST_APPLIED, LEADER_LEASE, SYSTEM_NAMESPACE
 from fivespot.core.simulation.world import World
 from tests.support import builders
 from tests.support.builders import Manifest
@@ -21,6 +21,7 @@ from tests.support.faultyapi.server import FakeApi, fake_api
 MONDAY = datetime(2026, 3, 2, tzinfo=UTC)
 EVENING = MONDAY + timedelta(hours=18, minutes=45)
 WEEK = timedelta(days=7)
+LEASES = ("coordination.k8s.io/v1", "leases")
 
 
 def nights(
@@ -52,9 +53,11 @@ def placed(namespace: str, documents: Iterable[Manifest]) -> list[Manifest]:
     return [builders.changed(each, {"metadata.namespace": namespace}) for each in documents]
 
 
-def stored(documents: list[Manifest], now: datetime = EVENING) -> list[Manifest]:
-    """Return the objects an hour after `kubectl apply`, with the statuses that the decision code has written."""
-    fleet = Fleet.from_documents(documents)
+def stored(
+    documents: list[Manifest], now: datetime = EVENING, clusters: Iterable[Manifest] = ()
+) -> list[Manifest]:
+    """Return the objects an hour after `kubectl apply`, with the statuses that the decisions wrote."""
+    fleet = Fleet.from_documents([*documents, *clusters])
     assert not fleet.problems
     world = World.of(fleet, now - timedelta(hours=1))
     world.run(now)
@@ -88,9 +91,16 @@ def reclaimed(machine: Manifest, reason: str = "process-match: java") -> Manifes
     )
 
 
+def lease(left: timedelta, holder: str = "pod-a", name: str = LEADER_LEASE) -> Manifest:
+    """Return a Lease that was renewed a week ago, and expires after the time that is `left`."""
+    renewed, seconds = f"{datetime.now(UTC) - WEEK:%Y-%m-%dT%H:%M:%S.%f}Z", int((WEEK + left).total_seconds())
+    spec = {"holderIdentity": holder, "leaseDurationSeconds": seconds, "renewTime": renewed}
+    return {"metadata": {"name": name}, "spec": spec}
+
+
 @contextlib.contextmanager
 def serving(objects: Iterable[Manifest], kubeconfig: Path) -> Iterator[FakeApi]:
-    """Run an API server in a thread, with the objects of `stored` and no controller."""
+    """Run an API server in a thread, with the objects of `stored`. Its leader does nothing."""
     with start_blocking_portal() as portal, portal.wrap_async_context_manager(fake_api()) as server:
         server.install(map(crd, KINDS))
         namespaces = {"default"}
@@ -103,5 +113,9 @@ def serving(objects: Iterable[Manifest], kubeconfig: Path) -> Iterator[FakeApi]:
             # A create drops the status.
             key = (namespace, each["metadata"]["name"])
             server.world.store.get(f"{kind.plural}.{kind.group}", key)["status"] = each["status"]
+        server.create("v1", "namespaces", {"metadata": {"name": SYSTEM_NAMESPACE}})
+        server.create(*LEASES, lease(timedelta(days=1)), SYSTEM_NAMESPACE)
         kubeconfig.write_text(server.kubeconfig())
         yield server
+        # Like a sandbox, this server has no dry run of a patch. `diff` then says that it guesses.
+        server.problems[:] = [each for each in server.problems if "patch with dryRun" not in str(each)]

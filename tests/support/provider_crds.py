@@ -1,4 +1,4 @@
-"""The real CRDs of Cluster API's providers, from the folder in FIVESPOT_PROVIDER_CRDS. CONTRIBUTING.md says how to fill it.
+"""The real CRDs of Cluster API's providers, from the folder FIVESPOT_PROVIDER_CRDS (see CONTRIBUTING.md).
 
 They have no conversion webhooks here, so write their objects in the version that is stored.
 """
@@ -30,7 +30,7 @@ def real_crds() -> None:
 
 
 def folder(provider: str) -> Path:
-    """Return the folder with a provider's CRDs. Without it, skip the test, or fail it if FIVESPOT_REQUIRE_LIVE=1."""
+    """Return the folder with a provider's CRDs. Without it, skip, or fail if FIVESPOT_REQUIRE_LIVE=1."""
     root = os.environ.get(_VARIABLE)
     if root and (found := sorted(Path(root).resolve().glob(f"{provider}*"))):
         return found[-1]
@@ -46,4 +46,4 @@ def install(plane: ControlPlane, *providers: str) -> None:
         names = plane.kubectl("apply", *options, "-f", str(folder(provider))).split()
         if labels := _CONTRACTS.get(provider):
             plane.kubectl("label", "--overwrite", *names, *labels)
-        plane.kubectl("wait", "--for=condition=Established", "--timeout=300s", *names)
+        plane.wait_for_definitions(*names)

@@ -1,9 +1,10 @@
-"""The fixtures `wheel`, `installed_wheel` and `tools`: what users get, and the programs that install and verify it."""
+"""Fixtures: the wheel, its installations, and the tools that install and verify a release."""
 
 import re
 import subprocess
 import sys
-from collections.abc import Callable
+import tomllib
+from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Any
 
@@ -22,13 +23,22 @@ def output_of(*command: str | Path, **options: Any) -> str:
     return done.stdout
 
 
-def install(python: str, requirement: str | Path, home: Path) -> None:
-    """Make a virtual environment in `home`, and install a requirement with the versions of constraints.txt."""
+def install(
+    python: str, requirement: str | Path, home: Path, lowest: Mapping[str, str] | None = None
+) -> None:
+    """Make a virtual environment in `home`, and install a requirement as constraints.txt pins it.
+
+    `lowest` has other versions for some packages, by name.
+    """
     # Most of the time of an installation is for a second pip, and for compiling modules that no test imports.
     output_of(python, "-m", "venv", "--without-pip", home)
     # Without the hashes: pip would want one of the wheel too.
     versions = home / "versions.txt"
     pinned = re.findall(r"^[^\s#].*?(?= \\$)", (ROOT / "constraints.txt").read_text(), re.MULTILINE)
+    if lowest:
+        # The lowest aiohttp refuses the pinned multidict.
+        pinned = [line for line in pinned if line.partition("==")[0] not in {*lowest, "multidict"}]
+        pinned += [f"{name}=={version}" for name, version in lowest.items()]
     versions.write_text("\n".join(pinned))
     pip = (sys.executable, "-m", "pip", "--python", home / "bin" / "python", "--disable-pip-version-check")
     output_of(*pip, "install", "--quiet", "--no-compile", "--constraint", versions, requirement)
@@ -55,8 +65,22 @@ def wheel(request: pytest.FixtureRequest) -> Path:
 
 @pytest.fixture(scope="session")
 def installed_wheel(request: pytest.FixtureRequest, wheel: Path) -> Path:
-    """The folder with `5spot`, `5spot-agent` and `python` of the wheel with its extras `exchanges` and `ical`."""
+    """The folder with `5spot`, `5spot-agent` and `python` of the wheel with extras `exchanges` and `ical`."""
     return _once(request, lambda home: install(sys.executable, f"{wheel}[exchanges,ical]", home)) / "bin"
+
+
+@pytest.fixture(scope="session")
+def lowest_wheel(request: pytest.FixtureRequest, wheel: Path) -> Path:
+    """The same with all extras, and with the lowest version of each range in pyproject.toml."""
+    if sys.version_info >= (3, 13):
+        pytest.skip("some of the lowest versions are older than this Python")
+    project = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]
+    extras = project["optional-dependencies"]
+    ranges = [*project["dependencies"], *(each for extra in extras.values() for each in extra)]
+    lowest = dict(re.findall(r"([\w-]+)>=([\d.]+)", " ".join(ranges)))
+    assert len(lowest) == len(ranges), "each dependency needs a lowest version"
+    requirement = f"{wheel}[{','.join(extras)}]"
+    return _once(request, lambda home: install(sys.executable, requirement, home, lowest)) / "bin"
 
 
 def _install_tools(report: Report) -> Path:

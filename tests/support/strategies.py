@@ -111,7 +111,7 @@ def hour_lists() -> st.SearchStrategy[list[str]]:
 
 
 def start_times() -> st.SearchStrategy[str]:
-    """Quarters of an hour, so that an oracle can step in quarters. Midnight and hours of clock changes are frequent."""
+    """Quarters of an hour, so that an oracle can step in them. Midnight and clock changes are frequent."""
     quarters = st.integers(0, 16) | st.integers(0, 95) | st.just(0)
     return quarters.map(lambda quarter: f"{quarter // 4:02}:{quarter % 4 * 15:02}")
 
@@ -171,7 +171,7 @@ def additions() -> st.SearchStrategy[dict[str, Any]]:
 
 @st.composite
 def asked(draw: st.DrawFn) -> tuple[str, dict[str, Any], datetime]:
-    """A kind, a valid spec for it, and an instant that is often near a clock change in the spec's time zone."""
+    """A kind, a valid spec, and an instant that is often near a clock change in the spec's time zone."""
     kind, spec = draw(schedules())
     return kind, spec, draw(instants_in(spec["timezone"]))
 

@@ -9,7 +9,7 @@ from fivespot.core.schedule import CAPITAL_MARKETS, TIME_BASED
 
 FOLDER = Path(__file__).parents[1] / "golden"
 HORIZON = timedelta(days=400)
-"""How far the author of the vectors searched. In a vector, null means that there is no change within this time."""
+"""How far the author of the vectors searched. In a vector, null means no change within this time."""
 RELEASE = "2026f"
 """The tzdata release for the vectors that depend on one."""
 

@@ -1,7 +1,7 @@
 """Back-off: how long to wait before a retry. It is pure: the random generator is an argument.
 
-Reads (`REQUEST`), watches (`STREAM`) and keys that failed (`WORK`) use it. With jitter, they do not all retry at the same
-moment.
+Reads (`REQUEST`), watches (`STREAM`) and keys that failed (`WORK`) use it. With jitter, they do not all retry
+at the same moment.
 """
 
 from random import Random
@@ -13,18 +13,13 @@ from fivespot.adapters.kube.client.errors import ApiError, Throttled, Unavailabl
 
 @attrs.frozen
 class Backoff:
-    """Doubling delays with jitter.
-
-    Attributes:
-        first: seconds of the first delay, before jitter.
-        most: seconds that no delay exceeds.
-    """
+    """Doubling delays with jitter, in seconds: from `first` (before jitter) to at most `most`."""
 
     first: float
     most: float
 
     def delay(self, failures: int, random: Random) -> float:
-        """Return the seconds to wait after `failures` failures in a row (1 or more): between half and all of the step."""
+        """Return the seconds to wait after `failures` (1 or more) in a row: half to all of the step."""
         # 2 ** 64 times any first step is beyond every bound; larger powers overflow a float.
         step = min(self.most, self.first * 2.0 ** min(max(failures - 1, 0), 64))
         return step * random.uniform(0.5, 1.0)
@@ -38,7 +33,7 @@ STREAM = Backoff(first=0.8, most=30.0)
 WORK = Backoff(first=0.5, most=300.0)
 REMOVAL = Backoff(first=0.5, most=30.0)
 URGENT = Backoff(first=0.5, most=2.0)
-"""For all that a reclaim or a kill switch needs: they resume within 5 s after a fault. `most` also limits a Retry-After."""
+"""For reclaims and kill switches: they resume within 5 s after a fault. `most` also limits a Retry-After."""
 
 _TRIES = 4
 _URGENT_TRIES = 2

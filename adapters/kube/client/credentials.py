@@ -1,7 +1,7 @@
 """The credentials of a context while a gateway uses them: TLS, and a token that can be renewed.
 
-The only module that imports kr8s (ADR/0029): it gets one finished context, and makes the TLS context. Files may be
-replaced while the process runs; `Credentials.outdated` notices that.
+The only module that imports kr8s (ADR/0029): it gets one finished context, and makes the TLS context. Files
+may be replaced while the process runs; `Credentials.outdated` notices that.
 """
 
 import asyncio
@@ -27,7 +27,7 @@ from fivespot.core.text import is_one_word
 _LOG: Final = logging.getLogger(__name__)
 
 _REREAD: Final = 10.0
-"""Seconds after which a token file is read again; the kubelet replaces it long before the old token expires."""
+"""Seconds until a token file is read again; the kubelet replaces it long before the old token expires."""
 
 
 class Token:
@@ -46,7 +46,7 @@ class Token:
 
 
 class TokenFile(Token):
-    """A token in a file that is replaced from time to time: a ServiceAccount's, or a kubeconfig's `tokenFile`."""
+    """A token in a file that is replaced at times: a ServiceAccount's, or a kubeconfig's `tokenFile`."""
 
     def __init__(self, path: Path, text: str) -> None:
         super().__init__(text)
@@ -93,8 +93,7 @@ def _one_word(text: str) -> str:
     """Return the token without the newline at its end; raise ValueError if a header cannot contain it."""
     word = text.strip()
     if not word or not is_one_word(word):
-        message = "a token is one word of printable ASCII"
-        raise ValueError(message)
+        raise ValueError("a token is one word of printable ASCII")
     return word
 
 
@@ -103,8 +102,8 @@ class Credentials:
 
     Attributes:
         context: with what its plugin has issued.
-        tls: the authorities that verify the server's certificate, and the client certificate; True for the system's
-            authorities.
+        tls: the authorities that verify the server's certificate, and the client certificate; True for the
+            system's authorities.
         token: for the header Authorization.
     """
 
@@ -131,7 +130,7 @@ class Credentials:
         return cls(context, tls=await _tls(context), issued=issued)
 
     def outdated(self) -> bool:
-        """Whether a file has changed, or the plugin's credentials have expired or have another certificate."""
+        """Whether a file has changed, or the plugin's credentials expired or have another certificate."""
         if (issued := self._issued) is not None:
             expired = issued.expires is not None and issued.expires <= datetime.now(UTC)
             if expired or issued.certificate != self.context.certificate.content:

@@ -1,7 +1,7 @@
 """Discovery: asks the server which version, plural and scope a kind has. Nothing is guessed.
 
-This takes one request for each group version, and one more for the group if the version is not given or not served. A kind
-that was found is cached until the server answers 404 for it (`forget`). A missing kind is looked up again after 30 s.
+This takes one request for each group version, and one for the group if the version is not given or served. A
+served kind is cached until a 404 for it (`forget`). A missing kind is looked up again after 30 s.
 """
 
 import asyncio
@@ -15,7 +15,7 @@ from fivespot.adapters.kube.client.resources import Object, Resource, group_path
 
 NEGATIVE_SECONDS = 30.0
 _MANY = 512
-"""Above this number of cached kinds, expired ones are removed: users' objects may name any number of missing kinds."""
+"""Above so many cached kinds, expired ones are removed: users' objects may name countless missing kinds."""
 
 _Wanted = tuple[str, str, str | None]
 
@@ -38,11 +38,11 @@ class Resolver:
         self._read = read
         self._monotonic = monotonic
         self._known: dict[_Wanted, _Found] = {}
-        # When the controller starts, many machines need the same kind at once. With a lock, only one asks the server.
+        # At the start, many machines need the same kind at once. With a lock, only one asks the server.
         self._asking: dict[_Wanted, asyncio.Lock] = {}
 
     async def resolve(self, group: str, kind: str, version: str | None = None) -> Resource:
-        """Return the resource of `kind`, in `version` if the server serves that, else in the group's preferred version.
+        """Return the resource of `kind`, in `version` if that is served, else in the group's preferred one.
 
         Raises:
             KindNotServed: no version of the group has the kind.
@@ -50,12 +50,12 @@ class Resolver:
         """
         wanted = (group, kind, version)
         async with self._asking.setdefault(wanted, asyncio.Lock()):
-            found = self._known.get(wanted)
-            if found is None or self._monotonic() >= found.until:
-                found = self._remember(wanted, await self._look(group, kind, version))
-        if found.resource is None:
+            entry = self._known.get(wanted)
+            if entry is None or self._monotonic() >= entry.until:
+                entry = self._remember(wanted, await self._look(group, kind, version))
+        if entry.resource is None:
             raise KindNotServed(group, kind)
-        return found.resource
+        return entry.resource
 
     def forget(self, resource: Resource) -> None:
         """Remove a kind from the cache, in all versions, because the server has answered 404 for its path."""
@@ -70,23 +70,23 @@ class Resolver:
         version = wanted[2]
         # If only another version is served, look again soon: the requested version may be added.
         stays = resource is not None and version in (None, resource.version)
-        found = _Found(resource, float("inf") if stays else self._monotonic() + NEGATIVE_SECONDS)
-        self._known[wanted] = found
+        entry = _Found(resource, float("inf") if stays else self._monotonic() + NEGATIVE_SECONDS)
+        self._known[wanted] = entry
         if len(self._known) > _MANY:
             self._prune()
-        return found
+        return entry
 
     def _prune(self) -> None:
         now = self._monotonic()
-        self._known = {wanted: found for wanted, found in self._known.items() if now < found.until}
+        self._known = {wanted: entry for wanted, entry in self._known.items() if now < entry.until}
         self._asking = {wanted: lock for wanted, lock in self._asking.items() if lock.locked()}
 
     async def _look(self, group: str, kind: str, version: str | None) -> Resource | None:
-        if version is not None and (found := await self._in_version(group, version, kind)):
-            return found
+        if version is not None and (resource := await self._in_version(group, version, kind)):
+            return resource
         for served in await self._versions(group):
-            if served != version and (found := await self._in_version(group, served, kind)):
-                return found
+            if served != version and (resource := await self._in_version(group, served, kind)):
+                return resource
         return None
 
     async def _versions(self, group: str) -> list[str]:
@@ -114,7 +114,7 @@ def versions_of(document: Object) -> list[str]:
 
 
 def resource_of(document: Object, group: str, version: str, kind: str) -> Resource | None:
-    """Return the resource of `kind` in an APIResourceList, or None. Sub-resources (`pods/eviction`) are skipped."""
+    """Return the resource of `kind` in an APIResourceList, or None. Skip sub-resources (`pods/eviction`)."""
     for entry in map(_mapping, _list(document.get("resources"))):
         name = entry.get("name")
         if entry.get("kind") == kind and isinstance(name, str) and name and "/" not in name:

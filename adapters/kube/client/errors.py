@@ -1,7 +1,7 @@
 """The exceptions for requests to an API server that fail.
 
-The `reason` in the server's Status decides the type, because a 409 alone does not say whether the object exists or has
-changed. The HTTP code decides if there is no Status: a proxy or a filter in front of the API has answered.
+The `reason` in the Status decides the type: a 409 alone does not say whether the object exists or has
+changed. Without a Status, a proxy or a filter in front of the API has answered, and the HTTP code decides.
 
 The message is for people. It names the request, the object, the server's answer and the remedy.
 """
@@ -11,7 +11,7 @@ from typing import Any, ClassVar, TypeVar
 
 import attrs
 
-from fivespot.core.errors import FivespotError
+from fivespot.core.errors import FivespotError, Outdated, RequestFailed
 
 T = TypeVar("T")
 
@@ -48,7 +48,7 @@ class ApiRequest:
         return f"{self.verb} {self.resource}{f' {target}' if target else ''}"
 
 
-class ApiError(FivespotError):
+class ApiError(RequestFailed):
     """The request did not succeed.
 
     Attributes:
@@ -105,7 +105,7 @@ class NotFound(ApiError):  # noqa: N818 - the server's own word, as are the name
 
     @property
     def kind_not_served(self) -> bool:
-        """Whether the path itself is unknown: a plain 404 or, in a built-in group, a Status without details."""
+        """Whether the path is unknown: a plain 404 or, in a built-in group, a Status without details."""
         return not self.reason or not self.details
 
     def advice(self) -> str:
@@ -119,7 +119,7 @@ class AlreadyExists(ApiError):  # noqa: N818
     """An object of that name exists already. It may be another client's: read it to find out."""
 
 
-class Conflict(ApiError):  # noqa: N818
+class Conflict(ApiError, Outdated):  # noqa: N818
     """The object has another resourceVersion, uid or field owner than the request expects."""
 
     remedy = "the object has changed: read it again, and repeat the change"
@@ -157,7 +157,7 @@ class Invalid(ApiError):  # noqa: N818
 
 
 class Throttled(ApiError):  # noqa: N818
-    """The server asks to come back later (`retry_after`), or a disruption budget forbids an eviction for now."""
+    """The server asks for a later try (`retry_after`), or a disruption budget forbids an eviction for now."""
 
     @property
     def cause(self) -> str:
@@ -166,11 +166,7 @@ class Throttled(ApiError):  # noqa: N818
 
 
 class Unavailable(ApiError):  # noqa: N818
-    """No answer, or a 5xx. A write may have been applied all the same.
-
-    Attributes:
-        sent: whether the request may have reached the server.
-    """
+    """No answer, or a 5xx. If `sent`, the request may have reached the server, and a write may be applied."""
 
     def __init__(self, asked: ApiRequest, *, sent: bool = True, **answer: Any) -> None:
         super().__init__(asked, **answer)
@@ -255,8 +251,8 @@ def error_of(
     """
     status = body if isinstance(body, Mapping) and body.get("kind") == "Status" else {}
     reason = str(status.get("reason") or "")
-    found = status.get("details")
-    details: Mapping[str, Any] = found if isinstance(found, Mapping) else {}
+    about = status.get("details")
+    details: Mapping[str, Any] = about if isinstance(about, Mapping) else {}
     message = str(status.get("message") or "") or (body if isinstance(body, str) else "")
     kind = (
         _BY_REASON.get(reason) or _BY_CODE.get(code) or (Unavailable if code >= _SERVER_ERROR else ApiError)
@@ -283,7 +279,7 @@ def _seconds(value: object) -> float | None:
 async def unless_gone(request: Awaitable[T]) -> T | None:
     """Return the answer to a request; None if its object does not exist.
 
-    A 404 for the path is raised. It says nothing about the object: a CRD is being replaced, or a proxy answers.
+    A 404 for the path is raised. It is not about the object: a CRD is being replaced, or a proxy answers.
     """
     try:
         return await request

@@ -35,7 +35,7 @@ MACHINES: Final = resource_of(SCHEDULED_MACHINE)
 async def read_fleet(
     gateway: Gateway, selection: Selection, allowed: AllowedGroups = DEFAULT_GROUPS
 ) -> Fleet:
-    """Return the selected machines, and the providers of their namespaces. See `read_machines` and `with_providers`."""
+    """Return the selected machines, and their namespaces' providers: `read_machines` and `with_providers`."""
     fleet = await read_machines(gateway, selection, allowed)
     named = {machine.view.metadata.namespace for machine in fleet.machines}
     return await with_providers(
@@ -46,7 +46,7 @@ async def read_fleet(
 async def read_machines(
     gateway: Gateway, selection: Selection, allowed: AllowedGroups = DEFAULT_GROUPS, *, by_patch: bool = False
 ) -> Fleet:
-    """Return the selected machines, without providers. `problems` has those whose metadata or status is unreadable.
+    """Return the selected machines, without providers. `problems` has those with bad metadata or status.
 
     `by_patch` reads named machines with an empty patch, for users whose only permission is to patch them.
 
@@ -62,6 +62,12 @@ async def read_machines(
     fleet = _machines(listed.each(), allowed)
     named = {machine.key: machine for machine in (one_called(fleet, key) for key in keys)}
     return Fleet(machines=tuple(named.values())) if keys else fleet
+
+
+async def read_other_machines(gateway: Gateway, namespaces: Iterable[str], allowed: AllowedGroups) -> Fleet:
+    """Return the machines of all namespaces but these. Raise ApiError if the request fails."""
+    others = ",".join(f"metadata.namespace!={each}" for each in namespaces)
+    return _machines((await gateway.list(MACHINES, field_selector=others)).each(), allowed)
 
 
 async def with_providers(gateway: Gateway, fleet: Fleet, namespaces: Iterable[str | None]) -> Fleet:
@@ -145,9 +151,8 @@ async def _list_kinds(
         try:
             ours = BY_KIND.get(kind)
             resource = resource_of(ours.kind) if ours else await gateway.resolve(PROVIDER_GROUP, kind)
-            return kind, [
-                _provider(resource, body) for body in (await gateway.list(resource, namespace)).each()
-            ]
+            listed = await gateway.list(resource, namespace)
+            return kind, [_provider(resource, body) for body in listed.each()]
         except (KindNotServed, NotFound):
             return kind, []
         except Forbidden as error:

@@ -1,7 +1,7 @@
 """Decodes the server's bytes: objects, pages of a list, and watch events.
 
-Watch events are split only at the line feed byte. JSON escapes a line feed inside a string, but not U+0085 or U+2028, at
-which `str.splitlines` would cut an event in two.
+Watch events are split only at the line feed byte. JSON escapes a line feed inside a string, but not U+0085 or
+U+2028, at which `str.splitlines` would cut an event in two.
 """
 
 from collections.abc import Iterator
@@ -11,6 +11,8 @@ import attrs
 import msgspec
 
 from fivespot.adapters.kube.client.resources import Object, Resource
+from fivespot.core.decision.reading.managed_fields import edits, has_request
+from fivespot.core.names import MACHINE_KIND
 
 FRAME_BYTES = 64 * 1024 * 1024
 """The most bytes of a watch event. It has one object, and etcd's default limit for an object is 1.5 MB."""
@@ -22,7 +24,7 @@ class BadAnswer(Exception):  # noqa: N818
 
 @attrs.frozen
 class WatchEvent:
-    """One change: `ADDED`, `MODIFIED` or `DELETED` with the object, or `BOOKMARK`, whose object is only a version."""
+    """One change: `ADDED`, `MODIFIED` or `DELETED` with the object, or `BOOKMARK`, with only a version."""
 
     type: str
     object: Object
@@ -36,7 +38,7 @@ class WatchEvent:
 
 @attrs.frozen
 class Page:
-    """One page of a list. Its objects are not decoded yet. `more` is the token of the next page, empty on the last."""
+    """One page of a list, not decoded yet. `more` is the token of the next page, empty on the last."""
 
     items: list[msgspec.Raw]
     resource: Resource
@@ -65,11 +67,7 @@ class Frames:
         self._held = 0
 
     def feed(self, chunk: bytes) -> list[bytes]:
-        """Return the lines that `chunk` completes, without line feeds and without empty lines.
-
-        Raises:
-            BadAnswer: a line is longer than the limit.
-        """
+        """Return the non-empty lines that `chunk` completes, without ends. A long one raises BadAnswer."""
         *whole, rest = chunk.split(b"\n")
         if whole:
             whole[0] = b"".join((*self._pieces, whole[0]))
@@ -79,8 +77,7 @@ class Frames:
             self._pieces.append(rest)
             self._held += len(rest)
         if self._held > self._bound:
-            message = f"a watch event longer than {self._bound} bytes"
-            raise BadAnswer(message)
+            raise BadAnswer(f"a watch event longer than {self._bound} bytes")
         return [line for line in whole if line.strip()]
 
 
@@ -110,30 +107,20 @@ def encode(body: object) -> bytes:
 
 
 def decode_event(line: bytes) -> WatchEvent:
-    """Decode one watch event.
-
-    Raises:
-        BadAnswer: the line is not a watch event.
-    """
+    """Decode one watch event. Raise BadAnswer if the line is none."""
     try:
         frame = _FRAME.decode(line)
     except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError) as error:
-        message = f"a watch event that cannot be read: {error}"
-        raise BadAnswer(message) from error
+        raise BadAnswer(f"a watch event that cannot be read: {error}") from error
     return WatchEvent(frame.type, _slim(frame.object))
 
 
 def decode_object(body: bytes | msgspec.Raw) -> Object:
-    """Decode a Kubernetes object, or any other JSON object.
-
-    Raises:
-        BadAnswer: the body is not a JSON object.
-    """
+    """Decode a Kubernetes object, or any other JSON object. Raise BadAnswer if the body is none."""
     try:
         return _slim(_OBJECT.decode(body))
     except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError) as error:
-        message = f"an answer that cannot be read: {error}"
-        raise BadAnswer(message) from error
+        raise BadAnswer(f"an answer that cannot be read: {error}") from error
 
 
 def decode_error(body: bytes) -> Object | str:
@@ -145,22 +132,20 @@ def decode_error(body: bytes) -> Object | str:
 
 
 def decode_page(body: bytes, resource: Resource) -> Page:
-    """Decode one page of a list.
-
-    Raises:
-        BadAnswer: the body is not a list.
-    """
+    """Decode one page of a list. Raise BadAnswer if the body is not a list."""
     try:
         page = _LIST.decode(body)
     except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError) as error:
-        message = f"a list that cannot be read: {error}"
-        raise BadAnswer(message) from error
+        raise BadAnswer(f"a list that cannot be read: {error}") from error
     return Page(page.items or [], resource, page.metadata.resource_version, page.metadata.more)
 
 
 def _slim(body: Object) -> Object:
-    """Remove managedFields, which are half of an object's size and affect no decision."""
+    """Remove managedFields, which are half of an object's size. Keep the times that decisions need."""
     metadata = body.get("metadata")
-    if isinstance(metadata, dict):
-        metadata.pop("managedFields", None)
+    if isinstance(metadata, dict) and "managedFields" in metadata and not has_request(metadata):
+        times = edits(metadata) if body.get("kind") == MACHINE_KIND else ()
+        del metadata["managedFields"]
+        if times:
+            metadata["managedFields"] = [{"time": entry.get("time")} for entry in times]
     return body

@@ -1,25 +1,23 @@
-"""The client for one API server: it connects, renews the credentials, and refuses local addresses of child clusters.
+"""The client for one API server: it connects, renews credentials, and refuses local child clusters.
 
-aiohttp sends the requests (ADR/0029). Three of its defaults are turned off here: it would repeat a PUT or DELETE when a
-reused connection drops, follow redirects, and end a watch after five minutes.
+aiohttp sends the requests (ADR/0029). Three of its defaults are turned off here: it would repeat a PUT or
+DELETE when a reused connection drops, follow redirects, and end a watch after five minutes.
 """
 
 import asyncio
 import contextlib
-import errno
 import logging
 import socket
 import time
 import weakref
 from collections.abc import AsyncIterator, Awaitable, Callable, Mapping
 from pathlib import Path
-from types import TracebackType
 from typing import Any, Final, Self
 
 import aiohttp
 
 from fivespot._version import VERSION
-from fivespot.adapters.kube.client.config.context import Choice, find_context, pod_context, resolve
+from fivespot.adapters.kube.client.config.context import ContextChoice, find_context, pod_context, resolve
 from fivespot.adapters.kube.client.config.files import Entry, Merged
 from fivespot.adapters.kube.client.config.tunnel import is_socks
 from fivespot.adapters.kube.client.credentials import Credentials, Token
@@ -36,16 +34,16 @@ from fivespot.adapters.kube.client.http import (
 from fivespot.adapters.kube.client.in_flight import InFlight
 from fivespot.adapters.kube.client.kubeconfig import KubeconfigRejected, inline_kubeconfig
 from fivespot.adapters.kube.client.operations import Operations
+from fivespot.adapters.kube.client.proxied import NameCheck, refuse_local
 from fivespot.adapters.kube.client.service_account import SERVICE_ACCOUNT, in_cluster
 from fivespot.adapters.kube.client.socks import SocksConnector
-from fivespot.adapters.network.addresses import LOCAL, is_local
 
 _LOG: Final = logging.getLogger(__name__)
 
 IN_FLIGHT: Final = 8
 """The limit on requests in flight (`InFlight`). With 16, a real API server does no more work than with 8."""
 RESERVED: Final = 16
-"""More requests in flight, for urgent machines only. 16 delete the 40 pods of a busy node in 1.2 s, 4 in 1.9 s."""
+"""More requests in flight, only if urgent. 16 delete the 40 pods of a busy node in 1.2 s, 4 in 1.9 s."""
 ANSWER_BYTES: Final = 512 * 1024 * 1024
 CHILD_ANSWER_BYTES: Final = 64 * 1024 * 1024
 """A tenant chooses the server of a child cluster, so its answers are limited."""
@@ -53,11 +51,11 @@ CHILD_ANSWER_BYTES: Final = 64 * 1024 * 1024
 _KEEP_ALIVE: Final = 45.0
 """Seconds for which an idle connection is kept; the API server closes it after 90."""
 _TCP_PROBES: Final = {"TCP_KEEPIDLE": 2, "TCP_KEEPINTVL": 1, "TCP_KEEPCNT": 4}
-"""With these, the kernel notices a dead connection within 6 s. A quiet watch would stay blind until its time-out."""
+"""With these, the kernel notices a dead connection within 6 s. A quiet watch would wait for its time-out."""
 _TURNS_TO_CLOSE: Final = 10
-"""Turns of the event loop that asyncio may need to close a TLS connection whose socket is shut down. It needs 3."""
+"""Loop turns that asyncio may need to close a TLS connection whose socket is shut down. It needs 3."""
 _LOOK_SECONDS: Final = 10.0
-"""Seconds between checks of the kubeconfig's files for changes. Certificates are renewed long before they expire."""
+"""Seconds between checks of the kubeconfig's files. Certificates are renewed long before they expire."""
 _UNAUTHORIZED: Final = 401
 
 
@@ -71,7 +69,7 @@ class Gateway(Operations):
         reserved: the same operations with a separate limit on requests in flight; for urgent machines.
         gate: during its `urgent`, only the reserved and the unfenced operations start requests at once.
         unfenced: the same operations without this limit and without the fence; for lease renewal.
-        fence: called before every write (`http.Fence`). The leader election sets it, so that only the leader writes.
+        fence: called before every write (`http.Fence`). The election sets it, so that only the leader writes.
         answered: called with the verb and HTTP code of every request; for metrics.
     """
 
@@ -84,6 +82,7 @@ class Gateway(Operations):
         renew: "Callable[[], Awaitable[_Connection]] | None" = None,
         fence: Fence = unfenced,
         answered: Answered = uncounted,
+        slow_after: float | None = None,
     ) -> None:
         self.fence = fence
         self.answered = answered
@@ -103,14 +102,18 @@ class Gateway(Operations):
             "heard": self._heard,
         }
         self.gate = UrgentGate()
+        reserved = InFlight(RESERVED, slow_after)
         self.reserved = Operations(
-            Transport(self._send, slots=InFlight(RESERVED), fence=self._fence, urgent=True, **shared)
+            Transport(self._send, slots=reserved, fence=self._fence, urgent=True, **shared)
         )
         # Discovery uses the reserved slots, because urgent work may wait for its answer.
         ordinary = Transport(
             self._send, slots=InFlight(in_flight), turn=self.gate.turn, fence=self._fence, **shared
         )
         super().__init__(ordinary, self.reserved.resolver)
+        # For writes that urgent work can do without: if they hang, they hold none of its slots.
+        aside = Transport(self._send, slots=None, fence=self._fence, **shared)
+        self.aside = Operations(aside, self.resolver)
         self.unfenced = Operations(Transport(self._send, slots=None, **shared), self.resolver)
 
     @classmethod
@@ -134,13 +137,13 @@ class Gateway(Operations):
             NoCluster: there is no kubeconfig, or it cannot be used.
         """
         path, pod = str(kubeconfig) if kubeconfig else None, in_cluster(service_account)
-        first = find_context(path, Choice(context, acting_as, groups), pod)
+        first = find_context(path, ContextChoice(context, acting_as, groups), pod)
         # `kubectl config use-context` must not lead a running command to another cluster.
-        same = Choice(first.name, acting_as, groups)
+        same = ContextChoice(first.name, acting_as, groups)
 
         async def renewed() -> _Connection:
-            found = pod_context(pod, same) if pod and not first.name else find_context(path, same, None)
-            return _Connection(await Credentials.load(found))
+            chosen = pod_context(pod, same) if pod and not first.name else find_context(path, same, None)
+            return _Connection(await Credentials.load(chosen))
 
         return cls(
             _Connection(await Credentials.load(first)), in_flight=in_flight, bound=ANSWER_BYTES, renew=renewed
@@ -155,8 +158,11 @@ class Gateway(Operations):
         in_flight: int = IN_FLIGHT,
         fence: Fence = unfenced,
         answered: Answered = uncounted,
+        slow_after: float | None = None,
     ) -> Self:
         """Return a client for the child cluster of a kubeconfig from a Secret. This sends no request.
+
+        After `slow_after` seconds, an urgent write no longer needs a reserved slot (`InFlight`).
 
         Raises:
             KubeconfigRejected: the kubeconfig uses anything except inline credentials and https.
@@ -166,7 +172,7 @@ class Gateway(Operations):
         merged = Merged()
         merged.add(Entry(config, "the Secret"))
         try:
-            credentials = await Credentials.load(resolve(merged, Choice()))
+            credentials = await Credentials.load(resolve(merged, ContextChoice()))
         except NoCluster as error:
             remedy = "certificate, key and authority must be readable, and match"
             raise KubeconfigRejected("", remedy) from error
@@ -176,6 +182,7 @@ class Gateway(Operations):
             bound=CHILD_ANSWER_BYTES,
             fence=fence,
             answered=answered,
+            slow_after=slow_after,
         )
 
     @property
@@ -200,9 +207,7 @@ class Gateway(Operations):
     async def __aenter__(self) -> Self:
         return self
 
-    async def __aexit__(
-        self, kind: type[BaseException] | None, error: BaseException | None, traceback: TracebackType | None
-    ) -> None:
+    async def __aexit__(self, *_: object) -> None:
         await self.close()
 
     def _fence(self) -> float:
@@ -273,7 +278,7 @@ class Gateway(Operations):
 
 
 class _Connection:
-    """The HTTP session for one set of credentials. `allow_local` is False for servers that a tenant chooses."""
+    """The HTTP session for one set of credentials. `allow_local` is False for a tenant's servers."""
 
     def __init__(self, credentials: Credentials, *, allow_local: bool = True) -> None:
         self.credentials = credentials
@@ -281,6 +286,7 @@ class _Connection:
         self._base = context.server.rstrip("/")
         # With a proxy, this process connects only to the proxy. The operator chose it, so it may be local.
         self._guarded = not allow_local and context.proxy is None
+        checks = [NameCheck()] if context.proxy and not allow_local else []
         self._sockets: weakref.WeakSet[socket.socket] = weakref.WeakSet()
         socks = context.proxy if context.proxy and is_socks(context.proxy) else None
         self.http_proxy = None if socks else context.proxy
@@ -292,7 +298,7 @@ class _Connection:
             else aiohttp.TCPConnector(ssl=credentials.tls, socket_factory=self._socket, **pool),
             headers=[("User-Agent", f"5spot/{VERSION}"), *context.headers],
             cookie_jar=aiohttp.DummyCookieJar(),
-            middlewares=(_Authorized(context.scheme, credentials.token),),
+            middlewares=(*checks, _Authorized(context.scheme, credentials.token)),
         )
         self._uses = 0
         self._retired = False
@@ -305,8 +311,7 @@ class _Connection:
     async def use(self) -> AsyncIterator[aiohttp.ClientSession]:
         """Yield the session. `retire` does not close it before the block ends."""
         if self._session.closed:
-            message = "the gateway is closed"
-            raise aiohttp.ClientConnectionError(message)
+            raise aiohttp.ClientConnectionError("the gateway is closed")
         self._uses += 1
         try:
             yield self._session
@@ -324,7 +329,7 @@ class _Connection:
     async def close(self) -> None:
         """Close now, without waiting for the server to end its TLS sessions."""
         await self._session.close()
-        # After a cancelled request, asyncio waits up to 30 s for the server's close_notify, and a frozen server sends none.
+        # After cancelling, asyncio waits up to 30 s for close_notify, which a frozen server never sends.
         lingering = [opened for opened in self._sockets if opened.fileno() >= 0]
         for opened in lingering:
             with contextlib.suppress(OSError):
@@ -335,15 +340,11 @@ class _Connection:
             await asyncio.sleep(0)
 
     def _socket(self, address: tuple[Any, ...]) -> socket.socket:
-        """Return a socket for an address.
-
-        Raises:
-            OSError: the address is local, and a tenant has chosen it.
-        """
+        """Return a socket for an address. Raise OSError if a tenant has chosen a local one."""
         family, kind, protocol, _, target = address
-        # The check of the kubeconfig sees only the host name. Its addresses are known only after the DNS lookup.
-        if self._guarded and is_local(str(target[0])):
-            raise OSError(errno.EACCES, f"its name resolves to {target[0]}, which is {LOCAL}")
+        # The kubeconfig's check sees only the host name. Its addresses are known only after the DNS lookup.
+        if self._guarded:
+            refuse_local(str(target[0]))
         opened = socket.socket(family, kind, protocol)
         opened.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
         for name, value in _TCP_PROBES.items():
@@ -356,8 +357,8 @@ class _Connection:
 class _Authorized:
     """Adds the bearer token to each request. After a 401, repeats the request once if there is a new token.
 
-    A request is not repeated after a 403, nor when its connection drops. In the second case aiohttp would repeat it,
-    but this process may no longer be the leader.
+    A request is not repeated after a 403, nor when its connection drops. In the second case aiohttp would
+    repeat it, but this process may no longer be the leader.
     """
 
     def __init__(self, scheme: str, token: Token) -> None:

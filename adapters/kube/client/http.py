@@ -1,19 +1,27 @@
-"""HTTP requests to an API server, with limits on time, size and number. A failed request raises an exception of `errors`.
+"""HTTP requests to an API server, limited in time, size and number. Failures raise exceptions of `errors`.
 
 This module knows no Kubernetes kinds. The gateway provides the function that sends a request (`Send`).
 """
 
 import asyncio
-from collections.abc import AsyncGenerator, Awaitable, Callable, Iterator, Mapping
-from contextlib import AbstractAsyncContextManager, AsyncExitStack, contextmanager, nullcontext, suppress
+from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Iterator, Mapping
+from contextlib import (
+    AbstractAsyncContextManager,
+    AsyncExitStack,
+    asynccontextmanager,
+    contextmanager,
+    nullcontext,
+    suppress,
+)
 from http import HTTPStatus
 from typing import Protocol, TypeAlias
 
 import aiohttp
+import attrs
 
 from fivespot.adapters.kube.client import frames
 from fivespot.adapters.kube.client.backoff import JITTER, before_retry
-from fivespot.adapters.kube.client.errors import ApiError, ApiRequest, Unavailable, error_of
+from fivespot.adapters.kube.client.errors import ApiError, ApiRequest, LeadershipLost, Unavailable, error_of
 from fivespot.adapters.kube.client.hedging import hedged
 from fivespot.adapters.kube.client.in_flight import InFlight
 
@@ -25,7 +33,7 @@ DEADLINE = 60.0
 """Seconds for a whole request. The API server's own limit is 60, too."""
 
 _YIELD = 1.0
-"""The most seconds for which a request waits for urgent work, which may itself wait for a silent child cluster."""
+"""The most seconds that a request waits for urgent work, which may itself wait for a silent child cluster."""
 
 JSON = "application/json"
 
@@ -41,7 +49,7 @@ Fence: TypeAlias = Callable[[], float]
 
 
 Answered: TypeAlias = Callable[[str, int], None]
-"""Called after each request with its verb and the HTTP code of the answer; the code is 0 if no answer came."""
+"""Called after each request with its verb and the HTTP code of the answer, or 0 if none came."""
 
 
 def uncounted(_verb: str, _code: int) -> None:
@@ -70,7 +78,7 @@ class Send(Protocol):
 
 
 class UrgentGate:
-    """Lets ordinary requests wait while urgent work is in progress, so that it need not share the processor and the server."""
+    """Lets ordinary requests wait during urgent work, which then need not share processor and server."""
 
     def __init__(self) -> None:
         self._urgent = 0
@@ -100,6 +108,7 @@ async def no_wait() -> None:
     """Do not wait for other requests."""
 
 
+@attrs.define(eq=False, repr=False)
 class Transport:
     """Sends requests through one `Send`.
 
@@ -111,36 +120,23 @@ class Transport:
         answered: see `Answered`.
         heard: called whenever the server sends something.
         turn: awaited before each request, but not before a watch.
-        fence: called immediately before each write. A write that is in flight for longer than the fence allows is
-            cancelled. Otherwise it could wait in a queue here and be applied while another process leads.
-        urgent: whether to hedge requests, except creations. All other writes are idempotent or have a precondition.
+        fence: called immediately before each write. A write is cancelled when the fence no longer allows
+            it. Else it could wait in a queue here and be applied while another process leads.
+        urgent: whether to hedge requests, except creations. Other writes are idempotent or conditional.
     """
 
-    def __init__(
-        self,
-        send: Send,
-        *,
-        slots: InFlight | None,
-        bound: int,
-        server: str,
-        answered: Answered = uncounted,
-        heard: Callable[[], None] = lambda: None,
-        turn: Callable[[], Awaitable[None]] = no_wait,
-        fence: Fence = unfenced,
-        urgent: bool = False,
-    ) -> None:
-        self._urgent = urgent
-        self._send = send
-        self._turn = turn
-        self._answered = answered
-        self._heard = heard
-        self._fence = fence
-        self._server = server
-        self._slots = slots
-        self._bound = bound
+    _send: Send
+    _slots: InFlight | None
+    _bound: int
+    _server: str
+    _answered: Answered = uncounted
+    _heard: Callable[[], None] = lambda: None
+    _turn: Callable[[], Awaitable[None]] = no_wait
+    _fence: Fence = unfenced
+    _urgent: bool = False
 
     async def read(self, asked: ApiRequest, path: str, params: Params | None = None) -> bytes:
-        """Send a GET and return the answer. Retry a few times within seconds if the server is unavailable or throttles.
+        """Return a GET's answer. Retry a few times in seconds if the server is unavailable or throttles.
 
         Raises:
             ApiError: the server answered with an error, or not at all.
@@ -176,9 +172,8 @@ class Transport:
         content = None if body is None else frames.encode(body)
         await self._turn()
         async with nullcontext() if self._slots is None else self._slots.slot(asked):
-            deadline = min(DEADLINE, self._fence()) if asked.writes else DEADLINE
             try:
-                async with asyncio.timeout(deadline), AsyncExitStack() as stack:
+                async with _time_limit(self._fence if asked.writes else unfenced), AsyncExitStack() as stack:
                     response = await self._open(
                         asked,
                         stack,
@@ -222,7 +217,7 @@ class Transport:
         """
         try:
             async with AsyncExitStack() as stack:
-                # This limit ends with the headers. It detects a server that accepts connections but never answers.
+                # This limit ends with the headers. It detects a server that connects but never answers.
                 async with asyncio.timeout(SILENCE):
                     response = await self._open(
                         asked,
@@ -275,8 +270,7 @@ class Transport:
         async for piece in response.content.iter_any():
             size += len(piece)
             if size > self._bound:
-                message = f"the answer is larger than {self._bound} bytes"
-                raise frames.BadAnswer(message)
+                raise frames.BadAnswer(f"the answer is larger than {self._bound} bytes")
             pieces.append(piece)
         return b"".join(pieces)
 
@@ -287,6 +281,31 @@ class Transport:
         kind = "" if isinstance(error, frames.BadAnswer) else f" ({type(error).__name__})"
         message = f"{self._server}: {f'{said}{kind}'.strip()}"
         return Unavailable(asked, sent=not isinstance(error, _NOT_SENT), message=message)
+
+
+@asynccontextmanager
+async def _time_limit(fence: Fence) -> AsyncIterator[None]:
+    """End the block with TimeoutError after DEADLINE, or when the leadership ends.
+
+    Each renewal of the Lease extends the time: a webhook may take longer than one renewal lasts.
+    """
+    loop = asyncio.get_running_loop()
+    timer: asyncio.TimerHandle
+
+    def check() -> None:
+        nonlocal timer
+        try:
+            timer = loop.call_later(min(DEADLINE, fence()), check)
+        except LeadershipLost:
+            if not limit.expired():
+                limit.reschedule(loop.time())
+
+    timer = loop.call_later(min(DEADLINE, fence()), check)
+    try:
+        async with asyncio.timeout(DEADLINE) as limit:
+            yield
+    finally:
+        timer.cancel()
 
 
 def _succeeded(response: aiohttp.ClientResponse) -> bool:

@@ -1,44 +1,70 @@
 """The limit on requests in flight.
 
-A flow is either the creations of one namespace, or its other requests. If a webhook hangs, one flow soon has every slot. So a
-flow without a request in flight may exceed the limit by one request.
+A flow is either the creations of one namespace, or its other requests. If a webhook hangs, one flow soon has
+every slot. So a flow without a request in flight may exceed the limit by one request.
 """
 
 import asyncio
 from collections import Counter, deque
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
-from typing import TypeAlias
+from typing import Final, TypeAlias
 
 from fivespot.adapters.kube.client.errors import ApiRequest
 
 _Flow: TypeAlias = tuple[str | None, bool]
+_MOST_SLOW: Final = 128
+"""Slow writes without a slot. A Node has at most 110 pods by default."""
 
 
 class InFlight:
-    """Admits `limit` requests at a time, and as many more of flows that would otherwise have none. Flows take turns."""
+    """Admits `limit` requests at a time, and as many more of flows without any. Flows take turns.
 
-    def __init__(self, limit: int) -> None:
+    A write that is `slow_after` seconds old goes on without a slot, whether it had one or waited for one. So
+    it delays other requests no longer than if it had been cancelled then.
+    """
+
+    def __init__(self, limit: int, slow_after: float | None = None) -> None:
         self._limit = limit
+        self._slow_after = slow_after
+        self._slow: set[asyncio.Future[None]] = set()
         self._held: Counter[_Flow] = Counter()
         self._waiting: dict[_Flow, deque[asyncio.Future[None]]] = {}
 
     @asynccontextmanager
     async def slot(self, asked: ApiRequest) -> AsyncIterator[None]:
         """Wait for a slot, and hold it during the block."""
-        flow = (asked.namespace, asked.verb == "create")
-        admitted = asyncio.get_running_loop().create_future()
+        flow, loop = (asked.namespace, asked.verb == "create"), asyncio.get_running_loop()
+        admitted, timer = loop.create_future(), None
+        if self._slow_after is not None and asked.writes:
+            timer = loop.call_later(self._slow_after, self._step_aside, flow, admitted)
         self._waiting.setdefault(flow, deque()).append(admitted)
         self._admit()
         try:
             await admitted
             yield
         finally:
-            if not admitted.cancelled():
-                self._held[flow] -= 1
-                if not self._held[flow]:
-                    del self._held[flow]
-                self._admit()
+            if timer is not None:
+                timer.cancel()
+            if admitted in self._slow:
+                self._slow.remove(admitted)
+            elif not admitted.cancelled():
+                self._release(flow)
+
+    def _step_aside(self, flow: _Flow, admitted: asyncio.Future[None]) -> None:
+        if admitted.cancelled() or len(self._slow) >= _MOST_SLOW:
+            return
+        self._slow.add(admitted)
+        if admitted.done():
+            self._release(flow)
+        else:
+            admitted.set_result(None)
+
+    def _release(self, flow: _Flow) -> None:
+        self._held[flow] -= 1
+        if not self._held[flow]:
+            del self._held[flow]
+        self._admit()
 
     def _admit(self) -> None:
         while (held := self._held.total()) < 2 * self._limit:
@@ -48,7 +74,7 @@ class InFlight:
             if flow is None:
                 return
             waiting = self._waiting.pop(flow)
-            if not (admitted := waiting.popleft()).cancelled():
+            if not (admitted := waiting.popleft()).done():
                 self._held[flow] += 1
                 admitted.set_result(None)
             if waiting:

@@ -1,16 +1,15 @@
 """Checks a kubeconfig from a Secret: it may have only inline credentials and an https server.
 
-A tenant of the management cluster writes these Secrets, and a kubeconfig can name programs to run and files to read. So
-every field that is not known to be harmless is refused. Messages never repeat a value, because it may be a credential.
+A tenant of the management cluster writes these Secrets, and a kubeconfig can name programs and files. So only
+fields known to be harmless are accepted. Messages never repeat a value: it may be a credential.
 
-The functions are pure. The operator's own kubeconfig may have everything that kubectl supports: see `config/`.
+The functions are pure. The operator's own kubeconfig may have all that kubectl supports: see `config/`.
 """
 
 import base64
-import binascii
 from collections.abc import Mapping
 from typing import Any, TypeAlias
-from urllib.parse import urlsplit
+from urllib.parse import unquote, urlsplit
 
 import yaml
 
@@ -23,6 +22,7 @@ from fivespot.core.text import is_one_word
 MAX_BYTES = 256 * 1024
 """A kubeconfig has a few KB. A Secret may have 1 MiB, and to parse that as YAML takes seconds."""
 
+_WRITE = "write a kubeconfig, such as the output of kubectl config view --raw"
 _INLINE = "put the value itself into the kubeconfig"
 _CLUSTER_REFUSED = {
     "certificate-authority": f"file paths are not allowed; {_INLINE}, as certificate-authority-data",
@@ -76,7 +76,7 @@ def inline_kubeconfig(text: str, *, allow_local: bool) -> Object:
 
     Args:
         text: YAML or JSON.
-        allow_local: whether the server may be this machine, a link-local address or a cloud's metadata service.
+        allow_local: if the server may be this machine, a link-local address or a cloud's metadata service.
 
     Raises:
         KubeconfigRejected: a field is refused.
@@ -94,11 +94,7 @@ def inline_kubeconfig(text: str, *, allow_local: bool) -> Object:
 
 
 def _parse(text: str) -> Mapping[str, Any]:
-    """Read the YAML or JSON of a kubeconfig.
-
-    Raises:
-        KubeconfigRejected: it is neither, no mapping, or too large.
-    """
+    """Read YAML or JSON. Raise KubeconfigRejected if it is neither, no mapping, or too large."""
     if len(text.encode(errors="surrogatepass")) > MAX_BYTES:
         raise KubeconfigRejected(
             "", f"it is larger than {MAX_BYTES} bytes; keep only the cluster and the user that are used"
@@ -109,22 +105,14 @@ def _parse(text: str) -> Mapping[str, Any]:
     except (yaml.YAMLError, ValueError, TypeError, AttributeError, KeyError, RecursionError) as error:
         mark = getattr(error, "problem_mark", None)
         where = f" at line {mark.line + 1}" if mark is not None else ""
-        raise KubeconfigRejected(
-            "", f"it is not YAML{where}; write a kubeconfig, such as the output of kubectl config view --raw"
-        ) from error
+        raise KubeconfigRejected("", f"it is not YAML{where}; {_WRITE}") from error
     if not isinstance(config, Mapping):
-        raise KubeconfigRejected(
-            "", "it is not a mapping; write a kubeconfig, such as the output of kubectl config view --raw"
-        )
+        raise KubeconfigRejected("", f"it is not a mapping; {_WRITE}")
     return config
 
 
 def _entries_in_use(config: Mapping[str, Any]) -> tuple[Entry, Entry]:
-    """Return the cluster and the user of the current context.
-
-    Raises:
-        KubeconfigRejected: there is no entry of a name.
-    """
+    """Return the current context's cluster and user. Raise KubeconfigRejected if one has no entry."""
     where, context = _current(config)
     return (
         _named(config, "clusters", "cluster", context.get("cluster"), f"{where}.cluster"),
@@ -132,8 +120,8 @@ def _entries_in_use(config: Mapping[str, Any]) -> tuple[Entry, Entry]:
     )
 
 
-def _current(config: Mapping[str, Any]) -> tuple[str, Mapping[str, Any]]:
-    """Return the position and the fields of the current context. A single context needs no `current-context`."""
+def _current(config: Mapping[str, Any]) -> Entry:
+    """Return position and fields of the current context. A single context needs no `current-context`."""
     name = config.get("current-context")
     if not name:
         contexts = config.get("contexts")
@@ -143,9 +131,7 @@ def _current(config: Mapping[str, Any]) -> tuple[str, Mapping[str, Any]]:
     return _named(config, "contexts", "context", name, "current-context")
 
 
-def _named(
-    config: Mapping[str, Any], plural: str, singular: str, name: object, wanted_by: str
-) -> tuple[str, Mapping[str, Any]]:
+def _named(config: Mapping[str, Any], plural: str, singular: str, name: object, wanted_by: str) -> Entry:
     entries = config.get(plural)
     if not isinstance(entries, list):
         raise KubeconfigRejected(plural, f"write a list of named {plural}")
@@ -201,7 +187,7 @@ def _pem(where: str, value: Mapping[str, Any], field: str, label: str) -> Object
         raise KubeconfigRejected(f"{where}.{field}", remedy)
     try:
         pem = base64.b64decode("".join(content.split()), validate=True)
-    except (binascii.Error, ValueError) as error:
+    except ValueError as error:
         raise KubeconfigRejected(f"{where}.{field}", remedy) from error
     if not pem.lstrip().startswith(b"-----BEGIN ") or label.encode() not in pem:
         raise KubeconfigRejected(f"{where}.{field}", remedy)
@@ -222,5 +208,6 @@ def _check_server(where: str, server: object, *, allow_local: bool) -> None:
         raise KubeconfigRejected(where, f"only https is used; {remedy}")
     if not host or parts.username is not None or parts.query or parts.fragment:
         raise KubeconfigRejected(where, remedy)
-    if not allow_local and is_local(host):
+    # A proxy may decode a host such as 127.0.0.%31.
+    if not allow_local and (is_local(host) or is_local(unquote(host))):
         raise KubeconfigRejected(where, f"it is {LOCAL}; --allow-local-child permits that")

@@ -1,15 +1,15 @@
 """The requests to an API server: get, list, watch, create, update, patch, delete and evict.
 
-The exceptions are in `errors`. NotFound says whether the object or its kind is missing. Any other error says nothing
-about the object.
+The exceptions are in `errors`. NotFound says whether the object or its kind is missing. Any other error says
+nothing about the object.
 
-A write that follows from a decision needs a precondition: a resourceVersion in the body, a uid, or a `test` in a JSON
-patch. A failed write is never retried. After Unavailable, a write may have been applied.
+A write that follows from a decision needs a precondition: a resourceVersion in the body, a uid, or a `test`
+in a JSON patch. A failed write is never retried. After Unavailable, a write may have been applied.
 """
 
 import asyncio
 from collections.abc import AsyncGenerator, Callable, Iterator, Mapping, Sequence
-from contextlib import aclosing, contextmanager
+from contextlib import aclosing, contextmanager, suppress
 from typing import Any, Literal, TypeAlias
 
 import attrs
@@ -41,7 +41,7 @@ _GRACE_SECONDS = 10.0
 class ListResult:
     """All pages of a list, and the resourceVersion from which to watch.
 
-    The objects are still encoded. Decoded objects are four times as large, and callers seldom need all at once.
+    The objects are still encoded. Decoded ones are four times as large, and callers seldom need all at once.
     """
 
     asked: ApiRequest
@@ -49,11 +49,7 @@ class ListResult:
     resource_version: str
 
     def each(self) -> Iterator[Object]:
-        """Decode and yield the objects one by one.
-
-        Raises:
-            Unavailable: an item is not a JSON object.
-        """
+        """Decode and yield the objects one by one. Raise Unavailable if an item is not a JSON object."""
         try:
             for page in self.pages:
                 yield from page.each()
@@ -81,7 +77,8 @@ class Operations:
             ApiError: the request failed. The object may or may not exist.
         """
         asked = ApiRequest("get", resource.label, namespace, name)
-        return decoded(asked, await self._one(asked, resource, namespace, name))
+        with self._learning(resource):
+            return decoded(asked, await self._transport.read(asked, resource.path(namespace, name)))
 
     async def list(
         self,
@@ -96,25 +93,22 @@ class Operations:
 
         If the pages expire before the last one is read, the list starts again. The third try has no pages.
 
-        With `cached`, the server answers from its cache, which may lag behind. Otherwise a busy server first waits about
-        50 ms until its cache is current.
+        With `cached`, the server answers from its cache, which may lag behind. Otherwise a busy server first
+        waits about 50 ms until its cache is current.
         """
         asked = ApiRequest("list", resource.label, namespace)
         path = resource.path(namespace)
         selectors = _selectors(label_selector, field_selector) | ({"resourceVersion": "0"} if cached else {})
-        for limit in (PAGE, PAGE, 0):
-            try:
-                with self._learning(resource):
-                    return await self._pages(asked, resource, path, selectors, limit)
-            except Gone:
-                if not limit:
-                    raise
-        raise AssertionError  # the last round returns or raises
+        with self._learning(resource):
+            for _ in range(2):
+                with suppress(Gone):
+                    return await self._pages(asked, resource, path, selectors, PAGE)
+            return await self._pages(asked, resource, path, selectors, 0)
 
     async def current_version(
         self, resource: Resource, namespace: str | None, field_selector: str | None
     ) -> str:
-        """Return the resourceVersion that a list would have now. It reads one object at most, and does not retry."""
+        """Return a list's present resourceVersion. It reads one object at most, and does not retry."""
         asked = ApiRequest("list", resource.label, namespace)
         params: dict[str, str | int] = {**_selectors(None, field_selector), "limit": 1}
         answer = await self._transport.once(asked, "GET", resource.path(namespace), params=params)
@@ -135,7 +129,7 @@ class Operations:
 
         `opened` is called when the server accepts the watch: the first event may come a minute later.
 
-        Close the iterator (`contextlib.aclosing`) when leaving it early. The limit on requests in flight does not apply to watches.
+        Close the iterator (`contextlib.aclosing`) when leaving it early. Watches do not count as in flight.
 
         Raises:
             Gone: the version is too old; list again.
@@ -158,7 +152,7 @@ class Operations:
                     yield _event(asked, line)
 
     async def resolve(self, group: str, kind: str, version: str | None = None) -> Resource:
-        """Return the resource of a kind, in `version` if the server serves that, else in the group's preferred version.
+        """Return the resource of a kind, in `version` if that is served, else in the group's preferred one.
 
         Raises:
             KindNotServed: no version of the group has the kind.
@@ -182,7 +176,7 @@ class Operations:
     ) -> Object:
         """POST a new object; apiVersion and kind may be left out.
 
-        With `strict`, unknown fields make it invalid. With `dry_run`, the server makes all checks, and stores nothing.
+        With `strict`, unknown fields are invalid. With `dry_run`, the server checks all, and stores nothing.
 
         Raises:
             AlreadyExists: an object has that name, perhaps another client's.
@@ -207,8 +201,8 @@ class Operations:
         """PUT a whole object. The body needs the `metadata.resourceVersion` of the object that it replaces.
 
         Raises:
-            ValueError: the body has no name or no resourceVersion. Such a PUT could overwrite changes that the caller
-                has not read.
+            ValueError: the body has no name or no resourceVersion. Such a PUT could overwrite changes that
+                the caller has not read.
             Conflict: the object has another resourceVersion, or another uid.
             NotFound: the object does not exist.
         """
@@ -239,9 +233,34 @@ class Operations:
         Raises:
             Conflict: the object has another resourceVersion.
         """
-        content_type = "application/merge-patch+json"
-        query = {"fieldManager": field_manager}
-        return await self._patch((resource, namespace, name, subresource), query, body, content_type)
+        target, query = (resource, namespace, name, subresource), {"fieldManager": field_manager}
+        return await self._patch(target, query, body, "application/merge-patch+json")
+
+    async def dry_run_patch(
+        self,
+        resource: Resource,
+        body: Mapping[str, Any],
+        field_manager: str,
+        *,
+        server_side: bool = False,
+        force: bool = False,
+    ) -> Object:
+        """Return the object after a merge patch or a server-side apply. The server stores nothing.
+
+        The body names the object. `force` takes fields from other managers; else they cause a Conflict.
+        """
+        target = (resource, body["metadata"]["namespace"], body["metadata"]["name"], None)
+        query = {"fieldManager": field_manager, "dryRun": "All"} | ({"force": "true"} if force else {})
+        form = "apply-patch+yaml" if server_side else "merge-patch+json"
+        return await self._patch(target, query, body, f"application/{form}")
+
+    async def set_condition(
+        self, resource: Resource, namespace: str | None, name: str, uid: str, condition: Mapping[str, Any]
+    ) -> None:
+        """Set one condition of a built-in kind, and keep the others. The server refuses another uid."""
+        body = {"metadata": {"uid": uid}, "status": {"conditions": [condition]}}
+        target, query = (resource, namespace, name, "status"), {"fieldManager": FIELD_MANAGER}
+        await self._patch(target, query, body, "application/strategic-merge-patch+json")
 
     async def json_patch(
         self,
@@ -259,14 +278,11 @@ class Operations:
             Conflict: a `test` fails, or another operation does not apply to the object as it is.
             Invalid: the patched object would be invalid.
         """
-        content_type = "application/json-patch+json"
-        query = {"fieldManager": field_manager}
+        target, query = (resource, namespace, name, subresource), {"fieldManager": field_manager}
         try:
-            return await self._patch(
-                (resource, namespace, name, subresource), query, operations, content_type
-            )
+            return await self._patch(target, query, operations, "application/json-patch+json")
         except Invalid as error:
-            # The server answers Invalid in both cases. Only for an invalid object do the details say what is wrong.
+            # The server answers Invalid in both cases. Only for an invalid object do details say why.
             if error.details:
                 raise
             raise Conflict(
@@ -286,7 +302,7 @@ class Operations:
         """Delete an object. Finalizers and the grace period may keep it for a while.
 
         Returns:
-            The object if the server returns it, terminating or in its last state; None if the answer is only a Status.
+            The object if the server returns it, terminating or in its last state; None for a mere Status.
 
         Raises:
             NotFound: the object does not exist.
@@ -311,7 +327,12 @@ class Operations:
             Conflict: the pod of that name has another uid.
         """
         asked = ApiRequest("create", f"{PODS.label}/eviction", namespace, name)
-        body = _eviction(namespace, name, uid, grace_seconds)
+        body = {
+            "apiVersion": "policy/v1",
+            "kind": "Eviction",
+            "metadata": {"name": name, "namespace": namespace},
+            "deleteOptions": _delete_options(uid, grace_seconds),
+        }
         await self._write(asked, "POST", PODS.path(namespace, name, "eviction"), body)
 
     async def _patch(
@@ -335,10 +356,6 @@ class Operations:
         self, asked: ApiRequest, method: str, path: str, body: object, query: Mapping[str, str] | None = None
     ) -> Object:
         return decoded(asked, await self._transport.once(asked, method, path, params=query, body=body))
-
-    async def _one(self, asked: ApiRequest, resource: Resource, namespace: str | None, name: str) -> bytes:
-        with self._learning(resource):
-            return await self._transport.read(asked, resource.path(namespace, name))
 
     async def _document(self, path: str) -> Object:
         asked = ApiRequest("get", path)
@@ -417,13 +434,3 @@ def _delete_options(uid: str | None, grace_seconds: int | None) -> Object:
     if grace_seconds is not None:
         options["gracePeriodSeconds"] = grace_seconds
     return options
-
-
-def _eviction(namespace: str, name: str, uid: str | None, grace_seconds: int | None) -> Object:
-    """Return the body for a pod's sub-resource `eviction`."""
-    return {
-        "apiVersion": "policy/v1",
-        "kind": "Eviction",
-        "metadata": {"name": name, "namespace": namespace},
-        "deleteOptions": _delete_options(uid, grace_seconds),
-    }

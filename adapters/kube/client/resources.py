@@ -46,16 +46,14 @@ class Resource:
         """Return the URL path of an object, of its sub-resource, or of the collection if there is no name.
 
         Raises:
-            ValueError: a name or namespace would lead to another path (empty, or dots), a namespaced object has no
-                namespace, or a sub-resource has no object. This is always a mistake of the caller: a DELETE without
-                a name would delete all objects.
+            ValueError: a name or namespace would lead to another path (empty, or dots), a namespaced object
+                has no namespace, or a sub-resource has no object. This is always a mistake of the caller: a
+                DELETE without a name would delete all objects.
         """
         if name is not None and self.namespaced and namespace is None:
-            message = f"{self.label} {name!r} needs a namespace"
-            raise ValueError(message)
+            raise ValueError(f"{self.label} {name!r} needs a namespace")
         if subresource is not None and name is None:
-            message = f"sub-resource {subresource!r} of {self.label} needs the name of an object"
-            raise ValueError(message)
+            raise ValueError(f"sub-resource {subresource!r} of {self.label} needs the name of an object")
         parts = [group_version_path(self.group, self.version)]
         if namespace is not None and self.namespaced:
             parts += ["namespaces", _segment(namespace)]
@@ -79,12 +77,10 @@ def group_path(group: str) -> str:
 
 def _segment(text: str) -> str:
     if text in ("", ".", ".."):
-        message = f"{text!r} cannot be a name in a path"
-        raise ValueError(message)
+        raise ValueError(f"{text!r} cannot be a name in a path")
     return quote(text, safe=":")
 
 
-NAMESPACES = Resource("", "v1", "namespaces", "Namespace", namespaced=False)
 NODES = Resource("", "v1", "nodes", "Node", namespaced=False)
 PODS = Resource("", "v1", "pods", "Pod", namespaced=True)
 SECRETS = Resource("", "v1", "secrets", "Secret", namespaced=True)

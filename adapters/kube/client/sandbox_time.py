@@ -13,7 +13,7 @@ TIME_FIELD: Final = "sandboxTime"
 
 
 async def sandbox_time(gateway: Gateway) -> datetime | None:
-    """Return the present of a sandbox; None for every other cluster. A server on another machine cannot claim to be one."""
+    """Return the present of a sandbox, else None. A server on another machine cannot claim to be one."""
     if urlsplit(gateway.server).hostname != "127.0.0.1":
         return None
     try:

@@ -22,9 +22,10 @@ from fivespot.core.api.kinds import scheduled_machine
 from fivespot.core.api.packed import packed
 from fivespot.core.decision import reading
 from fivespot.core.decision.actions import Role
+from fivespot.core.decision.cluster_api.manifest import V1BETA2
+from fivespot.core.decision.cluster_api.nodes import tokens_of
+from fivespot.core.decision.cluster_api.ownership import CAPI_MACHINE_KIND
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, value_of
-from fivespot.core.decision.manifest import V1BETA2
-from fivespot.core.decision.nodes import tokens_of
 from fivespot.core.decision.observation import (
     AgentConfigView,
     CapiMachineView,
@@ -35,12 +36,12 @@ from fivespot.core.decision.observation import (
     PodView,
     ProviderView,
 )
-from fivespot.core.decision.ownership import CAPI_MACHINE_KIND
 from fivespot.core.errors import FivespotError, InvalidSpec
-from fivespot.core.names import AGENT_LABEL, CAPI_GROUP, MACHINE_LABEL, SYSTEM_NAMESPACE
+from fivespot.core.names import AGENT_LABEL, CAPI_GROUP, K0SMOTRON_KIND, MACHINE_LABEL, SYSTEM_NAMESPACE
 
 _LOG: Final = logging.getLogger(__name__)
 T = TypeVar("T")
+UNLABELLED: Final = f"!{MACHINE_LABEL}"
 
 
 def known(read: Callable[[Object], T]) -> Read[Known[T]]:
@@ -84,12 +85,12 @@ def _undecodable(item: Object, error: Exception) -> Unknown:
     return Unknown(reasons.REFERENCES_INVALID, f"{meta['name']} cannot be decoded: {error}")
 
 
-def _provider_ids(found: Known[CapiMachineView]) -> Iterable[str]:
-    return (found.value.provider_id,) if isinstance(found, Present) and found.value.provider_id else ()
+def _provider_ids(machine: Known[CapiMachineView]) -> Iterable[str]:
+    return (machine.value.provider_id,) if isinstance(machine, Present) and machine.value.provider_id else ()
 
 
-def _node_tokens(found: Known[NodeView]) -> Iterable[str]:
-    return tokens_of(found.value) if isinstance(found, Present) else ()
+def _node_tokens(node: Known[NodeView]) -> Iterable[str]:
+    return tokens_of(node.value) if isinstance(node, Present) else ()
 
 
 MACHINES: Final = machines_stream(DEFAULT_GROUPS)
@@ -132,7 +133,7 @@ def role_stream(machine: MachineView, role: Role) -> WatchSpec[Any] | None:
 
 
 def dependent_stream(machine: MachineView, role: Role) -> WatchSpec[Known[DependentView]] | None:
-    """Return the stream of a machine's bootstrap or infrastructure kind: the kind in its status, else in its spec."""
+    """Return the stream of a machine's bootstrap or infrastructure kind: from its status, else its spec."""
     status, spec = machine.status, machine.spec
     recorded = status.bootstrap_ref if role is Role.BOOTSTRAP else status.infrastructure_ref
     if recorded is not None and recorded.kind:
@@ -146,7 +147,25 @@ def dependent_stream(machine: MachineView, role: Role) -> WatchSpec[Known[Depend
 @functools.lru_cache(maxsize=256)
 def _labelled(api_version: str, kind: str) -> WatchSpec[Known[DependentView]]:
     group, _, version = api_version.rpartition("/")
-    return WatchSpec(group=group, kind=kind, version=version, label=MACHINE_LABEL, read=_DEPENDENT)
+    return WatchSpec(
+        group=group, kind=kind, version=version, label=MACHINE_LABEL, read=_DEPENDENT, tokens=_hosts
+    )
+
+
+def _hosts(found: Known[DependentView]) -> Iterable[str]:
+    view = value_of(found)
+    return (view.host,) if view is not None and view.host else ()
+
+
+def plain_stream(machine: MachineView) -> WatchSpec[Known[DependentView]] | None:
+    """Return the stream of infrastructure objects without our label; None for a kind without addresses."""
+    ours = dependent_stream(machine, Role.INFRASTRUCTURE)
+    return _unlabelled(ours) if ours is not None and (machine.host or ours.kind == K0SMOTRON_KIND) else None
+
+
+@functools.lru_cache(maxsize=256)
+def _unlabelled(stream: WatchSpec[Known[DependentView]]) -> WatchSpec[Known[DependentView]]:
+    return attrs.evolve(stream, label=UNLABELLED)
 
 
 def streams_of(machine: MachineView) -> frozenset[WatchSpec[Any]]:
@@ -155,6 +174,7 @@ def streams_of(machine: MachineView) -> frozenset[WatchSpec[Any]]:
         provider_stream(machine),
         dependent_stream(machine, Role.BOOTSTRAP),
         dependent_stream(machine, Role.INFRASTRUCTURE),
+        plain_stream(machine),
     )
 
 
@@ -188,7 +208,7 @@ def pods_stream(node: str, *, brief: bool = False) -> WatchSpec[Known[PodView]]:
 
 
 def secret_stream(namespace: str, name: str) -> WatchSpec[Object]:
-    """Return the stream of a single Secret, so that the controller needs no permission to read all of them."""
+    """Return the stream of one Secret, so that the controller needs no permission to read all of them."""
     return WatchSpec(
         group="",
         kind="Secret",
@@ -207,8 +227,8 @@ _POD: Final = known(reading.read_pod)
 
 def cached_view(reflector: Reflector[Known[T]], namespace: str | None, name: str) -> Known[T]:
     """Return an object from a cache. Its absence counts as live if its deletion was seen."""
-    found = reflector.get(namespace, name)
-    return Absent(live=reflector.is_gone(namespace, name)) if found is None else found
+    view = reflector.get(namespace, name)
+    return Absent(live=reflector.is_gone(namespace, name)) if view is None else view
 
 
 def seen_provider(
@@ -219,7 +239,7 @@ def seen_provider(
     stale_since: datetime | None,
     now: datetime,
 ) -> tuple[Known[ProviderView], datetime | None]:
-    """Return what a provider publishes, and since when its answer has been stale, which the provider does not say."""
+    """Return what a provider publishes, and since when it is stale, which the provider does not say."""
     if not watches.served(stream):
         return Absent(why=reasons.PROVIDER_CRD_NOT_INSTALLED), None
     reflector = watches.reflector(stream)
@@ -228,17 +248,17 @@ def seen_provider(
         return Unknown(reasons.PROVIDER_UNREADABLE, why), stale_since
     if (denied := watches.denied(stream)) is not None:
         return Unknown(reasons.PROVIDER_UNREADABLE, str(denied)), stale_since
-    found = cached_view(reflector, namespace, name)
-    if isinstance(found, Absent):
+    provider = cached_view(reflector, namespace, name)
+    if isinstance(provider, Absent):
         return Absent(why=reasons.PROVIDER_NOT_FOUND), None
-    if not isinstance(found, Present):
-        return found, stale_since
-    since = (stale_since or now) if found.value.stale else None
-    return Present(attrs.evolve(found.value, stale_since=since)), since
+    if not isinstance(provider, Present):
+        return provider, stale_since
+    since = (stale_since or now) if provider.value.stale else None
+    return Present(attrs.evolve(provider.value, stale_since=since)), since
 
 
 def unreadable(fault: FivespotError | None, otherwise: str) -> Unknown:
-    """Return Unknown, with the condition reason for an object of the management cluster that could not be read."""
+    """Return Unknown, with the reason for an object of the management cluster that is unreadable."""
     reason = reasons.PERMISSION_DENIED if isinstance(fault, Forbidden) else reasons.REFERENCES_INVALID
     unserved = isinstance(fault, KindNotServed) or (isinstance(fault, NotFound) and fault.kind_not_served)
     return Unknown(reason, str(fault or otherwise), served=not unserved)

@@ -11,7 +11,7 @@ from urllib.parse import urlsplit
 from fivespot.adapters.kube.client.errors import ApiError, Forbidden, NotFound, Unauthorized, Unavailable
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Resource
-from fivespot.core.doctor.checks import Finding, failed, ok, warning
+from fivespot.core.doctor.checks import Diagnosis, failed, ok, warning
 from fivespot.core.doctor.permissions import Right, denials
 from fivespot.core.errors import FivespotError
 
@@ -29,7 +29,7 @@ _ACCESS_OF_OTHERS: Final = Resource(
 )
 
 
-async def connection(gateway: Gateway) -> Finding:
+async def connection(gateway: Gateway) -> Diagnosis:
     """Return the server's version and our identity there, or the step that failed."""
     begun = time.monotonic()
     try:
@@ -49,7 +49,7 @@ async def connection(gateway: Gateway) -> Finding:
 
 
 async def identity(gateway: Gateway) -> str:
-    """Return our user name. Servers before Kubernetes 1.28 do not return it, and others may forbid the request."""
+    """Return our user name. Kubernetes before 1.28 does not return it, and others may forbid the request."""
     try:
         review = await gateway.create(_IDENTITY, None, {})
     except (NotFound, Forbidden):
@@ -57,7 +57,7 @@ async def identity(gateway: Gateway) -> str:
     return str(review.get("status", {}).get("userInfo", {}).get("username", "an unknown user"))
 
 
-async def _failed_step(server: str, error: Unavailable) -> Finding:
+async def _failed_step(server: str, error: Unavailable) -> Diagnosis:
     """Find the step at which a server cannot be reached: DNS, TCP, TLS or HTTP."""
     parts = urlsplit(server)
     host, port = parts.hostname or "", parts.port or _HTTPS
@@ -79,7 +79,10 @@ async def _failed_step(server: str, error: Unavailable) -> Finding:
         fix = "is the server up, and is the port right?"
         return failed(_SUBJECT, f"TCP: {host} port {port}: {refused.strerror or refused}", fix)
     if _is_tls(error):
-        fix = "is certificate-authority-data in the kubeconfig that of this server, and is its certificate valid today?"
+        fix = (
+            "is certificate-authority-data in the kubeconfig that of this server, "
+            "and is its certificate valid today?"
+        )
         return failed(_SUBJECT, f"TLS: {error.message}", fix)
     fix = "does an API server listen there, and does its etcd work?"
     return failed(_SUBJECT, f"HTTP: {error.message}", fix)
@@ -100,9 +103,10 @@ def user_of(namespace: str, name: str) -> str:
 
 async def permissions(
     gateway: Gateway, rights: Iterable[Right], subject: str, account: tuple[str, str] | None = None
-) -> list[Finding]:
-    """Ask the server for each right. Return a finding for each resource with a missing one, or one that all are granted.
+) -> list[Diagnosis]:
+    """Ask for each right. Return a finding for each resource with a missing one, or one that all are granted.
 
+    A missing right is a failure, or a warning if it is optional.
     `account` is the namespace and name of the ServiceAccount to check; None for the user of the gateway.
     """
     asked = list(dict.fromkeys(rights))
@@ -118,7 +122,9 @@ async def permissions(
     if not denied:
         return [ok(subject, f"all {len(asked)} are granted to {user}")]
     return [
-        failed(subject, f"{user} {missing}" if other else missing, fix) for missing, fix in denials(denied)
+        found(subject, f"{user} {missing}" if other else missing, fix)
+        for found, optional in ((failed, False), (warning, True))
+        for missing, fix in denials(right for right in denied if bool(right.loss) is optional)
     ]
 
 
@@ -141,7 +147,7 @@ async def _is_granted(gateway: Gateway, right: Right, account: tuple[str, str] |
     return review.get("status", {}).get("allowed") is True
 
 
-def unread(subject: str, error: FivespotError) -> Finding:
+def unread(subject: str, error: FivespotError) -> Diagnosis:
     """Return the warning that a check was not possible."""
     fix = error.advice() if isinstance(error, ApiError) else ""
     return warning(subject, f"could not be checked: {error}", fix or "try again")

@@ -10,23 +10,15 @@ import attrs
 from fivespot.adapters.kube.client.errors import ApiError
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import SECRETS
-from fivespot.adapters.kube.control.machine.children import (
-    ChildKey,
-    child_key,
-    unreachable,
-)
+from fivespot.adapters.kube.control.machine.children import ChildKey, child_key, unreachable
 from fivespot.adapters.kube.control.machine.secrets import SecretMissing, text_in
-from fivespot.adapters.kube.control.streams import (
-    secret_stream,
-)
+from fivespot.adapters.kube.control.streams import secret_stream
 from fivespot.adapters.kube.doctor.access import connection, permissions, unread
+from fivespot.adapters.kube.doctor.policies import admission_policies
 from fivespot.core.decision.observation import MachineView
-from fivespot.core.doctor.checks import Finding, Level, failed
-from fivespot.core.doctor.permissions import (
-    AGENT_IN_CHILD,
-    IN_CHILD,
-    Right,
-)
+from fivespot.core.doctor import admission
+from fivespot.core.doctor.checks import Diagnosis, Grade, failed
+from fivespot.core.doctor.permissions import AGENT_IN_CHILD, IN_CHILD, Right
 from fivespot.core.errors import FivespotError
 from fivespot.core.text import counted
 
@@ -36,27 +28,34 @@ _AT_ONCE: Final = 8
 
 async def child_clusters(
     management: Gateway, machines: list[MachineView], *, allow_local: bool
-) -> list[Finding]:
+) -> list[Diagnosis]:
     """Check the Secret, the connection and the permissions of each cluster that machines join."""
     users = Counter(child_key(machine) for machine in machines if machine.intent.cluster_name)
-    with_agents = {
-        child_key(machine) for machine in machines if machine.spec and machine.spec.kill_if_commands
-    }
+    with_agents = {child_key(machine) for machine in machines if machine.spec and machine.spec.has_agent}
+    with_reclaims = {child_key(machine) for machine in machines if machine.intent.reclaim_enabled}
     slots = asyncio.Semaphore(_AT_ONCE)
 
-    async def one(key: ChildKey) -> list[Finding]:
+    async def one(key: ChildKey) -> list[Diagnosis]:
         async with slots:
             rights = IN_CHILD + AGENT_IN_CHILD if key in with_agents else IN_CHILD
-            return await _child(management, key, users[key], rights, allow_local=allow_local)
+            return await _child(
+                management, key, users[key], rights, allow_local=allow_local, reclaims=key in with_reclaims
+            )
 
     keys = sorted(users, key=lambda key: (key.namespace, key.secret, key.entry))
-    found = await asyncio.gather(*map(one, keys))
-    return [finding for findings in found for finding in findings]
+    results = await asyncio.gather(*map(one, keys))
+    return [finding for findings in results for finding in findings]
 
 
 async def _child(
-    management: Gateway, key: ChildKey, count: int, rights: Iterable[Right], *, allow_local: bool
-) -> list[Finding]:
+    management: Gateway,
+    key: ChildKey,
+    count: int,
+    rights: Iterable[Right],
+    *,
+    allow_local: bool,
+    reclaims: bool,
+) -> list[Diagnosis]:
     subject = f"Secret {key.namespace}/{key.secret}"
     try:
         gateway = await _child_gateway(management, key, allow_local=allow_local)
@@ -67,26 +66,23 @@ async def _child(
         known = error if isinstance(error, FivespotError) else None
         why = unreachable(known, str(error) or type(error).__name__)
         fix = "put a kubeconfig with inline credentials there, as Cluster API does"
-        return [
-            failed(
-                subject,
-                f"{why.reason}: {why.why}; {counted(count, 'machine needs', 'machines need')} it",
-                fix,
-            )
-        ]
+        users = counted(count, "machine needs", "machines need")
+        return [failed(subject, f"{why.reason}: {why.why}; {users} it", fix)]
     async with gateway:
         reached = attrs.evolve(await connection(gateway), subject=subject)
-        if reached.level is Level.FAILED:
+        if reached.level is Grade.FAILED:
             return [reached]
-        denied = await permissions(gateway, rights, f"permissions by {subject}")
-    return [reached, *denied]
+        found = await permissions(gateway, rights, f"permissions by {subject}")
+        if reclaims:
+            policies = f"{admission.SUBJECT} by {subject}"
+            found += await admission_policies(gateway, admission.IN_CHILD, policies, as_controller=True)
+    return [reached, *found]
 
 
 async def _child_gateway(management: Gateway, key: ChildKey, *, allow_local: bool) -> Gateway:
-    """Connect as the controller does. It lists the Secret by name, because it may have no right on the others."""
+    """Connect as the controller does. It lists the Secret by name, as it may have no right on others."""
     stream = secret_stream(key.namespace, key.secret)
     listed = await management.list(SECRETS, key.namespace, field_selector=stream.fields)
     for secret in listed.each():
         return await Gateway.from_kubeconfig(text_in(secret, key.entry), allow_local=allow_local)
-    message = "it does not exist"
-    raise SecretMissing(message)
+    raise SecretMissing("it does not exist")

@@ -12,7 +12,7 @@ from fivespot.adapters.kube.control.streams import CAPI_MACHINES
 from fivespot.adapters.kube.doctor.access import permissions, unread
 from fivespot.core.api import reasons
 from fivespot.core.decision.observation import MachineView
-from fivespot.core.doctor.checks import Finding, Level, ok, warning
+from fivespot.core.doctor.checks import Diagnosis, Grade, ok, warning
 from fivespot.core.doctor.fleet_health import dry_run_problem
 from fivespot.core.doctor.permissions import Right
 from fivespot.core.errors import FivespotError
@@ -24,8 +24,8 @@ _AT_ONCE: Final = 4
 
 async def try_creations(
     gateway: Gateway, machines: Iterable[MachineView], embedded: Iterable[Resource], now: datetime
-) -> list[Finding]:
-    """Check whether the API server would create the objects of each machine. `embedded` are the kinds in their specs."""
+) -> list[Diagnosis]:
+    """Check that the server would create each machine's objects. `embedded` are the kinds in their specs."""
     try:
         capi = await gateway.resolve(CAPI_MACHINES.group, CAPI_MACHINES.kind, CAPI_MACHINES.version)
     except FivespotError as error:
@@ -33,14 +33,11 @@ async def try_creations(
     # A refusal of our own user says nothing about a spec.
     rights = [Right(kind.group, kind.plural, "create") for kind in (capi, *embedded)]
     access, *_ = await permissions(gateway, rights, _SUBJECT)
-    if access.level is not Level.OK:
-        return [
-            warning(
-                _SUBJECT, f"skipped for this user: {access.message}", "run the command as an administrator"
-            )
-        ]
+    if access.level is not Grade.OK:
+        fix = "run the command as an administrator"
+        return [warning(_SUBJECT, f"skipped for this user: {access.message}", fix)]
     valid = [machine for machine in machines if machine.spec is not None and not machine.metadata.deleting]
-    found: list[Finding] = []
+    found: list[Diagnosis] = []
     for start in range(0, len(valid), _AT_ONCE):
         batch = valid[start : start + _AT_ONCE]
         results = await asyncio.gather(*(dry_run(gateway, machine, capi.version, now) for machine in batch))

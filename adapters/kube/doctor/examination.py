@@ -1,4 +1,4 @@
-"""Read a management cluster and its child clusters, as the controller reads them, for the checks of `core/doctor`.
+"""Read a management cluster and its child clusters, as the controller does, for the checks of `core/doctor`.
 
 Nothing is written: the server stores neither dry runs nor the reviews that ask for rights.
 """
@@ -14,18 +14,13 @@ from fivespot.adapters.kube.client.errors import ApiError, Forbidden, KindNotSer
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import CRDS, LEASES, Resource
 from fivespot.adapters.kube.client.sandbox_time import sandbox_time
-from fivespot.adapters.kube.control.machine.children import (
-    child_key,
-)
-from fivespot.adapters.kube.control.streams import (
-    CAPI_MACHINES,
-    CLUSTERS,
-    machines_stream,
-    provider_stream,
-)
+from fivespot.adapters.kube.control.machine.children import child_key
+from fivespot.adapters.kube.control.streams import CAPI_MACHINES, CLUSTERS, machines_stream, provider_stream
 from fivespot.adapters.kube.doctor.access import connection, identity, permissions, unread, user_of
 from fivespot.adapters.kube.doctor.child_clusters import child_clusters
 from fivespot.adapters.kube.doctor.creations import try_creations
+from fivespot.adapters.kube.doctor.obstacles import read_pauses
+from fivespot.adapters.kube.doctor.policies import admission_policies
 from fivespot.adapters.kube.runtime.election.lease import read_lease
 from fivespot.adapters.kube.runtime.watch_state import Key, key_of
 from fivespot.adapters.kube.runtime.watches import WatchSpec
@@ -33,17 +28,14 @@ from fivespot.core.api import reasons
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
 from fivespot.core.api.kinds import KINDS, SCHEDULED_MACHINE, Kind, kinds
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown
+from fivespot.core.decision.lending import is_switched_off
 from fivespot.core.decision.observation import MachineView, ProviderView
-from fivespot.core.doctor import checks, fleet_health
-from fivespot.core.doctor.checks import Finding, Level, failed, ok, shortened
+from fivespot.core.doctor import admission, checks, fleet_health
+from fivespot.core.doctor.checks import Diagnosis, Grade, failed, ok, shortened
 from fivespot.core.doctor.deployments import Deployment, controller_account, read_deployment, replicas
-from fivespot.core.doctor.permissions import (
-    KUBECONFIGS,
-    controller,
-    in_use,
-    kubeconfig_roles,
-)
+from fivespot.core.doctor.permissions import KUBECONFIGS, controller, in_use, kubeconfig_roles
 from fivespot.core.errors import FivespotError
+from fivespot.core.fleet import Machine
 from fivespot.core.names import CONTROLLER_ACCOUNT, PROVIDER_GROUP
 from fivespot.core.ports import Clock
 from fivespot.core.text import counted
@@ -58,7 +50,7 @@ class Section:
     """A part of the report."""
 
     title: str
-    findings: tuple[Finding, ...]
+    findings: tuple[Diagnosis, ...]
 
 
 @attrs.frozen(kw_only=True)
@@ -83,42 +75,47 @@ class Examination:
     allowed: AllowedGroups = DEFAULT_GROUPS
 
     async def sections(self) -> AsyncIterator[Section]:
-        """Return each section as soon as it is done. If the server cannot be reached, there is only the first."""
+        """Return each section as soon as it is done. An unreachable server gives only the first."""
         reached = await connection(self.gateway)
-        if reached.level is Level.FAILED:
+        if reached.level is Grade.FAILED:
             yield Section(title="management cluster", findings=(reached,))
             return
         in_sandbox = await sandbox_time(self.gateway)
         now = in_sandbox or self.clock.now()
         machines, problems = await self._machines()
-        schedules = [machine.intent.schedule for machine in machines]
+        in_service = [machine for machine in machines if not is_switched_off(machine)]
+        schedules = [machine.intent.schedule for machine in in_service]
         needed = {SCHEDULED_MACHINE.name, *(schedule.kind for schedule in schedules if schedule is not None)}
         known = [
             await examine_kind(self.gateway, kind, needed=kind.name in needed) for kind in kinds(self.allowed)
         ]
         running, account = ([_SANDBOX], None) if in_sandbox else await self._running()
         yield Section(title="management cluster", findings=(reached, *known, *running))
-        found = [*problems, *checks.specs(machines)]
-        if not found:
-            found = [ok("ScheduledMachines", f"{counted(len(machines), 'machine')}, all valid")]
-        found += fleet_health.problems(machines)
-        yield Section(title="machines", findings=tuple(shortened(found)))
+        findings = [*problems, *checks.specs(machines)]
+        if not findings:
+            findings = [ok("ScheduledMachines", f"{counted(len(machines), 'machine')}, all valid")]
+        providers = await self._providers(in_service)
+        placed = [Machine(view=machine) for machine in machines]
+        # The next section reports it if the objects of Cluster API cannot be read.
+        pauses, _ = await read_pauses(self.gateway, placed)
+        findings += fleet_health.problems((each.with_pauses(pauses) for each in placed), providers, now)
+        yield Section(title="machines", findings=tuple(shortened(findings)))
         capi, made_of = await self._cluster_api(machines, now)
         if machines:
             capi += await try_creations(self.gateway, machines, made_of, now)
         yield Section(title="Cluster API", findings=tuple(shortened(capi)))
         yield Section(
-            title="permissions", findings=tuple(await self._permissions(machines, made_of, account))
+            title="permissions", findings=tuple(await self._permissions(in_service, made_of, account))
         )
-        if machines:
-            yield Section(title="schedules", findings=tuple(shortened(await self._providers(machines, now))))
+        if in_service:
+            yield Section(title="schedules", findings=tuple(shortened(checks.providers(providers, now))))
             children = await child_clusters(
-                self.gateway, machines, allow_local=self.allow_local or bool(in_sandbox)
+                self.gateway, in_service, allow_local=self.allow_local or bool(in_sandbox)
             )
             yield Section(title="child clusters", findings=tuple(children))
 
     async def roles(self) -> list[dict[str, Any]]:
-        """Return the Roles that let the controller read the kubeconfigs of all clusters that machines join now.
+        """Return the Roles that let the controller read the kubeconfigs of the machines' present clusters.
 
         Raises:
             FivespotError: the machines could not be read.
@@ -134,10 +131,16 @@ class Examination:
 
     # Deployments, the leader, machines
 
-    async def _running(self) -> tuple[list[Finding], str | None]:
+    async def _running(self) -> tuple[list[Diagnosis], str | None]:
         leaders = (await self._leader(), *await self._other_leaders())
-        found, account = await self._installation(has_leader=leaders[0].level is Level.OK)
-        return [*found, *leaders], account
+        findings, account = await self._installation(has_leader=leaders[0].level is Grade.OK)
+        policies = await admission_policies(
+            self.gateway,
+            admission.IN_MANAGEMENT,
+            admission.SUBJECT,
+            as_controller=await self._is_controller(),
+        )
+        return [*findings, *leaders, *policies], account
 
     async def _deployments(self) -> list[Deployment]:
         try:
@@ -146,8 +149,8 @@ class Examination:
             return []
         return [read_deployment(item) for item in listed.each()]
 
-    async def _installation(self, *, has_leader: bool) -> tuple[list[Finding], str | None]:
-        """Check the Deployments. Also return the controller's ServiceAccount; None to check the current user instead."""
+    async def _installation(self, *, has_leader: bool) -> tuple[list[Diagnosis], str | None]:
+        """Check the Deployments. Also return the controller's ServiceAccount; None for the current user."""
         try:
             found = await self._deployments()
         except ApiError as error:
@@ -158,9 +161,14 @@ class Examination:
 
     async def _is_controller(self) -> bool:
         """Whether we act as the controller: by impersonation, or in a pod of its namespace."""
-        return self.impersonating or (await identity(self.gateway)).startswith(user_of(self.namespace, ""))
+        try:
+            return self.impersonating or (await identity(self.gateway)).startswith(
+                user_of(self.namespace, "")
+            )
+        except ApiError:
+            return False
 
-    async def _leader(self) -> Finding:
+    async def _leader(self) -> Diagnosis:
         name = f"{self.namespace}/{self.lease}"
         try:
             lease = read_lease(await self.gateway.get(LEASES, self.namespace, self.lease))
@@ -171,67 +179,59 @@ class Examination:
         lasts = timedelta(seconds=lease.duration)
         return checks.leader(name, lease.holder, lease.renewed, lasts, self.clock.now())
 
-    async def _other_leaders(self) -> list[Finding]:
+    async def _other_leaders(self) -> list[Diagnosis]:
         """Look for the Leases of other installations, each of which has its own namespace."""
         try:
             listed = await self.gateway.list(LEASES, field_selector=f"metadata.name={self.lease}")
         except ApiError as error:
             return [unread("other installations", error)]
-        found = {str(item["metadata"]["namespace"]): read_lease(item) for item in listed.each()}
+        leases = {str(item["metadata"]["namespace"]): read_lease(item) for item in listed.each()}
         return [
             failed(
                 f"Lease {namespace}/{self.lease}",
                 f"{lease.holder} is the leader in another namespace: 5-Spot is installed twice",
                 "uninstall one of the two",
             )
-            for namespace, lease in found.items()
+            for namespace, lease in leases.items()
             if namespace != self.namespace
             and checks.is_renewed(lease.renewed, timedelta(seconds=lease.duration), self.clock.now())
             and lease.holder
         ]
 
-    async def _machines(self) -> tuple[list[MachineView], list[Finding]]:
-        views, problems = [], []
+    async def _machines(self) -> tuple[list[MachineView], list[Diagnosis]]:
         try:
-            for known in (await self._all(machines_stream(self.allowed))).values():
-                if isinstance(known, Present):
-                    views.append(known.value)
-                elif isinstance(known, Unknown):
-                    problems.append(
-                        failed(
-                            "ScheduledMachines",
-                            known.why,
-                            "correct it; until then, the controller ignores it",
-                        )
-                    )
+            found = (await self._all(machines_stream(self.allowed))).values()
         except FivespotError as error:
-            problems.append(unread("ScheduledMachines", error))
-        return views, problems
+            return [], [unread("ScheduledMachines", error)]
+        fix = "correct it; until then, the controller ignores it"
+        problems = [failed("ScheduledMachines", one.why, fix) for one in found if isinstance(one, Unknown)]
+        return [one.value for one in found if isinstance(one, Present)], problems
 
     # Cluster API, and the kinds that machines embed
 
     async def _cluster_api(
         self, machines: list[MachineView], now: datetime
-    ) -> tuple[list[Finding], set[Resource]]:
+    ) -> tuple[list[Diagnosis], set[Resource]]:
         """Return the findings, and the kinds that the machines embed."""
-        found: list[Finding] = []
+        findings: list[Diagnosis] = []
         try:
             capi = await self.gateway.resolve(CAPI_MACHINES.group, CAPI_MACHINES.kind, CAPI_MACHINES.version)
-            found.append(ok("Machine", f"{capi.api_version} is served"))
+            findings.append(ok("Machine", f"{capi.api_version} is served"))
             seen = (await self._all(CAPI_MACHINES)).values()
             ours = [known.value for known in seen if isinstance(known, Present)]
-            found.append(checks.cluster_api_acts(ours, now))
-            found += checks.clusters(machines, await self._all(CLUSTERS))
+            findings.append(checks.cluster_api_acts(ours, now))
+            in_service = (each for each in machines if not is_switched_off(each))
+            findings += checks.clusters(in_service, await self._all(CLUSTERS))
         except KindNotServed as error:
-            found.append(failed("Cluster API", str(error), "install Cluster API: clusterctl init"))
+            findings.append(failed("Cluster API", str(error), "install Cluster API: clusterctl init"))
         except FivespotError as error:
-            found.append(unread("Cluster API", error))
+            findings.append(unread("Cluster API", error))
         in_use: set[Resource] = set()
         for (api_version, kind), count in sorted(_made_of(machines).items()):
-            found.append(await self._ingredient(api_version, kind, count, in_use))
-        return found, in_use
+            findings.append(await self._ingredient(api_version, kind, count, in_use))
+        return findings, in_use
 
-    async def _ingredient(self, api_version: str, kind: str, count: int, in_use: set[Resource]) -> Finding:
+    async def _ingredient(self, api_version: str, kind: str, count: int, in_use: set[Resource]) -> Diagnosis:
         group, _, version = api_version.rpartition("/")
         subject = f"{kind} of {group}"
         try:
@@ -239,11 +239,8 @@ class Examination:
             in_use.add(resource)
             definition = await _definition(self.gateway, resource)
         except KindNotServed as error:
-            return failed(
-                subject,
-                f"{counted(count, 'machine needs', 'machines need')} it: {error}",
-                "install the provider: clusterctl init",
-            )
+            text = f"{counted(count, 'machine needs', 'machines need')} it: {error}"
+            return failed(subject, text, "install the provider: clusterctl init")
         except ApiError as error:
             return unread(subject, error)
         if resource.version != version:
@@ -253,38 +250,36 @@ class Examination:
                 f"change apiVersion in their specs to {resource.api_version}, and check the fields beside it",
             )
         lacking = checks.contract(definition) if definition is not None else None
-        return lacking or ok(
-            subject,
-            f"{resource.api_version} is served, and {counted(count, 'machine uses', 'machines use')} it",
-        )
+        users = counted(count, "machine uses", "machines use")
+        return lacking or ok(subject, f"{resource.api_version} is served, and {users} it")
 
     async def _permissions(
         self, machines: list[MachineView], made_of: set[Resource], account: str | None
-    ) -> list[Finding]:
-        """Check the permissions of the controller's account; ours if there is none, as for a controller in a terminal."""
+    ) -> list[Diagnosis]:
+        """Check the permissions of the controller's account; without one, as in a terminal, check ours."""
         kinds = {(resource.group, resource.plural) for resource in made_of}
         kinds |= {(kind.group, kind.plural) for kind in KINDS if kind.group == PROVIDER_GROUP}
         secrets = {(key.namespace, key.secret) for key in map(child_key, machines) if key.secret}
         rights = (*controller(self.allowed, self.namespace, self.lease), *KUBECONFIGS)
         wanted = in_use(rights, kinds, secrets)
         other = None if account is None or self.impersonating else (self.namespace, account)
-        found = await permissions(self.gateway, wanted, "permissions", other)
+        findings = await permissions(self.gateway, wanted, "permissions", other)
         if not made_of:
             groups = ", ".join(sorted(self.allowed.every))
             text = f"not checked for kinds of {groups}: no machine uses one"
-            found.append(ok("permissions", text))
-        return found
+            findings.append(ok("permissions", text))
+        return findings
 
     # Schedules
 
-    async def _providers(self, machines: list[MachineView], now: datetime) -> list[Finding]:
-        """Check the providers of the machines, with one list request for each kind."""
+    async def _providers(self, machines: list[MachineView]) -> checks.Providers:
+        """Read the providers of the machines, with one list request for each kind."""
         wanted: dict[WatchSpec[Any], list[checks.ProviderKey]] = {}
         for machine in machines:
             stream, reference = provider_stream(machine), machine.intent.schedule
             if stream is not None and reference is not None:
                 wanted.setdefault(stream, []).append((machine.metadata.namespace, reference))
-        found: dict[checks.ProviderKey, Known[ProviderView]] = {}
+        providers: dict[checks.ProviderKey, Known[ProviderView]] = {}
         for stream, keys in wanted.items():
             missing: Known[ProviderView] = Absent(live=True, why=reasons.PROVIDER_NOT_FOUND)
             there: dict[Key, Known[ProviderView]] = {}
@@ -295,8 +290,8 @@ class Examination:
             except FivespotError as error:
                 missing = Unknown(reasons.PROVIDER_UNREADABLE, str(error))
             for namespace, reference in keys:
-                found[namespace, reference] = there.get((namespace, reference.name), missing)
-        return checks.providers(found, now)
+                providers[namespace, reference] = there.get((namespace, reference.name), missing)
+        return providers
 
     # Reading
 
@@ -319,7 +314,7 @@ def _made_of(machines: Iterable[MachineView]) -> Counter[tuple[str, str]]:
     return Counter((template.api_version, template.kind) for template in templates)
 
 
-async def examine_kind(gateway: Gateway, kind: Kind, *, needed: bool) -> Finding:
+async def examine_kind(gateway: Gateway, kind: Kind, *, needed: bool) -> Diagnosis:
     """Check whether the cluster serves a kind of ours, with all of its fields."""
     try:
         served = await gateway.resolve(kind.group, kind.name, kind.version)

@@ -4,10 +4,9 @@ A reconcile never requeues its key. It returns a result or raises, so no early r
 """
 
 import asyncio
+import functools
 import logging
 from collections.abc import Awaitable, Callable, Collection, Coroutine, Iterable, Mapping
-from datetime import datetime
-from enum import Enum, auto
 from typing import Any, Final, Protocol
 
 import attrs
@@ -17,15 +16,16 @@ from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.runtime.recorder import EventRecorder
 from fivespot.adapters.kube.runtime.workqueue import WorkQueue, namespace_of
 from fivespot.adapters.telemetry.metrics import Metrics
-from fivespot.core.decision.urgency import Urgency
 from fivespot.core.errors import FivespotError
 from fivespot.core.ports import Clock
+from fivespot.core.reconcile.result import Progress, Result
+from fivespot.core.reconcile.urgency import Urgency
 
 _LOG: Final = logging.getLogger(__name__)
 RESYNC: Final = 600.0
 """Seconds from the end of one resync to the start of the next."""
 _RESYNC_RATE: Final = 20
-"""Keys that a resync enqueues in a second. Reconciles without a request do not yield, so more would delay urgent keys."""
+"""Keys per second of a resync. Reconciles without a request do not yield, so more would delay urgent keys."""
 _SPARE_WORKERS: Final = 8
 """So many more namespaces may hang before they have every worker (`queue_state`)."""
 _PREEMPT_AFTER: Final = 1.0
@@ -34,48 +34,14 @@ _STEPS: Final = 8
 """Reconciles of one key in a row before other keys get their turn."""
 
 
-class Progress(Enum):
-    """How far a reconcile has come."""
-
-    DONE = auto()
-    """It did all that can be done now. The key's back-off is reset."""
-    WAITING = auto()
-    """The key waits for an event or a time. Its back-off is unchanged."""
-    OUTDATED = auto()
-    """Its data was stale or incomplete. The key is retried after a back-off, because the watch may report nothing."""
-    FAILED = auto()
-    """The error is logged, and the key is retried after a back-off."""
-
-
-@attrs.frozen
-class Result:
-    """How a reconcile has ended, and when the next one is due. The earliest of all times counts.
-
-    Attributes:
-        again: whether the next reconcile is due at once.
-        at: instants of the wall clock, and readings of the monotonic clock.
-        error: why it has failed.
-        retry_after: the shortest back-off in seconds, if a server has asked for one.
-    """
-
-    progress: Progress = Progress.DONE
-    again: bool = attrs.field(default=False, kw_only=True)
-    at: tuple[datetime | float, ...] = attrs.field(default=(), kw_only=True)
-    error: Exception | None = attrs.field(default=None, kw_only=True)
-    retry_after: float | None = attrs.field(default=None, kw_only=True)
-
-    def failed(self, error: Exception, retry_after: float | None = None) -> "Result":
-        """Return a failure that keeps the times of this result."""
-        return attrs.evolve(self, progress=Progress.FAILED, error=error, retry_after=retry_after)
-
-
 class Reconcile(Protocol):
     """Takes the next step for one object."""
 
     def __call__(self, key: str, /, *, urgent: bool) -> Awaitable[Result]:
-        """Reconcile a key that is in the cache. If it is `urgent`, its requests may use the reserved connections."""
+        """Reconcile a cached key. If it is `urgent`, its requests may use the reserved connections."""
 
 
+@attrs.define(eq=False, repr=False)
 class WorkerLoop:
     """Workers that reconcile keys in parallel, but never one key twice at once.
 
@@ -94,40 +60,30 @@ class WorkerLoop:
         events: publishes Events while no key waits.
     """
 
-    def __init__(
-        self,
-        gateway: Gateway,
-        clock: Clock,
-        metrics: Metrics,
-        *,
-        name: str,
-        reporter: str,
-        keys: Collection[str],
-        workers: Mapping[Urgency, int],
-        log_fields: Callable[[str], Mapping[str, str]],
-        resync: float | None,
-        urgency: Callable[[str], Urgency] = lambda _: Urgency.CHANGE,
-        on_change: Callable[[str], None] = lambda _: None,
-        on_result: Callable[[str, Result, float], None] = lambda *_: None,
-    ) -> None:
-        self._gateway = gateway
-        self._clock = clock
-        self._name = name
-        self._keys = keys
-        self._workers = workers
-        self._log_fields = log_fields
-        self._resync_after = resync
-        self._urgency = urgency
-        self._on_change = on_change
-        self._on_result = on_result
-        self._preemptible: dict[str, asyncio.Timeout] = {}
-        self._queue: WorkQueue[str] = WorkQueue(
-            clock, urgency=urgency, tenant=namespace_of, waited=lambda seconds: metrics.waited(name, seconds)
-        )
+    _gateway: Gateway
+    _clock: Clock
+    _metrics: Metrics
+    _name: str
+    _reporter: str
+    _keys: Collection[str]
+    _workers: Mapping[Urgency, int]
+    _log_fields: Callable[[str], Mapping[str, str]]
+    _resync_after: float | None = attrs.field(alias="resync")
+    _urgency: Callable[[str], Urgency] = lambda _: Urgency.CHANGE
+    _on_change: Callable[[str], None] = lambda _: None
+    _on_result: Callable[[str, Result, float], None] = lambda *_: None
+    _preemptible: dict[str, asyncio.Timeout] = attrs.field(init=False, factory=dict)
+    _queue: WorkQueue[str] = attrs.field(init=False)
+    events: EventRecorder = attrs.field(init=False)
+
+    def __attrs_post_init__(self) -> None:
+        clock, metrics = self._clock, self._metrics
+        waited = functools.partial(metrics.waited, self._name)
+        self._queue = WorkQueue(clock, urgency=self._urgency, tenant=namespace_of, waited=waited)
         self.events = EventRecorder(
-            gateway, clock, reporter, on_dropped=metrics.event_dropped, turn=self._queue.quiet
+            self._gateway, clock, self._reporter, on_dropped=metrics.event_dropped, turn=self._queue.quiet
         )
-        metrics.watch_queue(name, self._queue.__len__)
+        metrics.watch_queue(self._name, self._queue.__len__)
 
     def enqueue(self, keys: Iterable[str], urgency: Urgency | None = None) -> None:
         """Report that something about these keys has changed."""
@@ -151,21 +107,13 @@ class WorkerLoop:
         await self._queue.quiet()
 
     async def run(self, reconcile: Reconcile, *beside: Callable[[], Coroutine[Any, Any, None]]) -> None:
-        """Reconcile until `stop` is called. The functions `beside` run for as long.
-
-        Raises:
-            LeadershipLost: this process may not write any more.
-        """
+        """Reconcile, and run `beside`, until `stop`. Raise LeadershipLost if we may no longer write."""
         async with asyncio.TaskGroup() as group:
             others = [group.create_task(work()) for work in (self.events.run, self._resync, *beside)]
             workers = [(least, 0) for least, count in self._workers.items() for _ in range(count)]
             workers += [max(self._workers.items())] * _SPARE_WORKERS
-            await asyncio.wait(
-                [
-                    group.create_task(self._work(reconcile, *worker), name=f"{self._name} worker")
-                    for worker in workers
-                ]
-            )
+            name = f"{self._name} worker"
+            await asyncio.wait([group.create_task(self._work(reconcile, *one), name=name) for one in workers])
             await self.events.finish()
             for task in others:
                 task.cancel()
@@ -176,7 +124,7 @@ class WorkerLoop:
         self.events.stop()
 
     async def _resync(self) -> None:
-        """Enqueue every key now and then, in case a wake-up was lost. A reconcile with nothing to do only reads the caches."""
+        """Enqueue every key at times, in case a wake-up was lost. An idle reconcile only reads caches."""
         while self._resync_after is not None:
             await self._clock.sleep_until(self._clock.monotonic() + self._resync_after)
             keys = list(self._keys)
@@ -199,7 +147,7 @@ class WorkerLoop:
                 self._queue.done(key)
 
     def _goes_on(self, key: str, least: Urgency) -> bool:
-        """Return whether a worker reconciles its key again at once. It leaves less than `least` to other workers."""
+        """Whether a worker reconciles its key again at once. It leaves less than `least` to other workers."""
         # The last step may have done the urgent part.
         self._queue.lower(key, self._urgency(key))
         return self._queue.again(key, least)

@@ -15,7 +15,7 @@ async def await_deleted(
     name: str,
     uid: str | None,
 ) -> None:
-    """Wait for the deletion and update the cache. An object that does not exist any more counts as deleted."""
+    """Wait for the deletion and update the cache. An object that no longer exists counts as deleted."""
     body = await unless_gone(deletion)
     if reflector is None:
         return

@@ -1,7 +1,6 @@
-"""Indexes over keys: which keys refer to a thing, and which keys share one."""
+"""An index of the keys that refer to a thing."""
 
-from bisect import insort
-from collections.abc import Hashable, Iterable, Iterator
+from collections.abc import Hashable, Iterable
 from typing import Generic, TypeVar
 
 K = TypeVar("K", bound=Hashable)
@@ -46,44 +45,3 @@ class ReverseIndex(Generic[K, T]):
         at = keys.index(key)
         if left := keys[:at] + keys[at + 1 :]:
             self._keys[thing] = left
-
-
-class Sharing(Generic[T]):
-    """Finds keys that share a thing although each should have its own."""
-
-    def __init__(self) -> None:
-        self._thing: dict[str, T] = {}
-        self._keys: dict[T, list[str]] = {}
-
-    def get(self, key: str) -> T | None:
-        """Return the thing of a key."""
-        return self._thing.get(key)
-
-    def put(self, key: str, thing: T | None) -> tuple[str, ...]:
-        """Set the thing of a key; None removes it. Return the keys for which `other` may have changed."""
-        before = self._thing.pop(key, None)
-        if thing is not None:
-            self._thing[key] = thing
-        changed: list[str] = []
-        for of, add in ((before, False), (thing, True)) if before != thing else ():
-            if of is None:
-                continue
-            keys = self._keys.setdefault(of, [])
-            first = keys[:2]
-            if add:
-                insort(keys, key)
-            else:
-                keys.remove(key)
-            changed += keys if keys[:2] != first else ()
-            if not keys:
-                del self._keys[of]
-        return tuple(changed)
-
-    def other(self, key: str) -> str:
-        """Return the first other key with the same thing; empty if there is none."""
-        return next(self.others(key), "")
-
-    def others(self, key: str) -> Iterator[str]:
-        """Yield the other keys with the same thing, in order."""
-        if (thing := self._thing.get(key)) is not None:
-            yield from (other for other in self._keys[thing] if other != key)

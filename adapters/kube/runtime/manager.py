@@ -24,7 +24,7 @@ from fivespot.core.zones import tzdata_version
 
 _LOG = logging.getLogger(__name__)
 _REACHED_SECONDS = 30.0
-"""For so many seconds after its last byte, the API server counts as reachable. After that, /readyz sends it a request."""
+"""Seconds after its last byte for which the server counts as reachable. Then /readyz sends it a request."""
 _PROBE_SECONDS = 5.0
 FINISH_SECONDS = 5.0
 """Seconds at shutdown for the reconciles that are in flight. After that, they are cancelled."""
@@ -80,10 +80,10 @@ class Process:
 
 
 def identity() -> str:
-    """Return the identity of this process: OPERATOR_INSTANCE_ID, else POD_NAME, else the host name; and a random suffix.
+    """Return our identity: OPERATOR_INSTANCE_ID, else POD_NAME, else the host name; and a random suffix.
 
-    Without the suffix it would not be unique: a restarted container keeps the name of its pod, and a Deployment may give
-    all its pods the same OPERATOR_INSTANCE_ID.
+    Without the suffix it would not be unique: a restarted container keeps the name of its pod, and a
+    Deployment may give all its pods the same OPERATOR_INSTANCE_ID.
     """
     named = os.environ.get("OPERATOR_INSTANCE_ID") or os.environ.get("POD_NAME") or socket.gethostname()
     return f"{named}_{secrets.token_hex(4)}"
@@ -98,10 +98,10 @@ async def lead(
     patience: float = FINISH_SECONDS,
     component: str = "controller",
 ) -> None:
-    """Run controllers while this process leads, or at once if there is no election, until `process.stop` is set.
+    """Run controllers while this process leads, or at once without election, until `process.stop` is set.
 
-    At shutdown, the controllers finish the reconciles in flight, and then the Lease is released. If that takes more than
-    `patience` seconds, or if a controller fails, the Lease is left to expire: a cancelled request may still be applied.
+    At shutdown, the reconciles in flight finish, and then the Lease is released. After `patience` seconds, or
+    if a controller fails, the Lease is left to expire: a cancelled request may still be applied.
 
     Raises:
         LeadershipLost: this process led, and no longer does.
@@ -124,7 +124,8 @@ async def lead(
             await asyncio.wait((work, electing), timeout=patience, return_when=asyncio.FIRST_COMPLETED)
             if not work.done():
                 _LOG.warning(
-                    "cancelled reconciles that did not finish in time; the Lease was not released, and a standby takes over when it expires"
+                    "cancelled reconciles that did not finish in time; the Lease was not released, "
+                    "and a standby takes over when it expires"
                 )
     finally:
         finished = work.done()
@@ -225,7 +226,7 @@ async def readiness(process: Process) -> Sequence[Check]:
 
 
 async def _reached(gateway: Gateway) -> Check:
-    """Check whether the API server is reachable. A quiet cluster sends something only once a minute, so ask if necessary."""
+    """Check that the API server is reachable. A quiet one sends only once a minute, so ask if necessary."""
     if gateway.silence < _REACHED_SECONDS:
         return Check("api")
     try:

@@ -6,15 +6,15 @@ A key is in one of these states:
                     ^               |      ^
                     +-- done, dirty-+      +-- again, dirty
 
-* A key is never processed twice at once. A key that is added while it is processed is dirty: it runs once more
-  afterwards, no matter how often it was added.
+* A key is never processed twice at once. A key that is added while it is processed is dirty: it runs once
+  more afterwards, no matter how often it was added.
 * A dirty key may run again at once (`again`), unless a more urgent key waits.
-* An appointment (`add_at`, `add_on`) adds the key at a later time. For each clock, only the earliest one counts. Taking
-  a key cancels its appointments, so each run has to make a new one.
-* The most urgent key is taken first. Tenants with equally urgent keys take turns, each with the key that has waited longest.
-  Every FAIR-th take serves the least urgent keys first, so that they never starve.
-* A flow is the urgent keys of one tenant, or its removals, or its other keys. A spare worker serves only flows of which no key
-  is being processed. So a flow whose requests hang does not stop the others.
+* An appointment (`add_at`, `add_on`) adds the key at a later time. For each clock, only the earliest one
+  counts. Taking a key cancels its appointments, so each run has to make a new one.
+* The most urgent key is taken first. Tenants with equally urgent keys take turns, each with the key that has
+  waited longest. Every FAIR-th take serves the least urgent keys first, so that they never starve.
+* A flow is the urgent keys of one tenant, or its removals, or its other keys. A spare worker serves only
+  flows of which no key is being processed. So a flow whose requests hang does not stop the others.
 """
 
 import heapq
@@ -24,8 +24,10 @@ from datetime import datetime
 from random import Random
 from typing import Generic, TypeVar
 
+import attrs
+
 from fivespot.adapters.kube.client.backoff import REMOVAL, URGENT, WORK, Backoff
-from fivespot.core.decision.urgency import Urgency
+from fivespot.core.reconcile.urgency import Urgency
 
 K = TypeVar("K", bound=Hashable)
 W = TypeVar("W", float, datetime)
@@ -36,6 +38,7 @@ _ORDER = tuple(Urgency)
 _SOONER = {Urgency.NOW: URGENT, Urgency.REMOVAL: REMOVAL}
 
 
+@attrs.define(eq=False, repr=False, slots=False)
 class Queue(Generic[K]):
     """Keys that are ready, being processed, or have an appointment.
 
@@ -45,15 +48,11 @@ class Queue(Generic[K]):
         tenant: returns the tenant of a key.
     """
 
-    def __init__(
-        self,
-        backoff: Backoff = WORK,
-        urgency: Callable[[K], Urgency] = lambda _: Urgency.CHANGE,
-        tenant: Callable[[K], str] = lambda _: "",
-    ) -> None:
-        self._tenant = tenant
-        self._backoff = backoff
-        self._urgency = urgency
+    _backoff: Backoff = WORK
+    _urgency: Callable[[K], Urgency] = lambda _: Urgency.CHANGE
+    _tenant: Callable[[K], str] = lambda _: ""
+
+    def __attrs_post_init__(self) -> None:
         # One lane for each urgency, by tenant. Dictionaries are ordered sets here: first in, first out.
         self._lanes: tuple[dict[str, dict[K, None]], ...] = tuple({} for _ in Urgency)
         self._ready: dict[K, Urgency] = {}
@@ -95,15 +94,15 @@ class Queue(Generic[K]):
             lane[tenant] = keys
 
     def add_at(self, key: K, when: float) -> None:
-        """Enqueue the key at a reading of the monotonic clock, or earlier if it has an earlier appointment."""
+        """Enqueue the key at a reading of the monotonic clock, unless it has an earlier appointment."""
         self._due.add(key, when)
 
     def add_on(self, key: K, instant: datetime) -> None:
-        """Enqueue the key at an instant of the wall clock. If that clock is set, the appointment follows it."""
+        """Enqueue the key at an instant of the wall clock. If that clock is set, the appointment follows."""
         self._dates.add(key, instant)
 
     def retry(self, key: K, now: float, random: Random, at_least: float = 0.0) -> float:
-        """Requeue a failed key after a back-off that grows with each failure in a row. Return the delay in seconds."""
+        """Requeue a failed key after a back-off that grows with each failure in a row. Return its seconds."""
         self._failures[key] = failures = self._failures.get(key, 0) + 1
         backoff = _SOONER.get(self._urgency(key), self._backoff)
         delay = max(backoff.delay(failures, random), min(at_least, backoff.most))
@@ -123,7 +122,7 @@ class Queue(Generic[K]):
             now: the monotonic clock, for the appointments of `add_at`.
             at: the wall clock, for the appointments of `add_on`.
             least: keys that are less urgent than this are not taken.
-            spare: for a spare worker, the number of regular ones. It takes nothing while fewer keys are being processed.
+            spare: for a spare worker, the number of regular ones. It takes nothing while fewer are busy.
         """
         while (due := self._due.pop(now)) is not None:
             self.add(due)
@@ -162,9 +161,9 @@ class Queue(Generic[K]):
             self._dirty[key] = max(self._dirty[key], urgency)
 
     def again(self, key: K, least: Urgency = Urgency.ROUTINE) -> bool:
-        """Whether a key that is being processed has to run again at once: it is dirty, and no more urgent key waits.
+        """Whether a key in progress has to run again at once: it is dirty, and no more urgent key waits.
 
-        If so, the key is no longer dirty. A key that is less urgent than `least` is left to other workers, as in `take`.
+        If so, the key is no longer dirty. A key below `least` is left to other workers, as in `take`.
         """
         urgency = self._dirty.get(key)
         if urgency is None or urgency > least or any(self._lanes[:urgency]):
@@ -181,11 +180,10 @@ class Queue(Generic[K]):
         """End the processing of a key, after a success or a failure. A dirty key is enqueued again.
 
         Raises:
-            ValueError: the key is not being processed. This mistake of the caller could let a key run twice at once.
+            ValueError: the key is not being processed. This mistake could let a key run twice at once.
         """
         if key not in self._processing:
-            message = f"{key!r} is not being processed"
-            raise ValueError(message)
+            raise ValueError(f"{key!r} is not being processed")
         del self._processing[key]
         if key in self._dirty:
             self.add(key, self._dirty.pop(key))

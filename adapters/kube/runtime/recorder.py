@@ -1,10 +1,11 @@
 """Publishes Kubernetes Events about our objects.
 
-`record` never blocks and never raises. The queue is bounded: an Event that does not fit is dropped. An Event that the server
-refuses is logged and dropped. An Event that repeats within SERIES seconds becomes one Event with a count, as in client-go.
+`record` never blocks or raises. An Event that does not fit into the queue is dropped. One that the server
+refuses is logged and dropped. Repeats within SERIES seconds become one Event with a count, as in client-go.
 """
 
 import asyncio
+import contextlib
 import logging
 import secrets
 import socket
@@ -15,6 +16,7 @@ from typing import Final
 import attrs
 
 from fivespot.adapters.kube.client.errors import ApiError, LeadershipLost, NotFound
+from fivespot.adapters.kube.client.http import no_wait
 from fivespot.adapters.kube.client.operations import Operations
 from fivespot.adapters.kube.client.resources import EVENTS, Object
 from fivespot.adapters.kube.runtime.election.lease import micro_time
@@ -28,7 +30,7 @@ SERIES: Final = 360.0
 _WAITING: Final = 20_000
 """The most Events in the queue, of a few KB each. A whole fleet may report within one second."""
 FINISH_SECONDS: Final = 2.0
-"""Seconds for which waiting Events are published at shutdown. Limited so that the Lease is released promptly."""
+"""Seconds to publish waiting Events at shutdown. Limited so that the Lease is released promptly."""
 # Bounds of the API server (pkg/apis/core/validation/events.go), in bytes.
 _NOTE_BYTES: Final = 1024
 _INSTANCE_BYTES: Final = 128
@@ -73,6 +75,7 @@ class _Series:
     waiting: bool = False
 
 
+@attrs.define(eq=False, repr=False)
 class EventRecorder:
     """Publishes Events from a bounded queue.
 
@@ -82,26 +85,19 @@ class EventRecorder:
         controller: the name of the reporting controller, and of the field manager.
         on_dropped: called for each Event that did not fit into the queue, or still waited at the end.
         turn: awaited before each is published, so that more urgent writes go first.
+        repeats: whether to publish repetitions. Without, each series takes one request, even if it fails.
     """
 
-    def __init__(
-        self,
-        gateway: Operations,
-        clock: Clock,
-        controller: str,
-        *,
-        on_dropped: Callable[[], None] | None = None,
-        turn: Callable[[], Awaitable[object]] | None = None,
-    ) -> None:
-        self._gateway = gateway
-        self._clock = clock
-        self._controller = controller
-        self._queue: asyncio.Queue[_Series] = asyncio.Queue(_WAITING)
-        self._turn = turn
-        self._series: dict[_Said, _Series] = {}
-        self._sweep_at = _SWEEP
-        self._on_dropped = on_dropped or (lambda: None)
-        self._ends: float | None = None
+    _gateway: Operations
+    _clock: Clock
+    _controller: str
+    _on_dropped: Callable[[], None] = lambda: None
+    _turn: Callable[[], Awaitable[object]] = no_wait
+    _repeats: bool = True
+    _queue: asyncio.Queue[_Series] = attrs.field(init=False, factory=lambda: asyncio.Queue(_WAITING))
+    _series: dict[_Said, _Series] = attrs.field(init=False, factory=dict)
+    _sweep_at: int = attrs.field(init=False, default=_SWEEP)
+    _ends: float | None = attrs.field(init=False, default=None)
 
     def record(self, about: Metadata, api_version: str, kind: str, event: Event) -> None:
         """Enqueue an Event about an object. `kubectl describe` finds it by the object's uid."""
@@ -123,7 +119,7 @@ class EventRecorder:
             )
         series.count += 1
         series.last, series.at = now, at
-        if series.waiting:
+        if series.waiting or (series.count > 1 and not self._repeats):
             return
         try:
             self._queue.put_nowait(series)
@@ -142,7 +138,7 @@ class EventRecorder:
         self._ends = asyncio.get_running_loop().time() + FINISH_SECONDS
 
     async def finish(self) -> None:
-        """Wait until `run` has published all waiting Events. When the time after `stop` is up, drop the rest."""
+        """Wait until `run` has published all waiting Events. Drop the rest at the deadline of `stop`."""
         try:
             async with asyncio.timeout_at(self._ends):
                 await self._queue.join()
@@ -154,15 +150,10 @@ class EventRecorder:
                 self._on_dropped()
 
     async def run(self) -> None:
-        """Publish until cancelled.
-
-        Raises:
-            LeadershipLost: this process no longer leads.
-        """
+        """Publish until cancelled. Raise LeadershipLost if this process no longer leads."""
         while True:
             series = await self._queue.get()
-            if self._turn is not None:
-                await self._turn()
+            await self._turn()
             series.waiting = False
             try:
                 await self._publish(series)
@@ -178,7 +169,7 @@ class EventRecorder:
 
     def _forget(self, series: _Series) -> None:
         """End a series, because the server may not have the Event. The next repetition starts a new one."""
-        if self._series.get(series.said) is series:
+        if self._repeats and self._series.get(series.said) is series:
             del self._series[series.said]
 
     async def _publish(self, series: _Series) -> None:
@@ -186,17 +177,16 @@ class EventRecorder:
         namespace = body["metadata"]["namespace"]
         # An Event that happened once has no series.
         repeated = (
-            {"count": series.count, "lastObservedTime": micro_time(series.at)} if series.count > 1 else None
+            {"count": series.count, "lastObservedTime": micro_time(series.at)}
+            if series.count > 1 and self._repeats
+            else None
         )
         if series.stored:
-            try:
+            # The server deletes Events after an hour, and users may delete them: create the Event again.
+            with contextlib.suppress(NotFound):
                 await self._gateway.merge_patch(
                     EVENTS, namespace, series.name, {"series": repeated}, field_manager=self._controller
                 )
-            except NotFound:
-                # The server deletes Events after an hour, and users may delete them: create the Event again.
-                pass
-            else:
                 return
         if repeated is not None:
             body["series"] = repeated
@@ -206,8 +196,6 @@ class EventRecorder:
     def _body(self, series: _Series) -> Object:
         said, about = series.said, series.about
         return {
-            "apiVersion": EVENTS.api_version,
-            "kind": EVENTS.kind,
             # The Events of a cluster-wide object are in this namespace (client-go).
             "metadata": {"name": series.name, "namespace": about.namespace or "default"},
             "eventTime": micro_time(series.first),

@@ -1,11 +1,11 @@
 """A cache of one resource, kept current by a list and then by watches.
 
-The reflector never waits for the users of the cache: it updates the cache and calls `on_change`, which enqueues a key and
-returns. `watch_state` decides how an event changes the cache. This module sends the requests, waits between them and calls
-the callbacks. `control` chooses the resources.
+The reflector never waits for the users of the cache: it updates the cache and calls `on_change`, which
+enqueues a key and returns. `watch_state` decides how an event changes the cache. This module sends the
+requests, waits between them and calls the callbacks. `control` chooses the resources.
 
-After a restore of etcd, the server accepts a watch from a version in its future, and sends nothing. So the reflector lists again
-when the server was down. After any other interruption, it compares versions before it resumes.
+After a restore of etcd, the server accepts a watch from a version in its future, and sends nothing. So the
+reflector lists after an outage. After other interruptions, it compares versions before it resumes.
 """
 
 import logging
@@ -15,6 +15,8 @@ from collections.abc import Callable
 from contextlib import aclosing
 from random import Random
 from typing import Generic
+
+import attrs
 
 from fivespot.adapters.kube.client.backoff import JITTER, STREAM, URGENT
 from fivespot.adapters.kube.client.errors import (
@@ -27,25 +29,26 @@ from fivespot.adapters.kube.client.errors import (
 )
 from fivespot.adapters.kube.client.operations import Operations
 from fivespot.adapters.kube.client.resources import Object, Resource
-from fivespot.adapters.kube.runtime.watch_state import Change, Key, Read, Tokens, V, Watching, no_tokens
+from fivespot.adapters.kube.runtime.watch_state import CacheChange, Key, Read, Tokens, V, Watching, no_tokens
 from fivespot.core.ports import Clock
 
 _LOG = logging.getLogger(__name__)
 
 SHORTEST, LONGEST = 120.0, 240.0
-"""Limits of a watch's timeout in seconds. Each watch has a random timeout, so that they do not all end together."""
+"""Limits of a watch's timeout in seconds. It is random, so that watches do not all end together."""
 LOOK_AGAIN = 30.0
 """Seconds, plus or minus 20 %, after which a kind that is not served is listed again."""
 _PATIENCE = 60.0
-"""The longest Retry-After that is respected, in seconds: a wrong header must not stop the reflector for good."""
+"""The longest Retry-After to respect, in seconds: a wrong header must not stop the reflector for good."""
 _MOMENT = 0.5
-"""Seconds before the watch of a `brief` reflector. It saves a connection if the cache is not needed any more by then."""
+"""Seconds before the watch of a `brief` reflector. It saves a connection if the cache is dropped by then."""
 _PUNCTUAL = 5.0
 """A watch that ends within so many seconds of its timeout was not interrupted."""
 _SETTLED = 30.0
 """A watch that lasted so many seconds was healthy, even if no event came."""
 
 
+@attrs.define(eq=False, repr=False, slots=False)
 class Reflector(Generic[V]):
     """A cache of the objects of one resource, or of those that selectors match.
 
@@ -58,15 +61,15 @@ class Reflector(Generic[V]):
         namespace: one namespace; None for all.
         label_selector: such as `app=web`.
         field_selector: such as `metadata.name=web`.
-        on_change: called after the cache has changed, with the key, the old value and the new value; must not block.
+        on_change: called after each change, with the key, the old value and the new value; must not block.
         on_served_change: called with the new value when `served` changes; must not block.
         on_end: called with the reason when a watch has ended.
         on_failing: called after each failure, and after the first success that follows.
         random: for jitter.
         lasting: the shortest and the longest timeout of a watch, in seconds.
-        brief: whether the cache is needed at once, and perhaps only for a moment. Then the first list comes from the
-            server's cache, and the watch begins half a second later.
-        urgent: whether reclaims and kill switches need the cache. Then it retries within seconds, however long a fault lasts.
+        brief: whether the cache is needed at once, and perhaps only for a moment. Then the first list comes
+            from the server's cache, and the watch begins half a second later.
+        urgent: whether reclaims and kill switches need the cache. Then it always retries within seconds.
 
     Attributes:
         synced: set after the first list, or when the kind is not served.
@@ -74,43 +77,31 @@ class Reflector(Generic[V]):
         restart_reasons: how many watches have ended, by reason: `end`, `gone`, `error`.
     """
 
-    def __init__(
-        self,
-        gateway: Operations,
-        resource: Resource,
-        *,
-        clock: Clock,
-        read: Read[V],
-        on_change: Callable[[Key, V | None, V | None], None],
-        on_served_change: Callable[[bool], None] | None = None,
-        on_end: Callable[[str], None] | None = None,
-        on_failing: Callable[[], None] | None = None,
-        namespace: str | None = None,
-        label_selector: str | None = None,
-        field_selector: str | None = None,
-        tokens: Tokens[V] = no_tokens,
-        random: Random | None = None,
-        lasting: tuple[float, float] = (SHORTEST, LONGEST),
-        brief: bool = False,
-        urgent: bool = False,
-    ) -> None:
-        self.resource = resource
+    _gateway: Operations
+    resource: Resource
+    _clock: Clock
+    _read: Read[V]
+    _on_change: Callable[[Key, V | None, V | None], None]
+    _on_served_change: Callable[[bool], None] = lambda _: None
+    _on_end: Callable[[str], None] = lambda _: None
+    _on_failing: Callable[[], None] = lambda: None
+    _namespace: str | None = None
+    _label_selector: str | None = None
+    _field_selector: str | None = None
+    _tokens: Tokens[V] = no_tokens
+    _random: Random = JITTER
+    _lasting: tuple[float, float] = (SHORTEST, LONGEST)
+    _brief: bool = False
+    _urgent: bool = False
+
+    def __attrs_post_init__(self) -> None:
         self.synced = Event()
         self.failing: ApiError | None = None
         self.restart_reasons: Counter[str] = Counter()
-        self._gateway = gateway
-        self._clock = clock
-        self._selection = (namespace, label_selector, field_selector)
-        self._on_change = on_change
-        self._on_served_change = on_served_change or (lambda _: None)
-        self._on_end = on_end or (lambda _: None)
-        self._on_failing = on_failing or (lambda: None)
-        self._random = random or JITTER
-        self._lasting = lasting
-        self._brief = brief
-        self._backoff, self._patience = (URGENT, URGENT.most) if urgent else (STREAM, _PATIENCE)
+        self._selection = (self._namespace, self._label_selector, self._field_selector)
+        self._backoff, self._patience = (URGENT, URGENT.most) if self._urgent else (STREAM, _PATIENCE)
         self._interrupted = False
-        self._state = Watching(read, tokens, labelled=label_selector is not None)
+        self._state = Watching(self._read, self._tokens, labelled=self._label_selector is not None)
         self._before_unserved: dict[Key, V] = {}
         self._failures = 0
         # Whether the last watch ended because its version was too old, and none has been healthy since.
@@ -125,34 +116,25 @@ class Reflector(Generic[V]):
             await self._clock.sleep_until(self._clock.monotonic() + delay)
 
     async def step(self) -> float:
-        """Send one list, or follow one watch until it ends.
-
-        Returns:
-            Seconds to wait before the next step.
-        """
+        """Send one list, or follow one watch until it ends. Return the seconds until the next step."""
         if self._state.version is None:
             return await self._list()
         return await self._watch(self._state.version)
 
     @property
     def served(self) -> bool:
-        """False if the server does not serve the kind. The empty cache then does not mean that no objects exist."""
+        """False if the server does not serve the kind. The empty cache then proves no absence."""
         return self._state.served
 
     @property
     def age(self) -> float:
-        """Seconds since the server last answered about this resource: a list, an event or a bookmark; infinite before."""
+        """Seconds since the last list, event or bookmark of this resource; infinite before the first."""
         return self._clock.monotonic() - self._heard
 
     @property
     def failing_for(self) -> float:
         """Seconds since the first of the failures in a row; 0 if the last try succeeded."""
         return max(0.0, self._clock.monotonic() - self._failing_since)
-
-    @property
-    def restarts(self) -> int:
-        """How many watches have ended."""
-        return self.restart_reasons.total()
 
     def __len__(self) -> int:
         return len(self._state.objects)
@@ -174,18 +156,18 @@ class Reflector(Generic[V]):
         return self._state.by_token(token)
 
     def feed(self, item: Object) -> None:
-        """Put the answer to our own write into the cache, unless the watch has already delivered a later version.
+        """Put the answer to our own write into the cache, unless the watch has delivered a later version.
 
         The object has to match the selectors: only the server evaluates them.
         """
         self._report(self._state.fed(item))
 
     def forget(self, namespace: str | None, name: str, uid: str | None = None) -> None:
-        """Remove an object that the server has reported as gone: by a 404, or by a deletion without finalizers."""
+        """Remove an object that the server reported gone: by a 404, or by a deletion without finalizers."""
         self._report(self._state.forgotten((namespace or "", name), uid))
 
     def is_gone(self, namespace: str | None, name: str) -> bool:
-        """Whether the server has reported the object of this name as deleted. A live read is then unnecessary."""
+        """Whether the server reported this name's object deleted. A live read is then unnecessary."""
         return self._state.is_gone((namespace or "", name))
 
     def expect(self, namespace: str | None, name: str) -> None:
@@ -256,17 +238,17 @@ class Reflector(Generic[V]):
         return self._ended(error)
 
     async def _went_back(self) -> bool:
-        namespace, _, fields = self._selection
-        return self._state.went_back(await self._gateway.current_version(self.resource, namespace, fields))
+        current = await self._gateway.current_version(self.resource, self._namespace, self._field_selector)
+        return self._state.went_back(current)
 
     def _ended(self, error: ApiError | None) -> float:
-        # A 404 may mean that the kind is no longer served. The next list will tell. The version is useless in both cases.
+        # A 404 may mean that the kind is no longer served. A list will tell. The version is useless anyway.
         if isinstance(error, Gone | NotFound):
             self._count("gone")
             self._state.expired()
             again, self._outdated = self._outdated, True
             delay = self._failed(error)
-            # List at once after the first "too old". A server that always answers this must not be asked without a pause.
+            # List at once after the first "too old". Pause for a server that always answers this.
             return delay if again else 0.0
         if error is not None:
             self._count("error")
@@ -293,8 +275,8 @@ class Reflector(Generic[V]):
         self.failing = error
         self._failing_since = min(self._failing_since, self._clock.monotonic())
         self._on_failing()
-        # A person has to fix missing permissions, so warn about them. A server that is down comes back without help.
-        # The first failure is no warning: a server that has just started forbids everything until it has read its roles.
+        # Warn about missing permissions, which a person has to fix; a server that is down comes back by
+        # itself. Not at the first failure: a starting server forbids everything until it has read its roles.
         for_people = isinstance(error, Forbidden | Unauthorized) and self._failures > 1
         level = logging.WARNING if for_people else logging.INFO
         # An urgent reflector fails every two seconds, so log ever more seldom.
@@ -314,6 +296,6 @@ class Reflector(Generic[V]):
         if failed:
             self._on_failing()
 
-    def _report(self, change: Change[V] | None) -> None:
+    def _report(self, change: CacheChange[V] | None) -> None:
         if change is not None:
             self._on_change(change.key, change.old, change.new)

@@ -1,7 +1,7 @@
 """Limits how often a status is written that another program rewrites each time.
 
-The Leases show most second installations of 5-Spot (`installations.py`), but not one with another Lease name or without leader
-election. The two would replace each other's statuses hundreds of times a second.
+The Leases show most second installations of 5-Spot (`installations.py`), but not one with another Lease name
+or without leader election. The two would replace each other's statuses hundreds of times a second.
 """
 
 import logging
@@ -17,7 +17,7 @@ _FORGOTTEN: Final = 5 * _LONGEST
 
 
 class Rewrites:
-    """Our last status of one object, as its hash to save memory, and how often another program has replaced it."""
+    """Our last status of one object, hashed to save memory, and how often another program replaced it."""
 
     __slots__ = ("_at", "_times", "_written")
 
@@ -27,7 +27,7 @@ class Rewrites:
         self._times = 0
 
     def next_write(self, found: Hashable, now: float) -> float:
-        """Return the earliest time for the next write, if `found` is the stored status. All times are monotonic."""
+        """Return when the next write may be, if `found` is the stored status. All times are monotonic."""
         if self._times < _TOLERATED or not self._is_replaced(found, now):
             return now
         return self._at + min(2.0 ** min(self._times - _TOLERATED, 10), _LONGEST)
@@ -38,7 +38,8 @@ class Rewrites:
         self._written, self._at = hash(after), now
         if self._times == _TOLERATED:
             _LOG.warning(
-                "another program rewrites the status of %s: is 5-Spot installed twice? Uninstall one of the two",
+                "another program rewrites the status of %s: "
+                "is 5-Spot installed twice? Uninstall one of the two",
                 name,
             )
 

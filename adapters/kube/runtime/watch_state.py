@@ -1,25 +1,25 @@
 """The state of a reflector: a pure state machine over lists, watch events and our own writes.
 
-The state is a cache and an opaque version. Without a version, the next step is a list, which replaces the cache and
-returns the difference. With a version, the next step is a watch from there. Every event and bookmark advances the
-version. It is dropped when the server says that it is too old (`expired`) or that the kind is not served (`unserved`):
+The state is a cache and an opaque version. Without a version, the next step is a list, which replaces the
+cache and returns the difference. With one, it is a watch from there. Events and bookmarks advance the
+version. It is dropped when the server calls it too old (`expired`) or does not serve the kind (`unserved`):
 
     no version --listed--> version --event, bookmark--> later version
         ^                     |
         +-- expired, unserved +
 
-Our own writes enter the cache before the watch delivers them, so that the next reconcile sees them. Such a key is
-*ahead* of the watch until an event has caught up with it. Until then, older events about it are ignored. Versions of
-one resource can be compared as integers (KEP-5504, for Kubernetes 1.35 and later; true of etcd before that). If they
-are not decimal, the last event wins.
+Our own writes enter the cache before the watch delivers them, so that the next reconcile sees them. Such a
+key is *ahead* of the watch until an event has caught up with it. Until then, older events about it are
+ignored. Versions of one resource can be compared as integers (KEP-5504, for Kubernetes 1.35 and later; true
+of etcd before that). If they are not decimal, the last event wins.
 
-After a restore of etcd, versions go back and deleted objects return. So a list overrules all that was known when it was
-requested (`listing`), whatever the versions say.
+After a restore of etcd, versions go back and deleted objects return. So a list overrules all that was known
+when it was requested (`listing`), whatever the versions say.
 
-The cache keeps what `read` returns for an object, with its uid and version. Ten thousand objects as decoded JSON would
-need 150 MB, and every user of the cache would have to parse them again and again.
+The cache keeps what `read` returns for an object, with its uid and version. Ten thousand objects as decoded
+JSON would need 150 MB, and every user of the cache would have to parse them again and again.
 
-The result is a `Change` for each key. There is no I/O, no clock and no callback here.
+The result is a `CacheChange` for each key. There is no I/O, no clock and no callback here.
 """
 
 import sys
@@ -41,7 +41,7 @@ Read: TypeAlias = Callable[[Object, V | None], V]
 
 
 Tokens: TypeAlias = Callable[[V], Iterable[str]]
-"""Returns the tokens by which an object can be found, in addition to its key; for example a Node's provider id."""
+"""Returns the tokens by which an object can be found, besides its key, such as a Node's provider id."""
 
 
 _MOST_GONE = 50_000
@@ -58,7 +58,7 @@ def no_tokens(_value: object) -> tuple[str, ...]:
 
 
 @attrs.frozen
-class Change(Generic[V]):
+class CacheChange(Generic[V]):
     """The cached value of a key before and after a change; None if there is no object."""
 
     key: Key
@@ -108,7 +108,7 @@ class Watching(Generic[V]):
         """Note that a consistent list is being requested: it includes all our writes so far."""
         self._overruled = ({key: self._stamps[key] for key in self._ahead}, dict(self._buried))
 
-    def listed(self, items: Iterable[Object], version: str) -> list[Change[V]]:
+    def listed(self, items: Iterable[Object], version: str) -> list[CacheChange[V]]:
         """Replace the cache by a list, and return the difference. Keys that are ahead of the list stay.
 
         If `items` raises, nothing changes.
@@ -141,11 +141,11 @@ class Watching(Generic[V]):
         self._overruled = ({}, {})
         self._gone -= after.keys()
         changes = [
-            Change(key, old, after.get(key))
+            CacheChange(key, old, after.get(key))
             for key, old in before.items()
             if key not in after or not _same(stamps[key], stamped[key])
         ]
-        changes += [Change(key, None, new) for key, new in after.items() if key not in before]
+        changes += [CacheChange(key, None, new) for key, new in after.items() if key not in before]
         for change in changes:
             self._by_token.put(change.key, self._tokens(change.new) if change.new is not None else ())
         return changes
@@ -155,18 +155,18 @@ class Watching(Generic[V]):
         return [self.objects[key] for key in self._by_token.of(token)]
 
     def is_gone(self, key: Key) -> bool:
-        """Whether the server has reported the object of this name as deleted, and no other of that name since."""
+        """Whether the server reported this name's object deleted, and no other of that name since."""
         return key in self._gone
 
     def expect(self, key: Key) -> None:
-        """Discard an earlier deletion: an object may exist from now on, even if the answer to its creation is lost."""
+        """Discard an earlier deletion: the object may exist now, even if its creation's answer is lost."""
         self._gone.discard(key)
 
     def forget_deletions(self) -> None:
         """Discard all deletions that were reported so far: another process may have created objects since."""
         self._gone.clear()
 
-    def event(self, event: WatchEvent) -> Change[V] | None:
+    def event(self, event: WatchEvent) -> CacheChange[V] | None:
         """Apply a watch event. Return None if the cache does not change."""
         if version := event.resource_version:
             self.version = self._reached = version
@@ -176,7 +176,7 @@ class Watching(Generic[V]):
             return self._deleted(key, event.object)
         return self._seen(key, event.object)
 
-    def fed(self, item: Object) -> Change[V] | None:
+    def fed(self, item: Object) -> CacheChange[V] | None:
         """Apply the answer to our own write. Return None if the cache does not change."""
         if not self.served or (key := key_of(item)) is None:
             return None
@@ -191,8 +191,8 @@ class Watching(Generic[V]):
         self._ahead.add(key)
         return self._put(key, stamp, item)
 
-    def forgotten(self, key: Key, uid: str | None) -> Change[V] | None:
-        """Remove an object that the server has reported as gone. Return None if no object of that name and uid is cached."""
+    def forgotten(self, key: Key, uid: str | None) -> CacheChange[V] | None:
+        """Remove an object that the server reported gone. Return None if that name and uid are not cached."""
         stamp = self._stamps.get(key)
         if stamp is not None and uid is not None and uid != stamp.uid:
             return None
@@ -203,11 +203,11 @@ class Watching(Generic[V]):
         return self._drop(key)
 
     def expired(self) -> None:
-        """Drop the version, which is too old to resume from: the next step is a list. The cache stays until then."""
+        """Drop a version that is too old: the next step is a list. The cache stays until then."""
         self.version = None
 
     def unserved(self) -> bool:
-        """Empty the cache because the kind is not served. No `Change` results: the objects may still exist.
+        """Empty the cache of an unserved kind. No `CacheChange` results: the objects may still exist.
 
         Returns:
             Whether the kind counted as served before.
@@ -219,7 +219,7 @@ class Watching(Generic[V]):
         self._gone.clear()
         return news
 
-    def _seen(self, key: Key, item: Object) -> Change[V] | None:
+    def _seen(self, key: Key, item: Object) -> CacheChange[V] | None:
         stamp, old = _stamp(item), self._stamps.get(key)
         if self._is_buried(key, stamp):
             return None
@@ -232,7 +232,7 @@ class Watching(Generic[V]):
         self._buried.pop(key, None)
         return self._put(key, stamp, item)
 
-    def _deleted(self, key: Key, item: Object) -> Change[V] | None:
+    def _deleted(self, key: Key, item: Object) -> CacheChange[V] | None:
         stamp, old = _stamp(item), self._stamps.get(key)
         if self._is_buried(key, stamp):
             if self._buried[key].uid == stamp.uid:
@@ -251,23 +251,23 @@ class Watching(Generic[V]):
         self._gone.add(key)
 
     def _is_buried(self, key: Key, stamp: _Stamp) -> bool:
-        """Whether a stamp belongs to an object that is known to be deleted, or to an earlier one of that name."""
+        """Whether a stamp belongs to an object known to be deleted, or to an earlier one of that name."""
         buried = self._buried.get(key)
         return buried is not None and (buried.uid == stamp.uid or older(stamp.version, buried.version))
 
-    def _put(self, key: Key, stamp: _Stamp, item: Object) -> Change[V]:
+    def _put(self, key: Key, stamp: _Stamp, item: Object) -> CacheChange[V]:
         old = self.objects.get(key)
         self._gone.discard(key)
         new = self._read(item, old)
         self.objects[key], self._stamps[key] = new, stamp
         self._by_token.put(key, self._tokens(new))
-        return Change(key, old, new)
+        return CacheChange(key, old, new)
 
-    def _drop(self, key: Key) -> Change[V]:
+    def _drop(self, key: Key) -> CacheChange[V]:
         self._ahead.discard(key)
         del self._stamps[key]
         self._by_token.put(key, ())
-        return Change(key, self.objects.pop(key), None)
+        return CacheChange(key, self.objects.pop(key), None)
 
 
 def key_of(item: Object) -> Key | None:

@@ -1,11 +1,10 @@
-"""One stream per kind in use, whatever the number of users: it starts with the first user and stops with the last."""
+"""One stream per kind in use, for all its users: it starts with the first user and stops with the last."""
 
 import asyncio
 import contextlib
 import logging
 import math
 from collections.abc import Callable, Collection, Iterable, Mapping
-from random import Random
 from typing import Any, Final, Generic, TypeAlias
 
 import attrs
@@ -38,7 +37,7 @@ class WatchSpec(Generic[V]):
     """A kind to watch, and which of its objects. Two versions of one kind are one stream.
 
     Attributes:
-        version: the preferred version. If it is not served, another one is used. The first user's preference counts.
+        version: the preferred version. Another is used if it is not served. The first user's choice counts.
         namespace: the only namespace to watch; None for all.
         label: the label that an object must have, with any value.
         fields: a field selector, as in a URL.
@@ -62,7 +61,7 @@ class WatchSpec(Generic[V]):
 Changed: TypeAlias = Callable[[WatchSpec[Any], Key, Any, Any], None]
 """Called with the stream, an object's key, and its old and new value in the cache. Must not block."""
 StateChanged: TypeAlias = Callable[[WatchSpec[Any], frozenset[str]], None]
-"""Called with a stream and its users when the stream has been synced, or when `served` or `denied` has changed."""
+"""Called with a stream and its users when it has been synced, or `served` or `denied` has changed."""
 
 
 @attrs.define(kw_only=True, eq=False)
@@ -77,29 +76,19 @@ class _Running:
     """The objects of earlier reflectors, until a list shows which of them were deleted meanwhile."""
 
 
+@attrs.define(eq=False, repr=False)
 class Watches:
-    """The streams in use, with the reflector and the users of each. A kind that is not served is retried every 30 s."""
+    """The streams in use, with the reflector and the users of each. Unserved kinds are retried every 30 s."""
 
-    def __init__(
-        self,
-        gateway: Gateway,
-        clock: Clock,
-        *,
-        on_change: Changed,
-        on_state: StateChanged,
-        metrics: Metrics | None = None,
-        random: Random | None = None,
-    ) -> None:
-        self._gateway = gateway
-        self._metrics = metrics or Metrics()
-        self._clock = clock
-        self._on_change = on_change
-        self._on_state = on_state
-        self._random = random or JITTER
-        self._running: dict[WatchSpec[Any], _Running] = {}
-        self._wanted: dict[str, frozenset[WatchSpec[Any]]] = {}
-        self._stopping: set[asyncio.Task[None]] = set()
-        self._closed = False
+    _gateway: Gateway
+    _clock: Clock
+    _on_change: Changed
+    _on_state: StateChanged
+    _metrics: Metrics = attrs.field(factory=Metrics)
+    _running: dict[WatchSpec[Any], _Running] = attrs.field(init=False, factory=dict)
+    _wanted: dict[str, frozenset[WatchSpec[Any]]] = attrs.field(init=False, factory=dict)
+    _stopping: set[asyncio.Task[None]] = attrs.field(init=False, factory=set)
+    _closed: bool = attrs.field(init=False, default=False)
 
     def want(self, user: str, streams: Iterable[WatchSpec[Any]]) -> None:
         """Set the streams that a user needs from now on. Without streams, the user releases all."""
@@ -123,7 +112,7 @@ class Watches:
         return running.reflector if running is not None else None
 
     def served(self, stream: WatchSpec[Any]) -> bool:
-        """Return False if the stream is not in use, or the API server has said that it does not serve the kind."""
+        """Return False if the stream is not in use, or the API server said that the kind is not served."""
         running = self._running.get(stream)
         if running is None or not running.served:
             return False
@@ -139,7 +128,7 @@ class Watches:
             reflector.feed(body)
 
     def forget_deletions(self) -> None:
-        """Forget the deletions reported so far: another leader may have created the objects again since then."""
+        """Forget the deletions reported so far: another leader may have created the objects again."""
         for running in self._running.values():
             if running.reflector is not None:
                 running.reflector.forget_deletions()
@@ -166,14 +155,14 @@ class Watches:
     def denied(self, stream: WatchSpec[Any]) -> Forbidden | None:
         """Return the error if a stream has been forbidden for 15 s and does not work again yet, else None.
 
-        Then its cache is stale, and may stay so. A server that is down or too busy recovers by itself, a missing
-        permission does not.
+        Then its cache is stale, and may stay so. A server that is down or too busy recovers by itself, a
+        missing permission does not.
         """
         running = self._running.get(stream)
         return running.denied if running is not None else None
 
     def checks(self, required: Collection[WatchSpec[Any]] = ()) -> list[Check]:
-        """Return a health check for every stream. A kind that is not served is a problem only if it is required."""
+        """Return a health check for every stream. An unserved kind is a problem only if it is required."""
         return [
             Check(f"watch {stream.kind}{f'.{stream.group}' if stream.group else ''}", problem)
             for stream in self._running
@@ -204,9 +193,7 @@ class Watches:
         running = self._running.get(stream)
         if running is None:
             running = self._running[stream] = _Running()
-            running.task = asyncio.get_running_loop().create_task(
-                self._run(stream, running), name=f"watch {stream.kind}"
-            )
+            running.task = asyncio.create_task(self._run(stream, running), name=f"watch {stream.kind}")
         running.users.add(user)
 
     def _leave(self, user: str, stream: WatchSpec[Any]) -> None:
@@ -223,7 +210,7 @@ class Watches:
             running.task.add_done_callback(self._stopping.discard)
 
     async def _run(self, stream: WatchSpec[Any], running: _Running) -> None:
-        """Resolve the kind and watch its objects, until cancelled. If the kind is not served any more, start again.
+        """Resolve the kind and watch it, until cancelled. If the kind is no longer served, start again.
 
         Reuse nothing then: a CRD may come back with another version or another plural.
         """
@@ -231,12 +218,8 @@ class Watches:
             resource = await self._resolve(stream, running)
             lost = asyncio.Event()
             running.reflector = reflector = self._made(stream, running, resource, lost)
-            following = asyncio.get_running_loop().create_task(
-                self._follow(reflector), name=f"follow {resource.label}"
-            )
-            reporting = asyncio.get_running_loop().create_task(
-                self._report_when_synced(stream, running, reflector)
-            )
+            following = asyncio.create_task(self._follow(reflector), name=f"follow {resource.label}")
+            reporting = asyncio.create_task(self._report_when_synced(stream, running, reflector))
             try:
                 await self._until_lost(stream, resource, lost)
             finally:
@@ -247,23 +230,23 @@ class Watches:
             running.reflector, running.served, running.denied = None, not lost.is_set(), None
             self._report(stream, running)
             if math.isinf(reflector.age):
-                # Discovery names the kind, but no list has succeeded. Without a pause, this loop would flood the server.
+                # Discovery names the kind, but no list has succeeded. Pause, so as not to flood the server.
                 await self._pause(stream, _TRY_AGAIN)
 
     async def _until_lost(self, stream: WatchSpec[Any], resource: Resource, lost: asyncio.Event) -> None:
-        """Return when the kind is not served any more, or when the preferred version has replaced another one."""
+        """Return when the kind is no longer served, or the preferred version has replaced another one."""
         while not lost.is_set():
             if stream.version in (None, resource.version):
                 await lost.wait()
                 return
-            pause = _BETTER * self._random.uniform(0.8, 1.2)
+            pause = _BETTER * JITTER.uniform(0.8, 1.2)
             await event_or_time(lost, self._clock, self._clock.monotonic() + pause)
             with contextlib.suppress(ApiError, KindNotServed):
                 if await self._gateway.resolve(stream.group, stream.kind, stream.version) != resource:
                     return
 
     async def _follow(self, reflector: Reflector[Any]) -> None:
-        """Run the reflector. Log unexpected errors and run it again: otherwise the cache would become stale unnoticed."""
+        """Run the reflector. Log unexpected errors and restart it, or the cache would go stale unnoticed."""
         while True:
             try:
                 await reflector.run()
@@ -343,11 +326,11 @@ class Watches:
                 running.served, running.fault = served, fault
                 self._report(stream, running)
             # Not earlier: discovery caches for that long that a kind was not found.
-            jitter = self._random.uniform(1.01, 1.2)
+            jitter = JITTER.uniform(1.01, 1.2)
             await self._pause(stream, wait * jitter)
 
     async def _pause(self, stream: WatchSpec[Any], seconds: float) -> None:
-        """Wait before a kind is resolved again. An urgent stream hardly waits: a proxy answers 404 during an outage."""
+        """Wait to resolve a kind again. An urgent stream hardly waits: in an outage, proxies say 404."""
         await self._clock.sleep_until(self._clock.monotonic() + (URGENT.most if stream.urgent else seconds))
         if stream.urgent:
             self._gateway.resolver.forget_kind(stream.group, stream.kind)

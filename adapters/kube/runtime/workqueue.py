@@ -1,7 +1,7 @@
 """The work queue: `queue_state` with a clock and an event loop.
 
-A worker gets a key with `get`, reconciles it, and calls `forget` after a success or `retry` after a failure. It repeats
-this while `again` is true, and always calls `done` at the end. It stops when `get` returns None.
+A worker gets a key with `get`, reconciles it, and calls `forget` after a success or `retry` after a failure.
+It repeats this while `again` is true, and always calls `done` at the end. It stops when `get` returns None.
 
 Only `get` and `quiet` wait. Callbacks may call the other methods. All calls have to come from one event loop.
 """
@@ -18,11 +18,11 @@ import attrs
 from fivespot.adapters.clock import event_or_time
 from fivespot.adapters.kube.client.backoff import JITTER, WORK, Backoff
 from fivespot.adapters.kube.runtime.queue_state import K, Queue
-from fivespot.core.decision.urgency import Urgency
 from fivespot.core.ports import Clock
+from fivespot.core.reconcile.urgency import Urgency
 
 _STALLED = 2.0
-"""Seconds in which no regular worker has taken a key. Then they all wait for answers, and the processor is free."""
+"""Seconds since a regular worker took a key. Then they all wait for answers, and the processor is free."""
 
 
 def namespace_of(key: str) -> str:
@@ -30,6 +30,7 @@ def namespace_of(key: str) -> str:
     return key.rpartition("/")[0]
 
 
+@attrs.define(eq=False, repr=False, slots=False)
 class WorkQueue(Generic[K]):
     """A queue of keys. Two workers never process the same key at once.
 
@@ -42,23 +43,18 @@ class WorkQueue(Generic[K]):
         waited: called with the seconds that a ready key has waited for a worker.
     """
 
-    def __init__(
-        self,
-        clock: Clock,
-        *,
-        backoff: Backoff = WORK,
-        random: Random | None = None,
-        urgency: Callable[[K], Urgency] = lambda _: Urgency.CHANGE,
-        tenant: Callable[[K], str] = lambda _: "",
-        waited: Callable[[float], None] | None = None,
-    ) -> None:
-        self._clock = clock
-        self._waited = waited or (lambda _: None)
+    _clock: Clock
+    _backoff: Backoff = WORK
+    _random: Random = JITTER
+    _urgency: Callable[[K], Urgency] = lambda _: Urgency.CHANGE
+    _tenant: Callable[[K], str] = lambda _: ""
+    _waited: Callable[[float], None] = lambda _: None
+
+    def __attrs_post_init__(self) -> None:
         self._since: dict[K, float] = {}
-        self._random = random or JITTER
-        self._queue: Queue[K] = Queue(backoff, urgency, tenant)
-        self._taken_at = clock.monotonic()
-        # In each group of workers, one waits for the clock and for new keys. The others wait in order for its lock.
+        self._queue: Queue[K] = Queue(self._backoff, self._urgency, self._tenant)
+        self._taken_at = self._clock.monotonic()
+        # In each group of workers, one waits for the clock and new keys. The others queue for its lock.
         self._watchers: defaultdict[tuple[Urgency, int], _Watcher] = defaultdict(_Watcher)
         self._closed = False
         self._drained = asyncio.Event()
@@ -79,9 +75,9 @@ class WorkQueue(Generic[K]):
         self._notify()
 
     def add_at(self, key: K, when: float | datetime) -> None:
-        """Enqueue the key at a reading of the clock's `monotonic` (float) or at an instant of its `now` (datetime).
+        """Enqueue the key at a reading of the clock's `monotonic` (float) or of its `now` (datetime).
 
-        Of several readings the earliest counts, and of several instants, too. If the wall clock is set, instants follow it.
+        The earliest reading counts, and the earliest instant. If the wall clock is set, instants follow it.
         """
         if isinstance(when, datetime):
             self._queue.add_on(key, when)
@@ -116,7 +112,7 @@ class WorkQueue(Generic[K]):
         self._drained.set()
 
     async def quiet(self) -> None:
-        """Wait until no key waits for a worker, the workers are stalled, or the queue is closed. For less important tasks."""
+        """For minor tasks: wait until no key waits, the workers are stalled, or the queue is closed."""
         while len(self._queue) and not self._closed:
             now = self._clock.monotonic()
             stalled_at = (self._taken_at if self.processing else now) + _STALLED
@@ -134,7 +130,7 @@ class WorkQueue(Generic[K]):
         self._queue.lower(key, urgency)
 
     def again(self, key: K, least: Urgency = Urgency.ROUTINE) -> bool:
-        """Whether the worker has to process its key again at once: it was added again, and no more urgent key waits.
+        """Whether the worker has to rerun its key at once: it was added again, and no more urgent key waits.
 
         `least` is the worker's, as in `get`.
         """
@@ -146,8 +142,8 @@ class WorkQueue(Generic[K]):
     async def get(self, least: Urgency = Urgency.ROUTINE, spare: int = 0) -> K | None:
         """Return the next key; None if the queue is closed. No other worker gets this key before `done`.
 
-        Keys that are less urgent than `least` are left to other workers, so that this one is free for urgent keys.
-        For `spare`, see `Queue.take`.
+        Keys that are less urgent than `least` are left to other workers, so that this one is free for urgent
+        keys. For `spare`, see `Queue.take`.
         """
         watcher = self._watchers[least, spare]
         async with watcher.turn:

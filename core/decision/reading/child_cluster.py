@@ -1,52 +1,30 @@
-"""Read Nodes, pods and the ConfigMaps of node agents."""
+"""Read Nodes, pods and the ConfigMaps of node agents. Unreadable metadata raises `InvalidSpec`."""
 
 from collections.abc import Mapping
 from typing import Any
 
+from fivespot.core import names
 from fivespot.core.agent.config_map import text_in
 from fivespot.core.api.codec import decode_metadata
 from fivespot.core.api.common import NO_TEXTS
-from fivespot.core.decision.observation import (
-    AgentConfigView,
-    FoundTaint,
-    NodeView,
-    PodView,
-)
+from fivespot.core.decision.observation import AgentConfigView, FoundTaint, NodeView, PodView
 from fivespot.core.decision.reading.fields import condition_status, entries, part, text_of
-from fivespot.core.names import (
-    AGENT_HEARTBEAT,
-    AGENT_LABEL,
-    APPLIED_TAINTS,
-    CORDONED_BY,
-    DRAIN,
-    K0SMOTRON_MACHINE,
-    LEAVES_AT,
-    MIRROR_POD,
-    NODE_CLUSTER_NAMESPACE,
-    NODE_MACHINE,
-    OWNER_FIRST_KEY,
-    RECLAIM_REASON,
-    RECLAIM_REQUESTED,
-    RECLAIM_REQUESTED_AT,
-)
+from fivespot.core.decision.reading.managed_fields import requested_at
 
 _FINISHED = ("Succeeded", "Failed")
-
 _DEFAULT_GRACE = 30
 
 _NODE_KEYS = frozenset(
-    {AGENT_LABEL, K0SMOTRON_MACHINE, NODE_MACHINE, NODE_CLUSTER_NAMESPACE, APPLIED_TAINTS, CORDONED_BY}
-    | {RECLAIM_REQUESTED, RECLAIM_REASON, RECLAIM_REQUESTED_AT, LEAVES_AT, AGENT_HEARTBEAT}
+    {names.AGENT_LABEL, names.AGENT_HEARTBEAT, names.APPLIED_TAINTS}
+    | {names.LENT, names.LEAVES_AT, names.HOURS_LEFT}
+    | {names.K0SMOTRON_MACHINE, names.NODE_MACHINE, names.NODE_CLUSTER_NAMESPACE, names.CORDONED_BY}
+    | {names.RECLAIM_REQUESTED, names.RECLAIM_REASON, names.RECLAIM_REQUESTED_AT}
 )
 """The labels and annotations of a Node that decisions use."""
 
 
 def read_node(document: Mapping[str, Any]) -> NodeView:
-    """Read a Node.
-
-    Raises:
-        InvalidSpec: the metadata cannot be read.
-    """
+    """Read a Node."""
     metadata = decode_metadata(document.get("metadata"))
     spec, status = part(document, "spec"), part(document, "status")
     ready = condition_status(status, "Ready")
@@ -58,6 +36,7 @@ def read_node(document: Mapping[str, Any]) -> NodeView:
         system_uuid=text_of(part(status, "nodeInfo"), "systemUUID"),
         kubelet_version=text_of(part(status, "nodeInfo"), "kubeletVersion"),
         deleting=metadata.deleting,
+        requested_at=requested_at(part(document, "metadata")),
         ready=ready == "True",
         reachable=ready != "Unknown",
         unschedulable=spec.get("unschedulable") is True,
@@ -81,26 +60,18 @@ def read_node(document: Mapping[str, Any]) -> NodeView:
 
 
 def read_agent_config(document: Mapping[str, Any]) -> AgentConfigView:
-    """Read the ConfigMap of a Node's agent.
-
-    Raises:
-        InvalidSpec: the metadata cannot be read.
-    """
+    """Read the ConfigMap of a Node's agent."""
     metadata = decode_metadata(document.get("metadata"))
     return AgentConfigView(
         uid=metadata.uid,
         node_uid=next((owner.uid for owner in metadata.owners if owner.kind == "Node"), ""),
         text=text_in(part(document, "data")),
-        owner_first=text_of(part(document, "data"), OWNER_FIRST_KEY) == "true",
+        owner_first=text_of(part(document, "data"), names.OWNER_FIRST_KEY) == "true",
     )
 
 
 def read_pod(document: Mapping[str, Any]) -> PodView:
-    """Read a Pod.
-
-    Raises:
-        InvalidSpec: the metadata cannot be read.
-    """
+    """Read a Pod."""
     metadata = decode_metadata(document.get("metadata"))
     grace = part(document, "spec").get("terminationGracePeriodSeconds")
     claims = [
@@ -115,10 +86,11 @@ def read_pod(document: Mapping[str, Any]) -> PodView:
         name=metadata.name,
         uid=metadata.uid,
         owner=f"{owner.kind}/{owner.name}" if owner is not None else "",
+        controller=owner,
         daemon=owner is not None and owner.kind == "DaemonSet",
         forced=part(document, "metadata").get("deletionGracePeriodSeconds") in (0, 1),
-        skips_drain=metadata.labels.get(DRAIN) == "skip",
-        mirror=MIRROR_POD in metadata.annotations,
+        skips_drain=metadata.labels.get(names.DRAIN) == "skip",
+        mirror=names.MIRROR_POD in metadata.annotations,
         finished=part(document, "status").get("phase") in _FINISHED,
         deleting=metadata.deleting,
         grace_seconds=grace if isinstance(grace, int) else _DEFAULT_GRACE,

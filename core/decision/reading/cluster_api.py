@@ -1,46 +1,33 @@
-"""Read the objects of Cluster API and its providers."""
+"""Read the objects of Cluster API and its providers. Unreadable metadata raises `InvalidSpec`."""
 
 from collections.abc import Iterable, Mapping
 from typing import Any
 
 from fivespot.core.api.codec import decode_metadata
 from fivespot.core.api.common import ObjectReference
+from fivespot.core.decision.cluster_api.manifest import host_in
 from fivespot.core.decision.knowledge import Absent, Known, Present
-from fivespot.core.decision.observation import (
-    CapiMachineView,
-    ClusterView,
-    DependentView,
-    HostAccess,
-)
+from fivespot.core.decision.observation import CapiMachineView, ClusterView, DependentView, HostAccess
 from fivespot.core.decision.reading.fields import condition_in, condition_status, entries, part, text_of
-from fivespot.core.names import (
-    K0SMOTRON_FINALIZER,
-)
+from fivespot.core.names import K0SMOTRON_FINALIZER
 from fivespot.core.text import one_line
 
 _MESSAGE_LENGTH = 512
 
 
 def read_cluster(document: Mapping[str, Any]) -> ClusterView:
-    """Read a CAPI Cluster.
-
-    Raises:
-        InvalidSpec: the metadata cannot be read.
-    """
+    """Read a CAPI Cluster."""
     metadata = decode_metadata(document.get("metadata"))
     return ClusterView(
         paused=part(document, "spec").get("paused") is True,
         deleting=metadata.deleting,
         generation=metadata.generation,
+        deleting_since=metadata.deleting_since,
     )
 
 
 def read_capi_machine(document: Mapping[str, Any]) -> CapiMachineView:
-    """Read a CAPI Machine of either API version.
-
-    Raises:
-        InvalidSpec: the metadata cannot be read.
-    """
+    """Read a CAPI Machine of either API version."""
     spec, status = part(document, "spec"), part(document, "status")
     return CapiMachineView(
         metadata=decode_metadata(document.get("metadata")),
@@ -70,13 +57,13 @@ def _reference(raw: Any) -> ObjectReference | None:
 
 
 def _explained(of: Mapping[str, Any], reason: str = "reason", message: str = "message") -> str:
-    """Return `reason: message`, short enough for a condition. A provider's message may have a command's whole output."""
+    """Return `reason: message`, short enough for a condition. A provider may quote a command's output."""
     said = [text for name in (reason, message) if isinstance(text := of.get(name), str) and text]
     return one_line(": ".join(said), _MESSAGE_LENGTH) if said else ""
 
 
 def _failure(status: Mapping[str, Any]) -> str:
-    """Return the failure in a status. Version v1beta2 of Cluster API and of its providers has moved these fields."""
+    """Return the failure in a status. In v1beta2, Cluster API and its providers have moved these fields."""
     names = ("failureReason", "failureMessage")
     return _explained(status, *names) or _explained(part(part(status, "deprecated"), "v1beta1"), *names)
 
@@ -97,11 +84,7 @@ def _unhealthy(status: Mapping[str, Any]) -> str:
 
 
 def read_dependent(document: Mapping[str, Any]) -> DependentView:
-    """Read a bootstrap or infrastructure object of any kind.
-
-    Raises:
-        InvalidSpec: the metadata cannot be read.
-    """
+    """Read a bootstrap or infrastructure object of any kind."""
     metadata = decode_metadata(document.get("metadata"))
     spec, status = part(document, "spec"), part(document, "status")
     return DependentView(
@@ -111,6 +94,7 @@ def read_dependent(document: Mapping[str, Any]) -> DependentView:
         done=bool(spec.get("providerID") or status.get("dataSecretName")),
         failure=_failure(status),
         warning=_warning(status),
+        host=host_in(spec),
         access=read_access(spec)
         if metadata.deleting and K0SMOTRON_FINALIZER in metadata.finalizers
         else None,

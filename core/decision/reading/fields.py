@@ -7,21 +7,21 @@ from typing import Any
 
 def part(of: Any, name: str) -> Mapping[str, Any]:
     """Return a field that is an object; empty if it is absent or has another type."""
-    found = of.get(name) if isinstance(of, Mapping) else None
-    return found if isinstance(found, Mapping) else {}
+    value = of.get(name) if isinstance(of, Mapping) else None
+    return value if isinstance(value, Mapping) else {}
 
 
 def entries(of: Any, name: str) -> list[Mapping[str, Any]]:
     """Return the objects in a field that is a list; empty if it is absent or has another type."""
-    found = of.get(name) if isinstance(of, Mapping) else None
-    return [entry for entry in found if isinstance(entry, Mapping)] if isinstance(found, list) else []
+    value = of.get(name) if isinstance(of, Mapping) else None
+    return [entry for entry in value if isinstance(entry, Mapping)] if isinstance(value, list) else []
 
 
 def text_of(of: Mapping[str, Any], name: str) -> str:
     """Return a field that is a string; empty if it is absent or has another type."""
-    found = of.get(name)
+    value = of.get(name)
     # Save memory: objects of one machine contain the same names.
-    return sys.intern(found) if found.__class__ is str else ""
+    return sys.intern(value) if value.__class__ is str else ""
 
 
 def condition_in(status: Mapping[str, Any], of_type: str) -> Mapping[str, Any]:

@@ -13,25 +13,20 @@ from fivespot.core.api.codec import decode, decode_metadata
 from fivespot.core.api.common import Metadata
 from fivespot.core.api.duration import Duration
 from fivespot.core.api.kinds import SCHEDULED_MACHINE, Kind
-from fivespot.core.api.scheduled_machine import (
+from fivespot.core.api.machine_spec import (
     DrainTimeout,
     ScheduledMachineSpec,
-    ScheduledMachineStatus,
     ScheduleReference,
     SecretKeyReference,
 )
+from fivespot.core.api.machine_status import ScheduledMachineStatus
 from fivespot.core.api.validate import problems_of
-from fivespot.core.decision.manifest import host_of, made_of, spec_digest
-from fivespot.core.decision.observation import (
-    Intent,
-    MachineView,
-    ProviderView,
-)
+from fivespot.core.decision.cluster_api.manifest import host_of, made_of, spec_digest
+from fivespot.core.decision.observation import Intent, MachineView, ProviderView
 from fivespot.core.decision.reading.fields import part
+from fivespot.core.decision.reading.managed_fields import edited_at
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.names import (
-    group_of,
-)
+from fivespot.core.names import group_of
 
 T = TypeVar("T")
 _DEFAULTS = Intent()
@@ -46,10 +41,10 @@ def read_machine(
 ) -> MachineView:
     """Read a ScheduledMachine.
 
-    If the spec is invalid, `spec` is None, `problems` says why, and `intent` has the fields that a removal needs.
+    If the spec is invalid, `spec` is None, `problems` says why, and `intent` has what a removal needs.
 
-    `before` is the previous view; its spec is used again if the generation is the same. `kind` defines which API groups may be embedded.
-    `admitted` says that the caller has validated the spec.
+    `before` is the previous view; its spec is used again if the generation is the same. `kind` defines which
+    API groups may be embedded. `admitted` says that the caller has validated the spec.
 
     Raises:
         InvalidSpec: the metadata or `status.reclaim` is invalid; such an object is left alone.
@@ -57,19 +52,19 @@ def read_machine(
     metadata = decode_metadata(document.get("metadata"))
     leaves = metadata.deleting or part(document, "spec").get("killSwitch") is True
     status = _with_allowed_kinds(read_status(document.get("status"), held=not leaves), kind.allowed)
+    edited = edited_at(part(document, "metadata"))
     if before is not None and _identity(before.metadata) == _identity(metadata) and metadata.generation:
-        return attrs.evolve(before, metadata=metadata, status=status)
+        return attrs.evolve(before, metadata=metadata, status=status, edited_at=edited)
     raw = document.get("spec")
     problems = () if admitted else problems_of(kind.schema.properties["spec"], raw, "spec")
-    spec = None
-    if not problems:
-        spec = decode(raw, ScheduledMachineSpec)
+    spec = None if problems else decode(raw, ScheduledMachineSpec)
     origin = made_of(spec) if spec is not None else ""
     return MachineView(
         metadata=metadata,
         intent=_intent(spec) if spec is not None else _intent_of_invalid(raw),
         spec=spec,
         status=status,
+        edited_at=edited,
         problems=problems,
         made_of=origin,
         digest=spec_digest(spec, origin) if spec is not None else "",
@@ -82,7 +77,7 @@ def _identity(metadata: Metadata) -> tuple[str, int]:
 
 
 def read_status(raw: Any, *, held: bool = False) -> ScheduledMachineStatus:
-    """Read a status. Each invalid field counts as absent: a user who may write status must not prevent a removal.
+    """Read a status. An invalid field counts as absent: a user who writes status must not prevent a removal.
 
     Raises:
         InvalidSpec: `reclaim` is invalid, and may keep the machine out of its cluster (`held`).
@@ -100,7 +95,7 @@ def read_status(raw: Any, *, held: bool = False) -> ScheduledMachineStatus:
 def _with_allowed_kinds(
     status: ScheduledMachineStatus, allowed: AllowedGroups | None
 ) -> ScheduledMachineStatus:
-    """Return the status without references to kinds that no spec may embed, because the controller reads these kinds."""
+    """Return the status without references to kinds that no spec may embed: they would be read."""
     of_bootstrap, of_host = status.bootstrap_ref, status.infrastructure_ref
     if allowed is None:
         return status
@@ -128,7 +123,7 @@ def _intent(spec: ScheduledMachineSpec) -> Intent:
         graceful_shutdown_timeout=spec.graceful_shutdown_timeout,
         node_drain_timeout=spec.node_drain_timeout,
         on_drain_timeout=spec.on_drain_timeout,
-        reclaim_enabled=bool(spec.kill_if_commands) or spec.reclaim is not None,
+        reclaim_enabled=spec.accepts_reclaims,
         rejoin=spec.reclaim.rejoin if spec.reclaim is not None else None,
         rejoin_after=spec.reclaim.rejoin_after if spec.reclaim is not None else None,
         kubeconfig_secret_ref=spec.kubeconfig_secret_ref,
@@ -166,12 +161,12 @@ def _intent_of_invalid(raw: Any) -> Intent:
 
 def _reference_of_invalid(raw: Any) -> ScheduleReference | None:
     try:
-        found = decode(raw, ScheduleReference)
+        reference = decode(raw, ScheduleReference)
     except InvalidSpec:
         return None
     # This is the third check of the group, after schema and CEL.
     bounds = SCHEDULED_MACHINE.schema.properties["spec"].properties["schedule"]
-    return None if problems_of(bounds, raw) else found
+    return None if problems_of(bounds, raw) else reference
 
 
 def read_provider(document: Mapping[str, Any]) -> ProviderView:

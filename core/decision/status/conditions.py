@@ -1,286 +1,285 @@
 """The conditions of a machine, and the Events for their changes."""
 
-from collections.abc import Iterator, Mapping, Sequence
-from datetime import datetime, timedelta
-from typing import Final, TypeAlias
+from collections.abc import Callable
+from operator import attrgetter
+from typing import Final, NamedTuple
+
+import attrs
 
 from fivespot.core.api import reasons
-from fivespot.core.api.common import MOST_CONDITIONS, Condition, in_brief
-from fivespot.core.api.common import condition as condition_of
-from fivespot.core.api.scheduled_machine import (
-    Decider,
-)
-from fivespot.core.decision import messages
-from fivespot.core.decision import reclaim as reclaims
-from fivespot.core.decision import verdict as verdicts
-from fivespot.core.decision.actions import Event, Severity
-from fivespot.core.decision.agent_readiness import AGENT_PROBLEMS
-from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.api.common import MOST_CONDITIONS, Condition, condition, in_brief
+from fivespot.core.api.machine_status import Decider
+from fivespot.core.decision.actions import Event
+from fivespot.core.decision.cluster_api.host_users import host_user, kind_of_user
+from fivespot.core.decision.cluster_api.messages import cluster_missing
+from fivespot.core.decision.cluster_api.spec_check import spec_condition
+from fivespot.core.decision.context import ReconcileContext, decided_by_override
 from fivespot.core.decision.knowledge import CHILD_OUT_OF_REACH, Absent, Present, Unknown
+from fivespot.core.decision.node.agent_readiness import AGENT_PROBLEMS, Readiness
+from fivespot.core.decision.node.agent_setup import agent_condition
 from fivespot.core.decision.plan import ConditionState, Plan
-from fivespot.core.decision.spec_check import spec_condition
-from fivespot.core.decision.status.health import health_condition
+from fivespot.core.decision.reclaim import request as reclaims
+from fivespot.core.decision.status import messages
 from fivespot.core.decision.status.host_reset import reset_condition
+from fivespot.core.decision.status.judge import as_wanted
 from fivespot.core.decision.status.progress import progress_condition
-from fivespot.core.decision.up.node_agent import agent_condition
+from fivespot.core.decision.want.messages import override as override_says
+from fivespot.core.decision.want.messages import provider_overdue
+from fivespot.core.decision.want.verdict import overdue_at
 from fivespot.core.errors import InvalidSpec
 
-_OF_A_MACHINE: Final = (
-    reasons.NODE_TAINTED,
-    reasons.CHILD_CLUSTER_REACHABLE,
-    reasons.RECLAIM_HONOURED,
-    reasons.AGENT_PROJECTED,
-)
-"""Conditions that describe an existing machine. They are removed together with it."""
+_SPEC_VALID: Final = ConditionState("True", reasons.RESOLVED, messages.SPEC_VALID)
+_CHILD_REACHABLE: Final = ConditionState("True", reasons.RESOLVED, messages.CHILD_REACHABLE)
+_NOT_SCHEDULED: Final = {
+    Decider.DELETED: reasons.MACHINE_DELETED,
+    Decider.KILL_SWITCH: reasons.KILL_SWITCH_ACTIVATED,
+    Decider.RECLAIM: reasons.EMERGENCY_RECLAIM,
+    Decider.DISABLED: reasons.SCHEDULE_DISABLED,
+    Decider.NEVER_RESOLVED: reasons.AWAITING_SCHEDULE,
+}
 
-NewCondition: TypeAlias = tuple[str, str, str, str]
-"""Type, status, reason and message of a condition."""
+
+@attrs.define(eq=False)
+class Sources:
+    """What the conditions follow from. The report needs the last three, too."""
+
+    context: ReconcileContext
+    plan: Plan
+    ready: ConditionState
+    late: ConditionState | None
+    agent: Readiness
 
 
-def conditions_of(
-    context: ReconcileContext,
-    plan: Plan,
-    *,
-    phase: str | None,
-    ready: bool,
-    message: str,
-    late: ConditionState | None,
-    agent_ready: ConditionState | None,
-) -> tuple[tuple[Condition, ...], tuple[Event, ...]]:
+def conditions_of(sources: Sources, phase: str | None) -> tuple[tuple[Condition, ...], tuple[Event, ...]]:
     """Return the new conditions and their Events. Conditions that others set stay, if there is room."""
-    stored = context.status.conditions
-    taint, ignored = plan.taints.condition if plan.taints is not None else None, _ignored_request(context)
-    agent = agent_condition(context)
-    # These are removed while they have no state, and cause a Warning when they report a problem.
-    warning = {
-        reasons.SPEC_ACCEPTED: spec_condition(context.spec_check if context.machine.spec else None),
-        reasons.HOST_RESET: reset_condition(context, plan),
-        reasons.RETURNED_ON_TIME: late,
-        reasons.AGENT_READY: agent_ready,
-        reasons.PROGRESSING: progress_condition(context, plan),
-    }
-    wanted = (
-        (reasons.READY, "True" if ready else "False", plan.reason, message),
-        _scheduled(context, plan),
-        _resolved(context),
-        _machine_ready(plan),
-        _references_valid(context),
-        (reasons.NODE_TAINTED, *taint) if taint is not None else None,
-        (reasons.AGENT_PROJECTED, *agent) if agent is not None else None,
-        _child_reachable(context),
-        ignored,
-        _host_unique(context),
-        _status_stored(context),
-        *[(name, *state) for name, state in warning.items() if state is not None],
-    )
-    generation = context.machine.metadata.generation
+    context = sources.context
+    stored, news = context.status.conditions, False
     found = {entry.type: entry for entry in stored}
-    news = False
-    for entry in wanted:
-        if entry is None:
-            continue
-        of_type, status, reason, text = entry
-        before = found.get(of_type)
-        if (
-            before is None
-            or before.message != text
-            or before.reason != reason
-            or before.status != status
-            or before.observed_generation != generation
-        ):
-            found[of_type] = _condition(context, before, entry)
+    events = []
+    for of_type, state_of, is_removed, warns in _TABLE:
+        state, before = state_of(sources), found.get(of_type)
+        if state is None:
+            if before is not None and is_removed(sources):
+                del found[of_type]
+                news = True
+        elif _store(context, found, of_type, state):
             news = True
-    if agent is None and isinstance(context.node, Present):
-        news = found.pop(reasons.AGENT_PROJECTED, None) is not None or news
-    for name in (*_outdated(context, plan, ignored), *[name for name in warning if warning[name] is None]):
-        news = found.pop(name, None) is not None or news
-    news = _set_health(context, phase, found) or news
-    if not news:
+            problem = warns and (state.status == "False" or state.reason in _ALWAYS_WARN)
+            if problem and (before is None or before.message != found[of_type].message):
+                events.append(Event(state.reason, state.message))
+    if not _store(context, found, reasons.AS_WANTED, as_wanted(phase, found)) and not news:
         return stored, ()
     # The server refuses a status with too many conditions, and without a stored status no removal begins.
     others = [name for name in found if name not in reasons.CONDITION_TYPES]
     for name in others[: max(0, len(found) - MOST_CONDITIONS)]:
         del found[name]
-    return tuple(found.values()), (*_condition_events(context, ignored), *_warnings(stored, warning))
+    return tuple(found.values()), (*_provider_events(context), *_override_events(context), *events)
 
 
-def _set_health(context: ReconcileContext, phase: str | None, found: dict[str, Condition]) -> bool:
-    """Bring AsWanted in `found` up to date with the other conditions. Return whether it has changed."""
-    state, before = health_condition(phase, found), found.get(reasons.AS_WANTED)
-    if (
-        before is not None
-        and (before.status, before.reason, before.message) == state
-        and before.observed_generation == context.machine.metadata.generation
-    ):
+def _store(context: ReconcileContext, found: dict[str, Condition], of_type: str, new: ConditionState) -> bool:
+    """Put a condition into `found`, and return whether it is new. Its time changes only with its status."""
+    old, generation = found.get(of_type), context.machine.metadata.generation
+    if old and (old.status, old.reason, old.message) == new and old.observed_generation == generation:
         return False
-    found[reasons.AS_WANTED] = _condition(context, before, (reasons.AS_WANTED, *state))
+    # metav1.Time has no microseconds, and the difference would cause another write.
+    now = context.now.replace(microsecond=0)
+    found[of_type] = Condition(
+        type=of_type,
+        status=new.status,
+        reason=new.reason,
+        message=in_brief(new.message),
+        last_transition_time=old.last_transition_time if old and old.status == new.status else now,
+        observed_generation=generation,
+    )
     return True
 
 
-def _warnings(stored: Sequence[Condition], states: Mapping[str, ConditionState | None]) -> Iterator[Event]:
-    """Yield a Warning for each condition that reports a problem with a new message."""
-    for of_type, state in states.items():
-        if state is not None and (state[0] == "False" or state[1] in AGENT_PROBLEMS):
-            before = condition_of(stored, of_type)
-            if before is None or before.message != in_brief(state[2]):
-                yield Event(severity=Severity.WARNING, reason=state[1], message=state[2])
-
-
-def _condition_events(context: ReconcileContext, ignored: NewCondition | None) -> tuple[Event, ...]:
-    """Return Events for an ignored reclaim request or override, and for a provider that has become unsteady or unreadable."""
-    before = condition_of(context.status.conditions, ignored[0]) if ignored is not None else None
-    found = []
-    if ignored is not None and (before is None or before.message != ignored[3]):
-        found.append(Event(severity=Severity.WARNING, reason=ignored[2], message=ignored[3]))
-    if isinstance(context.facts.override, InvalidSpec):
-        scheduled, text = (
-            condition_of(context.status.conditions, reasons.SCHEDULED),
-            str(context.facts.override),
-        )
-        if scheduled is None or text not in scheduled.message:
-            found.append(Event(severity=Severity.WARNING, reason=reasons.OVERRIDE_IGNORED, message=text))
+def _provider_events(context: ReconcileContext) -> tuple[Event, ...]:
+    """Return an Event for a provider that has become unsteady or unreadable."""
     stored, spot = context.status.spot_schedule, context.spot
     unsteady = spot.ignored_answer is not None and (stored is None or stored.ignored_answer is None)
     lost = stored is not None and stored.resolved and not spot.resolved
-    if spot.reason is not None and (unsteady or lost):
-        found.append(Event(severity=Severity.WARNING, reason=spot.reason, message=spot.message or ""))
-    return tuple(found)
+    if spot.reason is None or not (unsteady or lost) or not context.may_join:
+        return ()
+    return (Event(spot.reason, spot.message or ""),)
 
 
-def _outdated(context: ReconcileContext, plan: Plan, ignored: NewCondition | None) -> tuple[str, ...]:
-    """Return the types of the conditions to remove."""
-    # Only the answer to a write shows whether the server stores all fields again.
-    stored = (
-        (reasons.STATUS_STORED,) if context.obs.status_written_at and not context.obs.pruned_fields else ()
-    )
-    host = () if context.obs.same_host else (reasons.HOST_UNIQUE,)
-    if plan.clear:
-        return _OF_A_MACHINE + stored + host
-    taints = (reasons.NODE_TAINTED,) if plan.taints is not None and plan.taints.condition is None else ()
-    request = (reasons.RECLAIM_HONOURED,) if ignored is None and isinstance(context.node, Present) else ()
-    return taints + request + stored + host
+def _override_events(context: ReconcileContext) -> tuple[Event, ...]:
+    """Return an Event for an override that was removed before its end. `kubectl replace` does it silently."""
+    if context.facts.override is not None:
+        return ()
+    before = condition(context.status.conditions, reasons.OVERRIDE_VALID)
+    if before is None and decided_by_override(context.status):
+        before = condition(context.status.conditions, reasons.SCHEDULED)  # the status of an earlier release
+    if before is None or before.reason == reasons.OVERRIDE_IGNORED:
+        return ()
+    return (Event(reasons.OVERRIDE_REMOVED, messages.override_removed(before.message, context.target.why)),)
 
 
-def _condition(context: ReconcileContext, before: Condition | None, wanted: NewCondition) -> Condition:
-    """Return a condition. Its transition time changes only with its status."""
-    of_type, status, reason, message = wanted
-    same = before is not None and before.status == status
-    return Condition(
-        type=of_type,
-        status=status,
-        reason=reason,
-        message=in_brief(message),
-        last_transition_time=before.last_transition_time if same and before else _whole_second(context.now),
-        observed_generation=context.machine.metadata.generation,
-    )
+def _scheduled(sources: Sources) -> ConditionState:
+    target, override = sources.context.target, sources.context.facts.override
+    text = sources.plan.scheduled or target.why
+    if isinstance(override, InvalidSpec):
+        text = f"{text}; {override}"
+    if target.up:
+        return ConditionState("True", reasons.SCHEDULE_ACTIVE, text)
+    if target.decider is Decider.RECLAIM and sources.plan.clear:
+        return ConditionState("False", reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE, text)
+    return ConditionState("False", _NOT_SCHEDULED.get(target.decider, reasons.SCHEDULE_INACTIVE), text)
 
 
-def _whole_second(at: datetime) -> datetime:
-    """Drop microseconds: metav1.Time has none, and the difference would cause another write."""
-    return at - timedelta(microseconds=at.microsecond)
-
-
-_SCHEDULED = {
-    Decider.DELETED: reasons.MACHINE_DELETED,
-    Decider.KILL_SWITCH: reasons.KILL_SWITCH_ACTIVATED,
-    Decider.RECLAIM: reasons.EMERGENCY_RECLAIM,
-    Decider.DISABLED: reasons.SCHEDULE_DISABLED,
-    Decider.CLUSTER_DELETING: reasons.SCHEDULE_INACTIVE,
-    Decider.NEVER_RESOLVED: reasons.AWAITING_SCHEDULE,
-}
-
-
-def _scheduled(context: ReconcileContext, plan: Plan) -> NewCondition:
-    decider = context.target.decider
-    text = plan.scheduled or context.target.why
-    if isinstance(context.facts.override, InvalidSpec):
-        text = f"{text}; {context.facts.override}"
-    if context.target.up:
-        return reasons.SCHEDULED, "True", reasons.SCHEDULE_ACTIVE, text
-    reason = _SCHEDULED.get(decider, reasons.SCHEDULE_INACTIVE)
-    if decider is Decider.RECLAIM and plan.clear:
-        reason = reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE
-    return reasons.SCHEDULED, "False", reason, text
-
-
-def _resolved(context: ReconcileContext) -> NewCondition | None:
-    spot = context.spot
+def _resolved(sources: Sources) -> ConditionState | None:
+    context, spot = sources.context, sources.context.spot
     if spot.reason is None or (context.verdict.active is None and spot is context.status.spot_schedule):
         return None
-    message = spot.message or ""
-    overdue = verdicts.overdue_at(context.verdict)
+    overdue = overdue_at(context.verdict)
     if overdue is not None and context.now >= overdue:
-        text = messages.provider_overdue(message)
-        return reasons.SPOT_SCHEDULE_RESOLVED, "True", reasons.PROVIDER_STALE, text
-    return reasons.SPOT_SCHEDULE_RESOLVED, "True" if spot.resolved else "False", spot.reason, message
+        return ConditionState("True", reasons.PROVIDER_STALE, provider_overdue(spot.message or ""))
+    return ConditionState("True" if spot.resolved else "False", spot.reason, spot.message or "")
 
 
-def _machine_ready(plan: Plan) -> NewCondition | None:
-    if plan.machine_ready is not None:
-        return (reasons.MACHINE_READY, *plan.machine_ready)
-    if plan.state is None:
-        return None
-    return reasons.MACHINE_READY, "False", plan.reason, plan.message
+def _machine_ready(sources: Sources) -> ConditionState | None:
+    plan = sources.plan
+    if plan.machine_ready is not None or plan.state is None:
+        return plan.machine_ready
+    return ConditionState("False", plan.reason, plan.message)
 
 
-def _references_valid(context: ReconcileContext) -> NewCondition:
-    problems = context.machine.problems
-    if problems:
-        return reasons.REFERENCES_VALID, "False", reasons.REFERENCES_INVALID, str(problems[0])
-    failure = context.obs.failure
-    if failure is not None and failure.reason == reasons.REFERENCES_INVALID:
-        return reasons.REFERENCES_VALID, "False", reasons.REFERENCES_INVALID, failure.message
-    if isinstance(context.obs.cluster, Absent) and isinstance(context.capi, Present):
+def _references_valid(sources: Sources) -> ConditionState:
+    context, obs = sources.context, sources.context.obs
+    if context.machine.problems:
+        return ConditionState("False", reasons.REFERENCES_INVALID, str(context.machine.problems[0]))
+    if obs.failure is not None and obs.failure.reason == reasons.REFERENCES_INVALID:
+        return ConditionState("False", reasons.REFERENCES_INVALID, obs.failure.message)
+    if isinstance(obs.cluster, Absent) and isinstance(context.capi, Present):
         text = messages.cluster_missing_for_machine(context.machine.intent.cluster_name)
-        return reasons.REFERENCES_VALID, "False", reasons.REFERENCES_INVALID, text
-    obs = context.obs
+        return ConditionState("False", reasons.REFERENCES_INVALID, text)
+    if isinstance(obs.cluster, Absent) and context.may_join:
+        text = cluster_missing(context.machine.intent.cluster_name)
+        return ConditionState("False", reasons.REFERENCES_INVALID, text)
     for part in (obs.capi_machine, obs.cluster, obs.infrastructure, obs.bootstrap):
-        if isinstance(part, Unknown) and not part.served:
-            return reasons.REFERENCES_VALID, "False", reasons.REFERENCES_INVALID, part.why
-        # A missing permission does no harm until the machine is removed. Report it before.
-        if isinstance(part, Unknown) and part.reason == reasons.PERMISSION_DENIED:
-            return reasons.REFERENCES_VALID, "Unknown", part.reason, part.why
-    return reasons.REFERENCES_VALID, "True", reasons.RESOLVED, messages.SPEC_VALID
+        if isinstance(part, Unknown):
+            if not part.served:
+                return ConditionState("False", reasons.REFERENCES_INVALID, part.why)
+            # A missing permission does no harm until the machine is removed. Report it before.
+            if part.reason == reasons.PERMISSION_DENIED:
+                return ConditionState("Unknown", part.reason, part.why)
+    return _SPEC_VALID
 
 
-def _child_reachable(context: ReconcileContext) -> NewCondition | None:
+def _child_reachable(sources: Sources) -> ConditionState | None:
+    context = sources.context
+    if sources.plan.clear:
+        # Report missing access before the next window.
+        unknown = context.no_access if context.may_join and context.cluster is not None else None
+        return ConditionState("Unknown", unknown.reason, unknown.why) if unknown else None
     for part in (context.node, context.obs.pods):
         if isinstance(part, Unknown) and part.reason in CHILD_OUT_OF_REACH:
-            return reasons.CHILD_CLUSTER_REACHABLE, "Unknown", part.reason, part.why
+            return ConditionState("Unknown", part.reason, part.why)
     # Nodes were read, even if ours is not among them: the child cluster is reachable again.
-    doubted = condition_of(context.status.conditions, reasons.CHILD_CLUSTER_REACHABLE) is not None
-    if isinstance(context.node, Present) or (isinstance(context.node, Absent) and doubted):
-        return reasons.CHILD_CLUSTER_REACHABLE, "True", reasons.RESOLVED, messages.CHILD_REACHABLE
-    return None
+    if isinstance(context.node, Absent):
+        doubted = condition(context.status.conditions, reasons.CHILD_CLUSTER_REACHABLE)
+        return _CHILD_REACHABLE if doubted else None
+    return _CHILD_REACHABLE if isinstance(context.node, Present) else None
 
 
-def _host_unique(context: ReconcileContext) -> NewCondition | None:
-    """Report a host that two machines share. Cluster API would install it for the newer one."""
-    other = context.obs.same_host
-    if not other:
-        return None
-    meta = context.machine.metadata
-    text = messages.host_shared(meta.key, other, context.machine.host)
-    return reasons.HOST_UNIQUE, "False", reasons.HOST_SHARED, text
+def _reclaim_honoured(sources: Sources) -> ConditionState | None:
+    """Report a reclaim request that the machine ignores. It counts once the user enables reclaim.
 
-
-def _ignored_request(context: ReconcileContext) -> NewCondition | None:
-    """Report a reclaim request that the machine does not honour.
-
-    Leave it on the Node: an agent that still sees the program would write it again and again. It counts once the user enables reclaim.
+    Leave it on the Node: an agent that still sees the program would write it again and again.
     """
-    request, record = context.request, context.status.reclaim
-    if request is None or context.machine.intent.reclaim_enabled:
+    request, machine = sources.context.request, sources.context.machine
+    if request is None or machine.intent.reclaim_enabled or sources.plan.clear:
         return None
-    if reclaims.in_progress(record) or reclaims.held(record):
+    if reclaims.in_progress(machine.status.reclaim) or reclaims.held(machine.status.reclaim):
         return None
     text = messages.request_ignored(request.requested_at, request.reason)
-    return reasons.RECLAIM_HONOURED, "False", reasons.RECLAIM_NOT_ENABLED, text
+    return ConditionState("False", reasons.RECLAIM_NOT_ENABLED, text)
 
 
-def _status_stored(context: ReconcileContext) -> NewCondition | None:
-    """Report that the API server drops fields of status. This process has them in memory; the next one will not."""
-    lost = context.obs.pruned_fields
-    if not lost:
+def _host_unique(sources: Sources) -> ConditionState | None:
+    """Report a host that two machines share. Cluster API would install it for the newer one."""
+    machine = sources.context.machine
+    if other := sources.context.obs.same_host:
+        text = messages.host_shared(machine.metadata.key, other, machine.host)
+    elif (user := host_user(sources.context)) is not None:
+        text = messages.host_has_user(machine.host, kind_of_user(user), user.metadata.name)
+    else:
         return None
-    return reasons.STATUS_STORED, "False", reasons.CRD_OUTDATED, messages.crd_outdated(lost)
+    return ConditionState("False", reasons.HOST_SHARED, text)
+
+
+def _status_stored(sources: Sources) -> ConditionState | None:
+    """Report that the API server drops fields. This process has them in memory; the next one will not."""
+    lost = sources.context.obs.pruned_fields
+    return ConditionState("False", reasons.CRD_OUTDATED, messages.crd_outdated(lost)) if lost else None
+
+
+def _override_valid(sources: Sources) -> ConditionState | None:
+    """Record an override that has not ended, so that its removal is noticed even if it does not decide."""
+    override = sources.context.facts.override
+    if isinstance(override, InvalidSpec):
+        return ConditionState("False", reasons.OVERRIDE_IGNORED, str(override))
+    if override is None or not override.applies(sources.context.now):
+        return None
+    return ConditionState("True", reasons.RESOLVED, override_says(str(override), ended=False))
+
+
+def _node_is_read(sources: Sources) -> bool:
+    return sources.plan.clear or isinstance(sources.context.node, Present)
+
+
+class _Row(NamedTuple):
+    """A type of condition.
+
+    Attributes:
+        is_removed: whether the stored condition is removed while `state` is None. Otherwise it stays.
+        warns: whether each new message of a problem causes an Event.
+    """
+
+    type: str
+    state: Callable[[Sources], ConditionState | None]
+    is_removed: Callable[[Sources], bool] = lambda _: True
+    warns: bool = False
+
+
+_ALWAYS_WARN: Final = frozenset({*AGENT_PROBLEMS, reasons.HOST_UNREACHABLE})
+"""Reasons that get an Event also while their condition is Unknown."""
+_TABLE: Final = (
+    _Row(reasons.READY, attrgetter("ready")),
+    _Row(reasons.SCHEDULED, _scheduled),
+    _Row(reasons.SPOT_SCHEDULE_RESOLVED, _resolved, lambda _: False),
+    _Row(reasons.MACHINE_READY, _machine_ready, lambda _: False),
+    _Row(reasons.REFERENCES_VALID, _references_valid),
+    _Row(
+        reasons.NODE_TAINTED,
+        lambda it: None if it.plan.clear or it.plan.taints is None else it.plan.taints.condition,
+        lambda it: it.plan.clear or it.plan.taints is not None,
+    ),
+    _Row(
+        reasons.AGENT_PROJECTED,
+        lambda it: None if it.plan.clear else agent_condition(it.context),
+        _node_is_read,
+    ),
+    _Row(reasons.CHILD_CLUSTER_REACHABLE, _child_reachable, attrgetter("plan.clear")),
+    _Row(reasons.RECLAIM_HONOURED, _reclaim_honoured, _node_is_read, warns=True),
+    _Row(reasons.HOST_UNIQUE, _host_unique),
+    # Only the answer to a write shows whether the server stores all fields again.
+    _Row(reasons.STATUS_STORED, _status_stored, lambda it: it.context.obs.status_written_at is not None),
+    _Row(reasons.OVERRIDE_VALID, _override_valid, warns=True),
+    _Row(
+        reasons.SPEC_ACCEPTED,
+        lambda it: spec_condition(it.context.spec_check) if it.context.machine.spec else None,
+        warns=True,
+    ),
+    _Row(reasons.HOST_RESET, lambda it: reset_condition(it.context, it.plan), warns=True),
+    _Row(reasons.NODE_REMOVED, attrgetter("plan.node_removed"), warns=True),
+    _Row(reasons.RETURNED_ON_TIME, attrgetter("late"), warns=True),
+    _Row(reasons.AGENT_READY, attrgetter("agent.condition"), warns=True),
+    _Row(
+        reasons.OWNER_FIRST,
+        attrgetter("agent.owner_first"),
+        lambda it: it.agent.condition is None or _node_is_read(it),
+    ),
+    _Row(reasons.PROGRESSING, lambda it: progress_condition(it.context, it.plan), warns=True),
+)

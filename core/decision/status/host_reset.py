@@ -1,25 +1,75 @@
-"""The condition HostReset. A provider tries once to clean a host up, and reports no error if the host is off or asleep."""
+"""The condition HostReset. A provider tries once to clean a host up, and reports no error if it is off."""
+
+from datetime import datetime, timedelta
+from typing import Final
 
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
-from fivespot.core.decision import messages
 from fivespot.core.decision.actions import Delete
+from fivespot.core.decision.cluster_api.leftovers.orphaned_node import is_left_behind
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import value_of
-from fivespot.core.decision.phase import Phase, State
+from fivespot.core.decision.lending import must_leave_now
+from fivespot.core.decision.observation import NodeView
+from fivespot.core.decision.phase import Phase, Presence
 from fivespot.core.decision.plan import ConditionState, Plan
+from fivespot.core.decision.status import messages
+from fivespot.core.instant import later
+
+_SILENCE: Final = timedelta(seconds=40)
+"""A Node becomes unreachable when its kubelet has been silent for at least this long."""
 
 
 def reset_condition(context: ReconcileContext, plan: Plan) -> ConditionState | None:
-    """Return the condition; None unless the Node was unreachable when its Machine was deleted, and no Node was Ready since."""
+    """Return the condition, from the deletion of a Machine with an unreachable Node until a Node is Ready."""
     node, capi = context.joined, value_of(context.capi)
+    deletes = any(isinstance(action, Delete) for group in plan.groups for action in group.actions)
     if node is not None and capi is not None:
-        # Later in a deletion, the reset itself makes the Node unreachable.
-        just_deleted = capi.metadata.deleting and context.status.phase == Phase.ACTIVE.value
-        deletes = any(isinstance(action, Delete) for group in plan.groups for action in group.actions)
-        if not node.reachable and (deletes or just_deleted):
-            return "False", reasons.HOST_UNREACHABLE, messages.host_unreachable(node.name)
-        if node.ready and plan.state is State.JOINED:
+        if not node.reachable and (deletes or _was_just_deleted(context, capi.metadata.deleting_since)):
+            return _missed(context, node.name)
+        if node.ready and plan.state is Presence.JOINED:
             return None
     before = condition(context.status.conditions, reasons.HOST_RESET)
-    return (before.status, before.reason, before.message) if before is not None else None
+    if before is None:
+        if context.machine.metadata.deleting and plan.clear and (returned := _returned_node(context)):
+            return _missed(context, returned.name)
+        return _unseen(context) if deletes and node is None else None
+    if context.machine.metadata.deleting and before.status == "False":
+        last = context.status.last_node
+        return _missed(context, last.name if last is not None else context.machine.metadata.name)
+    return ConditionState(before.status, before.reason, before.message)
+
+
+def _returned_node(context: ReconcileContext) -> NodeView | None:
+    """Return the Node that the host has registered after its removal. That proves a missed reset."""
+    node, last = value_of(context.obs.last_node), context.status.last_node
+    returned = node is not None and last is not None and node.uid != last.uid
+    return node if node is not None and returned and is_left_behind(context, node) else None
+
+
+def _was_just_deleted(context: ReconcileContext, since: datetime | None) -> bool:
+    """Whether status lacks the Machine's deletion. Later, the reset itself makes the Node unreachable."""
+    if since is None:
+        return False
+    # The kill switch deletes first, and the write of the status may fail.
+    unreported = context.machine.intent.kill_switch and not must_leave_now(context.status, asked=False)
+    return context.status.phase == Phase.ACTIVE.value or (unreported and context.now < later(since, _SILENCE))
+
+
+def _unseen(context: ReconcileContext) -> ConditionState | None:
+    """Warn if a deleted machine leaves a cluster that stays, and its Node cannot show that the host is on."""
+    capi, spec, cluster = context.running, context.machine.spec, context.cluster
+    if not context.machine.metadata.deleting or cluster is None or cluster.deleting:
+        return None
+    if capi is None or not capi.node_name:
+        return None
+    text = messages.node_unseen(capi.node_name, spec.bootstrap_spec.kind if spec is not None else "")
+    return ConditionState("Unknown", reasons.HOST_UNREACHABLE, text)
+
+
+def _missed(context: ReconcileContext, node: str) -> ConditionState:
+    """Name the command that resets the host. A deleted machine has no next join that would do it."""
+    spec = context.machine.spec
+    say = messages.host_left_alone if context.machine.metadata.deleting else messages.host_unreachable
+    text = say(node, spec.bootstrap_spec.kind if spec is not None else "")
+    return ConditionState("False", reasons.HOST_UNREACHABLE, text)

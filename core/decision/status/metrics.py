@@ -1,6 +1,6 @@
 """Derive metrics from a change of status and its Events, and measure reclaims.
 
-Each state is counted once, when it begins. It does not matter how long it lasts, or how often status is written meanwhile.
+Each state is counted once, when it begins, however long it lasts and however often status is written.
 """
 
 from collections.abc import Iterable
@@ -10,9 +10,9 @@ import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
-from fivespot.core.api.scheduled_machine import Decider, ScheduledMachineStatus
+from fivespot.core.api.machine_status import Decider, ScheduledMachineStatus
 from fivespot.core.decision.actions import Decision, Delete, DeleteNode, Event, Role
-from fivespot.core.decision.reclaim import in_progress
+from fivespot.core.decision.reclaim.request import in_progress
 
 DRAINED = "drained"
 TIMED_OUT = "timed_out"
@@ -63,9 +63,9 @@ class ReclaimTimes:
     """How long a reclaim took until the controller deleted the CAPI Machine.
 
     Attributes:
-        latency: the time since the controller saw the request.
+        latency: the time since the API server stored the request, or else since the controller saw it.
         drain: the part of `latency` until no pod was left to delete.
-        outcome: `drained`, or `timed_out` if the Machine was deleted while pods were left or could not be listed.
+        outcome: `drained`, or `timed_out` if pods were left or could not be listed at the deletion.
     """
 
     latency: timedelta
@@ -74,7 +74,7 @@ class ReclaimTimes:
 
 
 def reclaim_times(decision: Decision, now: datetime) -> ReclaimTimes | None:
-    """Return the times of a reclaim whose CAPI Machine a decision has deleted by `now`; None if it deleted none."""
+    """Return the times of a reclaim whose CAPI Machine a decision has deleted by `now`; else None."""
     record = decision.status.reclaim
     actions = [action for group in decision.groups for action in group.actions]
     deletes = any(isinstance(action, Delete) and action.role is Role.MACHINE for action in actions)
@@ -82,9 +82,10 @@ def reclaim_times(decision: Decision, now: datetime) -> ReclaimTimes | None:
         return None
     # The Node is deleted together with the Machine only if it has no pod.
     drained = record.pods_deleted_at is not None or any(isinstance(action, DeleteNode) for action in actions)
+    since = record.received_at or record.observed_at
     return ReclaimTimes(
-        latency=now - record.observed_at,
-        drain=(record.pods_deleted_at or now) - record.observed_at,
+        latency=now - since,
+        drain=(record.pods_deleted_at or now) - since,
         outcome=DRAINED if drained else TIMED_OUT,
     )
 

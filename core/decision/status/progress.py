@@ -1,4 +1,4 @@
-"""The condition Progressing: the deadline of each wait that has none of its own. Its transition time is the start of the wait."""
+"""The condition Progressing: a deadline for each wait that has none. It counts from the transition time."""
 
 from datetime import datetime
 
@@ -26,5 +26,5 @@ def progress_condition(context: ReconcileContext, plan: Plan) -> ConditionState 
     if due is None:
         return None
     if context.now < due:
-        return "True", plan.reason, plan.message
-    return "False", reasons.STALLED, f"{plan.message}. {plan.if_stalled}"
+        return ConditionState("True", plan.reason, plan.message)
+    return ConditionState("False", reasons.STALLED, f"{plan.message}. {plan.if_stalled}")

@@ -1,7 +1,7 @@
-"""Fields of status that the API server does not store, because the installed CRD is older than this controller.
+"""Fields of status that the API server does not store, because its CRD is older than this controller.
 
-Helm, for example, never upgrades a CRD. The server drops such fields without an error, or refuses the whole status, but a removal needs
-them. So the controller compares each response with the status that it sent, and keeps the lost fields in memory.
+Helm, for example, never upgrades a CRD. The server drops such fields silently, or refuses the whole status.
+A removal needs them, so the controller compares each response with what it sent, and remembers lost fields.
 """
 
 from collections.abc import Iterator
@@ -10,10 +10,10 @@ from typing import Any
 import attrs
 
 from fivespot.core.api import reasons
-from fivespot.core.api.scheduled_machine import ScheduledMachineStatus
-from fivespot.core.decision import messages
-from fivespot.core.decision.actions import Event, Severity
+from fivespot.core.api.machine_status import ScheduledMachineStatus
+from fivespot.core.decision.actions import Event
 from fivespot.core.decision.reading import read_status
+from fivespot.core.decision.status import messages
 
 
 @attrs.frozen(kw_only=True)
@@ -41,7 +41,7 @@ class Pruned:
 
 
 def lost_fields(sent: Any, stored: Any, path: str) -> Iterator[str]:
-    """Return the paths of the fields that have a value in `sent`, and none in `stored`; both are JSON values."""
+    """Return the paths of the fields that have a value in the JSON `sent`, and none in `stored`."""
     if isinstance(sent, dict) and isinstance(stored, dict):
         for name, value in sent.items():
             if value is not None:
@@ -55,7 +55,7 @@ def lost_fields(sent: Any, stored: Any, path: str) -> Iterator[str]:
 
 def status_refused(why: str) -> Event:
     """Return the Event for a status that the server refuses: no condition can report it."""
-    return Event(severity=Severity.WARNING, reason=reasons.CRD_OUTDATED, message=messages.status_refused(why))
+    return Event(reasons.CRD_OUTDATED, messages.status_refused(why))
 
 
 def pruned_of(status: ScheduledMachineStatus, sent: Any, stored: Any) -> Pruned | None:

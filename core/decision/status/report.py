@@ -6,42 +6,26 @@ from typing import Final
 import attrs
 
 from fivespot.core.api import reasons
-from fivespot.core.api.common import ObjectReference
-from fivespot.core.api.common import condition as condition_of
-from fivespot.core.api.scheduled_machine import (
-    Decider,
-    LastJoin,
-    ScheduledMachineStatus,
-    Taint,
-)
+from fivespot.core.api.common import ObjectReference, condition
+from fivespot.core.api.machine_status import Decider, LastJoin, ScheduledMachineStatus, Taint
 from fivespot.core.decision import messages
-from fivespot.core.decision import verdict as verdicts
-from fivespot.core.decision.actions import Event, Severity
-from fivespot.core.decision.agent_readiness import agent_readiness
+from fivespot.core.decision.actions import Event
+from fivespot.core.decision.cluster_api.ownership import reference
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Present, Unknown, value_of
+from fivespot.core.decision.node.agent_readiness import agent_readiness
 from fivespot.core.decision.observation import CapiMachineView, DependentView, Failure, StepKind
-from fivespot.core.decision.ownership import reference
-from fivespot.core.decision.phase import Phase, State, phase_of
-from fivespot.core.decision.plan import Plan
-from fivespot.core.decision.status.conditions import conditions_of
+from fivespot.core.decision.phase import Phase, Presence, phase_of
+from fivespot.core.decision.plan import ConditionState, Plan
+from fivespot.core.decision.status.conditions import Sources, conditions_of
 from fivespot.core.decision.status.host_reset import reset_condition
 from fivespot.core.decision.status.progress import stalls_at
 from fivespot.core.decision.status.return_deadline import return_of
+from fivespot.core.decision.want import verdict as verdicts
 from fivespot.core.instant import later
 
 _AT_ONCE: Final = frozenset({"Forbidden", "Invalid", reasons.REFERENCES_INVALID})
 """Failures that a retry does not fix. The phase becomes Error without a delay."""
-_ACTIVE: Final = Phase.ACTIVE.value
-_NAME_CONFLICT: Final = reasons.NAME_CONFLICT
-_WARNINGS: Final = frozenset(
-    {
-        reasons.MACHINE_CREATION_FAILED, reasons.MACHINE_DELETION_FAILED, reasons.MACHINE_MISSING, reasons.PROVISIONING_TIMED_OUT,
-        reasons.FINALIZER_CLEANUP_TIMED_OUT, reasons.NODE_DRAIN_TIMED_OUT, reasons.NODE_DRAIN_FAILED, reasons.KILL_SWITCH_ACTIVATED, reasons.NAME_CONFLICT,
-        reasons.PERMISSION_DENIED, reasons.REFERENCES_INVALID, reasons.TAINT_OWNERSHIP_CONFLICT, reasons.PATCH_FAILED, reasons.NODE_NOT_READY,
-        reasons.CHILD_CLUSTER_UNREACHABLE, reasons.NODE_NOT_FOUND, reasons.MACHINE_UNHEALTHY, reasons.UNKNOWN_FIELDS,
-    }
-)  # fmt: skip
 _NEXT_FIELDS: Final = ("next_transition", "next_activation", "next_cleanup")
 
 
@@ -57,16 +41,13 @@ class Report:
 
 def report(context: ReconcileContext, plan: Plan) -> Report:
     """Return the new status. Fields whose source could not be read stay as stored."""
-    failed_until = None
-    # A failed set-up of the agent or copy of the hold does not change the phase. The controller logs and retries it.
-    if context.obs.failure is not None and context.obs.failure.kind not in (
-        StepKind.AGENT,
-        StepKind.COPY_HOLD,
-    ):
-        plan, failed_until = _overlay_failure(context, plan, context.obs.failure)
+    failure, failed_until = context.obs.failure, None
+    # A failed set-up of the agent or copy of the hold is logged and retried, but does not change the phase.
+    if failure is not None and failure.kind not in (StepKind.AGENT, StepKind.COPY_HOLD):
+        plan, failed_until = _overlay_failure(context, plan, failure)
     stored = context.status
     phase = phase_of(context.goal, plan.state, stored.phase)
-    ready = phase == _ACTIVE and _node_ready(context, plan)
+    ready = phase == Phase.ACTIVE.value and _node_ready(context, plan)
     capi = context.capi.value if isinstance(context.capi, Present) else None
     upcoming, opens, closes = _next_changes(context)
     message = f"{plan.message}{plan.remedy}" or stored.message
@@ -74,17 +55,10 @@ def report(context: ReconcileContext, plan: Plan) -> Report:
         # The message of a removal contains the override already.
         message = f"{plan.message}; {context.target.why}"
     if plan.clear and plan.message and (missed := reset_condition(context, plan)) is not None:
-        message = f"{missed[2]}; {message}"
+        message = f"{missed.message}; {message}"
     due_back, agent = return_of(context), agent_readiness(context)
-    conditions, told = conditions_of(
-        context,
-        plan,
-        phase=phase,
-        ready=ready,
-        message=message or "",
-        late=due_back.condition,
-        agent_ready=agent.condition,
-    )
+    state = ConditionState("True" if ready else "False", plan.reason, message or "")
+    conditions, told = conditions_of(Sources(context, plan, state, due_back.condition, agent), phase)
     created = capi.metadata.created_at if capi is not None else None
     last_join, failed_joins = _join_history(context, created, ready=ready)
     status = ScheduledMachineStatus(
@@ -135,13 +109,13 @@ def report(context: ReconcileContext, plan: Plan) -> Report:
 
 
 def _overlay_failure(context: ReconcileContext, plan: Plan, failure: Failure) -> tuple[Plan, datetime | None]:
-    """Set phase Error if a step keeps failing, else return when to do so. The actions stay, so the retries go on."""
+    """Set phase Error if a step keeps failing, else return when to do so. The actions are still retried."""
     until = later(failure.since, context.policy.error_after)
     reason = _failure_reason(failure)
     message = messages.step_failed(failure.step, failure.message)
     if failure.reason in _AT_ONCE or context.now >= until:
-        return attrs.evolve(plan, state=State.FAILING, reason=reason, message=message), None
-    if failure.reason == _NAME_CONFLICT:
+        return attrs.evolve(plan, state=Presence.FAILING, reason=reason, message=message), None
+    if failure.reason == reasons.NAME_CONFLICT:
         return attrs.evolve(plan, reason=reason, message=message), until
     return plan, until
 
@@ -149,7 +123,7 @@ def _overlay_failure(context: ReconcileContext, plan: Plan, failure: Failure) ->
 def _failure_reason(failure: Failure) -> str:
     if failure.reason == "Forbidden":
         return reasons.PERMISSION_DENIED
-    if failure.reason in (_NAME_CONFLICT, reasons.REFERENCES_INVALID):
+    if failure.reason in (reasons.NAME_CONFLICT, reasons.REFERENCES_INVALID):
         return failure.reason
     return {
         StepKind.CREATE: reasons.MACHINE_CREATION_FAILED,
@@ -189,10 +163,7 @@ def _join_history(
 ) -> tuple[LastJoin | None, int | None]:
     """Return when the host last joined, and how often it has failed to join since then.
 
-    Args:
-        context: what was observed.
-        created: when the CAPI Machine was created; None without one.
-        ready: whether the host has joined.
+    `created` is when the CAPI Machine was created, and None without one.
     """
     stored = context.status
     failed = stored.failed_joins
@@ -239,21 +210,14 @@ def _throttled_until(context: ReconcileContext, status: ScheduledMachineStatus) 
     return due if attrs.evolve(status, **as_stored) == stored else None
 
 
-# Events
-
-
 def _change_events(
     context: ReconcileContext, status: ScheduledMachineStatus, plan: Plan, told: tuple[Event, ...]
 ) -> tuple[Event, ...]:
     """Return the Events of plan and conditions, and one if phase or reason changed."""
     events = plan.events + told
-    before = condition_of(context.status.conditions, reasons.READY)
-    after = condition_of(status.conditions, reasons.READY)
-    changed = status.phase != context.status.phase or (before.reason if before else None) != (
-        after.reason if after else None
-    )
-    if not changed or after is None or any(event.reason == after.reason for event in events):
+    before, after = (condition(each.conditions, reasons.READY) for each in (context.status, status))
+    if after is None or any(event.reason == after.reason for event in events):
         return events
-    severity = Severity.WARNING if after.reason in _WARNINGS else Severity.NORMAL
-    text = f"{status.phase}: {after.message}"
-    return (*events, Event(severity=severity, reason=after.reason, message=text))
+    if before is not None and before.reason == after.reason and status.phase == context.status.phase:
+        return events
+    return (*events, Event(after.reason, f"{status.phase}: {after.message}"))

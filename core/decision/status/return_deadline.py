@@ -1,6 +1,6 @@
 """When a host has to be back with its owner, and the condition ReturnedOnTime after that (ADR/0042).
 
-The rule does not ask what delays a removal. It compares what exists with what is wanted, so it also covers unforeseen causes.
+The rule compares what exists with what is wanted, so it also covers unforeseen causes of a delay.
 """
 
 from datetime import datetime, timedelta
@@ -9,13 +9,15 @@ from typing import Final
 import attrs
 
 from fivespot.core.api import reasons
-from fivespot.core.api.scheduled_machine import Decider, Manner
-from fivespot.core.decision import messages
+from fivespot.core.api.machine_status import Decider
+from fivespot.core.decision.cluster_api.leftovers.orphaned_node import settle
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Absent, Present, Unknown
-from fivespot.core.decision.leftovers.orphaned_node import settle
+from fivespot.core.decision.lending import is_due_back_now, is_lent
 from fivespot.core.decision.plan import ConditionState
-from fivespot.core.decision.verdict import OVERDUE, announced_end
+from fivespot.core.decision.status import messages
+from fivespot.core.decision.status.due_since import unwanted_since, urgent_since
+from fivespot.core.decision.want.verdict import OVERDUE, announced_end
 from fivespot.core.instant import later
 
 _RESET: Final = timedelta(minutes=5)
@@ -62,11 +64,16 @@ def _by_announcement(context: ReconcileContext) -> Return:
 
 
 def _by_removal(context: ReconcileContext, why: str) -> Return:
-    """Return a deadline that can only become earlier. Unlike those of the drain, it runs during a pause or a wait for a slot."""
-    urgent = context.target.manner is Manner.NOW or context.target.decider is Decider.RECLAIM
-    drain = timedelta(seconds=0 if urgent else context.machine.intent.graceful_shutdown_timeout.seconds)
-    from_now = later(context.removal_time, drain + _RESET).replace(microsecond=0)
-    deadline = min(filter(None, (from_now, context.status.return_deadline, context.obs.return_deadline)))
+    """Return a deadline that can only become earlier. It also runs during a pause or a wait for a slot."""
+    urgent = is_due_back_now(context.target.manner, context.target.decider)
+    graceful = timedelta(seconds=context.machine.intent.graceful_shutdown_timeout.seconds) + _RESET
+    causes = (
+        (context.removal_time, _RESET if urgent else graceful),
+        (unwanted_since(context), graceful),
+        (urgent_since(context) if urgent else None, _RESET),
+    )
+    ends = [later(since, allowed).replace(microsecond=0) for since, allowed in causes if since is not None]
+    deadline = min(filter(None, (*ends, context.status.return_deadline, context.obs.return_deadline)))
     return Return(
         deadline=deadline,
         late_at=later(deadline, context.obs.clock_set_by),
@@ -75,12 +82,12 @@ def _by_removal(context: ReconcileContext, why: str) -> Return:
 
 
 def _late(deadline: datetime, why: str) -> ConditionState:
-    return "False", reasons.LENT_TOO_LONG, messages.lent_too_long(deadline, why)
+    return ConditionState("False", reasons.LENT_TOO_LONG, messages.lent_too_long(deadline, why))
 
 
 def _has_host(context: ReconcileContext) -> bool:
     """Whether the Machine or its infrastructure object exists. If they cannot be read, status decides."""
-    recorded = context.status.machine_ref is not None
+    recorded = is_lent(context.status)
     return any(
         isinstance(part, Present) or (recorded and isinstance(part, Unknown))
         for part in (context.capi, context.infrastructure)

@@ -1,1 +1,1 @@
-"""What if? `reading.py` checks the events of a script, and `effects.py` applies them to the simulated cluster."""
+"""What if? `reading.py` checks the events of a script, and `effects.py` applies them."""

@@ -1,6 +1,7 @@
-"""Apply an event as a user, the node agent or a provider would: change an object. `decide` finds what follows."""
+"""Apply an event as a user, the node agent or a provider would: change an object, and decide nothing."""
 
-from collections.abc import Mapping
+import contextlib
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 import attrs
@@ -10,9 +11,12 @@ from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
 from fivespot.core.api.codec import encode
 from fivespot.core.api.kinds import scheduled_machine
 from fivespot.core.api.merge_patch import merged
-from fivespot.core.decision.manual_reclaim import reclaimed
-from fivespot.core.decision.observation import MachineView
+from fivespot.core.decision.cluster_api.manifest import host_of
+from fivespot.core.decision.knowledge import Present
+from fivespot.core.decision.observation import ClusterView, MachineView
 from fivespot.core.decision.reading import read_machine
+from fivespot.core.decision.reclaim.manual import reclaimed
+from fivespot.core.errors import InvalidSpec
 from fivespot.core.instant import format_instant
 from fivespot.core.names import (
     RECLAIM_REASON,
@@ -39,6 +43,8 @@ def change_machine(fake: FakeCluster, event: ScriptEvent) -> str:
         return _request(fake, event)
     if event.verb is Verb.EDIT:
         fake.machine = _edited(machine, event)
+        if fake.machine.intent.cluster_name != machine.intent.cluster_name:
+            fake.cluster = Present(ClusterView())
     elif hold := reclaimed(machine):
         annotations = {**machine.metadata.annotations, RECLAIM_RELEASE: hold.release}
         fake.machine = attrs.evolve(machine, metadata=attrs.evolve(machine.metadata, annotations=annotations))
@@ -63,6 +69,16 @@ def _request(fake: FakeCluster, event: ScriptEvent) -> str:
     return ""
 
 
+def edited_hosts(machine: MachineView, events: Iterable[ScriptEvent]) -> Iterator[str]:
+    """Yield the host of a machine before and after each edit of an embedded object."""
+    for event in events:
+        if any(field.endswith("Spec") for field in map(str, event.spec)):
+            yield machine.host
+            with contextlib.suppress(InvalidSpec):  # the run reports it
+                machine = _edited(machine, event)
+            yield machine.host
+
+
 def _edited(machine: MachineView, event: ScriptEvent) -> MachineView:
     spec, meta, allowed = machine.spec, machine.metadata, DEFAULT_GROUPS
     if spec is not None:
@@ -77,7 +93,7 @@ def _edited(machine: MachineView, event: ScriptEvent) -> MachineView:
     old = {
         "apiVersion": kind.api_version,
         "kind": kind.name,
-        "metadata": {"name": event.target[2]},
+        "metadata": {"name": "edited"},
         "spec": encode(spec) if spec is not None else {},
         "status": encode(machine.status),
     }
@@ -85,7 +101,10 @@ def _edited(machine: MachineView, event: ScriptEvent) -> MachineView:
     if problems := problems_of_update(kind, new, old):
         raise problems[0]
     metadata = attrs.evolve(meta, generation=meta.generation + 1)
-    return attrs.evolve(read_machine(new, kind=kind), metadata=metadata, status=machine.status)
+    view = read_machine(new, kind=kind)
+    # The host of a representative is a placeholder.
+    host = machine.host if spec is not None and view.host == host_of(spec) else view.host
+    return attrs.evolve(view, metadata=metadata, status=machine.status, host=host)
 
 
 def _patched(document: Mapping[str, Any], event: ScriptEvent, allowed: AllowedGroups) -> Any:

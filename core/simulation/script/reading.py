@@ -1,4 +1,4 @@
-"""Check the entries of a script, and find their objects and instants. docs/simulating.md describes the format."""
+"""Check the entries of a script (docs/simulating.md), and find their objects and instants."""
 
 import difflib
 from collections.abc import Iterator, Mapping
@@ -33,7 +33,7 @@ _KIND_NAMES: Final = {word: kind.name.lower() for kind in KINDS for word in (kin
 
 
 def read_script(script: object, fleet: Fleet, start: datetime) -> tuple[ScriptEvent, ...]:
-    """Return the events of a script in order of time. Its entries are mappings, or events that were read before.
+    """Return the events of a script in order of time. Its entries are mappings, or events.
 
     Raises:
         InvalidSpec: naming the first field that is refused, such as `script[2].at`.
@@ -99,7 +99,7 @@ class _Reader:
                 yield attrs.evolve(event, at=end, verb=Verb.READABLE)
 
     def _instant(self, entry: Mapping[str, Any], field: str, zones: set[str], since: datetime) -> datetime:
-        """Return the instant of a field. Durations and weekdays count from `since`, a time of day from the last `at`."""
+        """Return a field's instant. Durations and weekdays count from `since`, hours from the last `at`."""
         value = entry.get(field)
         if isinstance(value, datetime):
             return require_aware(value)

@@ -29,10 +29,23 @@ of them and applies the values to its objects (ADR/0053).
   {{- toJson $objects -}}
 {{- end -}}
 
-{{/* An object as a YAML document, unless it is turned off or namespaces.yaml prints it. Arguments: the root context, the object. */}}
+{{/* Adds the common labels and annotations, in place. Those of the manifests stay. Arguments: the root context, the metadata. */}}
+{{- define "5spot.mark" -}}
+  {{- $metadata := last . -}}
+  {{- with (first .).Values.commonLabels }}{{ $_ := merge $metadata (dict "labels" (deepCopy .)) }}{{ end -}}
+  {{- with (first .).Values.commonAnnotations }}{{ $_ := merge $metadata (dict "annotations" (deepCopy .)) }}{{ end -}}
+{{- end -}}
+
+{{/* An object as a YAML document. Arguments: the root context, the object. */}}
+{{- define "5spot.document" -}}
+  {{- include "5spot.mark" (list (first .) (last .).metadata) -}}
+  {{- printf "\n---\n%s\n" (toYaml (last .)) -}}
+{{- end -}}
+
+{{/* The same, unless the object is turned off or namespaces.yaml prints it. */}}
 {{- define "5spot.print" -}}
   {{- $kind := (last .).kind -}}
   {{- if and (ne $kind "Namespace") (or (ne $kind "NetworkPolicy") (first .).Values.networkPolicies.enabled) -}}
-    {{- printf "\n---\n%s\n" (toYaml (last .)) -}}
+    {{- include "5spot.document" . -}}
   {{- end -}}
 {{- end -}}

@@ -1,30 +1,13 @@
 {{- /* `5spot doctor --print-roles` uses another name, so that neither overwrites the Secrets of the other. */ -}}
-{{- if .Values.controller.enabled }}
-{{- range $namespace, $names := .Values.kubeconfigSecrets }}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata:
-  name: 5spot-chart-kubeconfigs
-  namespace: {{ quote $namespace }}
-rules:
-- apiGroups: [""]
-  resources: [secrets]
-  resourceNames: {{ toJson $names }}
-  verbs: [get, list, watch]
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata:
-  name: 5spot-chart-kubeconfigs
-  namespace: {{ quote $namespace }}
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: Role
-  name: 5spot-chart-kubeconfigs
-subjects:
-- kind: ServiceAccount
-  name: 5spot-controller
-  namespace: 5spot-system
-{{- end }}
-{{- end }}
+{{- if .Values.controller.enabled -}}
+  {{- $name := "5spot-chart-kubeconfigs" -}}
+  {{- $group := "rbac.authorization.k8s.io" -}}
+  {{- range $namespace, $names := .Values.kubeconfigSecrets -}}
+    {{- $common := dict "apiVersion" (print $group "/v1") "metadata" (dict "name" $name "namespace" $namespace) -}}
+    {{- $rule := dict "apiGroups" (list "") "resources" (list "secrets") "resourceNames" $names "verbs" (list "get" "list" "watch") -}}
+    {{- include "5spot.print" (list $ (merge (dict "kind" "Role" "rules" (list $rule)) $common)) -}}
+    {{- $role := dict "apiGroup" $group "kind" "Role" "name" $name -}}
+    {{- $account := dict "kind" "ServiceAccount" "name" "5spot-controller" "namespace" "5spot-system" -}}
+    {{- include "5spot.print" (list $ (merge (dict "kind" "RoleBinding" "roleRef" $role "subjects" (list $account)) $common)) -}}
+  {{- end -}}
+{{- end -}}

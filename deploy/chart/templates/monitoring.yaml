@@ -9,11 +9,18 @@
 
   {{- if $values.alerts -}}
     {{- $alerts := .Files.Get "files/monitoring/alerts.yaml" | fromYaml -}}
+    {{- $disabled := $values.disabledAlerts | default list -}}
+    {{- if not .Values.providers.enabled }}{{ $disabled = append $disabled "FiveSpotProvidersHaveNoLeader" }}{{ end -}}
+    {{- $names := list -}}
     {{- range $group := $alerts.spec.groups -}}
       {{- range .rules -}}
-        {{- if and (eq (get . "alert") "FiveSpotProvidersHaveNoLeader") (not $.Values.providers.enabled) -}}
-          {{- $_ := set $group "rules" (without $group.rules .) -}}
-        {{- end -}}
+        {{- $names = append $names .alert -}}
+        {{- if has .alert $disabled }}{{ $_ := set $group "rules" (without $group.rules .) }}{{ end -}}
+      {{- end -}}
+    {{- end -}}
+    {{- range $disabled -}}
+      {{- if not (has . $names) -}}
+        {{- fail (printf "monitoring.disabledAlerts has %q, which is no alert: write one of %s" . (join ", " $names)) -}}
       {{- end -}}
     {{- end -}}
     {{- $objects = append $objects $alerts -}}
@@ -21,7 +28,7 @@
 
   {{- if $values.dashboard -}}
     {{- $generator := first (.Files.Get "files/monitoring/kustomization.yaml" | fromYaml).configMapGenerator -}}
-    {{- $metadata := set (pick $generator "name" "namespace") "labels" $generator.options.labels -}}
+    {{- $metadata := merge (pick $generator "name" "namespace") (pick $generator.options "labels" "annotations") -}}
     {{- $data := dict "5spot.json" (.Files.Get "files/monitoring/dashboard.json") -}}
     {{- $objects = append $objects (dict "apiVersion" "v1" "kind" "ConfigMap" "metadata" $metadata "data" $data) -}}
   {{- end -}}

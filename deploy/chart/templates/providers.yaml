@@ -23,17 +23,26 @@
     {{- end -}}
   {{- end -}}
 
+  {{- $ports := append (.Values.networkPolicies.providerPorts | default list) $port -}}
+  {{- range .Values.providers.extraEnv -}}
+    {{- if and (has (lower .name) (list "http_proxy" "https_proxy")) .value -}}
+      {{- $written := regexFind ":[0-9]+/?$" .value | trimAll ":/" | int -}}
+      {{- $usual := get (dict "https" 443 "socks5" 1080 "socks5h" 1080) (splitList "://" .value | first) -}}
+      {{- $ports = append $ports (coalesce $written $usual 80) -}}
+    {{- end -}}
+  {{- end -}}
+
   {{- range include "5spot.folder" (list . "providers") | fromJsonArray -}}
     {{- if eq .kind "Deployment" -}}
       {{- include "5spot.workload" (dict "root" $ "object" . "values" $.Values.providers "flags" $flags) -}}
       {{- if $secrets -}}
         {{- $pod := .spec.template.spec -}}
-        {{- $_ := set $pod "volumes" (list (dict "name" "prometheus" "projected" (dict "sources" $secrets))) -}}
-        {{- $_ := set (first $pod.containers) "volumeMounts" (list (dict "name" "prometheus" "mountPath" "/var/run/prometheus")) -}}
+        {{- include "5spot.append" (list $pod "volumes" (list (dict "name" "prometheus" "projected" (dict "sources" $secrets)))) -}}
+        {{- include "5spot.append" (list (first $pod.containers) "volumeMounts" (list (dict "name" "prometheus" "mountPath" "/var/run/prometheus"))) -}}
       {{- end -}}
     {{- else if eq .kind "NetworkPolicy" -}}
       {{- $policy := .spec -}}
-      {{- range append ($.Values.networkPolicies.providerPorts | default list) $port | compact -}}
+      {{- range $ports | compact | uniq -}}
         {{- $_ := set $policy "egress" (append $policy.egress (dict "ports" (list (dict "port" (int .))))) -}}
       {{- end -}}
     {{- end -}}

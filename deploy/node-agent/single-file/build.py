@@ -1,19 +1,21 @@
 #!/usr/bin/python3 -I
 """Build the node agent as one static file; `make agent` calls this.
 
-The file is a static CPython, followed by a zip of the modules that the agent imports. It needs no libc, no Python and no
-temporary folder.
+The file is a static CPython, followed by a zip of the modules that the agent imports. It needs no libc, no
+Python and no temporary folder.
 
 This runs on Debian 12, with the distribution's Python and compiler.
 """
 
+import hashlib
+import json
 import py_compile
 import re
 import subprocess
 import sys
 import sysconfig
 import zipfile
-from modulefinder import ModuleFinder
+from modulefinder import AddPackagePath, ModuleFinder
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
@@ -43,15 +45,17 @@ def main() -> None:
     output.parent.mkdir(parents=True, exist_ok=True)
     with TemporaryDirectory(dir=output.parent) as temporary:
         folder = Path(temporary)
-        link(python_source(output.parent), folder)
+        source = python_source(output.parent)
+        link(source, folder)
         append_modules([HERE.parents[2] / "src", packages, Path(sysconfig.get_path("stdlib"))], folder)
+        record_source(source, folder)
         (folder / "program").replace(output)
     print(f"{output}: {output.stat().st_size / 1e6:.1f} MB")
 
 
 def python_source(folder: Path) -> Path:
-    """Return the archive of CPython's source, for two modules that the distribution has only as shared libraries."""
-    if not (found := sorted(folder.glob(f"{PYTHON}_*.orig.tar.*"))):
+    """Return CPython's source archive, for `_ssl`: the distribution has that only as a shared library."""
+    if not (archives := sorted(folder.glob(f"{PYTHON}_*.orig.tar.*"))):
         sources = folder / "apt.sources"
         debian = Path("/etc/apt/sources.list.d/debian.sources").read_text()
         sources.write_text(re.sub("^Types:.*", "Types: deb-src", debian, flags=re.MULTILINE))
@@ -60,8 +64,8 @@ def python_source(folder: Path) -> Path:
         apt = ["apt-get", "-qq", *(f"-oDir::{name}={path}" for name, path in places.items())]
         subprocess.run([*apt, "update"], check=True)
         subprocess.run([*apt, "source", "--download-only", "--tar-only", PYTHON], check=True, cwd=folder)
-        found = sorted(folder.glob(f"{PYTHON}_*.orig.tar.*"))
-    return found[-1]
+        archives = sorted(folder.glob(f"{PYTHON}_*.orig.tar.*"))
+    return archives[-1]
 
 
 def link(source: Path, folder: Path) -> None:
@@ -70,8 +74,11 @@ def link(source: Path, folder: Path) -> None:
     subprocess.run(unpack, check=True)
     modules = folder / "Modules"
     include = sysconfig.get_path("include")
-    flags = f"-O2 -s -static -w -Wl,--no-warnings -DPy_BUILD_CORE_MODULE -I{include} -I{include}/internal -I{modules}"
-    files = [HERE / "launcher.c", modules / "_ssl.c", modules / "_json.c"]
+    flags = (
+        f"-O2 -s -static -w -Wl,--no-warnings -DPy_BUILD_CORE_MODULE -I{include} -I{include}/internal "
+        f"-I{modules} -Wl,--wrap=dlopen,--wrap=__libc_dlopen_mode"
+    )
+    files = [HERE / "launcher.c", modules / "_ssl.c"]
     libraries = f"-L{sysconfig.get_config_var('LIBPL')} -l{PYTHON} -lssl -lcrypto -lexpat -lz -lm"
     command = ["gcc", *flags.split(), *files, "-o", folder / "program", *libraries.split()]
     subprocess.run(command, check=True)
@@ -79,6 +86,8 @@ def link(source: Path, folder: Path) -> None:
 
 def append_modules(path: list[Path], folder: Path) -> None:
     """Append a zip with the bytecode of everything that the agent imports."""
+    # The subpackages are the top-level folders of the checkout.
+    AddPackagePath("fivespot", str(HERE.parents[2]))
     finder = ModuleFinder([str(each) for each in path], excludes=LEFT_OUT)
     finder.import_hook("fivespot.agent.main")
     finder.import_hook("encodings", None, ENCODINGS)
@@ -93,6 +102,17 @@ def append_modules(path: list[Path], folder: Path) -> None:
                     invalidation_mode=py_compile.PycInvalidationMode.UNCHECKED_HASH,
                 )
                 archive.write(code, name.replace(".", "/") + ("/__init__.pyc" if module.__path__ else ".pyc"))
+
+
+def record_source(source: Path, folder: Path) -> None:
+    """Append the origin of `_ssl`, for the SBOMs (deploy/release/image.py). It is in no installed package."""
+    origin = {
+        "archive": source.name,
+        "version": source.name.partition("_")[2].partition(".orig")[0],
+        "sha256": hashlib.sha256(source.read_bytes()).hexdigest(),
+    }
+    with zipfile.ZipFile(folder / "program", "a") as archive:
+        archive.writestr("_ssl.json", json.dumps(origin))
 
 
 if __name__ == "__main__":

@@ -9,6 +9,7 @@ import pytest
 from fivespot.adapters.apiserver.errors import NotUnderstood, Refused
 from fivespot.adapters.apiserver.protobuf import decode
 from tests.support.mutations import damaged
+from tests.support.sizes import seeds
 
 
 def message(*fields: bytes) -> bytes:
@@ -27,7 +28,7 @@ def check(seed: int) -> None:
 
 
 def test_damaged_body_is_read_or_refused() -> None:
-    for seed in range(2000):
+    for seed in seeds(200, 2000):
         check(seed)
 
 

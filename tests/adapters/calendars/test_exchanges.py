@@ -44,12 +44,14 @@ def test_schedule_matches_the_exchange_at_every_minute(name: str) -> None:
     assert len(open_minutes ^ wanted) == 0
 
 
+@pytest.mark.quick(2)
 @pytest.mark.parametrize("row", rows("exchange_specs.jsonl"), ids=lambda row: row["exchange"])
 def test_published_spec_is_reproduced(row: dict[str, Any]) -> None:
     found = spec_of_sessions(exchange_calendar(row["exchange"], FIRST, LAST).calendar)
     assert found == {key: value for key, value in row["spec"].items() if value != []}
 
 
+@pytest.mark.quick(2)
 @pytest.mark.parametrize("row", rows("exchange_truth.jsonl"), ids=lambda row: row["exchange"])
 def test_published_opening_seconds_are_reproduced(row: dict[str, Any]) -> None:
     schedule = compile_schedule(
@@ -61,6 +63,7 @@ def test_published_opening_seconds_are_reproduced(row: dict[str, Any]) -> None:
     assert found[1:-1] == row["open"][1:-1]
 
 
+@pytest.mark.slow
 def test_old_name_of_a_zone_is_replaced() -> None:
     assert exchange_calendar("XTAE", FIRST, LAST).calendar.zone.key == "Asia/Jerusalem"
 

@@ -447,7 +447,10 @@ def _zone(name: str, offset: str) -> str:
     return f"BEGIN:VTIMEZONE\nTZID:{name}\n{standard}END:VTIMEZONE\n"
 
 
-OURS = "BEGIN:VEVENT\nSUMMARY:x\nDTSTART;TZID=Ours:20260401T100000\nDTEND;TZID=Ours:20260401T110000\nEND:VEVENT\n"
+OURS = (
+    "BEGIN:VEVENT\nSUMMARY:x\nDTSTART;TZID=Ours:20260401T100000\n"
+    "DTEND;TZID=Ours:20260401T110000\nEND:VEVENT\n"
+)
 
 
 def test_zone_definition_of_a_file_does_not_affect_others(tmp_path: Path) -> None:
@@ -473,7 +476,10 @@ def test_two_definitions_of_one_zone_are_refused(tmp_path: Path) -> None:
 
 def test_series_of_days_may_end_at_midnight(tmp_path: Path) -> None:
     """Outlook writes such series."""
-    body = "BEGIN:VEVENT\nSUMMARY:x\nDTSTART;VALUE=DATE:20260401\nRRULE:FREQ=DAILY;UNTIL=20260403T000000Z\nEND:VEVENT\n"
+    body = (
+        "BEGIN:VEVENT\nSUMMARY:x\nDTSTART;VALUE=DATE:20260401\n"
+        "RRULE:FREQ=DAILY;UNTIL=20260403T000000Z\nEND:VEVENT\n"
+    )
     assert [start for _, start, _ in found(tmp_path, body)] == [midnight(2026, 4, day) for day in (1, 2, 3)]
 
 
@@ -525,7 +531,10 @@ def test_events_are_sorted_by_time_and_name(tmp_path: Path) -> None:
     body = (
         "BEGIN:VEVENT\nUID:1\nSUMMARY:s\nDTSTART;VALUE=DATE:20260401\nRRULE:FREQ=DAILY;COUNT=9\nEND:VEVENT\n"
     )
-    change = "BEGIN:VEVENT\nUID:1\nSUMMARY:{0}\nRECURRENCE-ID;VALUE=DATE:2026040{0}\nDTSTART;VALUE=DATE:20260420\nEND:VEVENT\n"
+    change = (
+        "BEGIN:VEVENT\nUID:1\nSUMMARY:{0}\nRECURRENCE-ID;VALUE=DATE:2026040{0}\n"
+        "DTSTART;VALUE=DATE:20260420\nEND:VEVENT\n"
+    )
     file = read(written(tmp_path, body + "".join(change.format(day) for day in range(9, 1, -1))))
     assert [event.name for event in file.events] == ["s", *"23456789"]
 

@@ -7,6 +7,7 @@ import pytest
 
 from fivespot.core.errors import InvalidSpec
 from tests.adapters.calendars.test_ics import APPLE, BERLIN, GOOGLE, OUTLOOK, read, written
+from tests.support.sizes import seeds
 
 DAYS = "DTSTART;VALUE=DATE:20260601\nRRULE:FREQ=DAILY;"
 NIGHTS = "DTSTART;TZID=Europe/Berlin:20260601T230000\nDURATION:PT1H\nRRULE:FREQ=DAILY;"
@@ -140,6 +141,7 @@ def test_truncated_file_is_refused(tmp_path):
                 read(path)
 
 
+@pytest.mark.quick(3)
 @pytest.mark.parametrize(
     ("rule", "words"),
     [
@@ -156,7 +158,7 @@ def test_rule_without_an_end_of_work_is_refused(tmp_path, rule, words):
 
 
 def test_damaged_file_gives_events_or_our_error(tmp_path):
-    for seed in range(40):
+    for seed in seeds(5, 40):
         chance = random.Random(seed)
         text = chance.choice([OUTLOOK, GOOGLE, APPLE])
         for _ in range(2):

@@ -15,6 +15,7 @@ from fivespot.core import FivespotError, Fleet, lint, simulate, verdicts
 from tests.cli.running import ROOT
 from tests.support import builders
 from tests.support.mutations import damaged, mutated
+from tests.support.sizes import seeds
 
 START = datetime(2026, 11, 30, 12, tzinfo=UTC)
 END = START + timedelta(hours=8)
@@ -71,13 +72,13 @@ def check_script(path: Path, seed: int) -> None:
 
 
 def test_damaged_manifests_are_simulated_or_refused(tmp_path: Path) -> None:
-    for seed in range(80):
+    for seed in seeds(15, 80):
         check_manifests(tmp_path / "a.yaml", seed)
 
 
 def test_damaged_script_is_run_or_refused(tmp_path: Path) -> None:
     assert not any(event.ignored for event in simulate(FLEET, start=START, end=END, script=SCRIPT).script)
-    for seed in range(150):
+    for seed in seeds(30, 150):
         check_script(tmp_path / "a.yaml", seed)
 
 

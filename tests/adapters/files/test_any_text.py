@@ -4,23 +4,27 @@ import json
 from pathlib import Path
 from typing import Any
 
+import pytest
 from hypothesis import HealthCheck, example, given, settings
 from hypothesis import strategies as st
 
-from fivespot.adapters.files import read_documents
+from tests.support.documents import read_documents
+from tests.support.sizes import sized
 
-IN_A_FOLDER = settings(
-    suppress_health_check=[HealthCheck.function_scoped_fixture], deadline=None, derandomize=True
-)
+IN_A_FOLDER = settings(suppress_health_check=[HealthCheck.function_scoped_fixture])
 
 # fmt: off
 WORDS = st.sampled_from([
-    "apiVersion: v1\n", "kind: A\n", "kind: List\nitems:\n- ", "{", "}", "[", "]", '"', "'", ": ", ",", "- ", "\n", "\n  ",
-    "---\n", "...\n", "%YAML", "&a ", "*a ", "<<: ", "!!int ", "!", "|\n", ">\n", "\t", "\r", "#", "?", "\x00", "\\", "9",
-    '{"apiVersion": "v1", "kind": "A"}', '{"a":', "\ufeff", "\u2028", "\x85", "\ud7ff", "1e999", "0x", ".inf", "~",
+    "apiVersion: v1\n", "kind: A\n", "kind: List\nitems:\n- ", "{", "}",
+    "[", "]", '"', "'", ": ", ",", "- ", "\n", "\n  ",
+    "---\n", "...\n", "%YAML", "&a ", "*a ", "<<: ", "!!int ", "!", "|\n",
+    ">\n", "\t", "\r", "#", "?", "\x00", "\\", "9",
+    '{"apiVersion": "v1", "kind": "A"}', '{"a":', "\ufeff", "\u2028",
+    "\x85", "\ud7ff", "1e999", "0x", ".inf", "~",
 ])
 # fmt: on
 TEXTS = st.one_of(st.text(), st.lists(WORDS, max_size=40).map("".join))
+LONG = sized(5_000, 50_000)
 
 
 def check(path: Path) -> None:
@@ -45,21 +49,22 @@ def check(path: Path) -> None:
 @example('{"a":1}' * 3 + "\ud7ff")
 @example("a: &a [*a]\n")
 @example("- " * 5000)
-@example("[" * 50_000)
-@example('{"a":' * 50_000)
+@example("[" * LONG)
+@example('{"a":' * LONG)
 @example("? " * 3000)
 @example("!" * 5000 + " a")
 @example('a: "' + "\\" * 5001)
-@example("a: " + "9" * 50_000)
-@example('{"a": ' + "9" * 50_000 + "}")
-@example("a: 0" + "7" * 50_000)
-@example("a: ." + "1_" * 50_000)
-@example("&" + "a" * 50_000 + " ! " * 3)
+@example("a: " + "9" * LONG)
+@example('{"a": ' + "9" * LONG + "}")
+@example("a: 0" + "7" * LONG)
+@example("a: ." + "1_" * LONG)
+@example("&" + "a" * LONG + " ! " * 3)
 def test_any_text_is_read_or_refused_with_its_line(tmp_path: Path, text: str) -> None:
     (tmp_path / "a.yaml").write_text(text, encoding="utf-8", newline="")
     check(tmp_path / "a.yaml")
 
 
+@pytest.mark.quick(0)
 @IN_A_FOLDER
 @given(st.one_of(st.binary(), TEXTS.map(lambda text: text.encode("utf-16", "surrogatepass"))))
 def test_any_bytes_are_read_or_refused_with_their_line(tmp_path: Path, data: bytes) -> None:

@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from fivespot.adapters.files import read_documents
 from fivespot.core.fleet import Document, Problem
+from tests.support.documents import read_documents
 
 MACHINE = """\
 # a comment
@@ -76,7 +76,10 @@ def test_lines_are_counted_from_the_beginning_of_the_file(read: Read, line_end: 
 
 
 def test_items_of_a_yaml_list_keep_their_lines(read: Read) -> None:
-    text = "apiVersion: v1\nitems:\n- apiVersion: a/v1\n  kind: A\n- spec:\n    x: 1\n  kind: B\n  apiVersion: a/v1\n"
+    text = (
+        "apiVersion: v1\nitems:\n- apiVersion: a/v1\n  kind: A\n"
+        "- spec:\n    x: 1\n  kind: B\n  apiVersion: a/v1\n"
+    )
     documents, _ = read(f"{text}kind: List\n")
     assert [(it.body["kind"], it.origin.line_of(""), it.origin.line_of("spec.x")) for it in documents] == [
         ("A", 3, 3),
@@ -97,21 +100,29 @@ def test_items_of_json_lists_keep_their_lines(read: Read) -> None:
     [
         ("a:\n\tb: 1\n", "a:2: '\\tb: 1' is refused: indent with spaces; YAML does not allow tabs there"),
         ("a: 1\nb: 'half\nc: 2\n", "a:2: \"b: 'half\" is refused: close the quote that opens here"),
-        ("a: 1\nb: [1,\n  2\n", "a:3: '2' is refused: close the bracket of line 2, or add the missing comma or colon"),
-        ("a:\n- b: {{ .Values.b }}\n", "a:2: '- b: {{ .Values.b }}' is refused: this is a template; render it first"),
-        ("{{- if .b }}\na: 1\n{{- end }}\n", "a:1: '{{- if .b }}' is refused: this is a template; render it first"),
-        ("a: 1\nb:\n  c: 1\n  c: 2\n", "a:4: b.c: 'c' is refused: the same key is on line 3 already; keep one"),
+        ("a: 1\nb: [1,\n  2\n",
+            "a:3: '2' is refused: close the bracket of line 2, or add the missing comma or colon"),
+        ("a:\n- b: {{ .Values.b }}\n",
+            "a:2: '- b: {{ .Values.b }}' is refused: this is a template; render it first"),
+        ("{{- if .b }}\na: 1\n{{- end }}\n",
+            "a:1: '{{- if .b }}' is refused: this is a template; render it first"),
+        ("a: 1\nb:\n  c: 1\n  c: 2\n",
+            "a:4: b.c: 'c' is refused: the same key is on line 3 already; keep one"),
         ("yes: 1\non: 2\n", "a:2: true: 'on' is refused: the same key is on line 1 already"),
         ('{"a":\n {"b": 1,\n "b": 2}}', "a:3: a.b: 'b' is refused: the same key is on line 2 already"),
-        ("a:\n- 1\n- .inf\n", "a:3: a[1]: '.inf' is refused: this is not a valid float; quote it if it is text"),
-        ("a:\n- b:\n    [c]: d\n", "a:3: '[c]: d' is refused: this is not YAML: found a key that is not text"),
+        ("a:\n- 1\n- .inf\n",
+            "a:3: a[1]: '.inf' is refused: this is not a valid float; quote it if it is text"),
+        ("a:\n- b:\n    [c]: d\n",
+            "a:3: '[c]: d' is refused: this is not YAML: found a key that is not text"),
         ("a: 1\nb: *c\n", "a:2: 'b: *c' is refused: this is not YAML: found undefined alias"),
         ("a: &a\n  b: *a\n", "a:1: '...' is refused: nest at most 200 levels; no value contains itself"),
         ("a: 1\n---\nb: \x07\n", "a:3: '\\x07' is refused: remove this invisible character"),
         ("%YAML 1.2\n---\na: 1\n", "a:1: '%YAML 1.2' is refused: write --- on a line between two documents"),
         ("a: 1\n...\nb: 2\n", "a:3: 'b: 2' is refused: write --- on a line between two documents"),
-        ("a: 1\nb\nc: 1\n", "a:2: 'b' is refused: this is not YAML: while scanning a simple key could not find"),
-        ('{"a": 1,\n"b" 2}', "a:2: '\"b\" 2}' is refused: close the bracket of line 1, or add the missing comma"),
+        ("a: 1\nb\nc: 1\n",
+            "a:2: 'b' is refused: this is not YAML: while scanning a simple key could not find"),
+        ('{"a": 1,\n"b" 2}',
+            "a:2: '\"b\" 2}' is refused: close the bracket of line 1, or add the missing comma"),
         ("a:\xa01\nb: 2\n", "a:1: ':\\xa0' is refused: replace this no-break space"),
         ("text\n", "a:1: 'text' is refused: an object is a mapping with apiVersion, kind and metadata"),
         ("kind: List\nitems:\n- 5\n", "a:3: items[0]: 5 is refused: an object is a mapping with apiVersion"),

@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from fivespot.adapters.files import read_documents
 from fivespot.adapters.files.paths import MAX_BYTES
 from fivespot.core.fleet import Problem
+from tests.support.documents import read_documents
 
 
 def machine(name: str) -> str:
@@ -105,15 +105,17 @@ def test_missing_files_and_empty_folders_are_reported(tmp_path: Path) -> None:
 
 READ_AS_NOBODY = """
 import json, os, sys
-from fivespot.adapters.files import read_documents
+from fivespot.adapters.files.fleet import read_contents
 os.chdir(sys.argv[1])
 if os.geteuid() == 0:  # root may read everything
     os.setgroups([]); os.setgid(65534); os.setuid(65534)
-documents, problems = read_documents(["."])
+contents = read_contents(["."])
+documents, problems = contents.documents, contents.problems
 print(json.dumps([[it.body["metadata"]["name"] for it in documents], [str(it) for it in problems]]))
 """
 
 
+@pytest.mark.quick(0)
 def test_files_without_permission_are_reported(tmp_path: Path) -> None:
     put(tmp_path / "in/a.yaml", machine("a"))
     put(tmp_path / "in/c.yaml", machine("c")).chmod(0)
@@ -131,6 +133,7 @@ def test_files_without_permission_are_reported(tmp_path: Path) -> None:
     assert said == [f"./{name}: it may not be read; check its permissions" for name in ("c.yaml", "closed")]
 
 
+@pytest.mark.slow
 def test_file_beyond_the_limit_is_refused(tmp_path: Path) -> None:
     with (tmp_path / "huge.yaml").open("wb") as file:
         file.write(machine("a").encode())
@@ -158,7 +161,10 @@ def test_name_that_is_not_unicode_can_be_printed(tmp_path: Path) -> None:
 
 
 def test_objects_with_items_are_lists(tmp_path: Path) -> None:
-    text = "{apiVersion: v1, kind: List, items: []}\n---\n{apiVersion: v1, kind: List, items: null, metadata: {name: a}}\n"
+    text = (
+        "{apiVersion: v1, kind: List, items: []}\n---\n"
+        "{apiVersion: v1, kind: List, items: null, metadata: {name: a}}\n"
+    )
     text += (
         "---\n{kind: Bundle, items: [{kind: Pod, metadata: {name: b}}, {kind: Pod, metadata: {name: c}}]}\n"
     )

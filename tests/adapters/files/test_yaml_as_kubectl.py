@@ -1,8 +1,8 @@
 """What we read from YAML and JSON against what kubectl reads.
 
-`kubectl_scalars.jsonl` and `kubectl_documents.jsonl` hold answers of the library in kubectl 1.37.2: `YAMLOrJSONDecoder`
-of k8s.io/apimachinery v0.37.2 over sigs.k8s.io/yaml v1.6.0 and go.yaml.in/yaml/v2 v2.4.4. `refused` is its error.
-`differs` names the class of ADR/0027 for which our answer is another one.
+`kubectl_scalars.jsonl` and `kubectl_documents.jsonl` hold answers of the library in kubectl 1.37.2:
+`YAMLOrJSONDecoder` of k8s.io/apimachinery v0.37.2 over sigs.k8s.io/yaml v1.6.0 and go.yaml.in/yaml/v2 v2.4.4.
+`refused` is its error. `differs` names the class of ADR/0027 for which our answer is another one.
 """
 
 import json
@@ -98,6 +98,7 @@ def test_text_that_kubectl_drops_is_refused() -> None:
     assert {read(text) for text in rows} == {REFUSED}
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(
     not yaml.__with_libyaml__, reason="this PyYAML has no libyaml: the tests above used its own parser"
 )
@@ -129,6 +130,7 @@ def test_emoji_does_not_multiply_the_memory_of_a_refusal(start: str) -> None:
     assert peak < 3 * len(data)
 
 
+@pytest.mark.slow
 def test_aliases_are_bounded() -> None:
     shared = f"a: &a [{'1, ' * 300}]\n"
     assert read(f"{shared}b: [{'*a, ' * 50}]\n") != REFUSED

@@ -14,6 +14,7 @@ from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, pr
 from fivespot.adapters.kube.runtime.election.election_state import Electing, Read, Step, Timing, Wait, Write
 from fivespot.adapters.kube.runtime.election.lease import Record, lease_body, read_lease
 from fivespot.core.errors import InvalidSpec
+from tests.support.sizes import examples
 
 AT = datetime(2026, 3, 2, 9, tzinfo=UTC)
 SECOND = timedelta(seconds=1)
@@ -282,8 +283,8 @@ SELDOM = st.sampled_from((False, False, False, True))
 class CandidatesAndLease(RuleBasedStateMachine):
     """Two candidates never lead at the same instant, and without faults, one of them leads.
 
-    A candidate that takes no step is paused, as by SIGSTOP. A message stays in flight until it is delivered, even if its sender has
-    given up. Each watch may lag.
+    A candidate that takes no step is paused, as by SIGSTOP. A message stays in flight until it is delivered,
+    even if its sender has given up. Each watch may lag.
     """
 
     def __init__(self) -> None:
@@ -461,4 +462,4 @@ class CandidatesAndLease(RuleBasedStateMachine):
 
 
 TestCandidatesAndLease = CandidatesAndLease.TestCase
-TestCandidatesAndLease.settings = settings(max_examples=200, stateful_step_count=60, deadline=None)
+TestCandidatesAndLease.settings = settings(examples(200), stateful_step_count=60)

@@ -58,7 +58,7 @@ class Scene:
         return self.started[-1]
 
     async def pass_time(self, seconds: float) -> None:
-        """Advance the clock in steps. Before and after each step, wait until the electors sleep or have ended."""
+        """Advance the clock in steps. Around each step, wait until the electors sleep or have ended."""
         await self._rest()
         for _ in range(round(seconds * 2)):
             self.clock.advance(0.5)
@@ -229,6 +229,7 @@ def test_renewal_without_a_response_is_read_again() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_silent_server_is_asked_again_before_the_deadline() -> None:
     async def scenario() -> None:
         async with scene() as it:
@@ -384,16 +385,25 @@ def test_waiting_write_checks_the_fence_when_it_is_sent() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_write_is_cancelled_when_leadership_ends() -> None:
     async def scenario() -> None:
         async def handler(_: Request, reply: Reply) -> None:
             await asyncio.Event().wait()
 
         async with scripted(handler) as server, connected(server) as gateway:
-            gateway.fence = lambda: 1.0
+            renewals = [0.5, 0.5]
+
+            def fence() -> float:
+                if not renewals:
+                    raise LeadershipLost("the Lease has ended")
+                return renewals.pop()
+
+            gateway.fence = fence
             with pytest.raises(Unavailable) as given_up:
                 await gateway.delete(CONFIG_MAPS, "ns", "x")
             assert given_up.value.outcome_unknown
+            assert not renewals
 
     run(scenario())
 

@@ -108,7 +108,10 @@ def test_missing_kind_differs_from_a_missing_object() -> None:
 
 
 def test_forbidden_request_names_the_permission_to_grant() -> None:
-    message = 'nodes "n1" is forbidden: User "joe" cannot patch resource "nodes/status" in API group "" at the cluster scope'
+    message = (
+        'nodes "n1" is forbidden: '
+        'User "joe" cannot patch resource "nodes/status" in API group "" at the cluster scope'
+    )
     error = error_of(PATCH, 403, {"kind": "Status", "reason": "Forbidden", "message": message})
     assert 'grant verb "patch" on resource "nodes/status" in API group "" in a ClusterRole' in str(error)
     denied = error_of(GET, 403, status("Forbidden"))
@@ -117,7 +120,10 @@ def test_forbidden_request_names_the_permission_to_grant() -> None:
 
 def test_permission_names_group_and_sub_resource() -> None:
     asked = ApiRequest("patch", "machines.cluster.x-k8s.io/status", "ns", "m1")
-    message = 'User "joe" cannot patch resource "machines/status" in API group "cluster.x-k8s.io" in the namespace "ns"'
+    message = (
+        'User "joe" cannot patch resource "machines/status" in API '
+        'group "cluster.x-k8s.io" in the namespace "ns"'
+    )
     error = error_of(asked, 403, {"kind": "Status", "reason": "Forbidden", "message": message})
     assert 'on resource "machines/status" in API group "cluster.x-k8s.io" in namespace ns' in str(error)
 

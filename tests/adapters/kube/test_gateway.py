@@ -225,7 +225,8 @@ def test_exec_plugin_runs_once_after_401(tmp_path: Path) -> None:
     plugin.write_text(
         f"""#!/bin/sh
 echo x >> {runs}
-echo '{{"apiVersion": "client.authentication.k8s.io/v1beta1", "status": {{"token": "'token-$(wc -l < {runs} | tr -d ' ')'"}}}}'
+echo '{{"apiVersion": "client.authentication.k8s.io/v1beta1",
+  "status": {{"token": "'token-$(wc -l < {runs} | tr -d ' ')'"}}}}'
 """
     )
     plugin.chmod(0o700)
@@ -245,6 +246,7 @@ echo '{{"apiVersion": "client.authentication.k8s.io/v1beta1", "status": {{"token
     run(scenario())
 
 
+@pytest.mark.quick(1)
 @pytest.mark.parametrize(("code", "reason"), [(500, "InternalError"), (429, "TooManyRequests")])
 def test_reads_are_repeated_and_writes_are_not(code: int, reason: str) -> None:
     failures = 2
@@ -270,6 +272,7 @@ def test_reads_are_repeated_and_writes_are_not(code: int, reason: str) -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_retry_after_delays_the_next_request() -> None:
     busy = True
 
@@ -385,6 +388,7 @@ def test_list_without_pages_follows_many_expired_pages() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_requests_in_flight_are_limited_except_urgent_ones() -> None:
     flying, most = 0, 0
     release = asyncio.Event()
@@ -421,13 +425,13 @@ def test_requests_in_flight_are_limited_except_urgent_ones() -> None:
 
 def test_redirect_is_not_followed() -> None:
     async def handler(_: Request, reply: Reply) -> None:
-        await reply.text("", 302, Location="http://169.254.169.254/latest/meta-data")
+        await reply.text("", 302, Location="/elsewhere")
 
     async def scenario() -> None:
         async with scripted(handler) as server, connected(server) as gateway:
             with pytest.raises(ApiError) as caught:
                 await gateway.get(CONFIG_MAPS, "ns", "a")
-            assert caught.value.status == 302
+            assert (caught.value.status, len(server.requests)) == (302, 1)
 
     run(scenario())
 
@@ -503,6 +507,7 @@ def test_repeated_expiry_is_followed_by_back_off() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_broken_watch_resumes_without_a_list() -> None:
     async def handler(request: Request, reply: Reply) -> None:
         if request.query.get("limit") == "1":

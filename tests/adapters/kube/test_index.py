@@ -4,7 +4,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, rule
 
-from fivespot.adapters.kube.runtime.index import ReverseIndex, Sharing
+from fivespot.adapters.kube.runtime.index import ReverseIndex
+from fivespot.core.reconcile.hosts import Sharing
 
 KEYS = st.sampled_from(["a", "b", "c", "d"])
 THINGS = st.frozensets(st.integers(0, 5), max_size=4)

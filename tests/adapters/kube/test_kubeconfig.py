@@ -151,6 +151,8 @@ LOCAL = [
     "https://127.1",
     "https://2130706433",
     "https://0x7f.1",
+    "https://127.0.0.%31",
+    "https://Metadata.Google.Internal.",
     "https://0.0.0.0",
     "https://169.254.169.254",
     "https://[::1]:6443",
@@ -210,7 +212,7 @@ def test_server_must_be_a_plain_https_address(server: object) -> None:
         "\x00",
         "2026-13-45",
         "!!python/object:os.system {}",
-        "[" * 5000,
+        pytest.param("[" * 5000, marks=pytest.mark.slow, id="deep"),
     ],
 )
 def test_text_that_is_no_kubeconfig_is_refused(text: str) -> None:

@@ -119,7 +119,7 @@ def test_thousand_reconnects_leave_nothing_open() -> None:
             following = asyncio.create_task(reflector.run())
 
             async def reconnect(times: int) -> Held:
-                await until(lambda: reflector.restarts >= times, clock)
+                await until(lambda: reflector.restart_reasons.total() >= times, clock)
                 server.requests.clear()
                 return await Held.now()
 

@@ -7,7 +7,7 @@ from hypothesis import strategies as st
 
 from fivespot.adapters.kube.client.backoff import Backoff
 from fivespot.adapters.kube.runtime.queue_state import FAIR, Queue
-from fivespot.core.decision.urgency import Urgency
+from fivespot.core.reconcile.urgency import Urgency
 
 KEYS = st.sampled_from("abcd")
 FLAT = Backoff(first=1.0, most=8.0)

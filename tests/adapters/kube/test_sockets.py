@@ -104,7 +104,7 @@ def test_closed_gateway_leaves_no_socket_in_a_handshake(tmp_path: Path) -> None:
 
 
 def test_closed_gateway_leaves_no_socket_to_a_frozen_server(tmp_path: Path) -> None:
-    """The server does not answer the close_notify of a cancelled request. asyncio alone would wait for it for 30 s."""
+    """The server does not answer the close_notify of a cancelled request. asyncio alone would wait 30 s."""
     authority, tls = tls_server()
 
     async def scenario() -> None:
@@ -170,5 +170,43 @@ def test_name_of_this_host_is_refused_for_a_child() -> None:
                     await gateway.merge_patch(CONFIG_MAPS, "ns", "a", {})
                 assert not caught.value.sent
             assert not server.connected.is_set()
+
+    run(scenario)
+
+
+@pytest.mark.parametrize("scheme", ["http", "socks5"])
+@pytest.mark.parametrize(
+    ("resolves", "allow_local", "refused"), [(True, False, True), (True, True, False), (False, False, False)]
+)
+def test_name_is_checked_before_the_proxy_is_asked(
+    monkeypatch: pytest.MonkeyPatch, scheme: str, resolves: bool, allow_local: bool, refused: bool
+) -> None:
+    lookup = socket.getaddrinfo
+
+    def resolver(host: str, *more: int, **options: int) -> object:
+        if host == "child.test" and not resolves:
+            raise socket.gaierror(socket.EAI_NONAME, "unknown name")
+        return lookup("127.0.0.1", *more, **options)
+
+    monkeypatch.setattr(socket, "getaddrinfo", resolver)
+    monkeypatch.setenv("NO_PROXY", "other.test")
+
+    async def scenario() -> None:
+        asked = asyncio.Event()
+
+        def hang_up(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+            asked.set()
+            writer.close()
+
+        async with await asyncio.start_server(hang_up, "127.0.0.1", 0) as proxy:
+            port = proxy.sockets[0].getsockname()[1]
+            monkeypatch.setenv("HTTPS_PROXY", f"{scheme}://127.0.0.1:{port}")
+            text = kubeconfig("child.test", port)
+            async with await Gateway.from_kubeconfig(text, allow_local=allow_local) as gateway:
+                for _ in range(2):
+                    with pytest.raises(Unavailable) as caught:
+                        await gateway.merge_patch(CONFIG_MAPS, "ns", "a", {})
+                    assert ("resolves to 127" in str(caught.value) and not caught.value.sent) == refused
+        assert asked.is_set() != refused
 
     run(scenario)

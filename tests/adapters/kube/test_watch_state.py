@@ -8,7 +8,8 @@ from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, precondition, rule
 
 from fivespot.adapters.kube.client.frames import WatchEvent
-from fivespot.adapters.kube.runtime.watch_state import Change, Key, Watching, whole
+from fivespot.adapters.kube.runtime.watch_state import CacheChange, Key, Watching, whole
+from tests.support.sizes import examples
 
 A: Key = ("ns", "a")
 
@@ -40,11 +41,11 @@ def test_list_replaces_the_cache_and_returns_the_changes() -> None:
 
 def test_events_and_bookmarks_advance_the_version() -> None:
     watching = listed()
-    assert watching.event(WatchEvent("ADDED", obj(11))) == Change(A, None, obj(11))
-    assert watching.event(WatchEvent("MODIFIED", obj(12))) == Change(A, obj(11), obj(12))
+    assert watching.event(WatchEvent("ADDED", obj(11))) == CacheChange(A, None, obj(11))
+    assert watching.event(WatchEvent("MODIFIED", obj(12))) == CacheChange(A, obj(11), obj(12))
     assert watching.event(WatchEvent("BOOKMARK", {"metadata": {"resourceVersion": "17"}})) is None
     assert watching.version == "17"
-    assert watching.event(WatchEvent("DELETED", obj(18))) == Change(A, obj(12), None)
+    assert watching.event(WatchEvent("DELETED", obj(18))) == CacheChange(A, obj(12), None)
     assert (watching.version, watching.objects) == ("18", {})
 
 
@@ -76,15 +77,15 @@ def test_unserved_kind_empties_the_cache_without_deletions() -> None:
     assert watching.unserved()
     assert not watching.unserved()
     assert (watching.objects, watching.version, watching.served) == ({}, None, False)
-    assert watching.listed([obj(30)], "30") == [Change(A, None, obj(30))]
+    assert watching.listed([obj(30)], "30") == [CacheChange(A, None, obj(30))]
     assert watching.served
 
 
 def test_own_write_is_cached_at_once_and_its_event_ignored() -> None:
     watching = listed(obj(1))
-    assert watching.fed(obj(11)) == Change(A, obj(1), obj(11))
+    assert watching.fed(obj(11)) == CacheChange(A, obj(1), obj(11))
     assert watching.event(WatchEvent("MODIFIED", obj(11))) is None
-    assert watching.event(WatchEvent("MODIFIED", obj(12))) == Change(A, obj(11), obj(12))
+    assert watching.event(WatchEvent("MODIFIED", obj(12))) == CacheChange(A, obj(11), obj(12))
 
 
 def test_older_events_of_a_written_object_are_ignored() -> None:
@@ -101,7 +102,7 @@ def test_written_object_survives_an_older_list() -> None:
     watching.fed(obj(15))
     assert watching.listed([], "14") == []
     assert watching.objects == {A: obj(15)}
-    assert watching.listed([], "16") == [Change(A, obj(15), None)]
+    assert watching.listed([], "16") == [CacheChange(A, obj(15), None)]
 
 
 def test_response_older_than_the_watch_is_dropped() -> None:
@@ -122,7 +123,7 @@ def test_deletion_of_an_earlier_object_keeps_its_successor() -> None:
 
 def test_older_events_do_not_restore_a_deleted_object() -> None:
     watching = listed(obj(1))
-    assert watching.forgotten(A, "u1") == Change(A, obj(1), None)
+    assert watching.forgotten(A, "u1") == CacheChange(A, obj(1), None)
     assert watching.event(WatchEvent("MODIFIED", obj(11))) is None
     assert watching.fed(obj(11)) is None
     assert watching.listed([obj(11)], "12") == []
@@ -133,7 +134,7 @@ def test_older_events_do_not_restore_a_deleted_object() -> None:
 def test_successor_of_a_deleted_object_is_cached() -> None:
     watching = listed(obj(1))
     watching.forgotten(A, None)
-    assert watching.event(WatchEvent("ADDED", obj(12, uid="u2"))) == Change(A, None, obj(12, uid="u2"))
+    assert watching.event(WatchEvent("ADDED", obj(12, uid="u2"))) == CacheChange(A, None, obj(12, uid="u2"))
 
 
 def test_forgetting_another_uid_changes_nothing() -> None:
@@ -145,15 +146,15 @@ def test_forgetting_another_uid_changes_nothing() -> None:
 
 def test_last_event_counts_if_versions_are_not_numbers() -> None:
     watching = listed(obj("x"), version="x")
-    assert watching.fed(obj("b")) == Change(A, obj("x"), obj("b"))
-    assert watching.event(WatchEvent("MODIFIED", obj("a"))) == Change(A, obj("b"), obj("a"))
+    assert watching.fed(obj("b")) == CacheChange(A, obj("x"), obj("b"))
+    assert watching.event(WatchEvent("MODIFIED", obj("a"))) == CacheChange(A, obj("b"), obj("a"))
 
 
 NAMES = st.sampled_from("ab")
 
 
 class ServerAndCache(RuleBasedStateMachine):
-    """A server with one history. Our writes are answered at once or late, and the watch lags and is cut anywhere.
+    """A server with one history. It answers our writes at once or late. The watch lags and is cut anywhere.
 
     In any order, the changes add up to the cache, and the cache finally equals the server's state.
     """
@@ -178,7 +179,7 @@ class ServerAndCache(RuleBasedStateMachine):
             self.server[name] = item
         return item
 
-    def told(self, *changes: Change | None) -> None:
+    def told(self, *changes: CacheChange | None) -> None:
         for change in filter(None, changes):
             assert self.mirror.get(change.key) == change.old
             self.mirror.pop(change.key, None)
@@ -242,4 +243,4 @@ class ServerAndCache(RuleBasedStateMachine):
 
 
 TestServerAndCache = ServerAndCache.TestCase
-TestServerAndCache.settings = settings(max_examples=100, stateful_step_count=40, deadline=None)
+TestServerAndCache.settings = settings(examples(100), stateful_step_count=40)

@@ -5,9 +5,10 @@ from collections import Counter
 
 import pytest
 
-from fivespot.adapters.kube.runtime.controller import RESYNC, Progress, Result, WorkerLoop
+from fivespot.adapters.kube.runtime.controller import RESYNC, WorkerLoop
 from fivespot.adapters.telemetry.metrics import Metrics
-from fivespot.core.decision.urgency import Urgency
+from fivespot.core.reconcile.result import Progress, Result
+from fivespot.core.reconcile.urgency import Urgency
 from tests.support.faultyapi import fake_api
 from tests.support.site.scenario import gateway_to
 from tests.support.site.virtual_time import VirtualClock, run_virtually
@@ -16,7 +17,10 @@ OUTDATED, WAITING = Result(Progress.OUTDATED), Result(Progress.WAITING)
 
 
 def reconciled_at(results: list[Result | Exception], keys: int = 1) -> list[float]:
-    """Enqueue one key. Return the times of all reconciles, which give these results first, until the second resync."""
+    """Enqueue one key.
+
+    Return the times of all reconciles, which give these results first, until the second resync.
+    """
     times: list[float] = []
     left = iter(results)
 
@@ -68,6 +72,7 @@ def test_result_sets_the_next_reconcile(results: list[Result | Exception], least
     assert least <= round(times[len(results)] - times[len(results) - 1], 2) <= most
 
 
+@pytest.mark.slow
 def test_resync_of_many_keys_is_spread_out() -> None:
     per_second = Counter(round(at) for at in reconciled_at([], keys=10_000)[1:])
     assert (per_second.total(), max(per_second.values())) == (10_000, 20)

@@ -6,7 +6,7 @@ from datetime import UTC, datetime
 from typing import Any
 
 from fivespot.adapters.kube.runtime.workqueue import WorkQueue
-from fivespot.core.decision.urgency import Urgency
+from fivespot.core.reconcile.urgency import Urgency
 from tests.support.clock import FakeClock
 
 

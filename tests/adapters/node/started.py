@@ -11,10 +11,15 @@ from typing import Any
 from uuid import uuid4
 
 from fivespot.adapters.node.procfs import Procfs
-from fivespot.core.agent.match import Answer, Matcher, Undecided
+from fivespot.core.agent.match import Matcher, MatchResult, Undecided
+from fivespot.core.agent.process import ProcessFacts
 from tests.support.controlplane.waiting import wait_until
 
 SLEEP = os.path.realpath(shutil.which("sleep") or "/bin/sleep")
+
+
+def read_all(procfs: Procfs) -> Iterator[ProcessFacts]:
+    return filter(None, map(procfs.read, procfs.pids()))
 
 
 def unique() -> str:
@@ -57,17 +62,17 @@ def running(arguments: Sequence[str | bytes | Path], **options: Any) -> Iterator
 def started(exe: bytes) -> None:
     """Wait until some process runs this executable."""
     wait_until(
-        lambda: any(facts.exe == exe and facts.argv for facts in Procfs().read_all()),
+        lambda: any(facts.exe == exe and facts.argv for facts in read_all(Procfs())),
         seconds=2,
         what=f"{exe!r} runs",
         every=0.01,
     )
 
 
-def settled(procfs: Procfs, pid: int, matcher: Matcher, **options: Any) -> Answer:
+def settled(procfs: Procfs, pid: int, matcher: Matcher, **options: Any) -> MatchResult:
     """Return the matcher's answer after the process has finished its exec."""
 
-    def answer() -> list[Answer]:
+    def answer() -> list[MatchResult]:
         found = procfs.examine(pid, matcher, **options)
         assert found is not None
         return [] if isinstance(found[1], Undecided) else [found[1]]
@@ -86,6 +91,8 @@ def fake_process(
     ppid: int = 1,
     state: bytes = b"S",
     exiting: bool = False,
+    group: int = 0,
+    session: int = 0,
 ) -> None:
     """Write the files of one process, as the kernel does."""
     folder = root / str(pid)
@@ -93,6 +100,7 @@ def fake_process(
     flags = b"4194308" if exiting else b"4194304"
     numbers = [b"0"] * 48
     numbers[0], numbers[1], numbers[6], numbers[19] = state, b"%d" % ppid, flags, b"%d" % (pid * 10)
+    numbers[2], numbers[3] = b"%d" % group, b"%d" % session
     (folder / "stat").write_bytes(b"%d (%s) %s\n" % (pid, comm, b" ".join(numbers)))
     (folder / "cmdline").write_bytes(b"".join(argument + b"\0" for argument in argv))
     if cgroup is not None:

@@ -14,9 +14,10 @@ import pytest
 
 from fivespot.adapters.node.procfs import MAX_CMDLINE, Procfs
 from fivespot.core.agent.config import AgentConfig
-from fivespot.core.agent.match import MISS, NOBODY, UNDECIDED, Answer, Field, Hit, Matcher, Miss
+from fivespot.core.agent.match import MISS, NOBODY, UNDECIDED, Field, Hit, Matcher, MatchResult, Miss
+from fivespot.core.agent.patterns import read_entry
 from fivespot.core.agent.process import Exclusion
-from tests.adapters.node.started import fake_process, program, running, script, settled, unique
+from tests.adapters.node.started import fake_process, program, read_all, running, script, settled, unique
 from tests.core.agent.corpus import CGROUPFS_POD, POD_UID, SYSTEMD_POD
 
 PROC = Procfs()
@@ -140,7 +141,7 @@ def test_zombie_has_only_its_name(tmp_path: Path) -> None:
 
 def test_processes_are_read_as_psutil_reads_them() -> None:
     compared = 0
-    for facts in PROC.read_all():
+    for facts in read_all(PROC):
         try:
             process = psutil.Process(facts.pid)
             with process.oneshot():
@@ -148,7 +149,8 @@ def test_processes_are_read_as_psutil_reads_them() -> None:
         except psutil.Error:
             continue
         again = PROC.read(facts.pid)
-        if again == facts and facts.argv and b"" not in facts.argv:
+        # We drop empty arguments at the end, and psutil keeps them.
+        if again == facts and facts.argv and b"" not in facts.argv and "" not in cmdline:
             assert facts.ppid == ppid
             assert [os.fsdecode(argument) for argument in facts.argv] == cmdline
             compared += 1
@@ -260,7 +262,7 @@ def test_another_proc_root_is_read(tmp_path: Path) -> None:
     assert there.itself() == NOBODY
     assert settled(there, 5, looking_for("java")) == Hit("java", Field.EXE)
     assert settled(there, 7, looking_for("java")) == Miss(Exclusion.POD)
-    assert [facts.lineage for facts in there.read_all()] == [(1,), (5, 1)]
+    assert [facts.lineage for facts in read_all(there)] == [(1,), (5, 1)]
 
 
 def test_links_are_followed_on_the_host(tmp_path: Path) -> None:
@@ -292,7 +294,7 @@ def test_exec_during_a_read_is_undecided(tmp_path: Path) -> None:
     fake_process(tmp_path, 5, comm=b"sh", argv=[b"vim", b"/x/idea.sh"], exe="/bin/sh")
 
     class Execs(Matcher):
-        def match(self, *arguments: Any, **options: Any) -> Answer:
+        def match(self, *arguments: Any, **options: Any) -> MatchResult:
             link = tmp_path / "5" / "exe"
             link.unlink()
             link.symlink_to("/usr/bin/vim")
@@ -319,3 +321,23 @@ def test_malformed_process_is_ignored(tmp_path: Path, stat: bytes) -> None:
     fake_process(tmp_path, 5, comm=b"java")
     (tmp_path / "5" / "stat").write_bytes(stat)
     assert Procfs(str(tmp_path)).read(5) is None
+
+
+def test_unread_program_counts_by_what_it_leaves(tmp_path: Path, subtests: pytest.Subtests) -> None:
+    matcher = Matcher(AgentConfig(programs=(read_entry("idea"), read_entry("except:idea --index"))))
+    for number, (what, other, counts) in enumerate((
+        ("a fork in a new session", {"comm": b"idea", "argv": [b"idea"], "group": 8, "session": 8}, True),
+        ("an excepted fork", {"comm": b"idea", "argv": [b"idea", b"--index"]}, False),
+        ("an adopted child", {}, True),
+        ("a child that is not adopted yet", {"ppid": 7}, True),
+        ("a child that ends", {"exiting": True}, False),
+        ("the next program of its pipeline", {"ppid": 5}, False),
+        ("an orphan of another job", {"group": 6}, False),
+    )):  # fmt: skip
+        with subtests.test(what):
+            root = tmp_path / str(number)
+            fake_process(root, 1, comm=b"init", ppid=0, group=1, session=1)
+            fake_process(root, 5, comm=b"bash", group=5, session=5)
+            fake_process(root, 7, comm=b"idea", state=b"Z", exiting=True, ppid=5, group=7, session=5)
+            fake_process(root, 8, **{"comm": b"java", "argv": [b"java"], "group": 7, "session": 5, **other})
+            assert isinstance(settled(Procfs(str(root)), 7, matcher, announced=True), Hit) == counts

@@ -1,4 +1,4 @@
-"""The weights in folders that look like cgroup v1 and v2. `tests/live/test_agent_installation.py` uses real groups."""
+"""Weights in imitations of cgroup v1 and v2. `tests/live/test_agent_installation.py` uses real groups."""
 
 from pathlib import Path
 
@@ -50,3 +50,10 @@ def test_next_process_restores_the_weights(tmp_path: Path, files: dict[str, tupl
     Weights({}, tmp_path, mount).restore()
     assert {name: ((mount / name).read_text(), text) for name, text in held.items()} == files
     assert not in_force(tmp_path)
+
+
+def test_originals_of_the_last_release_are_restored(tmp_path: Path) -> None:
+    mount = mounted(tmp_path, V2 | {"kubepods/cpu.weight": ("1", "")})
+    (tmp_path / "originals.json").write_text('[["pods", "kubepods", "cpu.weight", 625]]')
+    Weights({}, tmp_path, mount).restore()
+    assert ((mount / "kubepods/cpu.weight").read_text(), list(tmp_path.iterdir())) == ("625", [mount])

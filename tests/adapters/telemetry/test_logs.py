@@ -118,8 +118,10 @@ def test_secrets_are_removed_from_log_lines(secret: str, place: str) -> None:
 
 def test_ordinary_text_is_not_changed() -> None:
     text = (
-        'patch scheduledmachines.5spot.finos.org/status floor-2/desk-7: User "system:serviceaccount:5spot-system:'
-        '5spot-controller" cannot patch resource "scheduledmachines/status" (403 Forbidden); Basic rules of the house'
+        "patch scheduledmachines.5spot.finos.org/status floor-2/desk-7: "
+        'User "system:serviceaccount:5spot-system:'
+        '5spot-controller" cannot patch resource "scheduledmachines/status" (403 Forbidden); '
+        "Basic rules of the house"
     )
     assert careful(text) == text
 

@@ -1,4 +1,7 @@
-"""Make docs/images/week.png again: `.venv/bin/python -m tests.cli.views.screenshot`. Debian's fonts-inter has its font."""
+"""Make docs/images/week.png again: `.venv/bin/python -m tests.cli.views.screenshot`.
+
+Debian's fonts-inter has its font.
+"""
 
 import tempfile
 from datetime import timedelta

@@ -102,3 +102,13 @@ def test_watch_outlasts_a_failure_and_ends_on_ctrl_c(server: FakeApi) -> None:
             watch.send_signal(signal.SIGINT)
             watch.communicate()
     assert watch.returncode == 130
+
+
+def test_diff_without_a_dry_run_names_its_guesses(server: FakeApi, tmp_path: Path) -> None:
+    done = run("diff", written(tmp_path, builders.manual(active=False), *FLOOR))
+    assert one_line(done.out, "the result for ManualSpotSchedule default/toggle is a guess")
+
+
+def test_diff_finds_the_host_in_another_namespace(server: FakeApi, tmp_path: Path) -> None:
+    twin = builders.changed(desks(1, "bench")[0], {"metadata.name": "twin"})
+    assert one_line(run("diff", written(tmp_path, twin)).out, "default/twin", "lab/bench-01", "same host")

@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 
 from tests.cli.running import Ended, one_line, run, written
-from tests.support.builders import Manifest, changed
-from tests.support.desks import EVENING, desks, nights, reclaimed
+from tests.support.builders import Manifest, changed, prometheus, provider, reference
+from tests.support.desks import EVENING, desks, nights, placed, reclaimed
 
 FLOOR = [nights(), *desks(2)]
 
@@ -36,6 +36,9 @@ def test_exit_status_is_that_of_kubectl_diff(tmp_path: Path, subtests: pytest.Su
         ("invalid new", FLOOR, [nights("25:00")], (), 2),
         ("no machines", [nights()], [nights("19:00")], (), 2),
         ("unknown machine", FLOOR, FLOOR, ("--only", "desk-9"), 2),
+        ("unknown label", FLOOR, FLOOR, ("-l", "a=b"), 2),
+        ("unknown namespace", FLOOR, FLOOR, ("-n", "lab", "-l", "a"), 2),
+        ("server-side without a cluster", FLOOR, FLOOR, ("--server-side",), 2),
         ("empty range", FLOOR, FLOOR, ("--to", "2020-01-01"), 2),
         ("three paths", FLOOR, FLOOR, ("third",), 2),
     ):
@@ -60,3 +63,36 @@ def test_reason_stays_text_in_markdown_and_on_a_terminal(tmp_path: Path) -> None
     assert line.startswith("- `default/desk-02`: ``` ")
     assert line.endswith("# ``<b>@all` ```")
     assert "[red] [2J # ``<b>@all`" in diff(tmp_path, FLOOR, new).out
+
+
+def test_both_answers_of_a_query_are_compared(tmp_path: Path, subtests: pytest.Subtests) -> None:
+    idle, theirs = reference("idle", "PrometheusSpotSchedule"), reference("theirs", "ThirdSpotSchedule")
+    fleet = [
+        provider("CompositeSpotSchedule", "both", allOf=[reference("nights"), idle, theirs]),
+        *desks(1, schedule=reference("both", "CompositeSpotSchedule")),
+    ]
+    old = [nights("19:00"), prometheus(), *fleet]
+    for case, new, words in (
+        ("no edit", old, ""),
+        ("longer nights", [nights(), *old[1:]], "theirs is active: joins right now, gains 3.5 h"),
+        ("another query", [old[0], changed(old[1], {"spec.query": "up > bool 7"}), *fleet], "the edited"),
+    ):
+        with subtests.test(case):
+            done = diff(tmp_path, old, new)
+            assert (done.status, "is certain to" in done.out) == (int(bool(words)), bool(words))
+            assert words in done.out
+
+
+def test_changed_labels_are_listed(tmp_path: Path) -> None:
+    old, new = ([*FLOOR[:2], changed(FLOOR[2], {"metadata.labels": {"floor": it, "a": "b"}})] for it in "23")
+    done = diff(tmp_path, old, new)
+    assert (done.status, one_line(done.out, "Labels")) == (0, "Labels of default/desk-02: -floor=2 +floor=3")
+
+
+def test_host_of_two_machines_is_named(tmp_path: Path) -> None:
+    twin = changed(FLOOR[1], {"metadata.name": "twin"})
+    done = diff(tmp_path, FLOOR, [*FLOOR, twin], "--only", "twin")
+    assert done.out.startswith("No machine would")
+    assert "desk-02" not in one_line(done.out, "default/desk-01", "default/twin", "the same host")
+    done = diff(tmp_path, FLOOR, [*FLOOR, *placed("lab", [nights(), twin])], "--only", "lab/twin")
+    assert one_line(done.out, "default/desk-01", "lab/twin", "do not take turns")

@@ -1,4 +1,7 @@
-"""Processes as they occur on owners' machines. `hits` says by hand which of PATTERNS match each of them; all others must not."""
+"""Processes as they occur on owners' machines.
+
+`hits` says by hand which of PATTERNS match each of them; all others must not.
+"""
 
 from collections.abc import Sequence
 from typing import Any
@@ -22,10 +25,14 @@ CGROUPFS_POD = (
     f"4:memory:/kubepods/besteffort/pod{POD_UID}/{CONTAINER}\n"
     "0::/\n"
 ).encode()
-STATIC_POD = f"0::/kubepods.slice/kubepods-pod{'0123456789abcdef' * 2}.slice/cri-containerd-{CONTAINER}.scope\n".encode()
+STATIC_POD = (
+    f"0::/kubepods.slice/kubepods-pod{'0123456789abcdef' * 2}.slice/cri-containerd-{CONTAINER}.scope\n"
+).encode()
 RELATIVE_POD = f"0::/../../pod{POD_UID}/{CONTAINER}\n".encode()
 DOCKER = f"0::/system.slice/docker-{CONTAINER}.scope\n".encode()
-PODMAN = f"0::/user.slice/user-1000.slice/user@1000.service/user.slice/libpod-{CONTAINER}.scope/container\n".encode()
+PODMAN = (
+    f"0::/user.slice/user-1000.slice/user@1000.service/user.slice/libpod-{CONTAINER}.scope/container\n"
+).encode()
 JVM = "/usr/lib/jvm/java-17-openjdk-amd64"
 
 

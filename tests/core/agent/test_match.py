@@ -4,21 +4,14 @@ import attrs
 import pytest
 
 from fivespot.core.agent.config import AgentConfig, Scope
-from fivespot.core.agent.match import (
-    MISS,
-    UNDECIDED,
-    Answer,
-    Field,
-    Hit,
-    Matcher,
-    Miss,
-    reason,
-)
+from fivespot.core.agent.match import MISS, UNDECIDED, Field, Hit, Matcher, MatchResult, Miss, reason
 from fivespot.core.agent.process import Exclusion, Itself, ProcessFacts, is_pod_cgroup
 from tests.core.agent.corpus import CORPUS, PATTERNS, SYSTEMD_POD, Row, facts
 
 
-def answer(process: ProcessFacts, *commands: str, argv: tuple[str, ...] = (), **options: object) -> Answer:
+def answer(
+    process: ProcessFacts, *commands: str, argv: tuple[str, ...] = (), **options: object
+) -> MatchResult:
     config = AgentConfig(match_commands=commands, match_argv_substrings=argv)
     return Matcher(attrs.evolve(config, **options)).match(process)
 

@@ -5,8 +5,9 @@ import pytest
 from fivespot.core.agent.commands import config_from, origins, render
 from fivespot.core.agent.config import parse
 from fivespot.core.agent.config_map import FULL_KEY, data_for, text_in
-from fivespot.core.agent.match import UNDECIDED, Hit, Matcher, reason
+from fivespot.core.agent.match import UNDECIDED, Hit, Matcher, Miss, reason
 from fivespot.core.agent.near import NearMiss, NearMisses, Nearness
+from fivespot.core.agent.process import Exclusion
 from tests.core.agent.corpus import JVM, facts
 
 PROCESSES = {
@@ -104,3 +105,28 @@ def test_prefix_that_prevents_a_match_is_a_near_miss() -> None:
 def test_outdated_or_broken_full_text_is_ignored() -> None:
     for full in (written("exact:node"), "programs = ["):
         assert text_in({"reclaim.toml": written("java"), FULL_KEY: full}) == written("java")
+
+
+def test_ended_program_counts_only_without_exceptions() -> None:
+    spared = Matcher(parse(written("java", "except:GradleDaemon").encode()))
+    for ended in (facts("java", None, (), state="Z"), facts("java", "/usr/bin/java", (), state="Z")):
+        assert spared.match(ended, announced=True) == Miss(Exclusion.UNREAD)
+        assert isinstance(Matcher(parse(written("java").encode())).match(ended, announced=True), Hit)
+    assert spared.match(facts("java", "/usr/bin/java", (), state="R"), announced=True) == UNDECIDED
+    assert isinstance(spared.match(PROCESSES["pricer"], announced=True), Hit)
+
+
+def test_case_is_ignored_for_programs_of_windows_only(subtests: pytest.Subtests) -> None:
+    wine, path = "/usr/lib/wine/wine64-preloader", "C:\\Program Files\\Office16\\EXCEL.EXE"
+    for entries, process, expected in (
+        (["excel"], facts("EXCEL.EXE", wine, [path]), True),
+        (["exact:excel"], facts("EXCEL.EXE", None, [path]), True),
+        (["Excel.exe"], facts("wine64", "/usr/bin/wine64", ["wine64", path]), True),
+        (["excel.exe /r"], facts("EXCEL.EXE", wine, [path, "/R"]), True),
+        (["excel", "except:/automation"], facts("EXCEL.EXE", wine, [path, "/Automation"]), False),
+        (["excel"], facts("EXCEL", "/opt/EXCEL", ["EXCEL"]), False),
+        (["excel"], facts("ls", "/usr/bin/ls", ["ls", "EXCEL.EXE"]), False),
+    ):
+        with subtests.test(f"{entries} {process.comm!r}"):
+            answer = Matcher(parse(written(*entries).encode())).match(process)
+            assert isinstance(answer, Hit) == expected

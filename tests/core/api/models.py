@@ -31,7 +31,10 @@ _DURATIONS = st.builds(
 
 
 def instances(model: Any) -> st.SearchStrategy[Any]:
-    """Return a strategy for values of a model. They have the right types, but may exceed its bounds. `metadata` is left out."""
+    """Return a strategy for values of a model.
+
+    They have the right types, but may exceed its bounds. `metadata` is left out.
+    """
     hints = typing.get_type_hints(model)
     fields = {field.name: _of(hints[field.name]) for field in attrs.fields(model) if field.name != "metadata"}
     return st.builds(model, **fields)

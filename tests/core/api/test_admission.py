@@ -8,6 +8,7 @@ from fivespot.core.errors import InvalidSpec
 from fivespot.core.provider.kinds import BY_KIND
 from tests.support.parity.row import Row
 from tests.support.parity.table import BROKEN, ROWS
+from tests.support.sizes import sized
 
 
 def _refused_fields(row: Row) -> list[str]:
@@ -24,9 +25,10 @@ def _forbidden_changes(row: Row) -> list[str]:
     return [rule.field for rule in rules if not rule.holds(row.document, {**row.stored, "status": status})]
 
 
+@pytest.mark.quick(0)
 def test_validator_refuses_the_fields_of_the_table(subtests: pytest.Subtests) -> None:
     assert len({row.id for row in ROWS}) == len(ROWS) >= 1000
-    for row in ROWS:
+    for row in ROWS[:: sized(3, 1)]:
         with subtests.test(row.id):
             assert _refused_fields(row) == ([row.refused_at] if row.refused_by("ours") else [])
 

@@ -1,26 +1,30 @@
 """Decode JSON values to models, and encode them."""
 
+import json
 from typing import Any
 
 import pytest
-from hypothesis import HealthCheck, given, settings
+from hypothesis import given
 from hypothesis import strategies as st
 
-from fivespot.core.api import providers, scheduled_machine, schedules
+from fivespot.core.api import machine_status, providers, schedules
 from fivespot.core.api.codec import decode, decode_metadata, encode
 from fivespot.core.api.kinds import KINDS, Kind
-from fivespot.core.api.scheduled_machine import ScheduledMachine, ScheduledMachineSpec, ScheduledMachineStatus
+from fivespot.core.api.machine_spec import ScheduledMachineSpec
+from fivespot.core.api.machine_status import ScheduledMachineStatus
+from fivespot.core.api.scheduled_machine import ScheduledMachine
 from fivespot.core.api.schema import schema_of
 from fivespot.core.errors import InvalidSpec
 from tests.core.api.models import JSON, instances
 from tests.support import builders
 from tests.support.builders import changed
+from tests.support.sizes import examples
 
 MODELS = (
     ScheduledMachineSpec,
     ScheduledMachineStatus,
-    scheduled_machine.Shutdown,
-    scheduled_machine.Reclaim,
+    machine_status.Shutdown,
+    machine_status.Reclaim,
     schedules.TimeBasedSpec,
     schedules.CapitalMarketsSpec,
     providers.ManualSpec,
@@ -28,7 +32,7 @@ MODELS = (
     providers.PrometheusSpec,
     providers.ProviderStatus,
 )
-slow_builds = settings(deadline=None, suppress_health_check=[HealthCheck.too_slow], max_examples=60)
+slow_builds = examples(60, quick=5)
 
 
 @pytest.mark.parametrize("model", MODELS, ids=lambda model: model.__name__)
@@ -50,6 +54,21 @@ def test_status_with_nulls_has_exactly_the_keys_of_the_schema(status: ScheduledM
     for name, value in written.items():
         if isinstance(value, dict):
             assert list(value) == list(schema.properties[name].properties)
+
+
+def test_keys_keep_their_order_and_lists_have_no_nulls() -> None:
+    """Annotations store such JSON as text, and a merge patch would store a null inside a list."""
+    taints = [{"key": "a", "value": "b", "effect": "NoSchedule"}, {"key": "c", "effect": "NoSchedule"}]
+    status = decode({"appliedNodeTaints": taints}, ScheduledMachineStatus)
+    for nulls in (False, True):
+        assert json.dumps(encode(status, nulls=nulls)["appliedNodeTaints"]) == json.dumps(taints)
+
+
+def test_decoded_objects_share_their_strings() -> None:
+    text = json.dumps(builders.scheduled_machine(machineTemplate={"labels": {"team": "fx"}}))
+    one, other = (decode(json.loads(text), ScheduledMachine).spec for _ in range(2))
+    assert one.cluster_name is other.cluster_name
+    assert one.machine_template.labels is other.machine_template.labels
 
 
 def test_cleared_part_is_one_null() -> None:
@@ -137,8 +156,8 @@ def test_refusal_names_the_field(field: str, value: Any) -> None:
     assert refusal.value.remedy
 
 
+@pytest.mark.quick(3)
 @pytest.mark.parametrize("kind", KINDS, ids=lambda kind: kind.name)
-@settings(deadline=None, suppress_health_check=[HealthCheck.too_slow])
 @given(value=JSON | st.fixed_dictionaries({"metadata": JSON, "spec": JSON, "status": JSON}))
 def test_random_value_is_decoded_or_refused(kind: Kind, value: Any) -> None:
     try:

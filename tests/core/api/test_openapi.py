@@ -111,11 +111,23 @@ def openapi_at(kind: Kind, path: str) -> dict[str, Any]:
 
 @each_kind
 def test_every_field_is_in_the_reference(kind: Kind) -> None:
-    page = api_reference()
-    section = page.split(f"\n## {kind.name}\n")[1].split("\n## ")[0]
+    rows = reference_rows(kind.name)
     for path, node in walk(kind.schema.properties["spec"], "spec"):
         scalar_item = path.endswith("[]") and node.type not in {Type.OBJECT, Type.MAP, Type.ARRAY}
-        assert path == "spec" or scalar_item or f"| `{path}` |" in section, path
+        assert path == "spec" or scalar_item or path in rows, path
+        assert path not in rows or " ".join(node.description.split()) in rows[path], path
+
+
+def reference_rows(kind: str) -> dict[str, str]:
+    """Return the rows of a kind by path, with those that a reader finds by "Fields as in"."""
+    section = api_reference().split(f"\n## {kind}\n")[1].split("\n## ")[0]
+    rows = dict(re.findall(r"^\| `(spec\S*)` (.*)", section, re.MULTILINE))
+    for path, row in list(rows.items()):
+        if same := re.search(r"Fields as in `(\S+)`(?: of \[(\w+))?", row):
+            there = reference_rows(same[2]) if same[2] else rows
+            inside = (f"{same[1]}.", f"{same[1]}[]")
+            rows |= {path + at.removeprefix(same[1]): it for at, it in there.items() if at.startswith(inside)}
+    return rows
 
 
 def test_reference_has_default_and_rule_of_a_field() -> None:

@@ -3,7 +3,7 @@
 from typing import Any
 
 import pytest
-from hypothesis import HealthCheck, given, settings
+from hypothesis import given
 from hypothesis import strategies as st
 
 from fivespot.core.api.admission import problems_of_document
@@ -74,8 +74,8 @@ def test_value_that_is_no_manifest_is_refused(value: Any) -> None:
     assert len(messages(value)) == 1
 
 
+@pytest.mark.quick(3)
 @pytest.mark.parametrize("kind", KINDS, ids=lambda kind: kind.name)
-@settings(deadline=None, suppress_health_check=[HealthCheck.too_slow])
 @given(parts=st.fixed_dictionaries({"metadata": JSON, "spec": JSON}, optional={"status": JSON, "x": JSON}))
 def test_random_document_is_refused_with_a_message(kind: Kind, parts: dict[str, Any]) -> None:
     problems = problems_of_document({"apiVersion": kind.api_version, "kind": kind.name, **parts})
@@ -85,7 +85,6 @@ def test_random_document_is_refused_with_a_message(kind: Kind, parts: dict[str, 
 
 @pytest.mark.parametrize("name", list(builders.scheduled_machine()["spec"]))
 @given(value=JSON)
-@settings(deadline=None)
 def test_random_field_is_accepted_or_refused_by_name(name: str, value: Any) -> None:
     for problem in problems_of_document(changed(builders.scheduled_machine(), {f"spec.{name}": value})):
         assert problem.field.startswith(f"spec.{name}")

@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 
 from fivespot.core import zones
 from fivespot.core.calendar.events import CalendarEvent, EventCalendar, spec_of_events
-from fivespot.core.calendar.intervals import Difference, differences
+from fivespot.core.calendar.intervals import Mismatch, differences
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.schedule import TIME_BASED, compile_schedule
 
@@ -38,7 +38,7 @@ def overrides_of(events: EventCalendar) -> list[dict[str, Any]]:
     return found
 
 
-def drift(spec: dict[str, Any], events: EventCalendar) -> list[Difference]:
+def drift(spec: dict[str, Any], events: EventCalendar) -> list[Mismatch]:
     return differences(TIME_BASED, spec, events.open(), events.known())
 
 
@@ -167,6 +167,7 @@ def test_time_that_occurs_twice_is_refused(
     assert "odd" in str(refused.value)
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     ("zone", "day", "first", "last"),
     [

@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 
 from fivespot.core import zones
 from fivespot.core.calendar.hours import DAY_MINUTES, Hours
-from fivespot.core.calendar.intervals import Difference, Interval, differences, merged
+from fivespot.core.calendar.intervals import Interval, Mismatch, differences, merged
 from fivespot.core.calendar.sessions import SessionCalendar, hours_of, spec_of_sessions
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.schedule import CAPITAL_MARKETS
@@ -50,7 +50,7 @@ def calendar(
     return SessionCalendar(zone=zone, first=FIRST, last=last, sessions=sessions)
 
 
-def drift(spec: dict[str, Any], made: SessionCalendar) -> list[Difference]:
+def drift(spec: dict[str, Any], made: SessionCalendar) -> list[Mismatch]:
     return differences(CAPITAL_MARKETS, spec, made.open(), made.known())
 
 
@@ -181,8 +181,8 @@ def test_drift_lists_the_differences() -> None:
     del moved[date(2026, 6, 2)]
     found = drift(spec, calendar(moved))
     assert found == [
-        Difference(datetime(2026, 6, 1, 7, tzinfo=UTC), datetime(2026, 6, 1, 8, tzinfo=UTC), True),
-        Difference(
+        Mismatch(datetime(2026, 6, 1, 7, tzinfo=UTC), datetime(2026, 6, 1, 8, tzinfo=UTC), True),
+        Mismatch(
             datetime(2026, 6, 2, 7, tzinfo=UTC),
             datetime(2026, 6, 2, 15, 30, tzinfo=UTC),
             True,

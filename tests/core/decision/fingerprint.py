@@ -1,6 +1,7 @@
 """The fingerprint of a `Life`: two lives with the same fingerprint have the same future.
 
-Times, names and fields that only report are left out. Only whether an instant has passed counts, and to which object a uid belongs.
+Times, names and fields that only report are left out. Only whether an instant has passed counts, and to which
+object a uid belongs.
 """
 
 from collections.abc import Iterator
@@ -9,31 +10,43 @@ from typing import Any
 
 import attrs
 
-from fivespot.core.decision.knowledge import Known, Present
+from fivespot.core.api.common import condition
+from fivespot.core.decision.knowledge import Present
+from fivespot.core.decision.node.drain import NEVER_GONE
 from fivespot.core.decision.observation import CapiMachineView, DependentView, NodeView
 from fivespot.core.instant import format_instant
-from fivespot.core.names import AGENT_HEARTBEAT, PAUSED, RECLAIM_HOLD, RECLAIM_RELEASE
+from fivespot.core.names import AGENT_HEARTBEAT, HOURS_LEFT, PAUSED, RECLAIM_HOLD, RECLAIM_RELEASE
+from fivespot.core.reconcile.memory import Memory
 from tests.core.decision import model
 from tests.core.decision.life import Life
 
 
 def fingerprint(life: Life) -> Any:
     """Return everything that can matter for the future, without times and names."""
+    if life.other is None:
+        return _machine_mark(life)
+    return _machine_mark(life), _machine_mark(life.other), life.process.mark()
+
+
+def _machine_mark(life: Life) -> Any:
     fake, now = life.fake, life.now
     machine, capi, node = fake.machine, fake.capi, fake.node
-    status = machine.status
+    status = life.view.status
     return (
         fake.gone,
         life.says,
-        life.enabled,
-        life.kill,
+        life.ends_at and max(-1, (life.ends_at - now) // timedelta(minutes=30)),
+        life.edits,
+        (life.set_by, life.silent, life.old_crd, life.capi_version, life.remembers, life.watched),
+        (life.refuses, life.quota, life.knows_typo, life.permanent is not None),
+        (life.history.missed_reset, life.history.restored_hold),
+        (life.users_machine is not None, life.reserved, _node_mark(life.stray, capi)),
+        _memory_mark(life.memory, now - life.set_by),
         life.child,
         life.budget,
-        life.refused,
         life.theirs,
         life.unrecorded,
         life.unreadable,
-        life.failure is not None,
         life.fault,
         tuple(
             (part.value, _seen_mark(seen, capi))
@@ -49,16 +62,22 @@ def fingerprint(life: Life) -> Any:
         _taken_by(fake.infrastructure, capi),
         _taken_by(fake.bootstrap, capi),
         _node_mark(node, capi),
-        tuple((pod.uid, pod.deleting) for pod in fake.pods),
+        capi and node and node.volumes_attached and _past(capi.metadata.deleting_since, now, 30),
+        tuple((pod.name, pod.deleting, pod.claims) for pod in fake.pods),
         life.wake is not None and life.wake > now,
         *_status_mark(life, status, now),
     )
 
 
-def _seen_mark(seen: Known[Any], capi: CapiMachineView | None) -> Any:
-    if not isinstance(seen, Present):
-        return type(seen).__name__
-    view = seen.value
+def _memory_mark(memory: Memory, now: datetime) -> Any:
+    return (
+        memory.failure is not None, bool(memory.blocked), memory.stops_work, memory.pods_stopped_at is None,
+        memory.spec_check and memory.spec_check.reason, memory.pruned is None, memory.drain.volumes,
+        tuple((min(each.times, NEVER_GONE), _past(each.evicted_at, now)) for each in memory.drain.returning),
+    )  # fmt: skip
+
+
+def _seen_mark(view: Any, capi: CapiMachineView | None) -> Any:
     if isinstance(view, CapiMachineView):
         return _capi_mark(view, model.NOW), capi is not None and capi.metadata.uid == view.metadata.uid
     return _taken_by(view, capi)
@@ -73,7 +92,7 @@ def _capi_mark(capi: CapiMachineView | None, now: datetime) -> Any:
         return None
     meta = capi.metadata
     return (
-        meta.deleting, capi.phase, capi.provider_id, capi.failure,
+        meta.deleting, capi.phase, capi.provider_id, capi.failure, capi.unhealthy,
         frozenset(meta.annotations), _past(meta.created_at, now, 900),
     )  # fmt: skip
 
@@ -82,14 +101,16 @@ def _taken_by(view: DependentView | None, capi: CapiMachineView | None) -> Any:
     if view is None:
         return None
     owners = [owner.uid for owner in view.metadata.owners if owner.kind == "Machine"]
-    return view.metadata.deleting, bool(owners), capi is not None and capi.metadata.uid in owners
+    taken = capi is not None and capi.metadata.uid in owners
+    return view.metadata.deleting, view.done, view.host, bool(owners), taken
 
 
 def _node_mark(node: NodeView | None, capi: CapiMachineView | None) -> Any:
     if node is None:
         return None
     return (
-        node.ready, node.reachable, node.unschedulable, frozenset(node.annotations) - {AGENT_HEARTBEAT}, len(node.taints),
+        node.ready, node.reachable, node.unschedulable, frozenset(node.annotations) - {AGENT_HEARTBEAT},
+        node.taints, node.volumes_attached, node.provider_id, node.labels.get(HOURS_LEFT),
         capi is not None and capi.provider_id == node.provider_id,
     )  # fmt: skip
 
@@ -115,13 +136,20 @@ def _status_mark(life: Life, status: Any, now: datetime) -> Iterator[Any]:
             (status.last_node, fake.node),
         )
     )
-    spot = status.spot_schedule
+    spot, agent = status.spot_schedule, condition(status.conditions, "AgentReady")
+    yield (
+        life.silent and agent and agent.reason,
+        status.spec_check is not None
+        and status.spec_check.reason not in (None, "DryRunPassed")
+        and status.spec_check.reason,
+    )
     yield (spot.resolved, spot.active, spot.reason) if spot is not None else None
     if shutdown is not None:
         yield (
-            shutdown.manner.value, shutdown.cordoned, shutdown.remaining_pods, bool(shutdown.blocked_by),
-            _past(shutdown.started_at, now), _past(shutdown.drain_deadline, now), _past(shutdown.deadline, now),
-            _past(shutdown.deadline, now, 600), _past(shutdown.drained_at, now, 30),
+            shutdown.manner.value, shutdown.cause == "Replacement", shutdown.cordoned,
+            shutdown.remaining_pods, bool(shutdown.blocked_by),
+            _past(shutdown.started_at, now), _past(shutdown.drain_deadline, now),
+            _past(shutdown.deadline, now), _past(shutdown.deadline, now, 600), shutdown.drained_at is None,
         )  # fmt: skip
     if reclaim is not None:
         released = reclaim.observed_at is not None and (

@@ -12,28 +12,41 @@ from typing import Final, TypeAlias
 import attrs
 
 from fivespot.core.api.codec import decode, encode
+from fivespot.core.api.common import condition
+from fivespot.core.api.machine_spec import DrainTimeout
+from fivespot.core.api.machine_status import Manner, ReclaimState, ScheduledMachineStatus
 from fivespot.core.api.reasons import CONDITION_TYPES, REASONS
-from fivespot.core.api.scheduled_machine import (
-    DrainTimeout,
-    Manner,
-    ReclaimState,
-    ScheduledMachineStatus,
-)
 from fivespot.core.api.schema import schema_of
 from fivespot.core.decision import actions as act
+from fivespot.core.decision.cluster_api.manifest import drift
 from fivespot.core.decision.knowledge import Absent, Present, Unknown, gone, value_of
-from fivespot.core.decision.observation import Observation, owned_by
+from fivespot.core.decision.node.drain import owner_of
+from fivespot.core.decision.observation import (
+    CapiMachineView,
+    Observation,
+    Slot,
+    machine_named_by,
+    names_of,
+    owned_by,
+)
 from fivespot.core.decision.phase import RESTING_VALUES, Phase, may_follow
-from fivespot.core.names import FINALIZER, PAUSED
+from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
+from fivespot.core.decision.reclaim.request import is_released
+from fivespot.core.names import FINALIZER, HOST_IN_USE, HOURS_LEFT, PAUSED
+from fivespot.core.reconcile.caps import Stage, begins
 
 ALLOWED: Final = {
     one: {other for other in Phase if other is not one and may_follow(one, other)} for one in (None, *Phase)
 }
 _KEYS: Final = frozenset(schema_of(ScheduledMachineStatus).properties)
 _POD_ACTIONS: Final = (act.EvictPod, act.DeletePod)
-_NODE_ACTIONS: Final = (act.Cordon, act.Uncordon, act.SetTaints, act.DeleteNode)
+_NODE_ACTIONS: Final = (act.Cordon, act.Uncordon, act.SetTaints, act.SetLabels, act.DeleteNode)
 _FIRST: Final = (act.AdoptOwner, act.AddFinalizer)
 _DESTRUCTIVE: Final = (act.Delete, act.DeleteNode, *_POD_ACTIONS)
+
+
+class LawBroken(AssertionError):  # noqa: N818 - a fact about a run
+    """A decision, an action or a life broke a law."""
 
 
 @attrs.define(kw_only=True, slots=False)
@@ -43,6 +56,7 @@ class Seen:
     obs: Observation
     now: datetime
     decision: act.Decision
+    policy: Policy = DEFAULT_POLICY
 
     @cached_property
     def actions(self) -> tuple[act.Action, ...]:
@@ -58,7 +72,12 @@ class Seen:
 
     @property
     def killed(self) -> bool:
-        return self.obs.machine.intent.kill_switch
+        """Whether a kill switch applies. Another machine's does not concern one that is out, and kept out."""
+        intent, reclaim = self.obs.machine.intent, self.stored.reclaim
+        held = reclaim is not None and reclaim.state is ReclaimState.HELD
+        kept_out = not intent.enabled or (held and not is_released(self.obs.machine, self.now))
+        concerned = self.stored.machine_ref is not None or not kept_out
+        return intent.kill_switch or (bool(self.obs.host_killed_by) and concerned)
 
     @property
     def now_stored(self) -> bool:
@@ -77,7 +96,7 @@ class Seen:
 
     @property
     def paused(self) -> bool:
-        """Whether something pauses the machine. An annotation on the Machine counts only if the Machine is ours."""
+        """Whether something pauses the machine. An annotation on the Machine counts only if it is ours."""
         cluster, capi = value_of(self.obs.cluster), value_of(self.obs.capi_machine)
         return (
             PAUSED in self.obs.machine.metadata.annotations
@@ -89,7 +108,7 @@ class Seen:
         return (a for a in self.actions if isinstance(a, act.Delete) and a.role is role)
 
     def some(self, *kinds: type) -> bool:
-        return any(isinstance(action, kinds) for action in self.actions)
+        return bool(self.actions) and any(isinstance(action, kinds) for action in self.actions)
 
 
 Law: TypeAlias = Callable[[Seen], str | None]
@@ -118,10 +137,10 @@ def status_round_trips(seen: Seen) -> str | None:
 
 
 def nothing_is_destroyed_without_stored_intent(seen: Seen) -> str | None:
-    """Destructive actions need the intent to remove the machine, in the stored status or as the kill switch in the spec."""
+    """Destructive actions need the intent to remove the machine: in the stored status, or the kill switch."""
     stored = seen.stored
     removing = stored.shutdown is not None or seen.reclaiming or seen.killed
-    stray = stored.last_node is not None
+    stray = stored.last_node is not None or _names_the_machine(seen)
     replacing = stored.provisioning.replacing if stored.provisioning is not None else None
     for action in seen.actions:
         if not isinstance(action, _DESTRUCTIVE):
@@ -137,8 +156,15 @@ def nothing_is_destroyed_without_stored_intent(seen: Seen) -> str | None:
     return None
 
 
+def _names_the_machine(seen: Seen) -> bool:
+    """Whether live reads show a Node that names the machine, and no Machine. Status may never have had it."""
+    obs, node = seen.obs, value_of(seen.obs.last_node)
+    named = node is not None and machine_named_by(node) in names_of(obs.machine.metadata)
+    return named and obs.last_node_confirmed and gone(obs.capi_machine)
+
+
 def _machine_is_gone(seen: Seen) -> bool:
-    """Whether a live read has shown that our Machine is gone, or that its name belongs to an object of others."""
+    """Whether a live read has shown that our Machine is gone, or that an object of others has its name."""
     return (
         gone(seen.obs.capi_machine)
         or _foreign(seen, seen.obs.capi_machine, seen.stored.machine_ref) is not None
@@ -151,9 +177,9 @@ def _machine_is_out_of_sight(seen: Seen) -> bool:
 
 
 def a_beginning_is_only_stored(seen: Seen) -> str | None:
-    """A decision that starts a removal, or makes it more urgent, only stores the status, annotates and cordons.
+    """A decision that starts a removal, or makes it more urgent, only stores, marks and cordons.
 
-    The kill switch waits for no status.
+    It may withdraw the Node's hours, as a cordon does. The kill switch waits for no status.
     """
     before, after = seen.stored.shutdown, seen.status.shutdown
     tighter = after is not None and after.manner is Manner.NOW
@@ -163,7 +189,8 @@ def a_beginning_is_only_stored(seen: Seen) -> str | None:
     others = [
         action
         for action in seen.actions
-        if not isinstance(action, (*_FIRST, act.AnnotateMachine, act.Cordon))
+        if not isinstance(action, (*_FIRST, act.AnnotateMachine, act.Cordon, act.ForgetHost))
+        and not (isinstance(action, act.SetLabels) and action.labels == {HOURS_LEFT: None})
     ]
     return f"begins with {others}" if begins and others and not seen.killed else None
 
@@ -197,7 +224,10 @@ def nothing_on_an_unknown_node_is_touched(seen: Seen) -> str | None:
     obs = seen.obs
     stray = _machine_is_gone(seen)
     node = obs.last_node if stray else obs.node
-    if isinstance(node, Unknown) and seen.some(*_POD_ACTIONS, *_NODE_ACTIONS):
+    # Only a cordon may rely on the cache of Nodes when a live read fails.
+    cached = {each.name for each in obs.unclaimed_nodes}
+    actions = [a for a in seen.actions if not (isinstance(a, act.Cordon) and a.node in cached)]
+    if isinstance(node, Unknown) and any(isinstance(a, (*_POD_ACTIONS, *_NODE_ACTIONS)) for a in actions):
         return f"touches {seen.actions}"
     if isinstance(obs.pods, Unknown) and seen.some(*_POD_ACTIONS):
         return f"touches pods {seen.actions}"
@@ -228,7 +258,7 @@ def no_dependent_is_deleted_while_its_machine_may_exist(seen: Seen) -> str | Non
 
 
 def _may_stay(seen: Seen) -> bool:
-    """Whether infrastructure may stay: it belongs to others, or to an unfinished create that will be continued."""
+    """Whether infrastructure may stay: it belongs to others, or to a create that will be continued."""
     view = value_of(seen.obs.infrastructure)
     if view is None:
         return False
@@ -296,7 +326,7 @@ def _our_nodes(seen: Seen) -> set[str]:
 
 
 def _foreign(seen: Seen, known: object, recorded: object) -> str | None:
-    """Return the uid of an object that is neither recorded, nor labelled and owned by our machine; or whose Machine is not."""
+    """Return the uid of an object that belongs to others, or whose Machine does."""
     view, user = value_of(known), value_of(seen.obs.capi_machine)  # type: ignore[arg-type]
     if view is None:
         return None
@@ -319,16 +349,27 @@ def a_machine_is_deleted_only_for_a_reason(seen: Seen) -> str | None:
     stored = seen.stored.provisioning
     reasons = (
         seen.drained,
-        not hold and bound is not None and seen.now >= bound,
+        not hold and bound is not None and seen.now - obs.clock_set_by >= bound,
         seen.killed or seen.reclaiming or seen.now_stored,
         capi is not None
-        and bool(capi.failure)
+        and (bool(capi.failure or capi.unhealthy) or _is_outdated(seen, capi) or _has_no_host(seen))
         and stored is not None
         and stored.replacing == capi.metadata.uid,
         gone(obs.cluster) or (cluster is not None and cluster.deleting),
         shutdown is not None and _has_no_node(seen),
     )
     return None if any(reasons) else "without a reason"
+
+
+def _is_outdated(seen: Seen, capi: CapiMachineView) -> bool:
+    """Whether the spec was edited before the host of this Machine joined."""
+    return not capi.provider_id and bool(drift(seen.obs.machine.made_of, capi.metadata.annotations))
+
+
+def _has_no_host(seen: Seen) -> bool:
+    """Whether the RemoteMachine has lost its address, or loses it first."""
+    ours = value_of(seen.obs.infrastructure)
+    return seen.some(act.ForgetHost) or (ours is not None and HOST_IN_USE in ours.metadata.annotations)
 
 
 def _has_no_node(seen: Seen) -> bool:
@@ -345,7 +386,7 @@ def _has_no_node(seen: Seen) -> bool:
 
 
 def hold_outlasts_every_bound(seen: Seen) -> str | None:
-    """Under Hold, only an empty Node, the kill switch, a reclaim or the deletion of the Cluster ends a drain."""
+    """Under Hold, only an empty Node, the kill switch, a reclaim or the Cluster's deletion ends a drain."""
     if seen.obs.machine.intent.on_drain_timeout is not DrainTimeout.HOLD:
         return None
     shutdown, cluster = seen.stored.shutdown, value_of(seen.obs.cluster)
@@ -390,7 +431,7 @@ def a_reclaim_in_progress_goes_on(seen: Seen) -> str | None:
 
 
 def the_request_is_the_last_thing_to_go(seen: Seen) -> str | None:
-    """The request is removed from the Node only after the hold is stored, or right before the ScheduledMachine is deleted.
+    """The request is removed only after the hold is stored, or right before the ScheduledMachine goes.
 
     A stale request is removed while its Machine is created.
     """
@@ -410,8 +451,8 @@ def the_request_is_the_last_thing_to_go(seen: Seen) -> str | None:
 def what_cannot_be_read_stays_as_stored(seen: Seen) -> str | None:
     """References stay as stored while the Machine cannot be read.
 
-    So does the phase, unless a removal continues without reading, a removed machine is wanted again, or a removal begins because
-    another object exists. An inactive machine that is wanted becomes Pending.
+    So does the phase, unless a removal continues without reading, a removed machine is wanted again, or a
+    removal begins because another object exists. An inactive machine that is wanted becomes Pending.
     """
     if not isinstance(seen.obs.capi_machine, Unknown):
         return None
@@ -429,7 +470,7 @@ def what_cannot_be_read_stays_as_stored(seen: Seen) -> str | None:
 
 
 def every_action_is_preconditioned(seen: Seen) -> str | None:
-    """Actions that depend on what was read have a uid or a resourceVersion. Creates use the machine's own name."""
+    """Actions that depend on a read have a uid or a resourceVersion. Creates use the machine's own name."""
     for action in seen.actions:
         match action:
             case act.Create():
@@ -445,6 +486,7 @@ def every_action_is_preconditioned(seen: Seen) -> str | None:
                 | act.DeleteNode()
                 | act.DeleteAgentConfig()
                 | act.LabelNode()
+                | act.SetLabels()
             ):
                 fine = bool(action.uid)
             case act.WriteAgentConfig():
@@ -486,7 +528,7 @@ def every_word_is_listed(seen: Seen) -> str | None:
 
 
 def what_was_begun_is_held(seen: Seen) -> str | None:
-    """A create writes no status first. So objects that it left prove an active answer, even if the provider cannot be read."""
+    """A create writes no status first. So its objects prove an active answer of an unreadable provider."""
     stored = seen.stored
     if stored.machine_ref is not None or stored.shutdown is not None or seen.decision.confirm:
         return None
@@ -554,7 +596,7 @@ def waking_lies_ahead(seen: Seen) -> str | None:
 
 
 def owners_are_put_right_first(seen: Seen) -> str | None:
-    """Owner references are corrected before anything else, also during a pause. If that fails, the other actions follow after it."""
+    """Owner references are corrected first, also during a pause. If that fails, the other actions follow."""
     firsts = [isinstance(action, _FIRST) for action in seen.actions]
     if any(firsts) and not all(firsts) and seen.obs.failure is None:
         return repr(seen.actions)
@@ -567,6 +609,46 @@ def ready_means_active_with_a_ready_node(seen: Seen) -> str | None:
     node = value_of(seen.obs.node)
     fine = seen.status.phase == Phase.ACTIVE.value and (node is None or node.ready)
     return None if fine else f"ready in {seen.status.phase}"
+
+
+def nothing_begins_without_its_slot_and_host(seen: Seen) -> str | None:
+    obs = seen.obs
+    if (obs.host_taken or obs.slot is Slot.WAITING) and seen.some(act.Create):
+        return "creates"
+    scheduled = seen.status.decided_by not in ("Deleted", "ClusterDeleting")
+    drains = scheduled and begins(seen.stored, seen.decision) is Stage.DRAINING
+    return "drains" if drains and obs.slot is Slot.WAITING else None
+
+
+def a_drain_waits_for_the_volumes(seen: Seen) -> str | None:
+    """If a pod had a volume, only a live read that finds none attached lets a drain end early."""
+    obs, node = seen.obs, value_of(seen.obs.node)
+    before, after = seen.stored.shutdown, seen.status.shutdown
+    if before is None or before.drained_at or after is None or not after.drained_at:
+        return None
+    unread = obs.volumes is None and obs.had_volumes and node is not None and node.reachable
+    return f"is drained with {obs.volumes}" if unread or value_of(obs.volumes) else None
+
+
+def returning_pods_are_evicted_after_a_back_off(seen: Seen) -> str | None:
+    now = max(seen.now, seen.now - seen.obs.clock_set_by) if seen.obs.returning else seen.now
+    waiting = {entry.owner for entry in seen.obs.returning if now < entry.evicted_at}
+    uids = {pod.uid for pod in value_of(seen.obs.pods) or () if owner_of(pod) in waiting}
+    return next((repr(a) for a in seen.actions if isinstance(a, act.EvictPod) and a.uid in uids), None)
+
+
+def only_a_live_list_proves_a_reclaimed_node_empty(seen: Seen) -> str | None:
+    deletes = seen.reclaiming and not _machine_is_out_of_sight(seen) and seen.some(act.DeleteNode)
+    return "believes a cache" if deletes and seen.obs.pods_cached else None
+
+
+def a_silent_agent_does_not_count_as_watching(seen: Seen) -> str | None:
+    beat, limit = seen.obs.heartbeat, seen.policy.agent_silent_after
+    if beat is None or limit is None or beat.age < limit or seen.status is seen.stored:
+        return None
+    found = condition(seen.status.conditions, "AgentReady")
+    reported = seen.status.conditions is not seen.stored.conditions
+    return f"after {beat.age}" if reported and found is not None and found.status == "True" else None
 
 
 def _waits_for_first_things(seen: Seen) -> bool:
@@ -613,6 +695,11 @@ LAWS: Final[tuple[Law, ...]] = (
     waking_lies_ahead,
     owners_are_put_right_first,
     ready_means_active_with_a_ready_node,
+    nothing_begins_without_its_slot_and_host,
+    a_drain_waits_for_the_volumes,
+    returning_pods_are_evicted_after_a_back_off,
+    only_a_live_list_proves_a_reclaimed_node_empty,
+    a_silent_agent_does_not_count_as_watching,
 )
 
 

@@ -1,292 +1,393 @@
-"""A small closed world with one machine: an in-memory cluster, and reconciles that react to it.
+"""A small closed world around one machine: an in-memory cluster, and the controller's reconcile on it.
 
-Everything that can happen is a move (`moves.py`). A reconcile observes, decides (after live reads, if asked for), writes the status and
-acts, like the controller. It can crash after any write. Reads use caches, so a missing object may exist until a live read confirms that
-it is gone.
+Everything that can happen is a move (`moves.py`). `faulty_ports.py` connects the reconcile to this world.
 """
 
+import copy
+import functools
 from collections import Counter
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Coroutine, Mapping
 from datetime import datetime, timedelta
 from typing import Any, Final
 
 import attrs
 
-from fivespot.core.decision import actions as act
-from fivespot.core.decision.decide import decide
-from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown
+from fivespot.core.agent.heartbeat import digest_in
+from fivespot.core.api.machine_status import ScheduledMachineStatus
+from fivespot.core.decision.actions import Part
+from fivespot.core.decision.cluster_api.manifest import drift
+from fivespot.core.decision.knowledge import Absent, Present, value_of
 from fivespot.core.decision.observation import (
-    AgentConfigView,
-    BlockedEviction,
-    ClusterView,
-    Failure,
+    CapiMachineView,
+    DependentView,
+    HostAccess,
+    MachineView,
     NodeView,
-    Observation,
     PodView,
-    ProviderView,
 )
-from fivespot.core.decision.override import Override, override_of
 from fivespot.core.decision.phase import RESTING, Phase
+from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
+from fivespot.core.decision.want.override import Override, override_of
+from fivespot.core.errors import RequestFailed
+from fivespot.core.instant import format_instant
 from fivespot.core.names import (
+    AGENT_HEARTBEAT,
     CORDONED_BY,
     EXCLUDE_NODE_DRAINING,
     EXCLUDE_VOLUME_DETACH,
+    LEAVING_TAINT,
+    PAUSED,
     SKIP_REMEDIATION,
 )
+from fivespot.core.reconcile.memory import Memory
+from fivespot.core.reconcile.reconciler import Reconciler
+from fivespot.core.reconcile.result import Progress, Result
 from fivespot.core.simulation.fake_cluster import FakeCluster
-from tests.core.decision import laws, model
+from fivespot.core.simulation.fake_ports import complete
+from tests.core.decision import effects, model, rules
+from tests.core.decision.faulty_ports import OBJECTS, Crash, FaultyPorts
+from tests.core.decision.history import History
+from tests.core.decision.laws import LawBroken
+from tests.core.decision.process import Process
+from tests.support.builders import scheduled_machine
 
 PASSES: Final = 16
 """After this many reconciles, every machine is at rest if nothing else happens."""
 _LONG: Final = timedelta(days=30)
+_TICK: Final = timedelta(microseconds=1)
+_HEALTHY_AGENT: Final = Policy(agent_silent_after=None)
+"""A healthy agent always renews its heartbeat in time, so the world does not need the limit."""
 
 POD: Final = PodView(namespace="default", name="web-1", uid="uid-pod")
 DAEMON: Final = PodView(namespace="kube-system", name="cni-1", uid="uid-daemon", daemon=True)
-BASES: Final = {
-    (enabled, kill): model.machine(
-        enabled=enabled,
-        killSwitch=kill,
+OF_REMOVALS: Final = (SKIP_REMEDIATION, EXCLUDE_NODE_DRAINING, EXCLUDE_VOLUME_DETACH)
+
+
+@functools.cache
+def edited(edits: frozenset[str]) -> MachineView:
+    """Return the ScheduledMachine whose spec is `disabled`, `killed`, `misspelt`, and so on."""
+    host = scheduled_machine("desk-043" if "another host" in edits else model.NAME)["spec"]
+    if "misspelt" in edits:
+        host["infrastructureSpec"]["spec"][effects.MISSPELT] = "192.0.2.43"
+    return model.machine(
+        enabled="disabled" not in edits,
+        killSwitch="killed" in edits,
         nodeDrainTimeout="2m",
         nodeTaints=[{"key": "lent", "value": "yes", "effect": "NoSchedule"}],
+        infrastructureSpec=host["infrastructureSpec"],
+        **({"notice": "30m"} if "notice" in edits else {}),
     )
-    for enabled in (True, False)
-    for kill in (True, False)
-}
-OF_REMOVALS: Final = (SKIP_REMEDIATION, EXCLUDE_NODE_DRAINING, EXCLUDE_VOLUME_DETACH)
-_NODE_STEPS: Final = (
-    act.Cordon, act.Uncordon, act.SetTaints, act.EvictPod, act.DeletePod, act.DeleteNode, act.ClearReclaimRequest
-)  # fmt: skip
 
 
-class LawBroken(AssertionError):  # noqa: N818 - a fact about a run
-    """A decision or a life broke a law."""
+@functools.lru_cache(maxsize=1024)
+def _provider(says: str, since: datetime | None, until: datetime | None) -> Any:
+    if says not in model.RESOLVED or since is None:
+        return model.VERDICTS[says]
+    end = {"nextTransitionTime": format_instant(until)} if until is not None else {}
+    return model.said(model.RESOLVED[says], lastTransitionTime=format_instant(since), **end)
 
 
-@attrs.define(kw_only=True)
+@attrs.define
+class Notes:
+    """What a life and all its copies have met.
+
+    Attributes:
+        changes: the phase changes that were written.
+        unset: fields of `Observation`. One is removed when a decision sees another value than its default.
+    """
+
+    changes: "Counter[tuple[str | None, str | None]]" = attrs.field(factory=Counter)
+    unset: set[str] = attrs.field(factory=set)
+
+
+@attrs.define(kw_only=True, eq=False, repr=False)
 class Life:
     """One machine and its world.
 
     Attributes:
+        ends_at: the end that an active provider announces.
+        set_by: how far the wall clock was set.
         child: whether the child cluster can be reached.
         budget: whether a budget protects the pods.
+        silent: whether the node agent has stopped.
+        old_crd: whether the API server drops some fields of status.
+        refuses: whether the API server refuses each dry run.
+        quota: whether it refuses the dry run of an object that exists, because a second one would not fit.
+        knows_typo: whether the RemoteMachine has got the field that was unknown.
         unreadable: parts that cannot be read, neither from a cache nor live.
-        cache: the cached state of parts whose watch has stopped. Our own writes still reach it.
-        fault: how an action fails, after how many writes and how often; see `_attempt`.
+        cache: the cached objects whose watch has stopped. Our own writes still reach it.
+        remembers: whether a cache remembers a deletion that its watch has reported.
+        watched: the objects that such a cache has had.
+        users_machine: a user's plain Machine of the same name. Then `fake.node` is its Node.
+        stray: a second Node that names the machine.
+        permanent: the plain RemoteMachine of a permanent worker that has the machine's host.
+        reserved: the host that a pool has reserved for the machine.
+        other: a second machine of the same controller.
         theirs: whether a user removed our mark from the Node.
-        unrecorded: whether status does not record the Node: not yet, or not any more after a restore or a deleted Cluster.
-        touched: whether this reconcile changed anything.
+        unrecorded: whether status lacks the Node: not yet, or after a restore or a deleted Cluster.
+        fault: how a write fails. It begins after `fault_after` writes, and happens `fault_times` times.
+        serial: the last number in a uid or a heartbeat.
         writes: the number of writes: of the status, and actions.
-        crashes: the number of interrupted reconciles.
-        changes: the phase changes that were written, shared by copies.
+        status_writes: the numbers of the former in the last step.
     """
 
     fake: FakeCluster
     says: str = "inactive"
+    ends_at: datetime | None = None
+    edits: frozenset[str] = frozenset()
     now: datetime = model.NOW
-    enabled: bool = True
-    kill: bool = False
+    set_by: timedelta = timedelta()
     child: bool = True
     budget: bool = False
-    unreadable: frozenset[act.Part] = frozenset()
-    cache: Mapping[act.Part, Known[Any]] = attrs.field(factory=dict)
-    wake: datetime | None = None
-    nodes: int = 0
-    refused: bool = False
-    failure: Failure | None = None
-    fault: str | None = None
+    silent: bool = False
+    old_crd: bool = False
+    refuses: bool = False
+    quota: bool = False
+    knows_typo: bool = False
+    capi_version: str = "v1beta2"
+    unreadable: frozenset[Part] = frozenset()
+    cache: Mapping[Part, Any] = attrs.field(factory=dict)
+    remembers: bool = False
+    watched: frozenset[Part] = frozenset()
+    users_machine: CapiMachineView | None = None
+    stray: NodeView | None = None
+    permanent: DependentView | None = None
+    reserved: HostAccess | None = None
+    other: "Life | None" = None
     theirs: bool = False
     unrecorded: bool = False
+    fault: str | None = None
     fault_after: int = 0
     fault_times: int = 1
-    touched: bool = False
+    memory: Memory = attrs.field(factory=Memory)
+    process: Process = attrs.field(factory=Process)
+    wake: datetime | None = None
+    serial: int = 0
     writes: int = 0
+    status_writes: tuple[int, ...] = ()
     crashes: int = 0
-    changes: "Counter[tuple[str | None, str | None]]" = attrs.field(factory=Counter)
+    history: History = attrs.field(factory=History)
+    notes: Notes = attrs.field(factory=Notes)
 
     def copy(self) -> "Life":
-        """Return an independent copy."""
-        return attrs.evolve(self, fake=attrs.evolve(self.fake))
+        """Return an independent copy. For one machine, hosts and slots have no state that matters."""
+        life = self._alone()
+        if self.other is not None:
+            life.other = other = self.other._alone()
+            other.other = life
+            life.process = other.process = self.process.copy()
+        return life
 
-    # What a pass does
+    def _alone(self) -> "Life":
+        memory = attrs.evolve(self.memory, heartbeat=attrs.evolve(self.memory.heartbeat))
+        return attrs.evolve(self, fake=copy.copy(self.fake), memory=memory, history=copy.copy(self.history))
 
     @property
-    def provider(self) -> Known[ProviderView]:
-        """Return the provider's object."""
-        return model.VERDICTS[self.says]
+    def machines(self) -> tuple["Life", ...]:
+        return (self,) if self.other is None else (self, self.other)
 
-    def observe(self, confirmed: Iterable[act.Part] = ()) -> Observation:
-        """Observe everything. Read the `confirmed` parts live."""
-        fake, live = self.fake, frozenset(confirmed)
-        capi = self._read(act.Part.MACHINE, fake.capi, live)
-        alone = isinstance(capi, Absent)
-        node = self._read(act.Part.NODE, fake.node if has_joined(fake) else None, live)
-        last = _same_name(fake)
-        seen_last = live | {act.Part.NODE} if act.Part.LAST_NODE in live else live
-        return Observation(
-            machine=fake.machine,
-            provider=self.provider,
-            cluster=self._cluster(live),
-            capi_machine=capi,
-            bootstrap=self._read(act.Part.BOOTSTRAP, fake.bootstrap, live),
-            infrastructure=self._read(act.Part.INFRASTRUCTURE, fake.infrastructure, live),
-            node=Absent(live=True) if alone else node,
-            last_node=self._read(act.Part.NODE, last, seen_last) if alone and last else Absent(),
-            last_node_confirmed=act.Part.LAST_NODE in live,
-            pods=Present(fake.pods) if self.child else model.OUT_OF_REACH,
-            agent_config=self._agent_config(),
-            blocked=(BlockedEviction(uid=POD.uid, by="web"),) if self.refused else (),
-            failure=self.failure,
-        )
+    @property
+    def nodes(self) -> list[NodeView]:
+        return [node for node in (self.fake.node, self.stray) if node is not None]
 
-    def _agent_config(self) -> Known[AgentConfigView]:
-        if not self.child:
-            return model.OUT_OF_REACH
-        return Present(self.fake.agent_config) if self.fake.agent_config else Absent()
+    @property
+    def view(self) -> MachineView:
+        """Return the machine as the controller has it: with the fields that the API server has dropped."""
+        machine, pruned = self.fake.machine, self.memory.pruned
+        return machine if pruned is None else attrs.evolve(machine, status=pruned.restore(machine.status))
 
-    def _read(self, part: act.Part, value: Any, live: frozenset[act.Part]) -> Known[Any]:
-        if part in self.unreadable:
-            return Unknown("ProviderUnreadable", "time-out")
-        if part is act.Part.NODE and not self.child:
-            return model.OUT_OF_REACH
-        if part in live:
-            return Present(value) if value is not None else Absent(live=True)
-        if part in self.cache:
-            return self.cache[part]
-        return Present(value) if value is not None else Absent()
-
-    def _cluster(self, live: frozenset[act.Part]) -> Known[ClusterView]:
-        if act.Part.CLUSTER in self.unreadable:
-            return model.UNREAD
-        seen = self.fake.cluster
-        return Absent(live=act.Part.CLUSTER in live) if isinstance(seen, Absent) else seen
-
-    def decide(self) -> act.Decision:
-        """Decide, after the live reads that a decision asks for. Check every law."""
-        confirmed: set[act.Part] = set()
-        for _ in range(len(act.Part) + 1):
-            obs = self.observe(confirmed)
-            decision = decide(obs, self.now)
-            for wrong in laws.broken(laws.Seen(obs=obs, now=self.now, decision=decision)):
-                raise LawBroken(wrong)
-            if not decision.confirm:
-                return decision
-            if confirmed.issuperset(decision.confirm):
-                raise LawBroken(f"asks again for {decision.confirm}")
-            confirmed.update(decision.confirm)
-        raise LawBroken("never stops asking")
+    def truth(self, part: Part) -> Any:
+        return self.fake.capi if part is Part.MACHINE else getattr(self.fake, part.value)
 
     @property
     def faultless(self) -> bool:
         """Whether everything can be read and written."""
-        broken = self.unreadable or self.cache or self.failure or self.fault or self.budget
+        broken = self.unreadable or self.cache or self.memory.failure or self.fault or self.budget
         return self.child and not broken
 
-    def step(self, crash_after: int | None = None) -> bool:
-        """Run one reconcile. Return whether anything changed. It crashes after `crash_after` writes."""
-        decision = self.decide()
-        changed = decision.status != self.fake.machine.status
-        self.touched = changed and decision.intent
-        if self.touched:
-            if crash_after == 0:
-                return self._crash()
-            self._store(decision)
-            crash_after = crash_after - 1 if crash_after is not None else None
-        failed: str | None = None
-        for group in decision.groups:
-            fine = True
-            for action in group.actions:
-                if crash_after == 0:
-                    return self._crash()
-                fault = self._attempt(action)
-                fine, failed = fine and fault is None, failed or (fault and f"{_step_name(action)}: {fault}")
-                crash_after = crash_after - 1 if crash_after is not None else None
-            if group.required and not fine:
-                break
-        if changed and not self.touched:
-            # Nothing else is going to change the status: the controller writes the report now.
-            if crash_after == 0:
-                return self._crash()
-            self._store(decision)
-            self.touched = True
-        self._remember(failed)
-        self.wake = decision.wake_at
-        if not self.touched and decision.groups and self.faultless:
-            raise LawBroken(f"asks at rest for {decision.groups}")
-        return self.touched
+    @property
+    def reaches_child(self) -> bool:
+        return self.child and Part.NODE not in self.unreadable
 
-    def _remember(self, failed: str | None) -> None:
-        """Keep what the controller remembers: the first step that failed, and since when."""
-        before, self.failure = self.failure, None
-        if failed is not None:
-            step, _, reason = failed.partition(": ")
-            since = before.since if before is not None and before.step == step else self.now
-            reason = reason.removeprefix("done, but ")
-            self.failure = Failure(step=step, reason=reason, message=reason, since=since)
-        self.touched = self.touched or self.failure != before
+    @property
+    def sees_objects(self) -> bool:
+        """Whether the controller's reads of the management cluster succeed, and are not stale."""
+        return not self.cache and self.unreadable.isdisjoint((*OBJECTS, Part.CLUSTER))
 
-    def keeps_still(self) -> None:
-        """Check that time alone changes nothing at rest, before the instant at which the decision asked to be requeued."""
-        later = self.copy()
-        later.now = self.wake - timedelta(microseconds=1) if self.wake is not None else self.now + _LONG
-        if later.step():
-            raise LawBroken(f"time alone changes it by {later.now}, but it wants to be woken at {self.wake}")
+    @property
+    def sees_everything(self) -> bool:
+        return self.child and not self.unreadable and not self.cache
 
-    def _crash(self) -> bool:
+    @property
+    def paused(self) -> bool:
+        cluster, objects = value_of(self.fake.cluster), filter(None, (self.fake.machine, self.fake.capi))
+        return bool(cluster and cluster.paused) or any(PAUSED in it.metadata.annotations for it in objects)
+
+    @property
+    def outdated(self) -> bool:
+        """Whether the Machine was created from another spec."""
+        capi = self.fake.capi
+        return capi is not None and bool(drift(self.fake.machine.made_of, capi.metadata.annotations))
+
+    @property
+    def twin(self) -> "Life | None":
+        """Return the second machine if it has the same host."""
+        other = self.other
+        same = other is not None and not other.fake.gone and other.fake.machine.host == self.fake.machine.host
+        return other if same else None
+
+    @property
+    def host_is_killed(self) -> bool:
+        return "killed" in self.edits or (self.twin is not None and "killed" in self.twin.edits)
+
+    @property
+    def server_time(self) -> datetime:
+        """Return the time of the API server, whose clock is never set."""
+        return (self.now - self.set_by).replace(microsecond=0)
+
+    def wait_until(self, instant: datetime) -> None:
+        self.now = instant
+        self.history.note_time(self)
+
+    # The controller
+
+    def restart(self) -> None:
         """Lose everything that was only in memory."""
-        self.failure = self.fault = self.wake = None
-        self.crashes += 1
+        process = Process(capped=self.other is not None and self.other.view.host != self.view.host)
+        for life in self.machines:
+            life.memory, life.process, life.watched, life.wake = Memory(), process, frozenset(), None
+
+    def step(self, crash_after: int | None = None) -> bool:
+        """Run one reconcile, and the work that it causes in the controller's other loops.
+
+        Return whether anything changed. The process crashes after `crash_after` writes.
+        """
+        asked_at, self.history.latency = self.fake.node and self.fake.node.requested_at, None
+        ports = self._ports(crash_after)
+        changed = self._reconcile(ports)
+        self.history.note_step(self, refused=ports.refused)
+        for wrong in rules.broken_after_step(self, asked_at, at_rest=not changed):
+            raise LawBroken(wrong)
+        if not changed:
+            self.history.note_rest(self)
+        return changed
+
+    def _reconcile(self, ports: FaultyPorts) -> bool:
+        self.status_writes, key, failure = (), self.fake.machine.metadata.key, self.memory.failure
+        checks: list[str] = []
+        try:
+            result = self._run(ports, lambda r: r.reconcile(key, self.view, self.memory), checks.append)
+            if checks:
+                self._run(ports, lambda r: r.check_spec(self.view, self.memory))
+            if self.memory.owner_waits_since is not None and not self.fake.gone:
+                self._run(ports, lambda r: r.stop_work(self.view, self.memory))
+        except Crash:
+            self.restart()
+            self.fault, self.crashes = None, self.crashes + 1
+            return True
+        decision = ports.seen.decision
+        answered = key in self._deal_slots()
+        self._requeue(ports, result)
+        touched = ports.touched or result.again or self.memory.failure != failure
+        if not touched and not answered and decision.groups and self.faultless:
+            raise LawBroken(f"asks at rest for {decision.groups}")
+        return self._first_heartbeat(ports) or touched or answered or bool(checks)
+
+    def stop_work(self) -> bool:
+        """Run `stop_work` with no reconcile in its head start. Return whether anything changed."""
+        ports, before = self._ports(), self.memory.stops_work
+        result = self._run(ports, lambda r: r.stop_work(self.view, self.memory))
+        if result.progress is Progress.WAITING:
+            self.now += timedelta(seconds=result.at[0] - ports.monotonic())
+            return self.stop_work()
+        return ports.touched or self.memory.stops_work != before
+
+    def _ports(self, crash_after: int | None = None) -> FaultyPorts:
+        provider, hosts = _provider(self.says, self.history.said_at, self.ends_at), self.process.hosts
+        return FaultyPorts(
+            life=self, fake=self.fake, provider=provider, at=self.now, hosts=hosts, crash_after=crash_after
+        )
+
+    def _run(
+        self,
+        ports: FaultyPorts,
+        work: Callable[[Reconciler], Coroutine[Any, Any, Any]],
+        check_later: Callable[[str], None] = lambda _: None,
+    ) -> Result:
+        self._deal_slots()
+        self.history.note_world(self)
+        ports.asked = frozenset()
+        reconciler = Reconciler(
+            observer=ports,
+            performer=ports,
+            writer=ports,
+            clock=ports,
+            hosts=self.process.hosts,
+            slots=self.process.slots,
+            policy=DEFAULT_POLICY if self.silent else _HEALTHY_AGENT,
+            metrics=ports,
+            check_later=check_later,
+            decide=ports.decide,
+        )
+        try:
+            return complete(work(reconciler))
+        except RequestFailed as error:
+            return Result().failed(error)
+
+    def _deal_slots(self) -> list[str]:
+        """Show all machines to the hosts and the slots. Return the keys that have a new answer."""
+        if self.other is None:
+            return []
+        self.other.now, self.other.set_by = self.now, self.set_by
+        for life in self.machines:
+            self.process.watch(life._ports())
+        return self.process.slots.deal(self._ports().monotonic())
+
+    def _requeue(self, ports: FaultyPorts, result: Result) -> None:
+        """Set `wake`. It skips the retries of refused evictions, because a reconcile follows every move."""
+
+        def instant(at: datetime | float) -> datetime:
+            return at if isinstance(at, datetime) else self.now + timedelta(seconds=at - ports.monotonic())
+
+        wake, expiry = ports.seen.decision.wake_at, self.process.slots.next_expiry()
+        if wake and result.progress is Progress.DONE and all(instant(at) > wake + _TICK for at in result.at):
+            raise LawBroken(f"is not requeued by {wake}")
+        resends = (at for at in result.at if isinstance(at, datetime))
+        self.wake = min(filter(None, (wake, expiry and instant(expiry), *resends)), default=None)
+
+    def _first_heartbeat(self, ports: FaultyPorts) -> bool:
+        """Let a healthy agent renew a heartbeat whose age the controller does not know."""
+        obs = ports.seen.obs
+        unheard = not self.silent and not obs.heartbeat.renewed and value_of(obs.node) is not None
+        return unheard and self.renew_heartbeat(obs.node.value.name)
+
+    def renew_heartbeat(self, name: str) -> bool:
+        """Return whether this Node has an agent."""
+        node = next((node for node in self.nodes if node.name == name), None)
+        if node is None or AGENT_HEARTBEAT not in node.annotations:
+            return False
+        self.serial += 1
+        beat = {AGENT_HEARTBEAT: f"{digest_in(node.annotations[AGENT_HEARTBEAT])} {self.serial}"}
+        renewed = attrs.evolve(node, annotations={**node.annotations, **beat})
+        self.fake.node, self.stray = (
+            (self.fake.node, renewed) if node is self.stray else (renewed, self.stray)
+        )
         return True
 
-    def _store(self, decision: act.Decision) -> None:
-        self.fault_after -= 1
-        last, node = decision.status.last_node, self.fake.node
+    def note_stored(self, status: ScheduledMachineStatus) -> None:
+        """Record a status that is about to be stored."""
+        last, node, before = status.last_node, self.fake.node, self.fake.machine.status.phase
         seen = last is not None and node is not None and last.uid == node.uid
         self.unrecorded = self.unrecorded and (isinstance(self.fake.cluster, Absent) or not seen)
-        before = self.fake.machine.status.phase
-        self.writes += 1
-        self.fake.machine = attrs.evolve(self.fake.machine, status=decision.status)
-        if before != decision.status.phase:
-            self.changes[before, decision.status.phase] += 1
+        if before != status.phase:
+            self.notes.changes[before, status.phase] += 1
 
-    def _attempt(self, action: act.Action) -> str | None:
-        """Perform an action, and return how it failed. A fault `done, but ...` loses only the response."""
-        fault = self._fault()
-        self.writes += 1
-        if fault is None or fault.startswith("done"):
-            self.touched = self._perform(action) or self.touched
-            for part in self.cache:
-                self.cache = {**self.cache, part: known(self.truth(part))}
-        return fault
-
-    def _fault(self) -> str | None:
-        """Return how this action fails. Faults begin after `fault_after` more writes, and happen `fault_times` times."""
-        if self.fault is None:
-            return None
-        self.fault_after -= 1
-        if self.fault_after >= 0:
-            return None
-        fault = self.fault
-        self.fault_times -= 1
-        if self.fault_times <= 0:
-            self.fault, self.fault_times = None, 1
-        return fault
-
-    def _perform(self, action: act.Action) -> bool:
-        fake = self.fake
-        if isinstance(action, _NODE_STEPS) and not self.child:
-            return False
-        if isinstance(action, act.EvictPod):
-            if self.budget:
-                changed, self.refused = not self.refused, True
-                return changed
-            self.refused = False
-            before = fake.pods
-            fake.pods = tuple(attrs.evolve(p, deleting=True) if p.uid == action.uid else p for p in before)
-            return fake.pods != before
-        return fake.perform(action, self.now)
-
-    def truth(self, part: act.Part) -> Any:
-        return self.fake.capi if part is act.Part.MACHINE else getattr(self.fake, part.value)
+    def keeps_still(self) -> None:
+        """Check that time alone changes nothing at rest before the instant of the requeue."""
+        later = self.copy()
+        later.now = self.wake - _TICK if self.wake is not None else self.now + _LONG
+        if later.step():
+            raise LawBroken(f"time alone changes it by {later.now}, but it wants to be woken at {self.wake}")
 
     # Where it should end
 
@@ -308,11 +409,11 @@ class Life:
         cluster = self.fake.cluster
         if self.fake.machine.metadata.deleting:
             return "gone"
-        if self.kill:
+        if self.host_is_killed:
             return "Terminated"
         if reclaim is not None and reclaim.state is not None:
             return "Disabled"
-        if not self.enabled:
+        if "disabled" in self.edits:
             return "Disabled"
         if isinstance(cluster, Present) and cluster.value.deleting:
             return "Inactive"
@@ -327,6 +428,8 @@ class Life:
         status = fake.machine.status
         if wanted == "gone" or fake.gone:
             return None if fake.gone and is_empty(fake) else "it was to go"
+        if self.stray is not None and not self.stray.unschedulable and isinstance(fake.cluster, Present):
+            return "a stray Node takes pods"
         if wanted == "Active":
             if isinstance(fake.cluster, Absent):
                 return (
@@ -356,41 +459,18 @@ def _unkempt(fake: FakeCluster) -> str | None:
         return "still cordoned"
     if not capi.metadata.annotations.keys().isdisjoint(OF_REMOVALS):
         return f"still annotated: {dict(capi.metadata.annotations)}"
-    return None if [taint.key for taint in node.taints] == ["lent"] else f"tainted {node.taints}"
-
-
-def _step_name(action: act.Action) -> str:
-    verb = {act.Create: "create", act.Delete: "delete", act.EvictPod: "evict", act.SetTaints: "taint"}
-    return f"{verb.get(type(action), 'patch')} {type(action).__name__}"
-
-
-def known(value: Any) -> Known[Any]:
-    return Present(value) if value is not None else Absent()
-
-
-def has_joined(fake: FakeCluster) -> bool:
-    capi, node = fake.capi, fake.node
-    if node is None:
-        return False
-    wanted = capi.provider_id if capi is not None else fake.machine.status.provider_id
-    return bool(wanted) and node.provider_id == wanted
-
-
-def _same_name(fake: FakeCluster) -> NodeView | None:
-    last, node = fake.machine.status.last_node, fake.node
-    return node if last is not None and node is not None and node.name == last.name else None
+    # A provider that cannot be read keeps the end that it has last announced.
+    notice = LEAVING_TAINT if fake.machine.status.next_cleanup is not None else None
+    keys = [taint.key for taint in node.taints if taint.key != notice]
+    return None if keys == ["lent"] else f"tainted {node.taints}"
 
 
 def is_empty(fake: FakeCluster) -> bool:
     return fake.capi is None and fake.bootstrap is None and fake.infrastructure is None
 
 
-def start(
-    provider: str = "inactive", changes: "Counter[tuple[str | None, str | None]] | None" = None
-) -> Life:
+def start(provider: str = "inactive", name: str = model.NAME, edits: frozenset[str] = frozenset()) -> Life:
     """Return the life of a new ScheduledMachine."""
-    base = BASES[True, False]
-    fresh = attrs.evolve(base, metadata=attrs.evolve(base.metadata, finalizers=()))
-    life = Life(fake=FakeCluster(machine=fresh), says=provider)
-    life.changes = changes if changes is not None else life.changes
-    return life
+    base = edited(edits)
+    fresh = attrs.evolve(base, metadata=attrs.evolve(base.metadata, name=name, finalizers=()))
+    return Life(fake=FakeCluster(machine=fresh), says=provider, edits=edits)

@@ -1,13 +1,13 @@
-"""The abstract world of one machine: named values of everything that can be observed, and their consistent combinations.
+"""The abstract world of one machine: named values of what can be observed, and their consistent combinations.
 
 Three walks, each deterministic, together cover what `decide` can look at:
 
-* `who_decides`: every combination of what settles the target (verdict, held verdict, enabled, kill switch, reclaim,
-  deletion, finalizer, Cluster, pause), over a few typical states of the machine.
-* `what_stands`: every consistent combination of Machine, dependents, Node, pods, stored status and Cluster or pause, for
-  each kind of target. A Cluster and a pause are varied one at a time, and dependents and Node details one at a time while
-  a Machine stands: the rows for a standing Machine look at its dependents only to record references. Of these, every
-  `STRIDE`th is walked; the stride shares no factor with the size of any dimension, so every pair of values meets.
+* `who_decides`: every combination of what settles the target (verdict, held verdict, enabled, kill switch,
+  reclaim, deletion, finalizer, Cluster, pause), over a few typical states of the machine.
+* `what_stands`: every consistent combination of Machine, dependents, Node, pods, stored status and Cluster or
+  pause, for each kind of target. A Cluster and a pause are varied one at a time. So are dependents and Node
+  details while a Machine exists, because then its dependents only give references. Every `STRIDE`th is
+  walked; the stride shares no factor with the size of any dimension, so every pair of values meets.
 * `anything`: a stride through the whole product, consistent or not, for totality alone.
 """
 
@@ -19,9 +19,8 @@ from typing import Any, Final
 import attrs
 
 from fivespot.core.api.common import Metadata, ObjectReference, OwnerReference
-from fivespot.core.api.reasons import PROVIDER_CRD_NOT_INSTALLED
-from fivespot.core.api.scheduled_machine import (
-    DrainTimeout,
+from fivespot.core.api.machine_spec import DrainTimeout
+from fivespot.core.api.machine_status import (
     LastNode,
     Manner,
     NodeReference,
@@ -34,6 +33,7 @@ from fivespot.core.api.scheduled_machine import (
     Shutdown,
     SpotScheduleStatus,
 )
+from fivespot.core.api.reasons import PROVIDER_CRD_NOT_INSTALLED
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown
 from fivespot.core.decision.observation import (
     BlockedEviction,
@@ -68,6 +68,7 @@ NAME: Final = "desk-042"
 NAMESPACE: Final = "desks"
 MARK: Final = f"{NAMESPACE}/{NAME}"
 STRIDE: Final = 41
+REQUEST_REASON: Final = "process-match: java"
 
 LIVE: Final = Absent(live=True)
 CACHED: Final = Absent()
@@ -361,7 +362,7 @@ _REPLACING: Final = Provisioning(attempt=1, replacing="uid-capi", not_before=NOW
 
 
 def _stored() -> Iterator[tuple[str, ScheduledMachineStatus]]:
-    """Return the statuses that a reconcile could have written: each phase with the fields that belong to it."""
+    """Return the statuses that a reconcile could have written: each phase with its fields."""
     for phase in _RESTING:
         name = f"at rest as {phase.value if phase else 'never seen'}"
         yield name, ScheduledMachineStatus(phase=phase.value if phase else None, last_node=_LAST)
@@ -496,7 +497,7 @@ def who_decides() -> Iterator[Case]:
 
 
 def _contradicts(reclaim: str, stored: str) -> bool:
-    """Whether a status contradicts itself: a reclaim in progress is always stored together with its removal."""
+    """Whether a status contradicts itself: a reclaim in progress is always stored with its removal."""
     if reclaim.startswith("in progress"):
         return not stored.startswith("now") or stored.endswith("Pending")
     if reclaim in ("held", "released") and not stored.startswith("at rest"):

@@ -1,4 +1,4 @@
-"""Everything that can happen to a machine and its world, as moves, and a world without faults.
+"""What can happen to a machine and its world, as moves. `neighbours.py` and `mishaps.py` have more.
 
 A move changes a `Life`, and returns whether it was possible.
 """
@@ -9,66 +9,77 @@ from typing import Any, Final, TypeAlias
 
 import attrs
 
-from fivespot.core.api.scheduled_machine import ReclaimState
+from fivespot.core.api.machine_status import ReclaimState
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.knowledge import Absent, Present
-from fivespot.core.decision.observation import ClusterView, NodeView
-from fivespot.core.decision.override import Override
+from fivespot.core.decision.observation import ClusterView, HostAccess, NodeView
+from fivespot.core.decision.want.override import Override
 from fivespot.core.instant import format_instant
 from fivespot.core.names import (
     CORDONED_BY,
+    K0SMOTRON_FINALIZER,
     K0SMOTRON_MACHINE,
     OVERRIDE,
     PAUSED,
+    RECLAIM_REASON,
     RECLAIM_RELEASE,
     RECLAIM_REQUESTED,
 )
+from fivespot.core.reconcile.memory import Memory
 from tests.core.decision import model
-from tests.core.decision.fingerprint import fingerprint
-from tests.core.decision.life import (
-    BASES,
-    DAEMON,
-    OF_REMOVALS,
-    PASSES,
-    POD,
-    LawBroken,
-    Life,
-    has_joined,
-    is_empty,
-    known,
-)
-
-MOVES: Final = 60
-"""After this many events without faults, every machine is where it is wanted."""
+from tests.core.decision.life import DAEMON, OF_REMOVALS, POD, Life, edited, is_empty
 
 Move: TypeAlias = Callable[[Life], bool]
 
 
 def _says(name: str) -> Move:
     def move(life: Life) -> bool:
-        changed = life.says != name
-        life.says = name
-        return changed
+        if life.says == name:
+            return False
+        life.says, life.ends_at, life.history.said_at = name, None, life.server_time
+        return True
 
     move.__name__ = f"the provider: {name}"
     return move
 
 
-def _respecify(life: Life) -> None:
-    base = BASES[life.enabled, life.kill]
-    life.fake.machine = attrs.evolve(life.fake.machine, spec=base.spec, intent=base.intent)
+def _toggle(life: Life, edit: str) -> bool:
+    life.edits ^= {edit}
+    machine = life.fake.machine
+    meta = attrs.evolve(machine.metadata, generation=machine.metadata.generation + 1)
+    life.fake.machine = attrs.evolve(
+        edited(life.edits), metadata=meta, status=machine.status, edited_at=life.server_time
+    )
+    return True
 
 
 def toggle_enabled(life: Life) -> bool:
-    life.enabled = not life.enabled
-    _respecify(life)
-    return True
+    return _toggle(life, "disabled")
 
 
 def toggle_kill(life: Life) -> bool:
-    life.kill = not life.kill
-    _respecify(life)
-    return True
+    return _toggle(life, "killed")
+
+
+def toggle_typo(life: Life) -> bool:
+    """Add an unknown field to the spec of the RemoteMachine, or remove it."""
+    return _toggle(life, "misspelt")
+
+
+def toggle_notice(life: Life) -> bool:
+    return _toggle(life, "notice")
+
+
+def _announces(hours: float) -> Move:
+    def move(life: Life) -> bool:
+        end = life.now.replace(microsecond=0) + timedelta(hours=hours)
+        if life.says != "active" or life.history.said_at is None or life.ends_at == end:
+            return False
+        life.ends_at = end
+        return True
+
+    move.__name__ = f"the provider announces its end in {hours} hours"
+    return move
 
 
 def _metadata(life: Life, **changes: Any) -> None:
@@ -85,30 +96,38 @@ def delete_object(life: Life) -> bool:
     return True
 
 
-def _annotations(life: Life, key: str, value: str | None) -> None:
+def annotate(life: Life, key: str, value: str | None) -> None:
     kept = {name: text for name, text in life.fake.machine.metadata.annotations.items() if name != key}
     _metadata(life, annotations=kept if value is None else {**kept, key: value})
+    if key == OVERRIDE and value is not None:
+        life.history.override = None
+    if value is None:
+        # `managedFields` has no time for a removal.
+        life.history.untimed = True
+    else:
+        life.fake.machine = attrs.evolve(life.fake.machine, edited_at=life.server_time)
 
 
 def override_on_for_an_hour(life: Life) -> bool:
-    _annotations(life, OVERRIDE, str(Override(active=True, until=life.now + timedelta(hours=1))))
+    annotate(life, OVERRIDE, str(Override(active=True, until=life.now + timedelta(hours=1))))
     return True
 
 
 def override_off(life: Life) -> bool:
-    _annotations(life, OVERRIDE, str(Override(active=False)))
+    annotate(life, OVERRIDE, str(Override(active=False)))
     return True
 
 
 def clear_override(life: Life) -> bool:
     found = OVERRIDE in life.fake.machine.metadata.annotations
-    _annotations(life, OVERRIDE, None)
+    if found:
+        annotate(life, OVERRIDE, None)
     return found
 
 
 def toggle_pause(life: Life) -> bool:
     paused = PAUSED in life.fake.machine.metadata.annotations
-    _annotations(life, PAUSED, None if paused else "true")
+    annotate(life, PAUSED, None if paused else "true")
     return True
 
 
@@ -136,7 +155,7 @@ def delete_cluster(life: Life) -> bool:
     cluster = life.fake.cluster
     if not isinstance(cluster, Present) or cluster.value.deleting:
         return False
-    life.fake.cluster = Present(attrs.evolve(cluster.value, deleting=True))
+    life.fake.cluster = Present(attrs.evolve(cluster.value, deleting=True, deleting_since=life.server_time))
     return True
 
 
@@ -160,7 +179,9 @@ def request_reclaim(life: Life) -> bool:
     node = life.fake.node
     if node is None or RECLAIM_REQUESTED in node.annotations:
         return False
-    life.fake.node = attrs.evolve(node, annotations={**node.annotations, RECLAIM_REQUESTED: "true"})
+    asked = {**node.annotations, RECLAIM_REQUESTED: "true", RECLAIM_REASON: model.REQUEST_REASON}
+    life.fake.node = attrs.evolve(node, annotations=asked, requested_at=life.server_time)
+    life.history.reclaimed, life.history.asked_at = True, life.server_time
     return True
 
 
@@ -171,7 +192,8 @@ def release_reclaim(life: Life) -> bool:
     value = format_instant(reclaim.observed_at)
     if life.fake.machine.metadata.annotations.get(RECLAIM_RELEASE) == value:
         return False
-    _annotations(life, RECLAIM_RELEASE, value)
+    annotate(life, RECLAIM_RELEASE, value)
+    life.history.restored_hold = False
     return True
 
 
@@ -182,16 +204,24 @@ def _capi_acts(life: Life) -> bool:
     return capi is not None and not paused and PAUSED not in capi.metadata.annotations
 
 
-def provision(life: Life) -> bool:
-    """Set up the host: its Node appears."""
-    fake = life.fake
-    capi = fake.capi
+def can_install(life: Life) -> bool:
+    """Whether the provider can set up the host now. A host that is condemned, or in use, does not join."""
+    fake, capi = life.fake, life.fake.capi
     if capi is None or not _capi_acts(life) or capi.provider_id or capi.failure or capi.metadata.deleting:
         return False
     if fake.infrastructure is None or fake.bootstrap is None or not isinstance(fake.cluster, Present):
         return False
+    return not capi.unhealthy and life.permanent is None and bool(fake.infrastructure.host)
+
+
+def provision(life: Life) -> bool:
+    """Set up the host: its Node appears."""
+    fake, capi = life.fake, life.fake.capi
+    if not can_install(life):
+        return False
     stray, life.theirs = fake.node, False
     fake.provision(capi.metadata.uid)
+    fake.infrastructure = attrs.evolve(fake.infrastructure, done=True)
     if stray is not None:
         # A kubelet that finds its Node uses it again.
         fake.node = attrs.evolve(stray, provider_id=fake.capi.provider_id if fake.capi else "")
@@ -202,6 +232,8 @@ def provision(life: Life) -> bool:
 def join(life: Life) -> bool:
     fake = life.fake
     if fake.capi is None or fake.node is None or fake.node.ready or fake.capi.metadata.deleting:
+        return False
+    if fake.capi.unhealthy:
         return False
     fake.node = attrs.evolve(fake.node, ready=True, reachable=True)
     fake.capi = attrs.evolve(fake.capi, phase="Running")
@@ -222,10 +254,12 @@ def removal_step(life: Life) -> bool:
     if fake.capi is None or not fake.capi.metadata.deleting or not _capi_acts(life):
         return False
     if fake.infrastructure is not None:
+        if fake.infrastructure.access is not None:
+            return False
         fake.infrastructure = None
     elif fake.bootstrap is not None:
         fake.bootstrap = None
-    elif fake.node is not None and life.child and has_joined(fake):
+    elif fake.node is not None and life.child and fake.node.provider_id == fake.capi.provider_id:
         fake.node, fake.pods = None, ()
     else:
         fake.capi = None
@@ -262,19 +296,21 @@ def fail(life: Life) -> bool:
     if capi is None or capi.failure:
         return False
     life.fake.capi = attrs.evolve(capi, failure="CreateError")
+    if not capi.provider_id and not capi.metadata.deleting:
+        life.history.failed_at = life.history.failed_at or life.now
     return True
 
 
 def node_returns(life: Life) -> bool:
     """Start a host that was off when its machine was removed: its old kubelet registers again."""
     last = life.fake.machine.status.last_node
-    if life.fake.capi is not None or life.fake.node is not None or last is None:
+    if life.fake.capi is not None or life.fake.node is not None or last is None or last.name != model.NAME:
         return False
-    life.nodes += 1
+    life.serial += 1
     life.theirs = False
     life.fake.node = NodeView(
         name=last.name,
-        uid=f"returned-{life.nodes}",
+        uid=f"returned-{life.serial}",
         resource_version="1",
         provider_id=f"sim://{model.NAMESPACE}/{model.NAME}",
         system_uuid=last.system_uuid,
@@ -309,14 +345,95 @@ def pods_end(life: Life) -> bool:
     return changed
 
 
+def pod_with_a_volume_appears(life: Life) -> bool:
+    if not pods_appear(life):
+        return False
+    life.fake.pods = (attrs.evolve(POD, claims=("data",)),)
+    life.fake.node = attrs.evolve(life.fake.node, volumes_attached=("pv-1",))
+    return True
+
+
+def volume_detaches(life: Life) -> bool:
+    node = life.fake.node
+    if node is None or not node.volumes_attached or any(pod.claims for pod in life.fake.pods):
+        return False
+    life.fake.node = attrs.evolve(node, volumes_attached=())
+    return True
+
+
+def pod_returns(life: Life) -> bool:
+    """Replace a pod that has left by one that tolerates the cordon."""
+    node, pods = life.fake.node, life.fake.pods
+    if node is None or not node.unschedulable or any(not pod.daemon and not pod.deleting for pod in pods):
+        return False
+    life.serial += 1
+    life.fake.pods = (attrs.evolve(POD, uid=f"uid-pod-{life.serial}"), DAEMON)
+    return True
+
+
+def _pooled_host_sticks(life: Life, reserved: HostAccess | None) -> bool:
+    """Begin the deletion of a RemoteMachine from a pool, which k0smotron cannot finish."""
+    fake, capi, host = life.fake, life.fake.capi, life.fake.infrastructure
+    if capi is None or not capi.metadata.deleting or host is None or host.access or fake.bootstrap is None:
+        return False
+    meta = attrs.evolve(host.metadata, deleting_since=life.now, finalizers=(K0SMOTRON_FINALIZER,))
+    access = HostAccess(pooled=True, ssh_key="misspelt")
+    fake.infrastructure = attrs.evolve(host, metadata=meta, done=bool(capi.provider_id), access=access)
+    fake.capi, fake.bootstrap = attrs.evolve(capi, bootstrapped=True), attrs.evolve(fake.bootstrap, done=True)
+    life.reserved = reserved
+    return True
+
+
+def empty_pool_delays_deletion(life: Life) -> bool:
+    return life.fake.node is None and _pooled_host_sticks(life, None)
+
+
+def reserved_host_delays_deletion(life: Life) -> bool:
+    return _pooled_host_sticks(life, HostAccess(address="192.0.2.42", ssh_key="ssh", addressed=True))
+
+
+def toggle_agent(life: Life) -> bool:
+    """Stop the node agent after a last heartbeat, or start it again."""
+    for node in life.nodes:
+        life.renew_heartbeat(node.name)
+    life.silent = not life.silent
+    return True
+
+
+def toggle_crd(life: Life) -> bool:
+    """Install a CRD that lacks fields of status, or the present one."""
+    life.old_crd = not life.old_crd
+    return True
+
+
+def cluster_api_is_older(life: Life) -> bool:
+    before, life.capi_version = life.capi_version, "v1beta1"
+    return before != life.capi_version
+
+
+def caches_remember_deletions(life: Life) -> bool:
+    before, life.remembers = life.remembers, True
+    return not before
+
+
+def work_is_stopped(life: Life) -> bool:
+    return not life.fake.gone and life.stop_work()
+
+
+def controller_restarts(life: Life) -> bool:
+    life.restart()
+    return True
+
+
 def restore(life: Life) -> bool:
     """Restore a backup from before any removal: status is lost, and the ScheduledMachine has another uid."""
     machine = life.fake.machine
     if machine.status == type(machine.status)():
         return False
-    life.fake.machine = attrs.evolve(machine, status=type(machine.status)())
+    life.history = life.history.restored(life, released=RECLAIM_RELEASE in machine.metadata.annotations)
+    life.fake.machine = attrs.evolve(machine, status=type(machine.status)(), edited_at=life.server_time)
     _metadata(life, uid=f"{machine.metadata.uid}'")
-    life.unrecorded = True
+    life.unrecorded, life.memory = True, Memory()
     capi = life.fake.capi
     if capi is not None:
         kept = {key: text for key, text in capi.metadata.annotations.items() if key not in OF_REMOVALS}
@@ -327,6 +444,11 @@ def restore(life: Life) -> bool:
 def toggle_budget(life: Life) -> bool:
     life.budget = not life.budget
     return True
+
+
+def next_action_fails(life: Life) -> bool:
+    before, life.fault, life.fault_after = life.fault, life.fault or "Forbidden", 0
+    return before is None
 
 
 def toggle_child(life: Life) -> bool:
@@ -348,7 +470,7 @@ def _lags(part: act.Part) -> Move:
         if part in life.cache:
             life.cache = {name: seen for name, seen in life.cache.items() if name is not part}
         else:
-            life.cache = {**life.cache, part: known(life.truth(part))}
+            life.cache = {**life.cache, part: life.truth(part)}
         return True
 
     move.__name__ = f"the cache of {part.value} stops, or catches up"
@@ -359,63 +481,39 @@ def time_passes(life: Life) -> bool:
     """Advance the clock to the instant at which the last decision asked to be requeued."""
     if life.wake is None or life.wake <= life.now:
         return False
-    life.now = life.wake
+    life.wait_until(life.wake)
     return True
 
 
 def an_hour_passes(life: Life) -> bool:
-    life.now += timedelta(hours=1)
+    life.wait_until(life.now + timedelta(hours=1))
     return True
+
+
+def _set_clock(life: Life, hours: int) -> bool:
+    by = timedelta(hours=hours)
+    if life.set_by == by:
+        return False
+    life.now, life.set_by, life.wake = life.now + by, life.set_by + by, None
+    for each in life.machines:
+        each.history.clock_was_set = True
+    return True
+
+
+def clock_is_set_forward(life: Life) -> bool:
+    return _set_clock(life, 1)
+
+
+def clock_is_set_back(life: Life) -> bool:
+    return _set_clock(life, -1)
 
 
 ACTIVE, INACTIVE, NOT_FOUND, NOT_READY = (
     _says(name) for name in ("active", "inactive", "not found", "not ready")
 )
+ENDS_SOON, ENDS_LATE = _announces(1.5), _announces(3.5)
 UNREADABLE: Final = {part: _unreadable(part) for part in act.Part}
 LAGS: Final = {part: _lags(part) for part in (act.Part.MACHINE, act.Part.INFRASTRUCTURE, act.Part.BOOTSTRAP)}
 
-CLUSTER_API: Final[tuple[Move, ...]] = (provision, join, removal_step, pods_end)
+CLUSTER_API: Final[tuple[Move, ...]] = (provision, join, removal_step, pods_end, volume_detaches)
 """The moves that happen without a user."""
-
-
-def mend(life: Life) -> None:
-    """End all faults: no pause, nothing unreadable, and the Node of a Machine is Ready."""
-    life.child, life.budget, life.unreadable, life.cache = True, False, frozenset(), {}
-    life.failure, life.fault = None, None
-    _annotations(life, PAUSED, None)
-    cluster, capi = life.fake.cluster, life.fake.capi
-    if isinstance(cluster, Present):
-        life.fake.cluster = Present(attrs.evolve(cluster.value, paused=False))
-    if capi is not None and PAUSED in capi.metadata.annotations:
-        toggle_machine_pause(life)
-
-
-def behave(life: Life, known: "set[Any] | None" = None) -> None:
-    """End all faults, and run until the machine is where it is wanted.
-
-    Raises:
-        LawBroken: it does not get there, or a law is broken on the way.
-    """
-    mend(life)
-    trail = []
-    passes = moves = 0
-    while passes <= PASSES and moves <= MOVES:
-        if known is not None:
-            mark = fingerprint(life)
-            if mark in known:
-                break
-            trail.append(mark)
-        if not life.fake.gone and life.step():
-            passes += 1
-        elif not life.fake.gone and any(move(life) for move in (*CLUSTER_API, time_passes)):
-            passes, moves = 0, moves + 1
-        elif (wrong := life.arrived) is not None:
-            raise LawBroken(f"rests, but {wrong}: {life.fake}")
-        else:
-            if not life.fake.gone:
-                life.keeps_still()
-            break
-    else:
-        raise LawBroken(f"does not come to rest ({passes} passes, {moves} moves): {life.fake}")
-    if known is not None:
-        known.update(trail)

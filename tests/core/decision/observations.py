@@ -1,7 +1,7 @@
 """Observations with defaults. A test changes only what matters for it.
 
-`up()` is an active machine with a Ready Node, and `down()` an inactive one without any object. All other states are changes of these
-two. `stored` puts a decision into the next observation, as a controller would.
+`up()` is an active machine with a Ready Node, and `down()` an inactive one without any object. All other
+states are changes of these two. `stored` puts a decision into the next observation, as a controller would.
 """
 
 from datetime import UTC, datetime, timedelta
@@ -10,11 +10,11 @@ from typing import Any, Final
 import attrs
 
 from fivespot.core.api.common import Condition, Metadata, ObjectReference, OwnerReference
-from fivespot.core.api.scheduled_machine import Manner, ScheduledMachineStatus, Shutdown
+from fivespot.core.api.machine_status import Manner, ScheduledMachineStatus, Shutdown
 from fivespot.core.decision import actions as act
+from fivespot.core.decision.cluster_api.manifest import made_of
 from fivespot.core.decision.decide import decide
 from fivespot.core.decision.knowledge import Absent, Present, Unknown
-from fivespot.core.decision.manifest import made_of
 from fivespot.core.decision.observation import (
     CapiMachineView,
     ClusterView,
@@ -32,6 +32,8 @@ from fivespot.core.names import (
     CORDONED_BY,
     CREATED_FROM,
     FINALIZER,
+    LENT,
+    LENT_VALUE,
     MACHINE_API_VERSION,
     MACHINE_KIND,
     MACHINE_LABEL,
@@ -185,6 +187,7 @@ def node(**fields: Any) -> Present[NodeView]:
                 "system_uuid": "system-1",
                 "ready": True,
                 "annotations": annotations,
+                "labels": {LENT: LENT_VALUE},
                 **fields,
             }
         )
@@ -346,7 +349,7 @@ def events(decision: act.Decision) -> list[str]:
 
 def warnings(decision: act.Decision) -> list[str]:
     """Return the reasons of the Warning Events."""
-    return [event.reason for event in decision.events if event.severity is act.Severity.WARNING]
+    return [event.reason for event in decision.events if event.severity is act.EventType.WARNING]
 
 
 def condition(status: ScheduledMachineStatus, of_type: str) -> Condition:

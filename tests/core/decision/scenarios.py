@@ -6,7 +6,9 @@ from typing import Any, TypeAlias
 from tests.core.decision import life as lives
 from tests.core.decision import moves
 from tests.core.decision.fingerprint import fingerprint
+from tests.core.decision.laws import LawBroken
 from tests.core.decision.moves import ACTIVE, INACTIVE, NOT_FOUND, Move
+from tests.core.decision.recovery import GOES_ON, MOVES
 
 Step: TypeAlias = Callable[["Told"], None]
 
@@ -14,14 +16,14 @@ Step: TypeAlias = Callable[["Told"], None]
 class Told:
     """A running scenario, with at most one trouble: at the write with that number.
 
-    `trouble` is a crash just before that write, a conflict if it is a write of the status, or the reason for which the action fails
-    (see `Life`).
+    `trouble` is a crash just before that write, or one of the faults in `faulty_ports.py`.
     """
 
     def __init__(self, at: int | None = None, *, trouble: str = "crash") -> None:
         self.life = lives.start()
-        self.at = at
-        self.trouble = trouble
+        self.crash_at = at if trouble == "crash" else None
+        if at is not None and trouble != "crash":
+            self.life.fault, self.life.fault_after = trouble, at
         self.machines: list[str] = []
         self.status_writes: list[int] = []
 
@@ -30,33 +32,19 @@ class Told:
         life = self.life
         if life.fake.gone:
             return False
-        before, stored = life.writes, life.fake.machine.status
-        changed = life.step(self._cut())
-        if life.fake.machine.status is not stored:
-            self.status_writes.append(before)
+        crashes = self.crash_at is not None and not life.crashes
+        changed = life.step(self.crash_at - life.writes if crashes else None)
+        self.status_writes += life.status_writes
         capi = life.fake.capi
         if capi is not None and capi.metadata.uid not in self.machines:
             self.machines.append(capi.metadata.uid)
         return changed
 
-    def _cut(self) -> int | None:
-        """Return after how many writes the next reconcile crashes; None for other kinds of trouble."""
-        if self.at is None or self.life.crashes:
-            return None
-        left = self.at - self.life.writes
-        if self.trouble == "crash":
-            return left
-        if self.trouble == "conflict":
-            return 0 if left == 0 else None
-        self.life.fault, self.life.fault_after = self.trouble, left
-        self.at = None
-        return None
-
     def settle(self) -> None:
         for _ in range(lives.PASSES):
             if not self.look():
                 return
-        raise lives.LawBroken("no rest")
+        raise LawBroken("no rest")
 
     def end(self) -> tuple[Any, ...]:
         """Return the final state, without times and uids."""
@@ -95,13 +83,11 @@ def happens(*events: Move) -> Step:
 def goes_on(told: Told) -> None:
     """Run all moves that happen without a user, until nothing changes."""
     told.settle()
-    for _ in range(moves.MOVES):
-        if told.life.fake.gone or not any(
-            move(told.life) for move in (*moves.CLUSTER_API, moves.time_passes)
-        ):
+    for _ in range(MOVES):
+        if told.life.fake.gone or not any(move(told.life) for move in GOES_ON):
             return
         told.settle()
-    raise lives.LawBroken("it never ends")
+    raise LawBroken("it never ends")
 
 
 UP: Sequence[Step] = (happens(ACTIVE), goes_on)
@@ -172,6 +158,14 @@ SCENARIOS: dict[str, Sequence[Step]] = {
     ),
     "a restored backup": (*UP, happens(moves.restore), goes_on),
 }
+
+
+def after(*steps: Step) -> Told:
+    """Run steps without any trouble."""
+    told = Told()
+    for step in steps:
+        step(told)
+    return told
 
 
 def lived(name: str, at: int | None = None, *, trouble: str = "crash") -> Told:

@@ -5,7 +5,7 @@ import functools
 from fivespot.core.decision.observation import MachineView
 from tests.core.decision import moves
 from tests.core.decision.moves import ACTIVE, INACTIVE, NOT_FOUND, an_hour_passes
-from tests.core.decision.scenarios import UP, Step, Told, goes_on, happens
+from tests.core.decision.scenarios import UP, Step, after, goes_on, happens
 
 _BLOCKED = (*UP, happens(moves.pods_appear, moves.toggle_budget, INACTIVE))
 SITUATIONS: dict[str, tuple[str, str, tuple[Step, ...]]] = {
@@ -28,7 +28,7 @@ SITUATIONS: dict[str, tuple[str, str, tuple[Step, ...]]] = {
     "host off": ("False", "ProvisioningTimedOut", (happens(ACTIVE, an_hour_passes),)),
     "no Cluster": (
         "False",
-        "Stalled",
+        "ReferencesInvalid",
         (happens(moves.delete_cluster, moves.cluster_goes, ACTIVE, an_hour_passes),),
     ),
     "Node not Ready": ("False", "NodeNotReady", (*UP, happens(moves.lose_node))),
@@ -41,7 +41,4 @@ SITUATIONS: dict[str, tuple[str, str, tuple[Step, ...]]] = {
 @functools.cache
 def machine_in(situation: str) -> MachineView:
     """Return the machine after the steps of a situation."""
-    told = Told()
-    for step in SITUATIONS[situation][2]:
-        step(told)
-    return told.life.fake.machine
+    return after(*SITUATIONS[situation][2]).life.fake.machine

@@ -1,9 +1,8 @@
-"""The condition AsWanted, and the machines that alerts count."""
+"""The condition AsWanted."""
 
 import attrs
 import pytest
 
-from fivespot.core.decision.status.troubles import drain_is_blocked, fails_to_join
 from tests.core.decision.observations import condition
 from tests.core.decision.scenarios import lived
 from tests.core.decision.situations import SITUATIONS, machine_in
@@ -22,12 +21,3 @@ def test_status_of_a_release_gets_it_in_one_write() -> None:
     fake.machine = attrs.evolve(fake.machine, status=attrs.evolve(fake.machine.status, conditions=others))
     told.settle()
     assert (condition(fake.machine.status, "AsWanted").status, told.life.writes) == ("True", writes + 1)
-
-
-def test_only_failing_joins_are_counted() -> None:
-    counted = {name for name in SITUATIONS if fails_to_join(machine_in(name).status)}
-    assert counted == {"installation failed", "second attempt", "host off", "no Cluster"}
-
-
-def test_only_blocked_drains_are_counted() -> None:
-    assert {name for name in SITUATIONS if drain_is_blocked(machine_in(name).status)} == {"drain blocked"}

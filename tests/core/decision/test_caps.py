@@ -7,17 +7,11 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from fivespot.core.api.scheduled_machine import (
-    LastJoin,
-    Manner,
-    Provisioning,
-    ScheduledMachineStatus,
-    Shutdown,
-)
-from fivespot.core.decision.caps import Caps, Claim, Stage, UnderWay, admit, begins, under_way
+from fivespot.core.api.machine_status import LastJoin, Manner, Provisioning, ScheduledMachineStatus, Shutdown
 from fivespot.core.decision.decide import decide
 from fivespot.core.decision.observation import Slot
 from fivespot.core.decision.policy import DEFAULT_POLICY
+from fivespot.core.reconcile.caps import Caps, Claim, Stage, UnderWay, admit, begins, under_way
 from tests.core.decision.observations import NOW, down, machine, provider, up
 
 NOON = datetime(2026, 3, 2, 12, tzinfo=UTC)

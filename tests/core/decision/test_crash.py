@@ -1,16 +1,20 @@
 """After a crash at any write, a controller that starts from the stored state reaches the same end.
 
-Each scenario runs once without a crash. Then it runs again for each of its writes: with a crash just before it, with a conflict if it
-is a status write, and with an action that fails or whose response is lost. All laws of `laws.py` are checked at each decision.
+Each scenario runs once without a crash. Then it runs again for each of its writes: with a crash just before
+it, and with a write that fails or whose response is lost. Every law is checked on the way.
 """
 
 import functools
+from collections.abc import Sequence
+from random import Random
+from typing import Any
 
 import pytest
 
 from tests.core.decision import scenarios
-from tests.core.decision.life import Life
+from tests.core.decision.faulty_ports import ACTION_FAULTS, STATUS_FAULTS
 from tests.core.decision.scenarios import SCENARIOS, Told, lived
+from tests.support.sizes import SEED, sized
 
 
 @functools.cache
@@ -18,32 +22,33 @@ def undisturbed(name: str) -> Told:
     return lived(name)
 
 
+def some(cases: Sequence[Any], name: str) -> Sequence[Any]:
+    """Return all cases in the full size, else one of them."""
+    return sized(Random(f"{SEED} {name}").sample(cases, 1), cases)
+
+
 @pytest.mark.parametrize("name", SCENARIOS)
 def test_crash_before_any_write_leads_to_the_same_end(name):
     told = undisturbed(name)
     assert told.life.writes > 1
-    for write in range(told.life.writes):
+    for write in some(range(told.life.writes), name):
         again = lived(name, write)
         assert again.life.crashes == 1
         assert again.end() == told.end(), f"crash before write {write}"
 
 
 @pytest.mark.parametrize("name", SCENARIOS)
-def test_conflict_on_any_status_write_leads_to_the_same_end(name):
+def test_write_that_fails_once_leads_to_the_same_end(name):
     told = undisturbed(name)
-    for write in told.status_writes:
-        assert lived(name, write, trouble="conflict").end() == told.end(), f"conflict on write {write}"
-
-
-@pytest.mark.parametrize("trouble", ["Conflict", "Forbidden", "Unavailable", "done, but Unavailable"])
-@pytest.mark.parametrize("name", SCENARIOS)
-def test_action_that_fails_once_leads_to_the_same_end(name, trouble):
-    told = undisturbed(name)
-    for write in range(told.life.writes):
-        if write not in told.status_writes:
-            again = lived(name, write, trouble=trouble)
-            assert again.life.fault is None
-            assert again.end() == told.end(), f"{trouble} at write {write}"
+    cases = [
+        (write, trouble)
+        for write in range(told.life.writes)
+        for trouble in (STATUS_FAULTS if write in told.status_writes else ACTION_FAULTS)
+    ]
+    for write, trouble in some(cases, name):
+        again = lived(name, write, trouble=trouble)
+        assert again.life.fault is None
+        assert again.end() == told.end(), f"{trouble} at write {write}"
 
 
 @pytest.mark.parametrize("name", SCENARIOS)
@@ -73,13 +78,13 @@ def test_scenario_ends_in_the_expected_phase(name):
 
 
 def test_crash_during_creation_creates_no_second_machine():
-    for write in range(undisturbed("coming up").life.writes):
+    for write in some(range(undisturbed("coming up").life.writes), "creation"):
         assert len(lived("coming up", write).machines) == 1
 
 
 def test_crashed_drain_keeps_its_deadlines():
     name = "leaving when the bound has passed"
-    ends = {lived(name, write).life.now for write in range(undisturbed(name).life.writes)}
+    ends = {lived(name, write).life.now for write in some(range(undisturbed(name).life.writes), "drain")}
     assert ends == {undisturbed(name).life.now}
 
 
@@ -88,12 +93,5 @@ def test_stored_state_is_enough_for_a_restart():
     told = Told()
     for step in scenarios.SCENARIOS["leaving with grace, a budget in the way"]:
         step(told)
-        told.life = Life(
-            fake=told.life.fake,
-            says=told.life.says,
-            now=told.life.now,
-            child=told.life.child,
-            budget=told.life.budget,
-            refused=told.life.refused,
-        )
+        told.life.restart()
     assert told.life.fake.machine.status.phase == "Inactive"

@@ -5,7 +5,7 @@ from datetime import timedelta
 import pytest
 
 from fivespot.core.decision.actions import EvictPod
-from fivespot.core.decision.drain import Drain, DrainHistory, drain_of
+from fivespot.core.decision.node.drain import Drain, DrainHistory, drain_of
 from fivespot.core.decision.observation import BlockedEviction, NodeView, PodView
 from tests.core.decision.observations import NOW, node, pod
 
@@ -42,7 +42,7 @@ def test_terminating_pod_is_awaited_and_not_evicted_again() -> None:
     ("leaves_alone", "waits"), [({}, True), ({"mirror": True}, False), ({"daemon": True}, False)]
 )
 def test_finished_pod_is_awaited_while_it_is_deleted(leaves_alone: dict[str, bool], waits: bool) -> None:
-    """A kubelet reports Succeeded or Failed when the containers have ended, and unmounts the volumes after that."""
+    """A kubelet reports Succeeded or Failed when the containers have ended, and then unmounts volumes."""
     drain = _drain(pod(deleting=True, finished=True, **leaves_alone))
     assert (len(drain.remaining), drain.evictions, drain.done) == (int(waits), (), not waits)
 

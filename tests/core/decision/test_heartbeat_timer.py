@@ -1,9 +1,9 @@
 """The age of a heartbeat on a Node that cannot always be read."""
 
-from fivespot.core.decision.heartbeat_timer import HeartbeatTimer
 from fivespot.core.decision.knowledge import Present, Unknown
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.names import AGENT_HEARTBEAT
+from fivespot.core.reconcile.heartbeat_timer import HeartbeatTimer
 
 
 def test_age_pauses_while_the_node_cannot_be_read() -> None:

@@ -1,38 +1,43 @@
-"""Random lives with moves at any time, crashes and failing actions; and which machines a provider affects."""
+"""Random lives with moves at any time, crashes and failing writes; and which machines a provider affects."""
 
 from random import Random
 
 import pytest
-from hypothesis import given, note, settings
-from hypothesis import strategies as st
 
 from fivespot.core.decision.phase import RESTING_VALUES, Phase
 from fivespot.core.fleet import Fleet
 from fivespot.core.instant import parse_instant
-from fivespot.core.simulation.run import MachineStory, simulate
+from fivespot.core.simulation.results import MachineStory
+from fivespot.core.simulation.run import simulate
 from tests.core.decision import life as lives
 from tests.core.decision import moves
+from tests.core.decision.faulty_ports import ACTION_FAULTS, STATUS_FAULTS
 from tests.core.decision.life import Life
-from tests.core.decision.moves import ACTIVE, CLUSTER_API
-from tests.core.decision.worlds import EVERYTHING
+from tests.core.decision.moves import ACTIVE
+from tests.core.decision.recovery import GOES_ON, behave
+from tests.core.decision.worlds import EVERYTHING, WORLDS
 from tests.support.builders import Manifest, capital_markets, provider, reference, scheduled_machine
+from tests.support.sizes import seeds
 
-FAULTS = ("Conflict", "Forbidden", "Unavailable", "NameConflict", "done, but Unavailable")
+FAULTS = (*ACTION_FAULTS, "NameConflict", *STATUS_FAULTS)
 STEPS = 60
 
 
 def _live(chance: Random, trail: list[str]) -> Life:
     """Return a random life in which only a few kinds of moves happen, so that it gets further.
 
-    `Life.decide` checks every law of `laws.py` on every decision.
+    The ports check every law on every decision and action.
     """
-    life = lives.start()
-    menu = (ACTIVE, *chance.sample(EVERYTHING, chance.randint(2, 10)), *CLUSTER_API, moves.time_passes)
+    world = chance.choice(list(WORLDS.values()))
+    trail.append(chance.choice(world.starts))
+    life = world.lives[trail[0]].copy()
+    menu = (ACTIVE, *world.moves[:6], *chance.sample(EVERYTHING, chance.randint(2, 10)), *GOES_ON)
     for _ in range(STEPS):
         for _ in range(chance.choice((0, 0, 1, 1, 1, 2, 3))):
             move = chance.choice(menu)
-            if move(life):
-                trail.append(move.__name__)
+            trail.append(move.__name__)
+            if not move(life):
+                trail.pop()
         if chance.random() < 0.15:
             life.fault, life.fault_after = chance.choice(FAULTS), chance.randint(0, 3)
             life.fault_times = chance.randint(1, 4)
@@ -52,16 +57,13 @@ def _check(life: Life) -> None:
     assert status.phase not in RESTING_VALUES or status.shutdown is None
 
 
-@settings(max_examples=500, deadline=None, database=None)
-@given(seed=st.integers(0, 2**48))
-def test_random_life_keeps_all_laws_and_reaches_its_target(seed):
-    """The seed determines the life."""
-    trail: list[str] = []
-    try:
-        moves.behave(_live(Random(seed), trail))
-    except AssertionError:
-        note(" > ".join(trail))
-        raise
+def test_random_life_keeps_all_laws_and_reaches_its_target():
+    for seed in seeds(8, 400):
+        trail: list[str] = []
+        try:
+            behave(_live(Random(seed), trail))
+        except AssertionError as error:
+            pytest.fail(f"seed {seed}: {' > '.join(trail)}: {error}")
 
 
 def test_error_phase_ends_when_the_step_succeeds():
@@ -73,7 +75,7 @@ def test_error_phase_ends_when_the_step_succeeds():
     moves.an_hour_passes(life)
     life.step()
     assert life.fake.machine.status.phase == Phase.ERROR.value
-    moves.behave(life)
+    behave(life)
     assert life.fake.machine.status.phase == Phase.ACTIVE.value
 
 

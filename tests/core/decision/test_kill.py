@@ -5,9 +5,9 @@ from typing import Any
 import attrs
 import pytest
 
-from fivespot.core.api.scheduled_machine import Manner, Provisioning, ReclaimState
+from fivespot.core.api.machine_status import Manner, Provisioning, ReclaimState
 from fivespot.core.decision.actions import Create, Delete, Role
-from fivespot.core.decision.machine_annotations import MARKS_OF_REMOVAL
+from fivespot.core.decision.cluster_api.machine_annotations import MARKS_OF_REMOVAL
 from tests.core.decision.observations import (
     CACHED,
     GONE,

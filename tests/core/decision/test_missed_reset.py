@@ -4,19 +4,24 @@ import attrs
 import pytest
 
 from fivespot.core.decision.actions import Cordon
+from fivespot.core.decision.knowledge import Present
 from fivespot.core.decision.observation import Slot
 from fivespot.core.names import CREATED_FROM
 from tests.core.decision.observations import (
+    CACHED,
     GONE,
     HOUR,
     MARK,
     NOW,
     SECOND,
+    UNREACHABLE,
     actions,
     at_rest,
     capi,
+    cluster,
     condition,
     cordoned,
+    deleted,
     down,
     follow,
     infrastructure,
@@ -84,7 +89,8 @@ def test_node_that_is_not_joining_is_cordoned_at_once(parts):
 def test_failing_machine_is_replaced_despite_the_old_node():
     obs = at_rest(_booted(cordoned(provider_id=""), infrastructure=_FAILING))
     assert kinds(look(obs)) == ["WriteAgentConfig"]
-    assert kinds(look(obs, NOW + 300 * SECOND)) == ["WriteAgentConfig", "Delete machine"]
+    due = NOW + 300 * SECOND
+    assert kinds(look(at_rest(attrs.evolve(obs, pods=Present(())), due), due))[-1] == "Delete machine"
 
 
 def test_slow_machine_is_not_replaced():
@@ -95,10 +101,20 @@ def test_corrected_spec_replaces_despite_the_old_node():
     capi = young_capi(annotations={CREATED_FROM: _VIEW.made_of}, created_at=NOW)
     obs = at_rest(told(_booted(capi_machine=capi), version="v1.31.0"))
     due = look(obs).wake_at
-    assert (kinds(look(obs)), kinds(look(at_rest(obs, due), due))) == ([], ["Delete machine"])
+    assert (kinds(look(obs)), look(at_rest(obs, due), due).status.shutdown.cause) == ([], "Replacement")
 
 
 @pytest.mark.parametrize(("wanted", "phase"), [(True, "Disabled"), (False, "Inactive")])
 def test_request_on_the_old_node_holds_during_a_window(wanted, phase):
     obs = down(_VIEW, provider=provider(wanted), last_node=cordoned(provider_id="", annotations=requested()))
     assert at_rest(obs).machine.status.phase == phase
+
+
+@pytest.mark.parametrize("unseen", [CACHED, UNREACHABLE], ids=["Node deleted", "cluster out of reach"])
+def test_deleted_machine_names_the_clean_up_if_its_node_cannot_be_seen(unseen):
+    obs, late = leaving(node=unseen, pods=unseen), NOW + HOUR
+    made = look(deleted(obs), late)
+    assert (kinds(made)[-1], made.intent) == ("Delete machine", True)
+    assert ["k0s reset" in it.message for it in made.events if it.reason == "HostUnreachable"] == [True]
+    for spared in (obs, attrs.evolve(deleted(obs), cluster=cluster(deleting=True))):
+        assert "HostUnreachable" not in warnings(look(spared, late))

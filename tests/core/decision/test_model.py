@@ -1,9 +1,10 @@
 """Every law of a decision, checked on the observations of `model.py`.
 
-64,462 observations are checked: all 19,008 that determine the target, 33,454 of the possible states (every 41st of 1.4 million), and
-12,000 from the whole product of 4 * 10^11 combinations, consistent or not.
+The full size checks 64,462 observations: all 19,008 that determine the target, 33,454 of the possible states
+(every 41st of 1.4 million), and 12,000 from the whole product of 4 * 10^11 combinations, consistent or not.
 """
 
+import functools
 import itertools
 from collections import Counter
 from collections.abc import Iterable
@@ -17,13 +18,27 @@ from fivespot.core.decision.knowledge import Absent
 from tests.core.decision import laws, model
 from tests.core.decision.laws import LAWS, Seen
 from tests.core.decision.model import NOW, Case
+from tests.support.sizes import FULL, SEED, sized
 
 # The tests share the verdict, so one worker runs them all.
 pytestmark = pytest.mark.xdist_group("observations")
+only_full = pytest.mark.skipif(not FULL, reason="needs the full size")
 
-ANYTHING = 12_000
+THIN = sized(53, 1)
+"""Every so many cases are checked. This shares no factor with the size of any dimension."""
+ANYTHING = 12_000 // THIN
 INCONSISTENT = {laws.only_allowed_phase_changes, laws.kill_switch_wins}
 """Laws about the stored status. They do not apply to a status that could never have been stored."""
+
+
+@functools.cache
+def who_decides() -> list[Case]:
+    return list(itertools.islice(model.who_decides(), SEED % THIN, None, THIN))
+
+
+@functools.cache
+def what_stands() -> list[Case]:
+    return list(model.what_stands(model.STRIDE * THIN))
 
 
 @attrs.define
@@ -48,8 +63,8 @@ class Verdict:
 @pytest.fixture(scope="module")
 def walked() -> Verdict:
     verdict = Verdict()
-    verdict.look("who", model.who_decides(), LAWS)
-    verdict.look("what", model.what_stands(), LAWS)
+    verdict.look("who", who_decides(), LAWS)
+    verdict.look("what", what_stands(), LAWS)
     verdict.look("any", model.anything(ANYTHING), [law for law in LAWS if law not in INCONSISTENT])
     return verdict
 
@@ -59,6 +74,7 @@ def test_every_observation_keeps_the_law(walked, law):
     assert walked.broken.get(law, [])[:3] == []
 
 
+@only_full
 def test_walk_covers_the_expected_number_of_cases(walked):
     assert walked.cases == {"who": 19_008, "what": 33_454, "any": ANYTHING}
 
@@ -74,20 +90,22 @@ _DIMENSIONS = {
 }
 
 
+@only_full
 @pytest.mark.parametrize("dimension", _DIMENSIONS)
 def test_thinned_cases_contain_every_value(dimension):
-    met = {getattr(case, dimension) for case in model.what_stands()}
+    met = {getattr(case, dimension) for case in what_stands()}
     assert met == set(_DIMENSIONS[dimension])
 
 
+@only_full
 @pytest.mark.parametrize("dimension", ["stored", "cluster"])
 def test_thinned_cases_contain_every_pair_with_the_machine(dimension):
-    met = {(case.capi, getattr(case, dimension)) for case in model.what_stands()}
+    met = {(case.capi, getattr(case, dimension)) for case in what_stands()}
     assert met == set(itertools.product(model.CAPI, _DIMENSIONS[dimension]))
 
 
 def test_equal_observations_have_equal_decisions():
-    for case in itertools.islice(model.what_stands(), 0, None, 23):
+    for case in itertools.islice(what_stands(), 0, None, 23):
         assert decide(case.observation(), NOW) == decide(case.observation(), NOW)
 
 
@@ -104,9 +122,9 @@ def _asked(decision: act.Decision) -> tuple[object, ...]:
 def test_unresolved_provider_does_not_change_the_target():
     """An unreadable provider has the same effect as one that gives the held answer."""
     unresolved = [
-        case for case in model.who_decides() if case.verdict not in model.RESOLVED and case.held != "never"
+        case for case in who_decides() if case.verdict not in model.RESOLVED and case.held != "never"
     ]
-    assert len(unresolved) > 5000
+    assert len(unresolved) > 5000 / THIN
     for case in unresolved:
         blind, told = decide(case.observation(), NOW), decide(_held(case).observation(), NOW)
         assert _asked(blind) == _asked(told) or _is_same_but_for_cause(blind, told), case
@@ -124,7 +142,7 @@ def _is_same_but_for_cause(blind: act.Decision, told: act.Decision) -> bool:
 
 
 def test_unresolved_provider_does_not_change_the_held_answer():
-    for case in model.who_decides():
+    for case in who_decides():
         if case.verdict not in model.RESOLVED:
             spot = decide(case.observation(), NOW).status.spot_schedule
             stored = case.observation().machine.status.spot_schedule
@@ -143,7 +161,7 @@ _PARTS = {
 def test_confirmed_part_is_not_read_again():
     """There is a decision after each part was read live once."""
     asked = 0
-    for case in itertools.islice(model.what_stands(), 0, None, 3):
+    for case in itertools.islice(what_stands(), 0, None, 3):
         obs, confirmed = case.observation(), set()
         while (decision := decide(obs, NOW)).confirm:
             asked += 1
@@ -157,4 +175,4 @@ def test_confirmed_part_is_not_read_again():
                 name = _PARTS[part]
                 assert isinstance(getattr(obs, name), Absent), f"{case} asks for {part}, which was seen"
                 obs = attrs.evolve(obs, **{name: Absent(live=True)})
-    assert asked > 500
+    assert asked > 500 / THIN

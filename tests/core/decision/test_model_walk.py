@@ -2,30 +2,35 @@
 
 `life.py` has the world, `moves.py` the moves, `worlds.py` the moves of each world, and `walk.py` the walk.
 
-There are about 54,000 states and 225,000 edges. Each world has only some of the moves, so most worlds are walked completely, with these
-moves in every order. Larger ones, such as the world with every move, are walked up to a limit. A state consists of the existing objects
-and the stored status. Of times, it only counts whether they have passed.
+Each world has only some of the moves, so in the full size many worlds are walked completely, with these moves
+in every order. The others are walked up to a limit. A state consists of the existing objects, the stored
+status and the controller's memory. Of times, it only counts whether they have passed.
 """
 
 import functools
 
+import attrs
 import pytest
 
 from fivespot.core.decision.phase import Phase
+from fivespot.core.deprecated.fields import DeprecatedObservationFields
 from tests.core.decision.laws import ALLOWED
 from tests.core.decision.walk import Walk, walk
 from tests.core.decision.worlds import PLENTY, WORLDS
+from tests.support.sizes import FULL, sized
 
 # The tests share the walks, so one worker runs them all.
-pytestmark = [pytest.mark.xdist_group("walks"), pytest.mark.slow]
+pytestmark = pytest.mark.xdist_group("walks")
+only_full = pytest.mark.skipif(not FULL, reason="needs the full size")
 
+QUICK = 15
 CLOSED = [name for name, world in WORLDS.items() if world.limit == PLENTY]
 
 
 @functools.cache
 def walked(name: str) -> Walk:
     world = WORLDS[name]
-    return walk(world.all_moves, crashes=world.crashes, limit=world.limit)
+    return walk(world.lives, world.all_moves, crashes=world.crashes, limit=sized(QUICK, world.limit))
 
 
 @pytest.mark.parametrize("world", WORLDS)
@@ -44,16 +49,24 @@ def test_machine_reaches_its_target_from_every_state(world):
     assert walked(world).stranded[:3] == []
 
 
+@only_full
 @pytest.mark.parametrize("world", CLOSED)
 def test_walk_visits_every_state(world):
     assert walked(world).complete
 
 
+@only_full
 @pytest.mark.parametrize("world", WORLDS)
 def test_walk_visits_many_states(world):
-    found = walked(world)
-    assert len(found.states) > 1000
-    assert found.at_rest > 100
+    found, limit = walked(world), WORLDS[world].limit
+    assert len(found.states) > min(1000, limit - 1)
+    assert found.at_rest > min(100, limit // 20)
+
+
+def test_laws_see_every_field_of_an_observation():
+    """A new field needs a move that sets it, and a law about it."""
+    unset = set.intersection(*(walked(name).unset for name in WORLDS))
+    assert unset == set(attrs.fields_dict(DeprecatedObservationFields))
 
 
 ARGUED: dict[Phase | None, set[Phase]] = {
@@ -67,7 +80,7 @@ ARGUED: dict[Phase | None, set[Phase]] = {
     # The kill switch is set when the last object is gone and the hold is not stored yet.
     Phase.EMERGENCY_REMOVE: {Phase.TERMINATED},
 }
-"""Allowed phase changes that no walk meets. Error is missing, because the walks have no failing actions."""
+"""Allowed phase changes that no walk meets. Error is missing: few actions fail in the walks."""
 
 
 def _met() -> dict[Phase | None, set[Phase]]:
@@ -79,6 +92,7 @@ def _met() -> dict[Phase | None, set[Phase]]:
     return met
 
 
+@only_full
 def test_every_allowed_phase_change_is_reachable_or_argued():
     """The table of phase changes allows nothing that cannot happen."""
     met = _met()

@@ -5,7 +5,7 @@ import pytest
 from fivespot.core.agent.heartbeat import file_digest
 from fivespot.core.decision.actions import SetTaints
 from fivespot.core.decision.knowledge import Unknown
-from fivespot.core.decision.notice import withdraw_notice
+from fivespot.core.decision.node.notice import withdraw_notice
 from fivespot.core.decision.observation import AGENT_STEP, Failure
 from fivespot.core.names import AGENT_HEARTBEAT, AGENT_TAINT
 from tests.core.decision.observations import (

@@ -75,7 +75,7 @@ def test_taint_and_one_event_come_when_the_notice_begins() -> None:
 
 def test_node_is_marked_before_it_is_ready() -> None:
     obs = standing(machine(notice="30m"), provider=_until(10), node=node(ready=False, provider_id=""))
-    assert kinds(look(obs)) == ["SetTaints", "SetLeavesAt"]
+    assert kinds(look(obs)) == ["SetTaints", "SetLabels"]
     assert kinds(look(attrs.evolve(obs, cluster=cluster(paused=True)))) == []
 
 

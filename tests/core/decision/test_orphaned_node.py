@@ -6,7 +6,7 @@ import attrs
 import pytest
 
 from fivespot.core.api import reasons
-from fivespot.core.api.scheduled_machine import LastNode, NodeReference, Reclaim, ReclaimState
+from fivespot.core.api.machine_status import LastNode, NodeReference, Reclaim, ReclaimState
 from fivespot.core.decision.actions import Cordon, DeleteNode, Part
 from fivespot.core.decision.knowledge import Known, Present, Unknown
 from fivespot.core.decision.observation import NodeView, Observation, ReturningPods
@@ -158,6 +158,9 @@ def test_node_named_only_by_status_is_reported_and_not_touched() -> None:
     obs, made = follow(_down(_UNNAMED))
     assert (made.groups, events(made)) == ((), ["NodeReturned"])
     assert "nothing on it proves" in (made.status.message or "")
+    assert [(it.type, it.status) for it in made.status.conditions if it.reason == "NodeReturned"] == [
+        ("NodeRemoved", "False")
+    ]
     assert look(obs).events == ()
     assert "Create machine" in kinds(look(_up(_UNNAMED)))
 

@@ -55,7 +55,7 @@ def test_machine_named_only_by_status_is_not_deleted(obs: Observation) -> None:
 
 @pytest.mark.parametrize("obs", [up(), leaving(), leaving_now(), deleted(up())])
 def test_machine_taken_over_by_a_user_keeps_its_host(obs: Observation) -> None:
-    """The user has removed our label and owner reference from the Machine, but not from its infrastructure object."""
+    """The user has removed our label and owner reference from the Machine. Its infrastructure has both."""
     for _ in range(3):
         obs, made = follow(attrs.evolve(obs, capi_machine=_bare()))
         assert not any(isinstance(action, Delete) for action in actions(made))

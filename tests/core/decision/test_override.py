@@ -6,7 +6,7 @@ import attrs
 import pytest
 
 from fivespot.core.decision.observation import Observation
-from fivespot.core.decision.override import Override, override_of
+from fivespot.core.decision.want.override import Override, override_of
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import OVERRIDE
 from tests.core.decision.observations import (
@@ -20,9 +20,11 @@ from tests.core.decision.observations import (
     follow,
     kinds,
     look,
+    machine,
     provider,
     standing,
     up,
+    warnings,
     with_meta,
 )
 
@@ -50,13 +52,15 @@ def test_override_is_read_and_written(text: str, override: Override) -> None:
 
 
 @pytest.mark.parametrize(
-    "text", ["", "On", "true", "on until", "on until ", "on until 18:00", "on until 2026-03-02T18:00:00", "until 2h"]
+    "text", ["", "On", "true", "on until", "on until ", "on until 18:00",
+        "on until 2026-03-02T18:00:00", "until 2h"]
 )  # fmt: skip
 def test_malformed_override_is_ignored_and_reported(text: str) -> None:
     assert isinstance(override_of({OVERRIDE: text}), InvalidSpec)
     usual = at_rest(up())
     decision = look(overridden(usual, text))
     assert (decision.groups, decision.status.phase) == ((), usual.machine.status.phase)
+    assert condition(decision.status, "OverrideValid").reason == "OverrideIgnored"
     said = condition(decision.status, "Scheduled")
     assert (said.status, said.reason) == ("True", "ScheduleActive")
     assert f"metadata.annotations[\"{OVERRIDE}\"]: '{text}' is refused: write on, off, or" in said.message
@@ -117,3 +121,16 @@ def test_provider_create_after_an_override_is_held() -> None:
     spot = look(standing(obs.machine, provider=GONE)).status.spot_schedule
     assert spot is not None
     assert (spot.resolved, spot.active) == (False, True)
+
+
+@pytest.mark.parametrize("spec", [{}, {"enabled": False}], ids=["it decides", "a stronger rule decides"])
+def test_removed_override_is_reported_once(spec):
+    obs = with_meta(at_rest(down(machine(annotations={OVERRIDE: "off"}, **spec))), annotations={})
+    obs, made = follow(obs)
+    assert (warnings(made), warnings(look(obs))) == (["OverrideRemoved"], [])
+    assert "the override says off" in made.events[0].message
+
+
+def test_override_that_has_ended_is_removed_silently():
+    obs = at_rest(down(machine(annotations={OVERRIDE: "off until 2026-03-02T12:30:00Z"})))
+    assert warnings(look(with_meta(at_rest(obs, NOW + HOUR), annotations={}), NOW + HOUR)) == []

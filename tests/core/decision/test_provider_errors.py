@@ -60,7 +60,7 @@ def test_provider_id_overtakes_a_failure(parts):
     assert (made.status.phase, kinds(made)) == ("Pending", [])
 
 
-@pytest.mark.parametrize(("healthy", "expected"), [("False", ["Delete machine"]), ("True", [])])
+@pytest.mark.parametrize(("healthy", "expected"), [("False", ["Replacement"]), ("True", [])])
 def test_health_check_has_the_machine_replaced(healthy, expected):
     found = [
         {"type": "OwnerRemediated", "status": "False"},
@@ -68,9 +68,10 @@ def test_health_check_has_the_machine_replaced(healthy, expected):
     ]
     read = read_capi_machine({"metadata": {"name": NAME}, "status": {"conditions": found}})
     obs, first = follow(up(capi_machine=capi(unhealthy=read.unhealthy)))
-    assert (kinds(first), warnings(first), kinds(look(obs))) == (
+    causes = [removal.cause for removal in [look(obs).status.shutdown] if removal]
+    assert (kinds(first), warnings(first), causes) == (
         [],
         ["MachineUnhealthy"] * len(expected),
         expected,
     )
-    assert kinds(look(attrs.evolve(obs, cluster=cluster(paused=True)))) == []
+    assert look(attrs.evolve(obs, cluster=cluster(paused=True))).status.shutdown is None

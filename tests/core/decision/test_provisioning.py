@@ -6,9 +6,9 @@ from typing import Any
 import attrs
 import pytest
 
-from fivespot.core.api.scheduled_machine import Manner, Provisioning
+from fivespot.core.api.machine_status import Manner, Provisioning
 from fivespot.core.decision.actions import Create, Delete, Role
-from fivespot.core.decision.manifest import drift
+from fivespot.core.decision.cluster_api.manifest import drift
 from fivespot.core.decision.observation import Failure, Observation, Slot
 from fivespot.core.names import (
     CREATED_FROM,
@@ -414,9 +414,10 @@ def test_replacement_waits_at_most_an_hour() -> None:
     assert (found.attempt, found.not_before) == (1001, NOW + timedelta(hours=1))
 
 
-def test_first_node_resets_the_count_of_replacements() -> None:
+def test_only_a_ready_node_resets_the_count_of_replacements() -> None:
     obs = with_status(standing(node=node(ready=False)), provisioning=Provisioning(attempt=3))
-    assert at_rest(obs).machine.status.provisioning == Provisioning(started_at=BORN)
+    assert at_rest(obs).machine.status.provisioning == Provisioning(started_at=BORN, attempt=3)
+    assert at_rest(attrs.evolve(obs, node=node())).machine.status.provisioning is None
 
 
 def test_failed_machine_that_had_a_node_is_only_reported() -> None:

@@ -10,7 +10,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from fivespot.core.api.codec import encode
-from fivespot.core.api.scheduled_machine import DrainTimeout, ScheduledMachineStatus
+from fivespot.core.api.machine_spec import DrainTimeout
+from fivespot.core.api.machine_status import ScheduledMachineStatus
 from fivespot.core.decision import reading
 from fivespot.core.decision.observation import FoundTaint, MachineView
 from fivespot.core.errors import InvalidSpec
@@ -130,7 +131,10 @@ def test_missing_status_is_empty() -> None:
 
 
 def test_invalid_status_field_does_not_prevent_a_removal() -> None:
-    """The API server accepts the year 0, which Python cannot read. A user could write it to keep a machine in its cluster."""
+    """The API server accepts the year 0, which Python cannot read.
+
+    A user could write it to keep a machine in its cluster.
+    """
     status = {"phase": "Active", "lastScheduledTime": "0000-01-01T00:00:00Z", "failedJoins": 2}
     assert reading.read_machine({**scheduled_machine(), "status": status}).status == ScheduledMachineStatus(
         phase="Active", failed_joins=2
@@ -138,7 +142,7 @@ def test_invalid_status_field_does_not_prevent_a_removal() -> None:
 
 
 def test_status_names_only_kinds_that_a_spec_may_embed() -> None:
-    """Otherwise, a user who may write status could make the controller ask for the permission to list Secrets."""
+    """Otherwise, a user who may write status could make the controller ask for the right to list Secrets."""
     secret = {"apiVersion": "v1", "kind": "Secret", "name": "desk-042"}
     status = {"phase": "Active", "bootstrapRef": secret, "infrastructureRef": secret}
     assert reading.read_machine({**scheduled_machine(), "status": status}).status == ScheduledMachineStatus(
@@ -342,10 +346,12 @@ _JSON = st.recursive(
     max_leaves=6,
 )
 _FIELDS = st.sampled_from(
-    ["metadata", "metadata.labels", "metadata.annotations", "metadata.ownerReferences", "spec", "spec.bootstrap",
+    ["metadata", "metadata.labels", "metadata.annotations",
+     "metadata.ownerReferences", "spec", "spec.bootstrap",
      "spec.bootstrap.configRef", "spec.infrastructureRef", "spec.providerID", "spec.taints", "spec.paused",
      "spec.terminationGracePeriodSeconds", "status", "status.conditions", "status.nodeRef", "status.nodeInfo",
-     "status.deprecated", "status.v1beta2", "status.volumesAttached", "status.failureReason", "apiVersion", "kind"]
+     "status.deprecated", "status.v1beta2", "status.volumesAttached",
+     "status.failureReason", "apiVersion", "kind"]
 )  # fmt: skip
 
 

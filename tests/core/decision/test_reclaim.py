@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from fivespot.core.api.scheduled_machine import (
+from fivespot.core.api.machine_status import (
     LastJoin,
     Manner,
     Reclaim,
@@ -16,13 +16,11 @@ from fivespot.core.api.scheduled_machine import (
     ReclaimRecord,
     ReclaimState,
 )
-from fivespot.core.decision import reclaim as reclaims
 from fivespot.core.decision.actions import ClearReclaimRequest, CopyHold, Delete, DeleteNode
-from fivespot.core.decision.drain import forced_deletion
 from fivespot.core.decision.knowledge import Present, Unknown
-from fivespot.core.decision.memory import Memory
+from fivespot.core.decision.node.drain import forced_deletion
 from fivespot.core.decision.observation import NodeView, Observation
-from fivespot.core.decision.outcome import Outcome, StepFailed
+from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.instant import format_instant
 from fivespot.core.names import (
     RECLAIM_HOLD,
@@ -31,6 +29,8 @@ from fivespot.core.names import (
     RECLAIM_REQUESTED,
     RECLAIM_REQUESTED_AT,
 )
+from fivespot.core.reconcile.memory import Memory
+from fivespot.core.reconcile.outcome import Outcome, StepFailed
 from tests.core.decision.observations import (
     BORN,
     CACHED,

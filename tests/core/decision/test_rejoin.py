@@ -6,9 +6,10 @@ from typing import Any
 import attrs
 import pytest
 
-from fivespot.core.api.scheduled_machine import Reclaim, ReclaimState, ScheduledMachineStatus
-from fivespot.core.decision import reclaim as reclaims
+from fivespot.core.api.machine_status import Reclaim, ReclaimState, ScheduledMachineStatus
 from fivespot.core.decision.observation import Observation
+from fivespot.core.decision.reclaim import request as reclaims
+from fivespot.core.decision.reclaim.hold_copy import has_copy
 from fivespot.core.instant import format_instant
 from fivespot.core.names import RECLAIM_HOLD
 from tests.core.decision.observations import (
@@ -121,3 +122,29 @@ def test_restored_hold_keeps_its_back_off() -> None:
     held = _held(reclaims.hold(_BEGUN, NOW, None, repeats=2), rejoinAfter="1h")
     obs = _after(_restored(held, rejoinAfter="1h"), {90: _ON})
     assert obs.machine.status.reclaim.hold_until == NOW + 4 * HOUR
+
+
+@pytest.mark.parametrize(
+    ("renamed", "address", "held"),
+    [
+        ({}, None, True),
+        ({"namespace": "moved"}, None, True),
+        ({"name": "renamed"}, None, True),
+        ({}, "192.0.2.99:22", True),
+        ({"name": "desk-043"}, "192.0.2.99:22", False),
+        ({"namespace": "floor-3"}, "192.0.2.99:22", False),
+    ],
+)
+def test_copy_holds_only_its_own_machine_or_host(renamed, address, held):
+    obs = with_meta(_restored(_held()), **renamed)
+    obs = attrs.evolve(obs, machine=attrs.evolve(obs.machine, host=address or obs.machine.host))
+    made = look(obs)
+    assert (reclaims.held(made.status.reclaim), has_copy(obs.machine)) == (held, held)
+    assert kinds(made) == ([] if held else ["CopyHold"])
+
+
+def test_end_of_a_hold_creates_nothing_on_a_killed_host():
+    obs = attrs.evolve(_held(rejoinAfter="1h"), provider=provider(), host_killed_by="twin")
+    assert look(obs).status.phase == "Disabled"
+    made = look(obs, NOW + 2 * HOUR)
+    assert (made.status.phase, [kind for kind in kinds(made) if "Create" in kind]) == ("Terminated", [])

@@ -6,7 +6,7 @@ from typing import Any
 import attrs
 import pytest
 
-from fivespot.core.api.scheduled_machine import Manner
+from fivespot.core.api.machine_status import Manner
 from fivespot.core.decision.actions import AnnotateMachine, Cordon, Delete, EvictPod, Part
 from fivespot.core.decision.knowledge import Present, Unknown
 from fivespot.core.decision.observation import BlockedEviction, Failure, Observation, Slot
@@ -181,7 +181,10 @@ def test_pods_that_came_back_are_evicted_again() -> None:
 def test_force_deletes_the_machine_after_the_drain_timeout() -> None:
     assert "Delete machine" not in kinds(look(leaving(pod()), _LATE - SECOND))
     made = look(leaving(pod()), _LATE)
-    assert (kinds(made), reason(made)) == (["AnnotateMachine", "Delete machine"], "NodeDrainTimedOut")
+    assert (kinds(made), reason(made)) == (
+        ["AnnotateMachine", "Delete machine", "DeletePod"],
+        "NodeDrainTimedOut",
+    )
 
 
 def test_hold_keeps_the_machine_after_the_drain_timeout() -> None:
@@ -338,7 +341,7 @@ def test_drain_by_cluster_api_ends_at_our_deadline() -> None:
     """A user has deleted the Machine before the removal began."""
     obs = leaving(pod(), capi_machine=capi(deleting=True))
     assert kinds(look(obs)) == []
-    assert kinds(look(obs, NOW + timedelta(minutes=5))) == ["AnnotateMachine"]
+    assert kinds(look(obs, NOW + timedelta(minutes=5))) == ["AnnotateMachine", "DeletePod"]
     assert kinds(look(leaving(pod(), view=_HOLD, capi_machine=capi(deleting=True)), NOW + HOUR)) == []
 
 
@@ -399,6 +402,14 @@ def test_volumes_are_read_live_after_the_pods_are_gone(parts: dict[str, Any]) ->
     assert "Delete machine" in kinds(look(attrs.evolve(obs, volumes=Present(()))))
 
 
+def test_finished_drain_ends_cluster_apis_wait_for_volumes_before_the_deletion() -> None:
+    """Once Cluster API has seen a volume, it ignores the Machine for 20 seconds."""
+    marks, deletion = actions(look(attrs.evolve(leaving(node=_ATTACHED), volumes=Present(()))))
+    assert isinstance(marks, AnnotateMachine)
+    assert EXCLUDE_VOLUME_DETACH in marks.annotations
+    assert isinstance(deletion, Delete)
+
+
 def test_volumes_of_a_silent_node_are_not_awaited() -> None:
     silent = cordoned(volumes_attached=("kubernetes.io/csi/x^1",), ready=False, reachable=False)
     assert "Delete machine" in kinds(look(leaving(node=silent)))
@@ -422,7 +433,8 @@ def test_overdue_removal_is_reported_once_and_keeps_finalizer() -> None:
     )
     assert "Machine desk-042" in (made.status.message or "")
     made = look(obs, _OVERDUE + HOUR)
-    assert (events(made), made.status.message) == (["LentTooLong"], obs.machine.status.message)
+    assert (events(made), made.status.message) == ([], obs.machine.status.message)
+    assert condition(made.status, "ReturnedOnTime").reason == "LentTooLong"
 
 
 def test_finalizer_is_forced_off_only_if_safe_and_allowed() -> None:
@@ -467,14 +479,17 @@ def test_forced_deletion_ends_a_hold() -> None:
     assert "set it to Force" in (look(obs, _OVERDUE).status.message or "")
     assert "Delete machine" not in kinds(look(obs, _OVERDUE))
     assert "Delete machine" in kinds(look(obs, _OVERDUE, force_finalizer_on_timeout=True))
-    assert look(obs, _LATE, force_finalizer_on_timeout=True).wake_at == _OVERDUE
+    assert look(obs, _OVERDUE - SECOND, force_finalizer_on_timeout=True).wake_at == _OVERDUE
 
 
 # Deletion of the object
 
 
 def test_machine_of_kinds_never_served_is_deleted_at_once() -> None:
-    """For example, `infrastructureSpec.kind` has a typo, or the provider was never installed. So nothing can have been created."""
+    """For example, `infrastructureSpec.kind` has a typo, or the provider was never installed.
+
+    So nothing can have been created.
+    """
     assert kinds(look(deleted(down(infrastructure=_UNSERVED)))) == ["RemoveFinalizer"]
     assert kinds(look(deleted(down(infrastructure=UNREADABLE)))) == []
 
@@ -555,11 +570,11 @@ def _orphaned(obs: Observation, *finalizers: str) -> Observation:
 )
 def test_orphaned_machine_is_left_running(obs: Observation) -> None:
     made = look(obs)
-    assert (kinds(made), made.status) == (["RemoveFinalizer"], obs.machine.status)
+    assert (kinds(made), made.status) == (["SetLabels", "RemoveFinalizer"], obs.machine.status)
 
 
 def test_orphaned_machine_is_uncordoned_if_its_drain_had_begun() -> None:
-    assert kinds(look(_orphaned(leaving(pod()), ORPHAN))) == ["Uncordon", "RemoveFinalizer"]
+    assert kinds(look(_orphaned(leaving(pod()), ORPHAN))) == ["Uncordon", "SetLabels", "RemoveFinalizer"]
 
 
 @pytest.mark.parametrize(

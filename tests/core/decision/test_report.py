@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 from fivespot.core.api import reasons
 from fivespot.core.api.codec import decode, encode
 from fivespot.core.api.common import Condition
-from fivespot.core.api.scheduled_machine import LastJoin, ScheduledMachineStatus
+from fivespot.core.api.machine_status import LastJoin, ScheduledMachineStatus
 from fivespot.core.api.schema import schema_of
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown
 from fivespot.core.decision.observation import Failure, NodeView, Observation

@@ -1,13 +1,14 @@
 """A host that is lent for longer than it should be is reported, whatever the cause."""
 
-from datetime import timedelta
+from datetime import datetime, timedelta
 
 import attrs
 import pytest
 
 from fivespot.core.decision.knowledge import Present
-from fivespot.core.decision.observation import Observation, Slot
+from fivespot.core.decision.observation import MachineView, Observation, ProviderView, Slot
 from fivespot.core.instant import format_instant
+from fivespot.core.names import OVERRIDE
 from tests.core.decision.observations import (
     GONE,
     HOUR,
@@ -28,11 +29,13 @@ from tests.core.decision.observations import (
     pod,
     provider,
     requested,
+    standing,
     told,
     up,
     warnings,
     with_meta,
 )
+from tests.support.builders import reference
 
 MINUTE = timedelta(minutes=1)
 _ENDS = provider(nextTransitionTime=format_instant(NOW + HOUR))
@@ -86,3 +89,71 @@ def test_wanted_host_is_not_late() -> None:
     wanted_again = attrs.evolve(at_rest(leaving(pod())), provider=provider())
     for obs in (overridden, wanted_again, up(provider=GONE)):
         assert look(obs, NOW + 3 * HOUR).late_at is None
+
+
+_CAUSE, _BACK = NOW + HOUR, NOW + 4 * HOUR
+_CLOSED_THEN = provider(False, lastTransitionTime=format_instant(_CAUSE))
+_ON = machine(annotations={OVERRIDE: "on"})
+_ON_UNTIL = machine(annotations={OVERRIDE: f"on until {format_instant(_CAUSE)}"})
+_THEIRS = machine(schedule={**reference("nights"), "kind": "TheirSchedule"})
+
+
+def _edited(obs: Observation, at: datetime = _CAUSE, **spec: object) -> Observation:
+    obs = with_meta(told(obs, **spec), generation=4)
+    return attrs.evolve(obs, machine=attrs.evolve(obs.machine, edited_at=at))
+
+
+def _kept_in(view: MachineView) -> Observation:
+    return at_rest(standing(view, provider=_CLOSED))
+
+
+def _after_announcement(view: MachineView, answer: Present[ProviderView]) -> Observation:
+    return attrs.evolve(at_rest(standing(view, provider=_ENDS)), provider=answer)
+
+
+def _closes_at(at: datetime, generation: int = 1) -> Present[ProviderView]:
+    return provider(False, generation=generation, lastTransitionTime=format_instant(at))
+
+
+_ASKED = node(annotations=requested(), requested_at=_CAUSE)
+_PROVEN = {
+    "provider": (up(provider=_CLOSED_THEN), 10),
+    "announced end": (_after_announcement(machine(), _CLOSED), 10),
+    "our provider, after its outage": (_after_announcement(machine(), _closes_at(_BACK)), 10),
+    "our provider, switched off": (up(provider=_closes_at(_CAUSE, generation=2)), 10),
+    "end of an override": (_kept_in(_ON_UNTIL), 10),
+    "end of an override, after the provider": (up(_ON_UNTIL, provider=_closes_at(NOW + MINUTE)), 10),
+    "deletion": (with_meta(up(), deleting_since=_CAUSE), 10),
+    "disabled": (_edited(up(), enabled=False), 10),
+    "kill switch": (_edited(up(), killSwitch=True), 5),
+    "kill switch, after the provider": (_edited(up(provider=_CLOSED_THEN), _BACK, killSwitch=True), 10),
+    "kill switch of another machine": (up(host_killed_by="twin", host_killed_at=_CAUSE), 5),
+    "deletion of the Cluster": (up(cluster=cluster(deleting=True, deleting_since=_CAUSE)), 10),
+    "reclaim": (up(machine(reclaim={}), node=_ASKED), 5),
+}
+_UNPROVEN = {
+    "removed override": (with_meta(up(_ON, provider=_CLOSED_THEN), annotations={}), 10),
+    "backdated override": (with_meta(_kept_in(_ON), annotations=_ON_UNTIL.metadata.annotations), 10),
+    "exchanged provider": (_edited(up(provider=_CLOSED_THEN), schedule=reference("other")), 10),
+    "edited provider": (up(_THEIRS, provider=_closes_at(_CAUSE, generation=2)), 10),
+    "estimated end": (_after_announcement(_THEIRS, _closes_at(_BACK)), 10),
+    "extended end": (_after_announcement(machine(), _closes_at(_BACK, generation=2)), 10),
+    "before the window": (up(provider=_closes_at(NOW - MINUTE)), 10),
+    "future": (up(provider=_closes_at(_BACK + HOUR)), 10),
+    "adopted": (standing(provider=_CLOSED_THEN), 10),
+    "restored": (with_meta(up(provider=_CLOSED_THEN), created_at=_BACK), 10),
+    "reclaims just enabled": (_edited(up(node=_ASKED), _BACK, reclaim={}), 5),
+}
+
+
+@pytest.mark.parametrize(("obs", "minutes"), _PROVEN.values(), ids=_PROVEN)
+def test_deadline_counts_from_the_cause(obs: Observation, minutes: int) -> None:
+    status = follow(obs, _BACK)[1].status
+    assert status.return_deadline == _CAUSE + minutes * MINUTE
+    assert condition(status, "ReturnedOnTime").reason == "LentTooLong"
+    assert status.shutdown.deadline == _BACK + 5 * MINUTE
+
+
+@pytest.mark.parametrize(("obs", "minutes"), _UNPROVEN.values(), ids=_UNPROVEN)
+def test_unproven_cause_counts_from_now(obs: Observation, minutes: int) -> None:
+    assert at_rest(obs, _BACK).machine.status.return_deadline == _BACK + minutes * MINUTE

@@ -4,13 +4,15 @@ import attrs
 import pytest
 
 from fivespot.core.decision.actions import Part
-from fivespot.core.decision.knowledge import Present
-from fivespot.core.decision.manifest import creations
-from fivespot.core.decision.spec_check import DryRunError, result_of
+from fivespot.core.decision.cluster_api.manifest import creations
+from fivespot.core.decision.cluster_api.spec_check import DryRunError, result_of
+from fivespot.core.decision.knowledge import Present, Unknown
 from tests.core.decision.observations import (
     CACHED,
+    GONE,
     HOUR,
     NOW,
+    SECOND,
     actions,
     at_rest,
     condition,
@@ -23,8 +25,10 @@ from tests.core.decision.observations import (
     reason,
     standing,
     told,
+    up,
     warnings,
     with_meta,
+    with_status,
 )
 
 _TYPO = 'strict decoding error: unknown field "spec.usesudo"'
@@ -81,7 +85,7 @@ def test_spec_edited_during_the_upgrade_is_new():
 def test_other_errors_block_nothing_but_creates_are_strict(answered):
     obs = _restarted(_answered(down(), "webhook", answered=answered))
     assert condition(obs.machine.status, "SpecAccepted").status == ("False" if answered else "Unknown")
-    assert look(obs, NOW + HOUR).check_spec is not answered
+    assert look(obs, NOW + HOUR).check_spec
     made = look(attrs.evolve(obs, provider=provider()))
     assert (kinds(made), [create.strict for create in actions(made)]) == (_CREATES, [True, True, False])
 
@@ -94,3 +98,31 @@ def test_refusal_ends_when_the_objects_are_created():
 def test_new_spec_that_was_invalid_at_first_is_not_exempt():
     obs = at_rest(down(machine(nodeDrainTimeout="forever"), provider=provider(), spec_check=CACHED))
     assert kinds(look(_answered(told(obs), _TYPO))) == []
+
+
+@pytest.mark.parametrize("message", ["webhook", _TYPO])
+def test_failed_check_is_repeated_at_growing_intervals(message):
+    obs, waits = _restarted(_answered(down(), message)), []
+    for _ in range(8):
+        checked, due = (
+            obs.machine.status.spec_check,
+            look(obs, obs.machine.status.spec_check.checked_at).wake_at,
+        )
+        assert look(obs, due).check_spec
+        waits.append((due - checked.checked_at).total_seconds())
+        obs = with_status(obs, spec_check=attrs.evolve(checked, checked_at=due))
+    assert waits == [30, 30, 60, 120, 240, 480, 600, 600]
+
+
+def test_check_is_repeated_when_a_missing_kind_arrives():
+    unserved = Unknown("ReferencesInvalid", "not served", served=False)
+    obs = _restarted(_answered(down(infrastructure=unserved), "not served"))
+    soon = NOW + 2 * SECOND
+    assert not look(obs, soon).check_spec
+    assert look(at_rest(attrs.evolve(obs, infrastructure=GONE), soon), soon).check_spec
+
+
+@pytest.mark.parametrize(("obs", "accepted"), [(up(), "True"), (down(), "False")])
+def test_quota_does_not_count_a_running_machine_twice(obs, accepted):
+    full = 'machines "desk-042" is forbidden: exceeded quota: desks, requested: count/machines=1'
+    assert condition(look(_answered(obs, full)).status, "SpecAccepted").status == accepted

@@ -6,8 +6,8 @@ import attrs
 import pytest
 
 from fivespot.core.api.common import Condition
-from fivespot.core.api.scheduled_machine import ScheduledMachineStatus, Shutdown, SpotScheduleStatus
-from fivespot.core.decision.actions import Event, Severity
+from fivespot.core.api.machine_status import ScheduledMachineStatus, Shutdown, SpotScheduleStatus
+from fivespot.core.decision.actions import Event, EventType
 from fivespot.core.decision.knowledge import Present
 from fivespot.core.decision.status.metrics import (
     DRAINED,
@@ -71,7 +71,7 @@ def test_change_of_status_is_counted_once(
     ],
 )
 def test_event_is_counted_once(reason: str, field: str) -> None:
-    event = Event(severity=Severity.WARNING, reason=reason, message="x")
+    event = Event(severity=EventType.WARNING, reason=reason, message="x")
     assert tally(NOTHING, NOTHING, [event]) == attrs.evolve(Tally(), **{field: True})
 
 

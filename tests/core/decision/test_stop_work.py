@@ -3,16 +3,16 @@
 import attrs
 
 from fivespot.core.decision.actions import Part
-from fivespot.core.decision.context import context_of
-from fivespot.core.decision.down.stop_work import node_to_stop
-from fivespot.core.decision.drain import DrainHistory
+from fivespot.core.decision.cluster_api.build_context import context_of
+from fivespot.core.decision.cluster_api.lend import node_to_stop
 from fivespot.core.decision.knowledge import Present
-from fivespot.core.decision.manual_reclaim import reclaimed
-from fivespot.core.decision.memory import Memory
+from fivespot.core.decision.node.drain import DrainHistory
 from fivespot.core.decision.observation import ReturningPods
 from fivespot.core.decision.policy import DEFAULT_POLICY
 from fivespot.core.decision.reading import read_pod
+from fivespot.core.decision.reclaim.manual import reclaimed
 from fivespot.core.names import DRAIN
+from fivespot.core.reconcile.memory import Memory
 from tests.core.decision.observations import (
     BORN,
     CACHED,
@@ -65,7 +65,7 @@ def test_kill_switch_ends_the_drain_of_cluster_api():
 
 def test_drain_that_timed_out_is_not_begun_again():
     obs = leaving(pod(), removal=shutdown(BORN, remaining_pods=1), capi_machine=capi(deleting=True))
-    assert kinds(look(obs)) == ["AnnotateMachine"]
+    assert kinds(look(obs)) == ["AnnotateMachine", "DeletePod"]
 
 
 def test_kill_switch_stops_the_pods_of_a_paused_cluster():

@@ -6,9 +6,10 @@ from typing import Any
 from hypothesis import given
 from hypothesis import strategies as st
 
-from fivespot.core.api.scheduled_machine import NodeTaint, Taint, TaintEffect
+from fivespot.core.api.machine_spec import NodeTaint, TaintEffect
+from fivespot.core.api.machine_status import Taint
+from fivespot.core.decision.node.taints import TaintPlan, applied_taints, plan_taints, taints_annotation
 from fivespot.core.decision.observation import FoundTaint
-from fivespot.core.decision.taints import TaintPlan, applied_taints, plan_taints, taints_annotation
 from fivespot.core.names import APPLIED_TAINTS, PAUSED
 from tests.core.decision.observations import (
     actions,
@@ -78,9 +79,9 @@ def test_conflict_does_not_prevent_other_taints() -> None:
     assert plan.applied == (_ours("example.com/other"),)
 
 
-def test_equal_taint_of_others_is_a_conflict() -> None:
+def test_equal_taint_of_others_is_as_wanted_and_stays_theirs() -> None:
     plan = plan_taints([_want()], [taint()], [])
-    assert (plan.applied, plan.conflicts, plan.changed) == ((), (taint(),), False)
+    assert (plan.applied, plan.conflicts, plan.changed) == ((), (), False)
 
 
 def test_key_with_another_effect_is_another_taint() -> None:
@@ -120,7 +121,10 @@ def test_taints_of_others_are_never_lost(
             assert entry in plan.taints
     mine = {(entry.key, entry.effect) for entry in plan.applied}
     theirs = {(entry.key, entry.effect) for entry in plan.conflicts}
-    assert mine | theirs == {(entry.key, entry.effect.value) for entry in wanted}
+    there = {(entry.key, entry.effect, entry.value) for entry in plan.taints}
+    missing = {(it.key, it.effect.value) for it in wanted if (it.key, it.effect.value, it.value) not in there}
+    assert theirs == missing
+    assert mine <= {(entry.key, entry.effect.value) for entry in wanted}
     assert not mine & theirs
     again = plan_taints(wanted, plan.taints, plan.applied)
     assert not again.changed

@@ -5,11 +5,11 @@ from typing import Any
 import attrs
 import pytest
 
-from fivespot.core.api.scheduled_machine import Manner, Reclaim, ReclaimedNode, ReclaimState
-from fivespot.core.decision.context import context_of
+from fivespot.core.api.machine_status import Manner, Reclaim, ReclaimedNode, ReclaimState
+from fivespot.core.decision.cluster_api.build_context import context_of
 from fivespot.core.decision.observation import Observation
 from fivespot.core.decision.policy import DEFAULT_POLICY
-from fivespot.core.decision.target import Target, chain
+from fivespot.core.decision.want.target import Target, chain
 from fivespot.core.names import OVERRIDE
 from tests.core.decision.observations import (
     GONE,

@@ -5,10 +5,10 @@ from typing import Any
 
 import attrs
 import pytest
-from hypothesis import given, settings
+from hypothesis import given
 from hypothesis import strategies as st
 
-from fivespot.core.api.scheduled_machine import (
+from fivespot.core.api.machine_status import (
     LastNode,
     Manner,
     Provisioning,
@@ -47,6 +47,7 @@ from tests.core.decision.observations import (
     up,
     young_capi,
 )
+from tests.support.sizes import examples
 
 _INSTANTS = st.sampled_from(
     [
@@ -144,12 +145,14 @@ _PROVIDERS = st.sampled_from(
      provider(nextTransitionTime="9999-12-31T23:59:59Z"), provider(generation=9, observedGeneration=1)]
 )  # fmt: skip
 _CAPI = st.sampled_from(
-    [GONE, CACHED, UNREADABLE, capi(), capi(deleting=True), capi(ours=False), capi(owner="old"), young_capi(), young_capi(failure="x"),
-     capi(annotations={PAUSED: ""}), capi(paused_condition=True), young_capi(created_at=None)]
+    [GONE, CACHED, UNREADABLE, capi(), capi(deleting=True), capi(ours=False), capi(owner="old"),
+     young_capi(), young_capi(failure="x"), capi(annotations={PAUSED: ""}), capi(paused_condition=True),
+     young_capi(created_at=None)]
 )  # fmt: skip
 _NODES = st.sampled_from(
-    [GONE, CACHED, UNREACHABLE, node(), cordoned(), node(ready=False), node(provider_id="x"), node(provider_id=""),
-     node(annotations=requested()), node(annotations=requested("2000-01-01T00:00:00Z")), node(taints=(taint(value="x"),))]
+    [GONE, CACHED, UNREACHABLE, node(), cordoned(), node(ready=False), node(provider_id="x"),
+     node(provider_id=""), node(annotations=requested()), node(annotations=requested("2000-01-01T00:00:00Z")),
+     node(taints=(taint(value="x"),))]
 )  # fmt: skip
 
 
@@ -209,7 +212,7 @@ def _observations(draw: st.DrawFn) -> Observation:
     )
 
 
-@settings(max_examples=300, deadline=None)
+@examples(300)
 @given(_observations())
 def test_every_observation_has_one_lawful_decision(obs: Observation) -> None:
     made = decide(obs, NOW)
@@ -225,7 +228,7 @@ def test_every_observation_has_one_lawful_decision(obs: Observation) -> None:
         assert law(seen) is None
 
 
-@settings(max_examples=150, deadline=None)
+@examples(150)
 @given(_observations())
 def test_live_reads_end_and_the_status_settles(obs: Observation) -> None:
     """After a few live reads and status writes, nothing changes any more."""
@@ -233,7 +236,7 @@ def test_live_reads_end_and_the_status_settles(obs: Observation) -> None:
         made = decide(obs, NOW)
         if made.confirm:
             answers: dict[str, Any] = {part.value: GONE for part in made.confirm}
-            # A Node without its Machine is read live, and so is the Machine, because it may have just been created.
+            # A Node without its Machine is read live, and so is the Machine: it may be new.
             known = set() if obs.last_node_confirmed else {Part.LAST_NODE.value, Part.MACHINE.value}
             assert all(
                 isinstance(getattr(obs, name), Absent) and not getattr(obs, name).live

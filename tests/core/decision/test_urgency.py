@@ -5,11 +5,11 @@ from typing import Any
 import attrs
 
 from fivespot.core.api.common import ObjectReference
-from fivespot.core.api.scheduled_machine import Manner, ScheduledMachineStatus, Shutdown
+from fivespot.core.api.machine_status import Manner, ScheduledMachineStatus, Shutdown
 from fivespot.core.decision.observation import MachineView, NodeView, ProviderView
 from fivespot.core.decision.reading import read_machine
-from fivespot.core.decision.urgency import Urgency, urgency_of
 from fivespot.core.names import OVERRIDE, RECLAIM_REQUESTED
+from fivespot.core.reconcile.urgency import Urgency, urgency_of
 from tests.support import builders
 
 

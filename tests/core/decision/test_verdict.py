@@ -6,12 +6,13 @@ from typing import Any
 import attrs
 import pytest
 
+from fivespot.core.api.machine_spec import ScheduleReference
+from fivespot.core.api.machine_status import Reclaim, ReclaimState, SpotScheduleStatus
 from fivespot.core.api.reasons import PROVIDER_CRD_NOT_INSTALLED
-from fivespot.core.api.scheduled_machine import Reclaim, ReclaimState, ScheduleReference, SpotScheduleStatus
 from fivespot.core.decision.actions import Create
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown
 from fivespot.core.decision.observation import Observation, ProviderView
-from fivespot.core.decision.verdict import verdict_of
+from fivespot.core.decision.want.verdict import verdict_of
 from fivespot.core.instant import format_instant
 from tests.core.decision.observations import (
     GONE,
@@ -258,7 +259,10 @@ def test_unreadable_provider_does_not_delay_a_deletion() -> None:
 
 
 def test_provider_condition_is_quoted_in_brief() -> None:
-    """Its condition may contain a traceback. A status with the whole text would be refused, and the machine could not be removed."""
+    """Its condition may contain a traceback.
+
+    A status with the whole text would be refused, and the machine could not be removed.
+    """
     condition = {"type": "Ready", "status": "False", "reason": "Broken", "message": "x" * 40_000}
     view = ProviderView(generation=1, status={"active": True, "conditions": [condition]})
     found = verdict_of(Present(view), ScheduleReference(api_version="g/v1", kind="K", name="n"))

@@ -1,20 +1,24 @@
 """A breadth-first walk through all states of a small closed world.
 
-Three things can follow a state: a whole reconcile, a reconcile that crashes after its first write, and every possible move. After a
-move, a reconcile follows, because two moves in a row equal one bigger move.
+Three things can follow a state: a whole reconcile, a reconcile that crashes after its first write, and every
+possible move. After a move, a reconcile follows, because two moves in a row equal one bigger move.
 """
 
-from collections import Counter, deque
-from collections.abc import Sequence
+import gc
+from collections import deque
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 import attrs
 
 from fivespot.core.decision.phase import Phase
 from tests.core.decision import life as lives
+from tests.core.decision.faulty_ports import DEFAULTS
 from tests.core.decision.fingerprint import fingerprint
-from tests.core.decision.life import LawBroken, Life
-from tests.core.decision.moves import Move, behave
+from tests.core.decision.laws import LawBroken
+from tests.core.decision.life import Life, Notes
+from tests.core.decision.moves import Move
+from tests.core.decision.recovery import behave, mend
 
 Change = tuple[Phase | None, Phase | None]
 
@@ -30,6 +34,7 @@ class Walk:
         stranded: states from which a machine does not get where it is wanted.
         restless: states from which reconciles alone never end.
         changes: phase changes that were written.
+        unset: the fields of `Observation` that had their default in every decision.
     """
 
     states: dict[Any, tuple[str, ...]] = attrs.field(factory=dict)
@@ -40,11 +45,17 @@ class Walk:
     stranded: list[str] = attrs.field(factory=list)
     restless: list[str] = attrs.field(factory=list)
     changes: set[Change] = attrs.field(factory=set)
+    unset: set[str] = attrs.field(factory=lambda: set(DEFAULTS))
 
 
-def walk(moves: Sequence[Move], *, crashes: bool = False, limit: int = 1_000_000) -> Walk:
-    """Walk from a new machine through at most `limit` states."""
-    return _Walker(moves=moves, cuts=(None, 1) if crashes else (None,), limit=limit).walk(lives.start())
+def walk(starts: Mapping[str, Life], moves: Sequence[Move], *, crashes: bool = False, limit: int) -> Walk:
+    """Walk from these lives through at most `limit` states."""
+    # A walk keeps nearly all that it makes, so the garbage collector would only cost time.
+    gc.disable()
+    try:
+        return _Walker(moves=moves, cuts=(None, 1) if crashes else (None,), limit=limit).walk(starts)
+    finally:
+        gc.enable()
 
 
 @attrs.define(kw_only=True)
@@ -53,17 +64,19 @@ class _Walker:
     cuts: Sequence[int | None]
     limit: int
     found: Walk = attrs.field(factory=Walk)
-    written: "Counter[tuple[str | None, str | None]]" = attrs.field(factory=Counter)
     queue: "deque[tuple[Any, Life, bool]]" = attrs.field(factory=deque)
     moved: set[Any] = attrs.field(factory=set)
     good: set[Any] = attrs.field(factory=set)
     after: dict[Any, Any] = attrs.field(factory=dict)
     examples: dict[Any, Life] = attrs.field(factory=dict)
 
-    def walk(self, first: Life) -> Walk:
-        first = first.copy()
-        first.changes = self.written
-        self._reach(first, (), moved=False)
+    def walk(self, starts: Mapping[str, Life]) -> Walk:
+        notes = Notes(unset=self.found.unset)
+        for name, start in starts.items():
+            first = start.copy()
+            for life in first.machines:
+                life.notes = notes
+            self._reach(first, (name,), moved=False)
         while self.queue:
             mark, life, again = self.queue.popleft()
             if life.fake.gone:
@@ -74,7 +87,7 @@ class _Walker:
             if mark not in self.moved:
                 self._moves(mark, life)
         self._all_settle()
-        self.found.changes = {(_phase(before), _phase(after)) for before, after in self.written}
+        self.found.changes = {(_phase(before), _phase(after)) for before, after in notes.changes}
         return self.found
 
     def _reach(self, life: Life, way: tuple[str, ...], *, moved: bool) -> Any:
@@ -101,16 +114,16 @@ class _Walker:
                 changed = child.step(cut)
                 if not changed:
                     child.keeps_still()
+                reached = self._reach(child, (*way, "pass" if cut is None else "crash"), moved=False)
+                if cut is None:
+                    self.found.at_rest += not changed
+                    self.after[mark] = self._beyond(mark, child, reached) if changed else None
             except LawBroken as error:
                 self.found.broken.append(f"{' > '.join(way)}: {error}")
                 return
-            reached = self._reach(child, (*way, "pass" if cut is None else "crash"), moved=False)
-            if cut is None:
-                self.found.at_rest += not changed
-                self.after[mark] = self._beyond(mark, child, reached) if changed else None
 
     def _beyond(self, mark: Any, life: Life, reached: Any) -> Any:
-        """Return the states that reconciles lead to. A reconcile that only writes the report leads to an equal state."""
+        """Return the next other state. A reconcile that only writes the report leads to an equal one."""
         beyond = life.copy()
         for _ in range(lives.PASSES):
             if reached != mark:
@@ -122,15 +135,26 @@ class _Walker:
 
     def _moves(self, mark: Any, life: Life) -> None:
         way = self.found.states[mark]
+        child = life.copy()
         for move in self.moves:
-            child = life.copy()
-            if move(child):
+            try:
+                moved = move(child)
+            except LawBroken as error:
+                self.found.broken.append(f"{' > '.join((*way, move.__name__))}: {error}")
+                return
+            if moved:
                 self.found.edges += 1
                 self._reach(child, (*way, move.__name__), moved=True)
+                child = life.copy()
 
     def _ends_well(self, mark: Any, life: Life) -> None:
         try:
-            behave(life.copy(), self.good)
+            mended = life.copy()
+            mend(mended)
+            # Without faults, the next reconcile leads to a state that is checked in its turn.
+            following = self.after.get(mark)
+            if following == mark or following not in self.found.states or fingerprint(mended) != mark:
+                behave(mended, self.good)
         except LawBroken as error:
             self.found.stranded.append(f"{' > '.join(self.found.states[mark])}: {error}")
 

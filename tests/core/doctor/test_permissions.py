@@ -76,7 +76,10 @@ def test_missing_rights_on_one_resource_are_one_rule() -> None:
     assert denials([status, nodes, attrs.evolve(nodes, verb="delete"), lease]) == (
         (
             "may not patch scheduledmachines.5spot.finos.org/status",
-            "grant it in a ClusterRole: apiGroups: [5spot.finos.org], resources: [scheduledmachines/status], verbs: [patch]",
+            (
+                "grant it in a ClusterRole: apiGroups: [5spot.finos.org], "
+                "resources: [scheduledmachines/status], verbs: [patch]"
+            ),
         ),
         (
             "may not patch, delete nodes",
@@ -84,9 +87,19 @@ def test_missing_rights_on_one_resource_are_one_rule() -> None:
         ),
         (
             "may not update leases.coordination.k8s.io 5spot-leader in namespace 5spot-system",
-            "grant it in a Role in namespace 5spot-system: apiGroups: [coordination.k8s.io], resources: [leases], verbs: [update], resourceNames: [5spot-leader]",
+            (
+                "grant it in a Role in namespace 5spot-system: apiGroups: [coordination.k8s.io], "
+                "resources: [leases], verbs: [update], resourceNames: [5spot-leader]"
+            ),
         ),
     )
+
+
+def test_missing_optional_rights_name_their_loss() -> None:
+    assert [missing for missing, _ in denials(right for right in IN_CHILD if right.loss)] == [
+        "may not patch pods/status, so a Job counts a reclaim as its own failure",
+        "may not create events.events.k8s.io, so authors get no Event about their ended pods",
+    ]
 
 
 def test_rights_on_secrets_are_checked_one_by_one() -> None:

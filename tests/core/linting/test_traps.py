@@ -18,6 +18,7 @@ from tests.support import builders
 from tests.support.builders import ABSENT, Manifest, changed, composite, reference, scheduled_machine
 
 AT = datetime(2026, 3, 2, tzinfo=UTC)
+UNPROTECTED = "pods may take all memory"
 COMPOSITE = "CompositeSpotSchedule"
 
 
@@ -26,7 +27,7 @@ def findings(*documents: Manifest, at: datetime = AT) -> list[Finding]:
     kind, name = documents[0]["kind"], documents[0]["metadata"]["name"]
     machine = [] if kind == "ScheduledMachine" else [scheduled_machine(schedule=reference(name, kind))]
     found = lint(Fleet.from_documents([*documents, *machine]), at=at)
-    return [it for it in found if "lasts 24 hours" not in it.text]
+    return [it for it in found if "lasts 24 hours" not in it.text and UNPROTECTED not in it.text]
 
 
 def windows(*written: str, name: str = "nights", **spec: Any) -> Manifest:
@@ -224,3 +225,26 @@ def test_followed_advice_leaves_no_finding(subtests: pytest.Subtests) -> None:
         with subtests.test(advice):
             assert advice in findings(first, *others)[0].text
             assert findings(changed(first, change), *others) == []
+
+
+def test_only_a_desk_without_protection_gets_a_note(subtests: pytest.Subtests) -> None:
+    desk, bootstrap = {"spec.killIfCommands": ["java"]}, "spec.bootstrapSpec.spec"
+
+    def flags(text: str) -> dict[str, Any]:
+        return {**desk, bootstrap: {"args": [f'--kubelet-extra-args="{text}"']}}
+
+    for change, noted in (
+        ({}, False),
+        (desk, True),
+        ({"spec.reclaim": {}}, True),
+        ({**desk, "spec.reclaim": {"ownerFirst": False}}, True),
+        ({**desk, "spec.reclaim": {"ownerFirst": True}}, False),
+        (flags("--system-reserved=cpu=0.5,ephemeral-storage=9Gi,memory=8Gi"), False),
+        (flags("--kube-reserved=memory=0.5Gi"), False),
+        (flags("--system-reserved=memory=0"), True),
+        (flags("--system-reserved=cpu=1 --eviction-hard=memory.available<1Gi"), True),
+        ({**desk, bootstrap: {"files": [{"content": "systemReserved:\n  cpu: 1\n  memory: 8Gi"}]}}, False),
+    ):
+        with subtests.test(str(change)):
+            found = lint(Fleet.from_documents([changed(scheduled_machine(), change), NIGHTS]))
+            assert [it.level.value for it in found if UNPROTECTED in it.text] == ["note"] * noted

@@ -5,7 +5,7 @@ from typing import Any
 
 import attrs
 
-from fivespot.core.api.scheduled_machine import ScheduleReference
+from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.decision.knowledge import Absent, Known, Present
 from fivespot.core.decision.observation import ProviderView
 from fivespot.core.provider.answer import Logic, Shared

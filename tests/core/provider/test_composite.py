@@ -15,7 +15,7 @@ from fivespot.core.api.providers import ProviderStatus
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown
 from fivespot.core.decision.observation import ProviderView
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.provider.answer import Answer, Inputs, Logic
+from fivespot.core.provider.answer import Inputs, Logic, LogicAnswer
 from fivespot.core.provider.composite import Composite, read_composite
 from fivespot.core.provider.forecast import Forecast
 from fivespot.core.provider.manual import read_manual
@@ -31,7 +31,7 @@ def hour(hours: int) -> str:
     return f"{NOW + timedelta(hours=hours):%Y-%m-%dT%H:%M:%SZ}"
 
 
-def ask(operator: str, *members: Known[ProviderView], now: datetime = NOW) -> Answer:
+def ask(operator: str, *members: Known[ProviderView], now: datetime = NOW) -> LogicAnswer:
     """Return the answer of an operator over the members m0, m1, ..."""
     known = {f"m{n}": member for n, member in enumerate(members)}
     return read_composite({operator: [spec_ref(name) for name in known]}).answer(
@@ -169,7 +169,7 @@ def opened(hours: Iterable[int]) -> Logic:
 
 def over_specs(
     operator: str, *specs: Logic, now: datetime = NOW, at: datetime | None = None
-) -> tuple[Composite, Answer, Neighbours]:
+) -> tuple[Composite, LogicAnswer, Neighbours]:
     """Return the answer at `now` of an operator over schedules that published their status at `at`."""
     known, logics = {}, {f"m{n}": logic for n, logic in enumerate(specs)}
     for name, logic in logics.items():

@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.provider.answer import Answer, Inputs
+from fivespot.core.provider.answer import Inputs, LogicAnswer
 from fivespot.core.provider.manual import read_manual
 from tests.core.provider.neighbours import Neighbours
 
@@ -14,7 +14,7 @@ SIX = datetime(2026, 3, 2, 18, tzinfo=UTC)
 SECOND = timedelta(seconds=1)
 
 
-def at(now: datetime, **spec: Any) -> Answer:
+def at(now: datetime, **spec: Any) -> LogicAnswer:
     return read_manual(spec).answer(now, Inputs(members=Neighbours()))
 
 

@@ -1,4 +1,4 @@
-"""The example kind of docs/providers.md works as the page says."""
+"""The example kind of CONTRIBUTING.md works as the page says."""
 
 import re
 from collections.abc import Mapping
@@ -14,16 +14,16 @@ from fivespot.core.api.codec import decode_valid
 from fivespot.core.api.providers import ProviderStatus
 from fivespot.core.api.schema import Bounds, prop
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.provider.answer import Answer, Inputs, Unaided
+from fivespot.core.provider.answer import Inputs, LogicAnswer, Unaided
 from fivespot.core.provider.kinds import ProviderKind
 from fivespot.core.provider.publish import publish
 from tests.core.provider.neighbours import Neighbours
 
 DAY = timedelta(days=1)
-PAGE = Path(__file__).parents[3] / "docs" / "providers.md"
+PAGE = Path(__file__).parents[3] / "CONTRIBUTING.md"
 # The imports of the modules to which the page adds its examples.
 _IMPORTED: Final = {
-    "Answer": Answer,
+    "LogicAnswer": LogicAnswer,
     "Any": Any,
     "Bounds": Bounds,
     "Final": Final,

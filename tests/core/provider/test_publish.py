@@ -10,7 +10,7 @@ from fivespot.core.api import reasons
 from fivespot.core.api.common import Condition, condition
 from fivespot.core.api.providers import ProviderStatus
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.provider.answer import Answer, Inputs, Unaided
+from fivespot.core.provider.answer import Inputs, LogicAnswer, Unaided
 from fivespot.core.provider.kinds import BY_KIND, PROVIDER_KINDS
 from fivespot.core.provider.publish import Publication, publish
 from tests.core.provider.neighbours import Neighbours
@@ -25,14 +25,14 @@ REFUSED = InvalidSpec("spec.active", "yes", "write true or false")
 class Says(Unaided):
     """A logic with one answer."""
 
-    found: Answer
+    found: LogicAnswer
 
-    def answer(self, now: datetime, inputs: Inputs) -> Answer:
+    def answer(self, now: datetime, inputs: Inputs) -> LogicAnswer:
         return self.found
 
 
 def answer(active: bool | None, **more: Any) -> Says:
-    return Says(Answer(active=active, **{"reason": "Reason", "message": "text", **more}))
+    return Says(LogicAnswer(active=active, **{"reason": "Reason", "message": "text", **more}))
 
 
 def stated(

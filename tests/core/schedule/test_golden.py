@@ -10,6 +10,7 @@ from fivespot.core.instant import format_instant, parse_instant, seconds
 from fivespot.core.schedule import CAPITAL_MARKETS, Schedule, compile_schedule
 from fivespot.core.zones import tzdata_version
 from tests.core.schedule import oracle
+from tests.support.sizes import sized
 from tests.support.vectors import HORIZON, RELEASE, instants, kind_of, rows
 
 # This leaves room for the local times of any zone.
@@ -40,7 +41,7 @@ def _check_answer(row):
 
 
 def test_transitions_are_the_same_backwards(subtests):
-    for row in instants():
+    for row in list(instants())[:: sized(7, 1)]:
         with subtests.test(row["id"]):
             _check_transitions(row)
 

@@ -3,7 +3,7 @@
 from datetime import UTC, datetime
 
 import pytest
-from hypothesis import given, settings
+from hypothesis import given
 
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.schedule import CAPITAL_MARKETS, TIME_BASED, compile_schedule, lint_schedule
@@ -151,7 +151,6 @@ def test_invalid_spec_is_refused_by_lint():
         lint_schedule(TIME_BASED, {})
 
 
-@settings(max_examples=100, deadline=None)
 @given(strategies.schedules())
 def test_only_schedules_without_intervals_are_never_active(
     schedule,

@@ -9,6 +9,7 @@ import pytest
 from fivespot.core import zones
 from fivespot.core.instant import FIRST_SECOND, LAST_SECOND
 from fivespot.core.schedule.offsets import Offsets, offsets
+from tests.support.sizes import sized
 
 YEARS = 3
 """The number of years from 1900 to 2100 that are tested for each zone."""
@@ -21,7 +22,7 @@ def by_zoneinfo(timezone: str, second: int) -> int:
 
 def test_offset_equals_zoneinfo_in_every_zone(subtests):
     """It tests random instants, and both sides of every change."""
-    for timezone in sorted(zones.names()):
+    for timezone in sorted(zones.names())[:: sized(12, 1)]:
         with subtests.test(timezone):
             _check_offsets(timezone)
 
@@ -67,6 +68,7 @@ def test_first_and_last_second_of_the_calendar_have_an_offset(timezone, second):
     assert offset == by_zoneinfo(timezone, inside)
 
 
+@pytest.mark.quick(1)
 @pytest.mark.parametrize(
     ("timezone", "year", "years"),
     # The two closest changes on record, 6.96 days; then Ramadan, five weeks, twice within some years.

@@ -2,13 +2,15 @@
 
 from datetime import UTC, datetime, timedelta
 
-from hypothesis import given, settings
+import pytest
+from hypothesis import given
 from hypothesis import strategies as st
 
 from fivespot.core import zones
 from fivespot.core.schedule import CAPITAL_MARKETS, TIME_BASED, compile_schedule
 from tests.core.schedule import oracle
 from tests.support import strategies
+from tests.support.sizes import examples, sized
 
 QUARTER = timedelta(minutes=15)
 SECOND = timedelta(seconds=1)
@@ -21,7 +23,6 @@ def year(kind, spec):
     return list(compile_schedule(kind, spec).intervals_s(*RANGE))
 
 
-@settings(max_examples=100, deadline=None)
 @given(strategies.schedules(), st.lists(strategies.instants(), min_size=1, max_size=20))
 def test_answer_matches_the_local_clock(schedule, instants):
     kind, spec = schedule
@@ -30,7 +31,8 @@ def test_answer_matches_the_local_clock(schedule, instants):
         assert compiled.active(at) is oracle.active(spec, at)
 
 
-@settings(max_examples=80, deadline=None)
+@pytest.mark.quick(0)
+@examples(80)
 @given(strategies.asked())
 def test_answer_changes_exactly_at_the_next_transition(asked):
     kind, spec, at = asked
@@ -49,7 +51,6 @@ def test_answer_changes_exactly_at_the_next_transition(asked):
         probe += QUARTER
 
 
-@settings(max_examples=100, deadline=None)
 @given(strategies.schedules(), strategies.instants(datetime(1850, 1, 1, tzinfo=UTC), 550 * 365), st.randoms())
 def test_answer_holds_up_to_the_next_transition_in_any_century(schedule, at, chance):
     kind, spec = schedule
@@ -70,7 +71,6 @@ def test_answer_holds_up_to_the_next_transition_in_any_century(schedule, at, cha
         assert oracle.active(spec, first + chance.randrange(seconds or 1) * SECOND) is now
 
 
-@settings(max_examples=100, deadline=None)
 @given(strategies.asked())
 def test_transitions_before_and_after_agree(asked):
     kind, spec, at = asked
@@ -87,7 +87,6 @@ def test_transitions_before_and_after_agree(asked):
         assert compiled.next_transition(before) == after
 
 
-@settings(max_examples=100, deadline=None)
 @given(strategies.asked(), st.integers(0, 40 * 86400))
 def test_intervals_are_the_active_seconds_of_the_range(asked, length):
     kind, spec, start = asked
@@ -103,7 +102,6 @@ def test_intervals_are_the_active_seconds_of_the_range(asked, length):
     assert [(interval.start, interval.end) for interval in compiled.intervals(start, end)] == expected
 
 
-@settings(max_examples=100, deadline=None)
 @given(strategies.asked())
 def test_next_open_and_next_close_are_the_next_transitions(asked):
     kind, spec, at = asked
@@ -115,7 +113,6 @@ def test_next_open_and_next_close_are_the_next_transitions(asked):
     assert compiled.next_close(at) == closes
 
 
-@settings(max_examples=100, deadline=None)
 @given(strategies.asked(), st.lists(st.integers(-200, 200), min_size=2, max_size=30))
 def test_earlier_calls_do_not_change_an_answer(asked, quarters):
     kind, spec, middle = asked
@@ -138,7 +135,7 @@ def merged(intervals):
     return found
 
 
-@settings(max_examples=60, deadline=None)
+@examples(60)
 @given(
     strategies.timezones(),
     strategies.additions(),
@@ -153,7 +150,7 @@ def test_two_lists_of_windows_are_the_union_of_each(timezone, additions, some, o
     assert year(TIME_BASED, {**spec, "windows": some + others}) == merged(apart)
 
 
-@settings(max_examples=60, deadline=None)
+@examples(60)
 @given(
     strategies.timezones(),
     strategies.day_lists(),
@@ -166,7 +163,7 @@ def test_range_of_hours_over_midnight_is_its_two_halves(timezone, days, ends):
     assert year(TIME_BASED, {**spec, "hoursOfDay": [f"{first}-{last}"]}) == halves
 
 
-@settings(max_examples=60, deadline=None)
+@examples(60)
 @given(
     strategies.timezones(),
     strategies.day_lists(),
@@ -182,14 +179,14 @@ def test_touching_windows_are_one_window(timezone, days, times):
 
 def test_windows_equal_their_hours_in_every_zone(subtests):
     window = {"days": ["mon-sun"], "start": "09:00", "end": "18:00"}
-    for timezone in sorted(zones.names()):
+    for timezone in sorted(zones.names())[:: sized(12, 1)]:
         windows = {"timezone": timezone, "windows": [window]}
         hours = {"timezone": timezone, "daysOfWeek": ["mon-sun"], "hoursOfDay": ["9-17"]}
         with subtests.test(timezone):
             assert year(TIME_BASED, windows) == year(TIME_BASED, hours)
 
 
-@settings(max_examples=60, deadline=None)
+@examples(60)
 @given(
     strategies.timezones(),
     strategies.day_lists(),
@@ -206,7 +203,7 @@ def test_hours_equal_windows_with_the_same_ends(timezone, days, first, last, add
     assert year(TIME_BASED, hours) == year(TIME_BASED, windows)
 
 
-@settings(max_examples=60, deadline=None)
+@examples(60)
 @given(strategies.timezones(), strategies.day_lists(), strategies.hour_lists(), strategies.additions())
 def test_both_kinds_give_the_same_answers_for_the_same_hours(timezone, days, hours, additions):
     session = {"daysOfWeek": days, "hoursOfDay": hours}

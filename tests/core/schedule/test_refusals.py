@@ -5,13 +5,14 @@ import datetime as dt
 from typing import Any
 
 import pytest
-from hypothesis import given, settings
+from hypothesis import given
 from hypothesis import strategies as st
 
 from fivespot.core.api.schedules import MAX_DATES, MAX_ENTRIES
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.schedule import CAPITAL_MARKETS, KINDS, TIME_BASED, compile_schedule
 from tests.support import strategies
+from tests.support.sizes import examples
 
 WINDOW = {"days": ["mon-fri"], "start": "09:30", "end": "16:00"}
 TIME_BASED_SPEC: dict[str, Any] = {
@@ -126,6 +127,7 @@ def refusal(kind: Any, spec: Any) -> InvalidSpec:
     return error
 
 
+@pytest.mark.quick(6)
 @pytest.mark.parametrize("path", [*places(TIME_BASED_SPEC), *places(MARKETS_SPEC)[:11]], ids=written)
 def test_invalid_value_at_any_path_is_refused_by_field(path):
     kind, spec = (
@@ -161,7 +163,7 @@ json_values = st.recursive(
 )
 
 
-@settings(max_examples=120, deadline=None)
+@examples(120)
 @given(strategies.schedules(), st.data())
 def test_random_value_is_accepted_or_refused_by_field(schedule, data):
     kind, spec = schedule
@@ -172,7 +174,7 @@ def test_random_value_is_accepted_or_refused_by_field(schedule, data):
     assert error is None or error.field.partition("[")[0].partition(".")[0] in ("", *changed)
 
 
-@settings(max_examples=120, deadline=None)
+@examples(120)
 @given(
     st.sampled_from(KINDS),
     st.dictionaries(st.sampled_from([*TIME_BASED_SPEC, *MARKETS_SPEC, "x"]), json_values),
@@ -298,6 +300,7 @@ def test_hour_fields_are_checked_even_beside_windows():
     assert refusal(TIME_BASED, {"windows": [WINDOW], "hoursOfDay": ["24"]}).field == "hoursOfDay[0]"
 
 
+@pytest.mark.slow
 def test_largest_possible_spec_compiles_fast():
     start = dt.date(1000, 1, 1)
     days = [str(start + dt.timedelta(days=2 * index)) for index in range(MAX_DATES * 60)]

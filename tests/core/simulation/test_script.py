@@ -1,4 +1,4 @@
-"""Scripts. The schedule `nights` is active from Monday to Friday, 9:00 to 18:00, and hosts join and leave at once."""
+"""Scripts. `nights` is active from Monday to Friday, 9:00 to 18:00, and hosts join and leave at once."""
 
 from datetime import UTC, datetime, timedelta
 from typing import Any
@@ -43,20 +43,24 @@ HOURS: dict[str, tuple[list[Any], dict[str, Any], list[int]]] = {
     "kill switch": ([{"at": "thursday 10:00", "edit": "a", "spec": {"killSwitch": True}}], {}, [28, 45]),
     "other hours": ([{"at": "thursday", "edit": "nights", "spec": {"hoursOfDay": ["3"]}}], {}, [29, 29]),
     "other provider": (
-        [{"at": "saturday", "edit": "a", "spec": {"schedule": TOGGLE}}, {"at": "02:00", "edit": "toggle", "spec": {"active": False}}],
+        [{"at": "saturday", "edit": "a", "spec": {"schedule": TOGGLE}},
+         {"at": "02:00", "edit": "toggle", "spec": {"active": False}}],
         {}, [47, 45],
     ),
     "other members": (
-        [{"at": "saturday", "edit": "both", "spec": {"allOf": None, "anyOf": [IDLE]}}, {"at": "sunday", "answer": "pss/idle", "active": True}],
+        [{"at": "saturday", "edit": "both", "spec": {"allOf": None, "anyOf": [IDLE]}},
+         {"at": "sunday", "answer": "pss/idle", "active": True}],
         BOTH, [69, 69],
     ),
     "third party": (
-        [{"at": START, "answer": "lock", "active": True}, {"at": timedelta(hours=5), "answer": "lock", "active": False}],
+        [{"at": START, "answer": "lock", "active": True},
+         {"at": timedelta(hours=5), "answer": "lock", "active": False}],
         {"schedule": builders.reference("lock", "LockSpotSchedule")}, [5, 5],
     ),
 }  # fmt: skip
 
 
+@pytest.mark.quick(3)
 @pytest.mark.parametrize(("script", "spec", "hours"), HOURS.values(), ids=HOURS)
 def test_events_change_the_hours(script: list[Any], spec: dict[str, Any], hours: list[int]) -> None:
     run = week(*script, **spec)

@@ -35,6 +35,19 @@ def test_cells_follow_the_wall_clock(subtests: pytest.Subtests) -> None:
             assert sum(row.hours for row in days.values()) == pytest.approx(run.machines[0].hours_active)
 
 
+def test_outage_of_a_schedule_shows_only_while_the_machine_has_it() -> None:
+    old, desk = nights(), desks(1)[0]
+    new = {**old, "metadata": {**old["metadata"], "name": "other"}}
+    at = [MONDAY + timedelta(hours=hours) for hours in (10, 12, 20, 24)]
+    script = [
+        {"at": at[0].isoformat(), "unreadable": f"tbss/{old['metadata']['name']}"},
+        {"at": at[1].isoformat(), "edit": desk["metadata"]["name"], "spec": {"schedule": {"name": "other"}}},
+        {"at": at[2].isoformat(), "unreadable": "tbss/other"},
+    ]
+    run = simulate(Fleet.from_documents([old, new, desk]), start=MONDAY, end=at[3], script=script)
+    assert timelines(run)[0].unanswered == ((at[0], at[1]), (at[2], at[3]))
+
+
 def test_short_reclaim_and_outage_are_not_overlooked() -> None:
     at = [MONDAY + timedelta(minutes=minutes) for minutes in (0, 29, 31, 59, 60, 90)]
     periods = (

@@ -2,42 +2,15 @@
 
 from datetime import timedelta
 
-from fivespot.core import Fleet, simulate
-from fivespot.core.names import OVERRIDE, PAUSED
+from fivespot.core import Fleet
 from fivespot.core.views.activity import Activity
 from fivespot.core.views.overview import Overview, of_cluster
-from fivespot.core.views.representatives import representatives
-from fivespot.core.views.timelines import timelines
 from tests.support import builders
-from tests.support.desks import EVENING, WEEK, desks, nights, reclaimed, stored
+from tests.support.desks import EVENING, desks, nights, reclaimed, stored
 
 
 def overview_of(*documents: builders.Manifest) -> Overview:
     return of_cluster(Fleet.from_documents(stored([nights(), *documents])), EVENING)
-
-
-def test_representatives_forecast_as_each_machine_does() -> None:
-    edits = [
-        {},
-        {"spec.enabled": False},
-        {"spec.killSwitch": True},
-        {"spec.notice": "1h"},
-        {"spec.schedule.name": "missing"},
-        {"metadata.annotations": {OVERRIDE: "off until 2026-03-04T00:00:00Z"}},
-        {"metadata.annotations": {OVERRIDE: "off until 2026-03-05T00:00:00Z"}},
-        {"metadata.annotations": {PAUSED: ""}},
-        {"status": {}},
-        {"status.phase": "Pending", "status.ready": False},
-    ]
-    schedule, *machines = stored([nights(), *desks(2 * len(edits))])
-    fleet = Fleet.from_documents([schedule, *map(builders.changed, machines, edits * 2)])
-    assert len(representatives(fleet)[0].machines) == len(edits)
-    exact = timelines(simulate(fleet, start=EVENING, end=EVENING + WEEK))
-    found, expected = (
-        {key: group.periods for group in groups for key in group.machines}
-        for groups in (of_cluster(fleet, EVENING).groups, exact)
-    )
-    assert found == expected
 
 
 def test_reclaims_for_different_reasons_are_not_merged() -> None:

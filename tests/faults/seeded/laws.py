@@ -1,11 +1,11 @@
-"""The four laws of docs/reclaim.md, checked from outside: by the stored objects and the metrics."""
+"""The four guarantees of docs/reclaim.md, checked from outside: by the stored objects and the metrics."""
 
 from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
 
-from fivespot.adapters.apiserver.store import Change
+from fivespot.adapters.apiserver.store import Revision
 from fivespot.core.names import EXCLUDE_NODE_DRAINING, RECLAIM_REQUESTED
 from tests.faults.seeded.office import (
     CLOSED,
@@ -99,7 +99,7 @@ class Laws:
             self.report(f"law 4: no {sign} says that {name} is lent too long")
         del self._since[f"{name} is lent"]
 
-    def _changed(self, change: Change) -> None:
+    def _changed(self, change: Revision) -> None:
         desk = self._office.desks[RECLAIMED]
         if (change.resource, change.key[1], change.old) == (CAPI, TWIN, None) and (
             desk.held or self._here.get(CAPI, RECLAIMED)
@@ -119,7 +119,7 @@ class Laws:
             self.report("law 1: the Node is deleted under a running pod")
 
     def _excused(self, desk: Desk) -> bool:
-        """Whether the child cluster has a fault, or the leader has had no chance to read what the owner wants."""
+        """Whether the child cluster has a fault, or the leader could not yet read what the owner wants."""
         known = max(desk.joined, self._office.deployment.leaders[0].started) + _PROMPTLY
         unseen = desk.name != RECLAIMED or any(
             _blinds(fault) and fault.at < known for fault in self._office.weather.ends

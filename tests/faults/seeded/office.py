@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from random import Random
 from typing import Any
 
-from fivespot.adapters.apiserver.store import Change, Store
+from fivespot.adapters.apiserver.store import Revision, Store
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.core.instant import format_instant
 from fivespot.core.names import DRAIN, RECLAIM_HOLD, RECLAIM_RELEASE, RECLAIM_REQUESTED, RECLAIM_REQUESTED_AT
@@ -29,7 +29,8 @@ OF_REQUESTS = ("requests fail", "requests hang", "requests are lost")
 OF_SERVERS = (*OF_REQUESTS, "streams end", "a server is away", "etcd is restored", "a backup is restored")
 NEIGHBOUR = "a neighbour's webhook hangs"
 _KINDS = (
-    *OF_SERVERS, *OF_REQUESTS, *("requests fail",) * 6, NEIGHBOUR, "history is forgotten", "lists are stale", "status is lost",
+    *OF_SERVERS, *OF_REQUESTS, *("requests fail",) * 6, NEIGHBOUR,
+    "history is forgotten", "lists are stale", "status is lost",
     "Machines are deleted", "the Cluster is paused", "the leader is killed", "the leader hands over",
 )  # fmt: skip
 _RESOURCES = (
@@ -118,7 +119,7 @@ class Office:
         body["spec"]["infrastructureSpec"]["spec"]["address"] = f"192.0.2.{host}"
         self.here.management.create(body["apiVersion"], "scheduledmachines", body, namespace)
 
-    def _employ(self, change: Change) -> None:
+    def _employ(self, change: Revision) -> None:
         if change.resource == "nodes" and change.old is None and (desk := self.desks.get(change.key[1])):
             desk.joined = self.here.clock.monotonic()
             asyncio.get_running_loop().call_soon(self._add_pod, desk, f"{desk.name}-{desk.joined:.0f}")
@@ -154,7 +155,7 @@ class Office:
             here.schedule(active=True, name=desk.name)
 
     async def _disturb_provider(self, desk: Desk) -> None:
-        """In some runs, the provider is down across the end that it has announced, or is unsteady before it."""
+        """In some runs, the provider is down across its announced end, or is unsteady before it."""
         here, draw = self.here, self._chance.random()
         if draw < 0.02:
             found = here.get(SCHEDULES, CLOSED)
@@ -169,7 +170,7 @@ class Office:
                 await asyncio.sleep(1)
 
     async def retire_twin(self) -> None:
-        """Give the twin time to take the host. Then disable it, so that the first machine can have the host again."""
+        """Give the twin time to take the host. Then disable it, so that the first machine gets it back."""
         if self.here.get(MACHINES, TWIN):
             await asyncio.sleep(15)
             self.here.edit(TWIN, enabled=False)
@@ -220,7 +221,7 @@ class Office:
                 if store.get(label, key) != item:
                     store.put(label, key, item)
         for key, pod in store.items("pods"):
-            self.here.others.notice(Change("pods", key, None, pod, 0))
+            self.here.others.notice(Revision("pods", key, None, pod, 0))
         for key, _ in store.items("nodes"):
             if before.get("nodes", key) is None:
                 store.remove("nodes", key)

@@ -73,7 +73,7 @@ def forecast(seed: int, *, faults: int, begin: float, end: float, clusters: int)
 
 
 class Weather:
-    """Injects faults at their times. `more` has further kinds: each function returns when its fault has ended.
+    """Injects faults at their times. `more` has further kinds: each function returns when its fault ends.
 
     Attributes:
         ends: when each fault that has begun has ended, by the event loop's clock; infinite while it lasts.

@@ -9,6 +9,7 @@ from fivespot.adapters.kube.client.errors import ApiError, KindNotServed, Leader
 from fivespot.adapters.kube.control.machine.controller import MachineController
 from fivespot.adapters.kube.runtime.election.election_state import Timing
 from fivespot.adapters.kube.runtime.election.elector import Elector
+from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.adapters.telemetry.metrics import Metrics
 from fivespot.core.names import SYSTEM_NAMESPACE
 from tests.faults.seeded.random_faults import Fault
@@ -109,18 +110,66 @@ class Replica:
             self.elector = None
 
     async def end(self) -> None:
-        """Stop the replica. Fail if it has ended with an unexpected exception."""
-        failed = self._task.done()
-        self._task.cancel()
+        await _end(self._task, self._work)
+
+
+class SingleReplica:
+    """A controller without an election: the renewals of a Lease would take most of the time of a long run.
+
+    Attributes:
+        metrics: those of the running process; None while there is none.
+    """
+
+    def __init__(self, here: Lab) -> None:
+        self._here = here
+        self.metrics: Metrics | None = None
+        self._work: asyncio.Task[None] | None = None
+        self._down_until = 0.0
+        self._task = asyncio.ensure_future(self._keep())
+
+    async def _keep(self) -> None:
+        while True:
+            self._work = asyncio.ensure_future(self._live())
+            await asyncio.wait([self._work])
+            self.metrics = None
+            error = None if self._work.cancelled() else self._work.exception()
+            if error is not None and not _ends_a_process(error):
+                raise error
+            await asyncio.sleep(DOWN_FOR)
+            while (left := self._down_until - self._here.clock.monotonic()) > 0:  # noqa: ASYNC110
+                await asyncio.sleep(left)
+
+    async def _live(self) -> None:
+        async with self._here.management.gateway() as gateway:
+            self.metrics = Metrics()
+            await MachineController(
+                gateway, self._here.clock, allow_local_child=True, metrics=self.metrics, resync=None
+            ).run(no_election)
+
+    async def stay_down(self, fault: Fault) -> None:
+        """End the process as SIGKILL does, and start none while the fault lasts."""
+        self._down_until = max(self._down_until, self._here.clock.monotonic() + fault.seconds)
         if self._work is not None:
             self._work.cancel()
-            await asyncio.gather(self._work, return_exceptions=True)
-        await asyncio.gather(self._task, return_exceptions=True)
-        assert not failed, self._task.exception()
+        await asyncio.sleep(fault.seconds + DOWN_FOR)
+
+    async def aclose(self) -> None:
+        await _end(self._task, self._work)
+
+
+async def _end(keeping: asyncio.Task[None], work: asyncio.Task[None] | None) -> None:
+    """Stop a replica. Fail if it has ended with an unexpected exception."""
+    failed = keeping.done()
+    keeping.cancel()
+    if work is not None:
+        work.cancel()
+        await asyncio.gather(work, return_exceptions=True)
+    await asyncio.gather(keeping, return_exceptions=True)
+    assert not failed, keeping.exception()
 
 
 def _ends_a_process(error: BaseException) -> bool:
-    """Whether a process may end with this error: it lost its Lease, or the server refused its first requests."""
+    """Whether a process may end with this error: it lost its Lease, or the server refused it at first."""
     if isinstance(error, BaseExceptionGroup):
         return all(map(_ends_a_process, error.exceptions))
     return isinstance(error, LeadershipLost | ApiError | KindNotServed)

@@ -1,7 +1,7 @@
 """A day of a large site with faults: 100 machines, 20 schedules and two child clusters.
 
-The faults come from a seed: lost answers, ended streams, unreachable servers, leaders that crash or hand over. The
-invariants are checked at every change, and the servers' audit logs at the end.
+The faults come from a seed: lost answers, ended streams, unreachable servers, leaders that crash or hand
+over. The invariants are checked at every change, and the servers' audit logs at the end.
 """
 
 from __future__ import annotations

@@ -1,33 +1,45 @@
-"""The owners of three desks want them back, while up to four faults happen. A seed chooses the faults and their times.
+"""Mornings and nights in which a seed chooses the faults and their times.
+
+In the morning, the owners of three desks want them back, during up to four faults. A night has one or two
+mishaps, and often faults.
 
 All limits are in virtual time. The order of simultaneous requests may differ between two runs of a seed.
-FIVESPOT_SEEDS=100-2099 runs these seeds instead of the usual ones.
+FIVESPOT_SEEDS=100-2099 runs these seeds instead of the usual ones; only the first third has a night.
 """
 
 from __future__ import annotations
 
 import asyncio
 import os
-from contextlib import aclosing, suppress
+from contextlib import aclosing, closing, suppress
 from random import Random
 
 import pytest
 
 from fivespot.adapters.kube.client.backoff import JITTER
 from tests.faults.seeded.laws import Laws
+from tests.faults.seeded.mishaps import MISHAPS
+from tests.faults.seeded.night import Night
+from tests.faults.seeded.night_laws import TICK, NightLaws
 from tests.faults.seeded.office import CLOSED, KILLED, RECLAIMED, Office, random_fault
-from tests.faults.seeded.replicas import Deployment
+from tests.faults.seeded.replicas import Deployment, SingleReplica
 from tests.support.site.lab import lab
 from tests.support.site.virtual_time import VirtualClock, run_virtually
+from tests.support.sizes import seeds
 
-_USUAL = range(24)
 _SETTLES = 400.0
 """Seconds, more than the longest back-off."""
+_STAYS = 70.0
+"""Seconds, more than the back-off after a random fault."""
+_RESTS = 660.0
+"""Seconds, more than the longest wait before a fault is checked again."""
 
 
-def _seeds() -> list[int]:
+def _seeds(usual: range, *, one_in: int = 1) -> list[int]:
     first, _, last = os.environ.get("FIVESPOT_SEEDS", "").partition("-")
-    return list(range(int(first), int(last or first) + 1) if first else _USUAL)
+    if not first:
+        return list(usual)
+    return list(range(int(first), int(first) + (int(last or first) - int(first)) // one_in + 1))
 
 
 async def _settle(office: Office, laws: Laws) -> None:
@@ -70,7 +82,59 @@ async def morning(clock: VirtualClock, seed: int) -> tuple[Office, Laws]:
     return office, laws
 
 
-@pytest.mark.parametrize("seed", _seeds())
+@pytest.mark.parametrize("seed", _seeds(seeds(2, 24)))
 def test_owners_get_their_machines_back(seed: int) -> None:
     office, laws = run_virtually(lambda clock: morning(clock, seed))
-    assert not laws.broken, "\n".join(map(str, (*office.weather.ends, *office.desks.values())))
+    # The other invariants of the lab do not know pods whose label exempts them from a drain.
+    broken = [*laws.broken.items(), *(each for each in office.here.broken if "DisruptionTarget" in each)]
+    assert not broken, "\n".join(map(str, (*office.weather.ends, *office.desks.values())))
+
+
+async def _heal(world: Night, laws: NightLaws) -> None:
+    """Wait until all machines are as wanted, and stay so. The laws limit this wait."""
+    await world.until_calm()
+    settled = 0.0
+    while settled < _STAYS and not (laws.broken or world.given_up):
+        await asyncio.sleep(TICK)
+        settled = settled + TICK if laws.is_settled() else 0
+
+
+async def _rest(world: Night, laws: NightLaws) -> None:
+    """Check that a healthy fleet at rest sends no request."""
+    servers = (world.here.management, world.here.child)
+    before = [len(server.audit) for server in servers]
+    await asyncio.sleep(_RESTS)
+    for server, count in zip(servers, before, strict=True):
+        for entry in server.audit[count:]:
+            if entry.asked.verb != "watch" and not entry.probe:
+                laws.report(f"faults: a request at rest: {entry.asked.verb} {entry.asked.resource}")
+
+
+async def night(clock: VirtualClock, seed: int) -> tuple[Night, NightLaws]:
+    chance = Random(f"night {seed}")
+    JITTER.seed(seed)
+    mishaps = [MISHAPS[seed % len(MISHAPS)]]
+    if chance.random() < 0.25:
+        mishaps.append(chance.choice([other for other in MISHAPS if other not in mishaps]))
+    async with lab(clock) as here, aclosing(SingleReplica(here)) as controller:
+        world = Night(here, controller, chance)
+        laws = NightLaws(world)
+        with closing(world.installer):
+            async with asyncio.TaskGroup() as group:
+                checking = group.create_task(laws.run())
+                await asyncio.gather(*map(world.suffer, mishaps))
+                await _heal(world, laws)
+                checking.cancel()
+            if not (laws.broken or world.given_up) and chance.random() < 0.5:
+                await _rest(world, laws)
+            laws.look_back()
+    return world, laws
+
+
+@pytest.mark.parametrize("seed", _seeds(seeds(2, len(MISHAPS)), one_in=3))
+def test_mishaps_of_a_night_break_no_law(seed: int) -> None:
+    world, laws = run_virtually(lambda clock: night(clock, seed))
+    reports = (f"{name}: {world.here.condition('AsWanted', name)}" for name in world.machines())
+    assert not [*laws.broken.items(), *world.given_up], "\n".join(
+        map(str, (*world.weather.ends.items(), *reports))
+    )

@@ -1,4 +1,4 @@
-"""A site's own admission rules for Machines: a policy that refuses, and a webhook that does not answer dry runs."""
+"""A site's own admission rules for Machines: a policy that refuses, and a webhook that hangs on dry runs."""
 
 import contextlib
 import json

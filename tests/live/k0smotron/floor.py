@@ -1,4 +1,4 @@
-"""A floor of workstations: the manifests and accounts of deploy/, Cluster API, k0smotron's CRDs, and its stand-in."""
+"""A floor of workstations: deploy/ with its accounts, Cluster API, k0smotron's CRDs, and its stand-in."""
 
 import contextlib
 from collections import defaultdict
@@ -25,7 +25,7 @@ NAMESPACE: Final = "floor"
 
 
 class Floor(InThread):
-    """An administrator's view of both clusters. It uses watches, so that many threads can wait without any request.
+    """An administrator's view of both clusters. It uses watches, so that many threads wait without requests.
 
     Attributes:
         history: all states that the objects of a kind and a name have had, oldest first.

@@ -1,4 +1,4 @@
-"""What goes wrong with a workstation. A mishap begins in an afternoon, and yields each time of day that it waits for."""
+"""What goes wrong with a workstation. A mishap begins in an afternoon, and yields the times it waits for."""
 
 import enum
 from collections.abc import Callable, Iterator

@@ -1,4 +1,4 @@
-"""Single mistakes and failures, with k0smotron 1.x and 2.x. The cases mostly wait, so they run side by side."""
+"""Single mistakes and failures, with k0smotron 1.x and 2.x. The cases mostly wait, so they run together."""
 
 from collections.abc import Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
@@ -7,7 +7,7 @@ import pytest
 
 from tests.live import managed
 from tests.live.k0smotron import admission
-from tests.live.k0smotron.cases import corrections, dry_runs, failures
+from tests.live.k0smotron.cases import corrections, dry_runs, failures, other_machines
 from tests.live.k0smotron.floor import NAMESPACE, Floor, running
 from tests.live.k0smotron.workstation import Case, Workstation, bootstrap
 from tests.support import provider_crds
@@ -47,7 +47,8 @@ def run_side_by_side(floor: Floor, cases: Mapping[str, Case], subtests: pytest.S
 
 def test_mistakes_and_failures_block_no_machine(floor: Floor, subtests: pytest.Subtests) -> None:
     floor.restart_controller(replace_after="1h")
-    run_side_by_side(floor, corrections.CASES | dry_runs.CASES | failures.CASES, subtests)
+    cases = corrections.CASES | dry_runs.CASES | failures.CASES | other_machines.CASES
+    run_side_by_side(floor, cases, subtests)
 
 
 def test_failing_machines_are_replaced(floor: Floor, subtests: pytest.Subtests) -> None:

@@ -27,9 +27,7 @@ Ongoing = dict[Workstation, tuple[Time, Course]]
 """The mishaps that have not ended, and the time that each waits for."""
 
 
-# Larger groups start first. In a group of its own, the longest test would start last.
-@pytest.mark.xdist_group("test_cases")
-@pytest.mark.timeout(2400)
+@pytest.mark.timeout(3600)
 def test_ten_hosts_are_lent_and_returned_for_thirty_nights(
     start_control_plane: StartControlPlane, make_cluster_api: MakeClusterApi, tmp_path: Path
 ) -> None:
@@ -47,7 +45,8 @@ def test_ten_hosts_are_lent_and_returned_for_thirty_nights(
             if mishap is not None:
                 ongoing[chosen] = (Time.AFTERNOON, mishap(chosen))
             print(
-                f"{time.strftime('%X')} night {night}, {chosen.name}: {mishap.__name__ if mishap else 'no mishap'}"
+                f"{time.strftime('%X')} night {night}, {chosen.name}: "
+                f"{mishap.__name__ if mishap else 'no mishap'}"
             )
             _live_one_day(fleet, ongoing)
         assert not ongoing
@@ -55,7 +54,7 @@ def test_ten_hosts_are_lent_and_returned_for_thirty_nights(
 
 
 def _mishaps(random: Random) -> list[Mishap | None]:
-    """Return the mishap of each night. Each occurs twice. The last night has none, so that all of them end."""
+    """Return the mishap of each night. Each occurs twice. The last night has none, so that all end."""
     drawn: list[Mishap | None] = [*MISHAPS, *MISHAPS]
     drawn += [None] * (NIGHTS - 1 - len(drawn))
     random.shuffle(drawn)

@@ -119,7 +119,7 @@ class Workstation:
         self.wait(f"a Warning says {text}", lambda: any(text in warning for warning in self.warnings()))
 
     def wait_until_joined(self) -> None:
-        """Wait until the machine is Active, and its Node is Ready, tainted, not cordoned, and known to Cluster API."""
+        """Wait for an Active machine whose Node is Ready, tainted, uncordoned and known to Cluster API."""
 
         def joined() -> bool:
             node, machine = self.get(NODES), self.get(MACHINES)
@@ -141,7 +141,7 @@ class Workstation:
         self.wait("is out", lambda: self.status.get("phase") == "Inactive" and not any(map(self.get, kinds)))
 
     def wait_until_kept_out(self, text: str) -> None:
-        """Wait until the machine is in its window, and its status gives this text as the reason for not joining."""
+        """Wait until the machine is in its window, and its status gives this text as why it does not join."""
         self.wait(
             f"is kept out by {text}", lambda: self.status.get("inSchedule") and text in self.status["message"]
         )

@@ -3,8 +3,8 @@
 import json
 from pathlib import Path
 
+from fivespot.adapters.apiserver.server import ApiServer
 from fivespot.adapters.kube.client.resources import Object
-from tests.support.faultyapi import FakeApi
 
 _FOLDER = Path(__file__).parent
 RELEASES = sorted(file.stem for file in _FOLDER.glob("*.jsonl"))
@@ -17,7 +17,7 @@ def objects_of(release: str) -> list[Object]:
     return [json.loads(line) for line in (_FOLDER / f"{release}.jsonl").read_text().splitlines()]
 
 
-def restore(release: str, management: FakeApi, child: FakeApi) -> None:
+def restore(release: str, management: ApiServer, child: ApiServer) -> None:
     """Put the objects into the storage of two servers, with their uids and statuses."""
     for item in objects_of(release):
         group, metadata = item["apiVersion"].rpartition("/")[0], item["metadata"]

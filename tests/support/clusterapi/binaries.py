@@ -68,10 +68,11 @@ def module() -> GoModule:
 
 
 def find_or_build(report: Callable[[str], None]) -> Found:
-    """Return Cluster API's program and CRDs. Building the program takes minutes, and `report` gets progress lines.
+    """Return Cluster API's program and CRDs. A build takes minutes, and `report` gets progress lines.
 
     Raises:
-        ProgramsUnavailable: the build is impossible, the CRDs are missing, or this machine has no network namespaces.
+        ProgramsUnavailable: the build is impossible, the CRDs are missing, or this machine has no network
+            namespaces.
     """
     made = module()
     _require_network_namespaces()
@@ -81,7 +82,7 @@ def find_or_build(report: Callable[[str], None]) -> Found:
 
 
 def _require_network_namespaces() -> None:
-    """Refuse machines without network namespaces: the manager listens on every interface, and must not be reachable."""
+    """Refuse machines without network namespaces: the manager would be reachable on every interface."""
     nothing = [sys.executable, "-I", "-c", ""]
     done = subprocess.run(
         [*LOOPBACK, "--", *nothing], stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False
@@ -92,7 +93,7 @@ def _require_network_namespaces() -> None:
 
 
 def _module_folder(go: str) -> Path:
-    """Return the module's folder in Go's cache. Download the module if only the program of an earlier build is left."""
+    """Return the module's folder in Go's cache. Download it if only an earlier build's program is left."""
     done = subprocess.run(
         [go, "mod", "download", "-json", _MODULE],
         cwd=Path(__file__).parent,

@@ -2,10 +2,10 @@
 
     loopback.py --inward PORT... --outward PORT... -- PROGRAM ARGUMENT...
 
-Cluster API's manager always listens on every interface. In a network namespace, no other machine reaches it. Each
-`--inward` port makes the program's 127.0.0.1:PORT reachable from outside; each `--outward` port makes the machine's
-127.0.0.1:PORT reachable for the program. The machine's own network does not change. The kernel removes the namespace
-when the program ends, even after SIGKILL.
+Cluster API's manager always listens on every interface. In a network namespace, no other machine reaches it.
+Each `--inward` port makes the program's 127.0.0.1:PORT reachable from outside; each `--outward` port makes
+the machine's 127.0.0.1:PORT reachable for the program. The machine's own network does not change. The kernel
+removes the namespace when the program ends, even after SIGKILL.
 
 It needs only the standard library. The program replaces this process, so it receives the signals.
 """
@@ -41,7 +41,8 @@ def main() -> None:
     options = _options()
     inward = {port: _listener(port) for port in options.inward}
     here, there = socket.socketpair()
-    # A relay can connect only inside its own namespace. But a socket keeps listening in the namespace that created it.
+    # A relay can connect only inside its own namespace.
+    # But a socket keeps listening in the namespace that created it.
     _fork(lambda: _relay(_received(there)), here, *inward.values())
     _enter_new_network()
     outward = {port: _listener(port) for port in options.outward}
@@ -65,7 +66,7 @@ def _listener(port: int) -> socket.socket:
 
 
 def _enter_new_network() -> None:
-    """Enter a new network namespace, and bring its loopback up. Without root, this also needs a user namespace."""
+    """Enter a new network namespace, and bring its loopback up. Without root, add a user namespace."""
     if _LIBC.unshare(_CLONE_NEWNET) != 0 and _LIBC.unshare(_CLONE_NEWUSER | _CLONE_NEWNET) != 0:
         sys.exit(f"no network namespace: {os.strerror(ctypes.get_errno())}")
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as any_socket:

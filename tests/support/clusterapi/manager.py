@@ -30,12 +30,14 @@ _LOADER: Final = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 class ClusterApi(StoppedAtTheEnd):
     """Cluster API's core manager and CRDs in one control plane, from `install` and `start` until `stop`.
 
-    Its webhooks convert its objects between API versions, and validate and default them, as in a real installation.
+    Its webhooks convert its objects between API versions, and validate and default them, as in a real
+    installation.
 
     Args:
         found: the program and its CRDs (`binaries.find_or_build`).
         plane: the management cluster.
-        child: the cluster that machines join. The manager's network namespace reaches only these two clusters.
+        child: the cluster that machines join. The manager's network namespace reaches only these two
+            clusters.
         limited: whether each object is reconciled at most once a second, as in production.
     """
 
@@ -50,18 +52,19 @@ class ClusterApi(StoppedAtTheEnd):
         self._processes = SupervisedProcesses()
 
     def install(self, served: Iterable[str] = BOTH) -> None:
-        """Install the CRDs and webhooks, and wait until the kinds are served. `served` lists the versions to serve."""
+        """Install the CRDs and webhooks, and wait until the kinds are served. `served` has the versions."""
         definitions = [self._definition(document, set(served)) for document in _documents(self._found.crds)]
         self._apply(definitions)
         names = [f"crd/{definition['metadata']['name']}" for definition in definitions]
-        self._plane.kubectl("wait", "--for=condition=Established", "--timeout=300s", *names)
+        self._plane.wait_for_definitions(*names)
         self._apply([self._configuration(document) for document in _documents(self._found.webhooks)])
 
     def start(self) -> None:
         """Start the manager, and wait until it is ready.
 
         Raises:
-            ControlPlaneFailed: the manager died or did not become ready. The message ends with the tail of its log.
+            ControlPlaneFailed: the manager died or did not become ready. The message ends with the tail of
+                its log.
         """
         self._processes.start(_NAME, self._command())
 

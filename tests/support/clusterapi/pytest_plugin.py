@@ -29,7 +29,7 @@ def cluster_api_programs(pytestconfig: pytest.Config) -> Found:
 
 @pytest.fixture(scope="session")
 def make_cluster_api(cluster_api_programs: Found, real_crds: None) -> Iterator[MakeClusterApi]:
-    """Creates a ClusterApi. A test may stop it when it is done; otherwise it stops at the end of the session."""
+    """Creates a ClusterApi. It stops at the end of the session, unless a test stops it before."""
     with ExitStack() as started:
         yield lambda *planes, **options: started.enter_context(
             ClusterApi(cluster_api_programs, *planes, **options)

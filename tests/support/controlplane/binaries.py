@@ -39,14 +39,15 @@ def module() -> GoModule:
 
 
 def find_or_build(report: Callable[[str], None]) -> Path:
-    """Return the folder with all PROGRAMS, and build them if necessary: minutes, in which `report` gets progress lines.
+    """Return the folder with all PROGRAMS, and build them if necessary. `report` gets progress lines.
 
     Raises:
         ProgramsUnavailable: the folder FIVESPOT_CONTROL_PLANE lacks a program, or the build is impossible.
     """
     if named := os.environ.get("FIVESPOT_CONTROL_PLANE"):
         return _complete_or_raise(Path(named))
-    # Envtest's own archives lack the controller manager. Ignore such a folder: the user has it for other projects.
+    # Envtest's own archives lack the controller manager.
+    # Ignore such a folder: the user has it for other projects.
     if (assets := os.environ.get("KUBEBUILDER_ASSETS")) and not missing(Path(assets)):
         return Path(assets).absolute()
     return module().cached(report)

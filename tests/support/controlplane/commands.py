@@ -12,7 +12,10 @@ from pathlib import Path
 from tests.support import certs
 
 OUTSIDE = ("198.19.254.1", "198.19.255.1")
-"""Addresses at which pods reach an API server (`outside.reachable`). They are for benchmarks: no real host has them (RFC 2544)."""
+"""Addresses at which pods reach an API server (`outside.reachable`).
+
+They are for benchmarks: no real host has them (RFC 2544).
+"""
 
 DEFAULT_CONTROLLERS = (
     "clusterrole-aggregation-controller",
@@ -98,7 +101,8 @@ class Commands:
             "--bind-address=127.0.0.1",
             "--advertise-address=127.0.0.1",
             f"--secure-port={ports.apiserver}",
-            # Publish no endpoints for the service "kubernetes": loopback addresses are not allowed, and no test needs them.
+            # Publish no endpoints for the service "kubernetes":
+            # loopback addresses are not allowed, and no test needs them.
             "--endpoint-reconciler-type=none",
             "--service-cluster-ip-range=10.0.0.0/24",
             "--allow-privileged=true",

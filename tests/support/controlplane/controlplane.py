@@ -30,7 +30,8 @@ _START_SECONDS = 90.0
 
 _KUBECTL_SECONDS = 400.0
 
-# The first object that each controller creates. It proves that the controller works; the health check does not.
+# The first object that each controller creates.
+# It proves that the controller works; the health check does not.
 _FIRST_DEEDS = {
     "serviceaccount-controller": "/api/v1/namespaces/default/serviceaccounts/default",
     "root-ca-certificate-publisher-controller": "/api/v1/namespaces/default/configmaps/kube-root-ca.crt",
@@ -99,7 +100,7 @@ class ControlPlane(StoppedAtTheEnd):
         return {**self._processes.pids, "supervisor": self._processes.supervisor_pid}
 
     def kubeconfig_text(self, user: str, groups: Sequence[str] = ()) -> str:
-        """Return a kubeconfig for any user. Users need not be created: a client certificate for the name is enough."""
+        """Return a kubeconfig for any user. A client certificate for the name is enough to be one."""
         return render(
             server=self.url,
             authority=self._authority.certificate,
@@ -144,8 +145,20 @@ class ControlPlane(StoppedAtTheEnd):
             raise KubectlFailed(shlex.join(["kubectl", *args]), done.stderr)
         return done.stdout
 
+    def wait_for_definitions(self, *names: str) -> None:
+        """Wait until these CRDs, or all, are served. `kubectl wait` fails if one has no conditions yet."""
+
+        def established() -> bool:
+            found = json.loads(self.kubectl("get", *(names or ["crd"]), "-o", "json"))
+            return all(
+                any((it["type"], it["status"]) == ("Established", "True") for it in conditions or ())
+                for conditions in (crd["status"].get("conditions") for crd in found.get("items", [found]))
+            )
+
+        wait_until(established, seconds=300, what="the CRDs are established")
+
     def audit_events(self) -> list[dict[str, Any]]:
-        """Return all requests so far, oldest first, at level Metadata. A watch has another entry for its beginning.
+        """Return all requests so far, oldest first, at level Metadata. A watch's start has an entry, too.
 
         A dry run writes nothing, so it has its own verb, such as `create (dry run)`.
         """
@@ -163,13 +176,14 @@ class ControlPlane(StoppedAtTheEnd):
         self._processes.end(name, signal.SIGKILL)
 
     def send_signal(self, name: str, number: int) -> None:
-        """Send one process a signal. With SIGSTOP, for example, a server accepts connections but does not answer."""
+        """Send one process a signal. After SIGSTOP, a server accepts connections but does not answer."""
         self._processes.send_signal(name, number)
 
     def restart(self, name: str, *extra_args: str) -> None:
         """Restart one process on the same port and with the same data, and wait until it is ready.
 
-        A running process is stopped first. `extra_args` apply to this start only. They come last and override ours.
+        A running process is stopped first. `extra_args` apply to this start only. They come last and override
+        ours.
         """
         self._processes.end(name)
         self._processes.start(name, [*self._argv[name], *extra_args])

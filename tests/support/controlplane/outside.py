@@ -1,4 +1,4 @@
-"""Make a control plane reachable for pods, which have a network of their own: at an address of the loopback interface."""
+"""Make a control plane reachable for pods, which have their own network: at an address of the loopback."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Start, watch, signal and stop named processes through the supervisor. This is the tests' side of its protocol."""
+"""Start, watch, signal and stop named processes through the supervisor. The tests' side of its protocol."""
 
 from __future__ import annotations
 
@@ -21,7 +21,8 @@ _TAIL = 4_000
 """The number of bytes from the end of a log that an error message includes."""
 
 
-# With -I, this file's folder is not on the import path. Otherwise our modules could hide those of the standard library.
+# With -I, this file's folder is not on the import path.
+# Otherwise our modules could hide those of the standard library.
 _SUPERVISOR = ("-I", str(Path(__file__).with_name("supervisor.py")))
 
 
@@ -45,7 +46,8 @@ class SupervisedProcesses:
     """Processes that end with this Python process, even if it is killed.
 
     Args:
-        supervisor: Python's arguments to run the parent process: `supervisor`, or a program with the same protocol.
+        supervisor: Python's arguments to run the parent process: `supervisor`, or a program with the same
+            protocol.
         inside: a command prefix such as `nsenter ...` for the parent process.
 
     Raises:
@@ -98,7 +100,7 @@ class SupervisedProcesses:
         self._ask(do="signal", name=name, signal=int(number))
 
     def end(self, name: str, number: int = signal.SIGTERM) -> None:
-        """Send a signal, and wait until the process is dead. If that takes more than a few seconds, kill it."""
+        """Send a signal, and wait until the process is dead. Kill it after a few seconds."""
         self._ask(do="end", name=name, signal=int(number))
 
     def log(self, name: str) -> str:

@@ -1,4 +1,4 @@
-"""The fixtures `control_plane`, which all tests share, and `start_control_plane`, which starts further ones."""
+"""The fixtures `control_plane`, which all tests share, and `start_control_plane`, which starts more."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def control_plane_programs(pytestconfig: pytest.Config) -> Path:
 
 @pytest.fixture(scope="session")
 def start_control_plane(control_plane_programs: Path) -> Iterator[StartControlPlane]:
-    """Starts another control plane, for example a child cluster. It stops at the end of the session, if not before."""
+    """Starts another control plane, such as a child cluster. It stops with the session, if not before."""
     with ExitStack() as started:
         yield lambda **options: started.enter_context(ControlPlane(control_plane_programs, **options))
 

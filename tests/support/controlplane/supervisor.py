@@ -1,15 +1,15 @@
-"""The parent of the control plane's processes. When its standard input ends, it stops them and removes their folder.
+"""The parent of the control plane's processes. When its stdin ends, it stops them and removes their folder.
 
-It runs as a separate program and needs only the standard library. However the tests end, even by Ctrl-C or SIGKILL, the
-kernel closes their end of the pipe. This process needs no other event to clean up.
+It runs as a separate program and needs only the standard library. However the tests end, even by Ctrl-C or
+SIGKILL, the kernel closes their end of the pipe. This process needs no other event to clean up.
 
-It creates a temporary folder and prints {"folder": path}, or {"error": reason}. Then it answers each line of JSON on
-standard input with one line of JSON:
+It creates a temporary folder and prints {"folder": path}, or {"error": reason}. Then it answers each line of
+JSON on standard input with one line of JSON:
 
     {"do": "start", "name": ..., "argv": [...]}     {"pid": n}; output is appended to NAME.log in the folder
     {"do": "poll", "name": ...}                     {"returncode": n or null}
     {"do": "signal", "name": ..., "signal": n}      {}
-    {"do": "end", "name": ..., "signal": n}         {"returncode": n}, when it is dead; SIGKILL after GRACE seconds
+    {"do": "end", "name": ..., "signal": n}         {"returncode": n}, when dead; SIGKILL after GRACE seconds
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ from pathlib import Path
 from typing import Any
 
 GRACE = 3.0
-"""Seconds that a process has to stop by itself. There is nothing to save, because its folder is removed, too."""
+"""Seconds that a process has to stop by itself. There is nothing to save: its folder is removed, too."""
 
 _PR_SET_PDEATHSIG = 1
 
@@ -79,7 +79,7 @@ class Processes:
             return process.wait()
 
     def end_all(self) -> None:
-        """Stop all processes, the last one first: an API server whose etcd has gone needs a minute to stop."""
+        """Stop all processes, the last one first: an API server without its etcd needs a minute to stop."""
         for name in reversed(self._running):
             self.end(name, signal.SIGTERM)
 
@@ -123,8 +123,8 @@ def _answer(processes: Processes, request: dict[str, Any]) -> dict[str, Any]:
 def _folder(prefix: str) -> Iterator[Path]:
     folder = Path(tempfile.mkdtemp(prefix=prefix))
     try:
-        # From now on, write our own errors to a file. The caller's stderr may be a pipe, whose reader would wait until
-        # we close it.
+        # From now on, write our own errors to a file. The caller's stderr may be a pipe, whose reader would
+        # wait until we close it.
         log = os.open(folder / "supervisor.log", os.O_WRONLY | os.O_CREAT | os.O_APPEND, 0o600)
         os.dup2(log, 2)
         os.close(log)
@@ -143,8 +143,8 @@ def main(
 ) -> None:
     """Serve the process that started this one, and clean up however this process is asked to end.
 
-    The folder's name begins with `prefix`. `surroundings` is a context manager for the folder. It is entered before the
-    first process starts, and left after the last one has ended.
+    The folder's name begins with `prefix`. `surroundings` is a context manager for the folder. It is entered
+    before the first process starts, and left after the last one has ended.
     """
     ends = (signal.SIGTERM, signal.SIGINT, signal.SIGHUP)
     for number in ends:

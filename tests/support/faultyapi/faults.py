@@ -1,13 +1,13 @@
 """Faults that tests inject: into which requests, and how often.
 
     server.faults.add(Answer(503), verb="patch", resource="nodes", times=2)
-    server.faults.add(Cut(after=True), verb="create", resource="machines")     # created, but the answer is lost
+    server.faults.add(Cut(after=True), verb="create", resource="machines")     # created, but no answer
     rule = server.faults.add(Hold(event), verb="list", resource="pods")
     await rule.hit()                                                            # until such a request arrives
-    server.faults.on_streams(CutStream(), resource="pods")                      # the streams that are open now
+    server.faults.on_streams(CutStream(), resource="pods")                      # the streams open now
 
-The oldest rule that matches a request applies. An effect on an open stream comes after the events that are already
-queued there.
+The oldest rule that matches a request applies. An effect on an open stream comes after the events that are
+already queued there.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from fivespot.adapters.apiserver.requests import RequestInfo
 
 @dataclass(frozen=True, slots=True)
 class Answer:
-    """Answer with this Status, or with `body` unchanged. With `after`, the server still carries out the request."""
+    """Answer with this Status, or with `body` unchanged. With `after`, the request is still carried out."""
 
     code: int
     reason: str = ""
@@ -50,6 +50,14 @@ class Hold:
 
 
 @dataclass(frozen=True, slots=True)
+class Delay:
+    """Delay the request as a slow webhook does. If the client gives up meanwhile, it is not carried out."""
+
+    seconds: float
+    after: bool = False
+
+
+@dataclass(frozen=True, slots=True)
 class Silence:
     """Never answer. With `after`, the server still carries out the request."""
 
@@ -72,7 +80,7 @@ class EndStream:
 
 @dataclass(frozen=True, slots=True)
 class MuteStream:
-    """Send nothing, not even the stream's end, until the event is set: a half-open connection. Then send everything."""
+    """A half-open connection: hold back everything, even the stream's end, until the event is set."""
 
     until: asyncio.Event
 
@@ -105,14 +113,14 @@ class Split:
     offset: int
 
 
-RequestEffect: TypeAlias = Answer | Cut | Hold | Silence
+RequestEffect: TypeAlias = Answer | Cut | Delay | Hold | Silence
 StreamEffect: TypeAlias = CutStream | EndStream | MuteStream | ErrorEvent | RawBytes | Pieces | Split
 Effect: TypeAlias = RequestEffect | StreamEffect
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Match:
-    """A condition on requests; None matches everything. `resource` is a plural, with or without its group, or a path.
+    """A condition on requests; None matches all. `resource` is a plural, with or without group, or a path.
 
     `when` is called only if everything else matches.
     """

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import copy
 import json
+import re
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, replace
@@ -22,12 +23,13 @@ from fivespot.adapters.apiserver.operations import Content, perform
 from fivespot.adapters.apiserver.requests import RequestInfo
 from fivespot.adapters.apiserver.server import ApiServer
 from fivespot.adapters.apiserver.store import Store
-from fivespot.adapters.apiserver.world import Target
+from fivespot.adapters.apiserver.world import ApiTarget
 from fivespot.adapters.kube.client.gateway import Gateway
 from tests.support.controlplane.ports import free_ports
 from tests.support.faultyapi.faults import (
     Answer,
     Cut,
+    Delay,
     Faults,
     Hold,
     RequestEffect,
@@ -178,7 +180,7 @@ class FakeApi(ApiServer):
         try:
             response: web.StreamResponse | None = await _instead(early)
             if response is None:
-                response = self._refusal(entry) or self._stale_list(what, content)
+                response = self._refusal(entry, content) or self._stale_list(what, content)
                 if response is None:
                     response = await super()._respond(request, user, what, content)
                     entry.done = response.status < _REFUSED
@@ -197,15 +199,18 @@ class FakeApi(ApiServer):
         return status_response(*perform(world, what, content))
 
     def _stream(
-        self, request: web.BaseRequest, target: Target, what: RequestInfo, content: Content
+        self, request: web.BaseRequest, target: ApiTarget, what: RequestInfo, content: Content
     ) -> FaultyStream:
         return FaultyStream(self.world, target, what, content, request[_EFFECTS])
 
-    def _refusal(self, entry: Entry) -> web.Response | None:
+    def _refusal(self, entry: Entry, content: Content) -> web.Response | None:
         """Return the answer to a request that the user may not make."""
         what, user = entry.asked, entry.user
         what = replace(what, verb="create") if what.verb == DRY_RUN else what
-        if not user or self.authorizer is None or self.authorizer(user, what):
+        # A real server authorizes a list or a watch of one object by that object's name.
+        selected = re.fullmatch(r"metadata\.name=([^,]+)", content.query.get("fieldSelector", ""))
+        named = replace(what, name=selected[1]) if selected else what
+        if not user or self.authorizer is None or self.authorizer(user, named):
             return None
         if what.is_document:
             message = f'forbidden: User "{user}" cannot {what.verb} path "{what.resource}"'
@@ -262,6 +267,8 @@ async def _instead(effects: list[RequestEffect]) -> web.Response | None:
         match effect:
             case Hold(until=event):
                 await event.wait()
+            case Delay(seconds=seconds):
+                await asyncio.sleep(seconds)
             case Silence():
                 await asyncio.Event().wait()
             case Cut():

@@ -89,6 +89,7 @@ def test_an_authorizer_is_asked_about_every_request() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_what_is_forgotten_is_too_old() -> None:
     async def scenario() -> None:
         async with fake_api() as server, server.gateway() as gateway:

@@ -8,7 +8,7 @@ from typing import Any
 from fivespot.adapters.apiserver.operations import Content
 from fivespot.adapters.apiserver.requests import RequestInfo
 from fivespot.adapters.apiserver.watching import Over, Stream, frame_of
-from fivespot.adapters.apiserver.world import Target, World
+from fivespot.adapters.apiserver.world import ApiTarget, ApiWorld
 from tests.support.faultyapi.faults import (
     CutStream,
     EndStream,
@@ -26,8 +26,8 @@ class FaultyStream(Stream):
 
     def __init__(
         self,
-        world: World,
-        target: Target,
+        world: ApiWorld,
+        target: ApiTarget,
         asked: RequestInfo,
         content: Content,
         effects: Iterable[StreamEffect],

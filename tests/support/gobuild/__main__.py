@@ -1,4 +1,4 @@
-"""Find or build the programs of every live tier. Otherwise parallel test workers would all wait for the same build."""
+"""Find or build the programs of every live tier. Otherwise all test workers would wait for one build."""
 
 import os
 import sys

@@ -1,7 +1,7 @@
 """Build programs from public Go modules, once per machine.
 
-A folder with go.mod and go.sum defines what to build; it contains no Go source. The cache folder is named after their
-digest, so a new version gets a new folder and an old checkout still finds its own.
+A folder with go.mod and go.sum defines what to build; it contains no Go source. The cache folder is named
+after their digest, so a new version gets a new folder and an old checkout still finds its own.
 """
 
 from __future__ import annotations
@@ -79,7 +79,7 @@ class GoModule:
         return cache() / self.group / digest.hexdigest()[:16]
 
     def cached(self, report: Report) -> Path:
-        """Return the cache folder with all programs, and build them first if necessary. Parallel runs build only once.
+        """Return the cache folder with all programs, and build them if necessary. Parallel runs build once.
 
         Raises:
             ProgramsUnavailable: there is no Go or no network, or the build failed.

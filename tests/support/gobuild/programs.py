@@ -1,4 +1,4 @@
-"""The programs of a test tier. They are found or built before the first test; without them the tier is skipped."""
+"""The programs of a test tier. They are prepared before the first test; without them the tier is skipped."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from tests.support.gobuild.errors import ProgramsUnavailable
 
 T = TypeVar("T")
 EVERY: list[Programs[Any]] = []
-"""The programs of all tiers. A tier's plugin adds its own when it is loaded; `pytest_plugin` prepares them all."""
+"""The programs of all tiers. A tier's plugin adds its own when loaded; `pytest_plugin` prepares them."""
 
 
 def skip_or_fail(reason: str) -> NoReturn:
@@ -47,7 +47,7 @@ class Programs(Generic[T]):
         EVERY.append(self)
 
     def make_ready(self, session: pytest.Session) -> None:
-        """Find or build the programs if a selected test needs them. A build takes minutes, too long within a test."""
+        """Find or build the programs if a selected test needs them. A build is too long for a test."""
         wanted = any(
             not set(self.fixtures).isdisjoint(getattr(item, "fixturenames", ())) for item in session.items
         )

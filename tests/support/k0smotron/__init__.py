@@ -1,7 +1,7 @@
-"""A stand-in for k0smotron 1.x and 2.x, and for the hosts on which it installs k0s. `standin.K0smotron` runs it.
+"""A stand-in for k0smotron 1.x and 2.x, and the hosts on which it installs k0s. `standin.K0smotron` runs it.
 
-It behaves like the controllers in `internal/controller/` of k0smotron 1.10.9 and 2.1.0, with their faults. If 5-Spot
-fails on such a fault, correct 5-Spot. The stand-in differs in these points:
+It behaves like the controllers in `internal/controller/` of k0smotron 1.10.9 and 2.1.0, with their faults. If
+5-Spot fails on such a fault, correct 5-Spot. The stand-in differs in these points:
 
 * Its longest back-off is 2 s instead of 1000 s, and it looks for a Node every 0.3 s instead of every 10 s.
 * It has no webhooks, no join tokens and no `provisionJob`.

@@ -1,4 +1,4 @@
-"""The controllers of k0smotron's bootstrap provider: one writes the bootstrap data, one gives Nodes their provider id."""
+"""k0smotron's bootstrap controllers: one writes the bootstrap data, one gives Nodes their provider id."""
 
 import contextlib
 import json
@@ -14,7 +14,7 @@ _AVAILABLE: Final = "DataSecretAvailable"
 
 
 async def reconcile_config(manager: Manager, config: Object) -> None:
-    """Write the Secret of a K0sWorkerConfig, once. Later changes of its spec have no effect. It has no finalizer."""
+    """Write the Secret of a K0sWorkerConfig, once. Later edits have no effect. It has no finalizer."""
     machine = manager.machine_of(config)
     cluster = manager.cluster_of(machine)
     if is_paused(cluster, config) or config.get("status", {}).get("dataSecretName"):
@@ -72,7 +72,7 @@ async def _write_secret(manager: Manager, config: Object, machine: Object) -> No
 
 
 async def copy_provider_id(manager: Manager, machine: Object) -> float | None:
-    """Copy a Machine's provider id to the Node with its name or label, even if that is the Node of a previous Machine."""
+    """Copy a Machine's provider id to the Node with its name or label, even that of a previous Machine."""
     name, wanted = machine["metadata"]["name"], machine["spec"].get("providerID")
     if not wanted:
         return None

@@ -1,4 +1,4 @@
-"""Hosts with k0s (`pkg/install/`, `pkg/cleanup/`): what k0smotron does to them over SSH, and what their owners do."""
+"""Hosts with k0s (`pkg/install/`, `pkg/cleanup/`): what k0smotron does over SSH, and what owners do."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from typing import Final
 import attrs
 
 from fivespot.adapters.kube.client.gateway import Gateway
-from fivespot.adapters.sandbox.kubelets import Hosts
+from fivespot.adapters.sandbox.kubelets import ProviderHosts
 from tests.support.k0smotron.kubelets import K0sKubelets
 from tests.support.k0smotron.manager import ReconcileError
 from tests.support.standins.inthread import InThread
@@ -49,7 +49,8 @@ class Host:
 
     Attributes:
         join: seconds from the provisioning until the kubelet registers.
-        service: exists from `k0s install` until `k0s reset`, as does `kubelet.conf`. So the kubelet registers at each boot.
+        service: exists from `k0s install` until `k0s reset`, as does `kubelet.conf`. So the kubelet registers
+            at each boot.
         running: whether k0s runs, or will continue when the host wakes up.
     """
 
@@ -102,7 +103,10 @@ class Host:
             raise ReconcileError("failed to run command: connection lost")
 
     async def execute(self, command: str) -> None:
-        """Run a clean-up command. Only stopping and resetting k0s have an effect, and a running k0s refuses the reset."""
+        """Run a clean-up command.
+
+        Only stopping and resetting k0s have an effect, and a running k0s refuses the reset.
+        """
         if self.service is None or self._starting is None:
             return
         kubelets = self._network.kubelets
@@ -127,7 +131,7 @@ class Network(InThread):
         real: real kubelets in place of simulated ones. Their hosts cannot be switched off.
     """
 
-    def __init__(self, child: Path, real: Hosts | None = None) -> None:
+    def __init__(self, child: Path, real: ProviderHosts | None = None) -> None:
         super().__init__(child, child, self._jobs)
         self._real = real
         self._hosts: dict[str, Host] = {}

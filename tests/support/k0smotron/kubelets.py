@@ -7,7 +7,7 @@ from typing import Final
 from fivespot.adapters.kube.client.errors import AlreadyExists
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import NODES, PODS, Object, Resource
-from fivespot.adapters.sandbox.kubelets import Hosts
+from fivespot.adapters.sandbox.kubelets import ProviderHosts
 from tests.support.standins.kubelets import BeatingKubelets
 
 MACHINE_NAME: Final = "k0smotron.io/machine-name"
@@ -20,7 +20,7 @@ class K0sKubelets(BeatingKubelets):
         images: the images that the simulated kubelet of each Node has pulled.
     """
 
-    def __init__(self, child: Gateway, real: Hosts | None) -> None:
+    def __init__(self, child: Gateway, real: ProviderHosts | None) -> None:
         super().__init__(child)
         self._real = real
         self.images: defaultdict[str, set[str]] = defaultdict(set)
@@ -41,7 +41,7 @@ class K0sKubelets(BeatingKubelets):
         self.again(NODES, "", node, 0)
 
     async def stop(self, node: str) -> None:
-        """Stop a kubelet. Unlike after `switch_off`, its Node stays Ready until Kubernetes misses the heartbeats."""
+        """Stop a kubelet. Unlike after `switch_off`, its Node stays Ready until heartbeats are missed."""
         self._ready_at.pop(node, None)
         if self._real is not None:
             await self._real.switch_off(node)

@@ -1,4 +1,4 @@
-"""What k0smotron's controllers share: caches, and a queue with five workers for each kind, as in controller-runtime."""
+"""What k0smotron's controllers share, as in controller-runtime: caches, and five workers for each kind."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ class ReconcileError(Exception):
 
 
 class Manager:
-    """Runs a controller for each kind. Only a change of the object itself triggers one; a Secret or Cluster does not."""
+    """Runs a controller for each kind. Only its own object triggers one; a Secret or Cluster does not."""
 
     def __init__(
         self, release: Release, gateway: Gateway, child: Gateway, controllers: Mapping[Resource, Reconcile]
@@ -56,7 +56,7 @@ class Manager:
             yield from (self._work(kind) for _ in range(_WORKERS))
 
     def machine_of(self, body: Object) -> Object:
-        """Return the Machine that owns an object. As in Cluster API's library, the owner's uid is not compared."""
+        """Return the Machine that owns an object. As in Cluster API, the owner's uid is not compared."""
         meta = body["metadata"]
         for owner in meta.get("ownerReferences", []):
             if owner["kind"] == "Machine":
@@ -74,7 +74,7 @@ class Manager:
         ).decode()
 
     async def patch(self, kind: Resource, body: Object, changes: Object) -> None:
-        """Apply a merge patch, unless it changes nothing, and update `body`. It changes status, or other fields."""
+        """Apply a merge patch, unless it is a no-op, and update `body`. It changes status or the rest."""
         if merged(body, changes) != body:
             meta, part = body["metadata"], "status" if "status" in changes else None
             body.update(await self.gateway.merge_patch(kind, meta["namespace"], meta["name"], changes, part))

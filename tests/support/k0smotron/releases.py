@@ -21,7 +21,10 @@ class Release:
         self.control_planes = kind("controlplane", "K0smotronControlPlane")
 
     def done(self, step: str) -> Object:
-        """Return the status with which an object tells Cluster API that it is ready. `step` is the field's name in 2.x."""
+        """Return the status with which an object tells Cluster API that it is ready.
+
+        `step` is the field's name in 2.x.
+        """
         return {"ready": True} if self is V1 else {"initialization": {step: True}}
 
 

@@ -1,7 +1,7 @@
-"""The controller of RemoteMachines (`infrastructure/remote_machine_controller.go`). The order of its steps matters.
+"""The controller of RemoteMachines (`infrastructure/remote_machine_controller.go`). Its order matters.
 
-It adds its finalizer first. To remove it, it needs the owning Machine, that Machine's `dataSecretName`, and the SSH
-Secret. It tries the clean-up once, and ignores the result.
+It adds its finalizer first. To remove it, it needs the owning Machine, that Machine's `dataSecretName`, and
+the SSH Secret. It tries the clean-up once, and ignores the result.
 """
 
 import contextlib
@@ -66,7 +66,7 @@ class _Steps:
         await self._patch(status=status | _failure(None, None))
 
     async def of_release_2(self) -> None:
-        """2.x reports every error once it has bootstrap data, but only in a field that Cluster API does not read."""
+        """2.x reports every error once it has bootstrap data, but in a field that Cluster API ignores."""
         cluster = self.manager.cluster_of(self.machine)
         if is_paused(cluster, self.body):
             return

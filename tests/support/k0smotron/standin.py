@@ -42,7 +42,8 @@ async def _report_cluster(manager: Manager, body: Object) -> None:
 
 async def _report_control_plane(manager: Manager, body: Object) -> None:
     """Report a control plane as running. The test has started it."""
-    # Without the first field, Cluster API would look for control plane Machines, and neither drain nor delete Nodes.
+    # Without the first field, Cluster API would look for control plane Machines,
+    # and neither drain nor delete Nodes.
     status = {"externalManagedControlPlane": True} | manager.release.done("controlPlaneInitialized")
     if manager.release is V1:
         status["initialized"] = True

@@ -44,8 +44,8 @@ def kubernetes_version() -> str:
 def modules() -> tuple[GoModule, GoModule]:
     """Return the modules to build: the parts of Kubernetes, and containerd.
 
-    Kubernetes and containerd require different versions of common modules, so each has its own go.mod. The control
-    plane has its own, so that a change here does not rebuild the API server.
+    Kubernetes and containerd require different versions of common modules, so each has its own go.mod. The
+    control plane has its own, so that a change here does not rebuild the API server.
     """
     version = kubernetes_version()
     stamp = f"-X k8s.io/component-base/version.gitVersion={version}"
@@ -70,10 +70,11 @@ def modules() -> tuple[GoModule, GoModule]:
 
 
 def find_or_build(report: Callable[[str], None]) -> NodePrograms:
-    """Return the programs of a node, and build them if necessary. A build takes minutes; `report` gets progress lines.
+    """Return a node's programs, and build them if necessary. That takes minutes; `report` gets progress.
 
     Raises:
-        ProgramsUnavailable: this is no Linux, we are not root, a package is missing, or the build is impossible.
+        ProgramsUnavailable: this is no Linux, we are not root, a package is missing, or the build is
+            impossible.
     """
     # Check the cheap conditions first, so that a missing package is reported before a build of minutes.
     if sys.platform != "linux":
@@ -98,7 +99,7 @@ def find_or_build(report: Callable[[str], None]) -> NodePrograms:
 
 
 def _beside_control_plane(module: GoModule) -> Path | None:
-    """Return the folder FIVESPOT_CONTROL_PLANE if it has these programs: a kubelet must not be newer than its API server."""
+    """Return FIVESPOT_CONTROL_PLANE if it has these programs: no kubelet may be newer than its server."""
     named = os.environ.get("FIVESPOT_CONTROL_PLANE")
     if named and all(Path(named, program).is_file() for program in module.programs):
         return Path(named).absolute()

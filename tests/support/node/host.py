@@ -1,16 +1,18 @@
-"""The parent process of everything that a node runs. When its standard input ends, it ends all of it and cleans up.
+"""The parent process of everything that a node runs. When its stdin ends, it ends all of it and cleans up.
 
-It is `tests.support.controlplane.supervisor`, with the same protocol, in its own environment. It runs as root and
-needs only the standard library.
+It is `tests.support.controlplane.supervisor`, with the same protocol, in its own environment. It runs as root
+and needs only the standard library.
 
-* It adopts orphans. Stopping kubelet and containerd does not stop containers, but shims and containers are descendants of
-  this process. So it can kill them all without inspecting other processes of the machine.
-* It has its own mount namespace. Mounts of a node are invisible outside, and vanish with the last process. The fixed
-  paths of kubelet, containerd and CNI are covered by a tmpfs, and the kernel settings that they write by plain files.
+* It adopts orphans. Stopping kubelet and containerd does not stop containers, but shims and containers are
+  descendants of this process. So it can kill them all without inspecting other processes of the machine.
+* It has its own mount namespace. Mounts of a node are invisible outside, and vanish with the last process.
+  The fixed paths of kubelet, containerd and CNI are covered by a tmpfs, and the kernel settings that they
+  write by plain files.
 * It creates the cgroup that contains the kubelet's cgroups, and removes them.
 
-Processes and network interfaces are the machine's: a pod with `hostPID` or `hostNetwork` sees the same as on a
-workstation. Therefore, if this process itself is killed, kubelet and containerd end with it, but containers do not.
+Processes and network interfaces are the machine's: a pod with `hostPID` or `hostNetwork` sees the same as on
+a workstation. Therefore, if this process itself is killed, kubelet and containerd end with it, but containers
+do not.
 """
 
 from __future__ import annotations
@@ -53,8 +55,10 @@ _CONTROLLERS = ("cpu", "cpuset", "memory", "pids")
 """The controllers that the kubelet needs in its cgroup, under cgroup v2."""
 
 _DEATH_SECONDS = 120.0
-"""The time for killed processes to die. They take milliseconds; the limit keeps a process stuck in the kernel from
-hanging the tests."""
+"""The time for killed processes to die.
+
+They take milliseconds; the limit keeps a process stuck in the kernel from hanging the tests.
+"""
 
 _CGROUP_SECONDS = 30.0
 """The time until the kernel reports a cgroup as empty after its processes have died."""
@@ -69,7 +73,7 @@ _libc = ctypes.CDLL(None, use_errno=True)
 
 @contextmanager
 def surroundings(folder: Path) -> Iterator[None]:
-    """Enter the environment of a node's processes. On exit, kill all descendants, including those of dead processes."""
+    """Enter the environment of a node's processes. On exit, kill all descendants, orphans too."""
     _call("prctl", _PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
     with cgroup(folder.name), _own_mounts(folder):
         try:
@@ -97,7 +101,8 @@ def _children() -> Iterator[int]:
     for entry in Path("/proc").iterdir():
         if entry.name.isdecimal():
             with contextlib.suppress(OSError):
-                # The program's name is in parentheses and may contain anything. State and parent come after it.
+                # The program's name is in parentheses and may contain anything.
+                # State and parent come after it.
                 fields = (entry / "stat").read_text().rpartition(")")[2].split()
                 if int(fields[1]) == os.getpid():
                     yield int(entry.name)
@@ -127,7 +132,7 @@ def _own_mounts(folder: Path) -> Iterator[None]:
 
 
 def _make_room(parent: Path, folder: Path) -> None:
-    """Make a folder writable in our namespace only: mount a tmpfs over it, and bind its old entries into the tmpfs."""
+    """Make a folder writable in our namespace only: mount a tmpfs over it, and bind its old entries."""
     below = folder / f"below{str(parent).replace('/', '-')}"
     if below.exists():
         return
@@ -176,7 +181,7 @@ def cgroup(name: str) -> Iterator[list[Path]]:
 
 
 def _hierarchies() -> Iterator[tuple[Path, str]]:
-    """Yield the cgroup mounts and their type: `cgroup` (version 1, one per group of controllers) or `cgroup2`."""
+    """Yield the cgroup mounts and their type: `cgroup` (version 1, one per controller group) or `cgroup2`."""
     for line in Path("/proc/self/mountinfo").read_text().splitlines():
         mount, _, file_system = line.partition(" - ")
         kind = file_system.split()[0]

@@ -70,7 +70,8 @@ class RealHosts:
                 taints=self._taints,
             )
         except ControlPlaneFailed as error:
-            # The stand-in ends with this error, and its tests with a time-out that does not show it. So print it here.
+            # The stand-in ends with this error, and its tests with a time-out that does not show it.
+            # So print it here.
             print(f"host {name}: {error}", file=sys.stderr)
             raise
         # Register the node in this thread: the thread continues even if the awaiting task is cancelled.

@@ -68,7 +68,7 @@ class Node(StoppedAtTheEnd):
             raise
 
     def stop(self) -> None:
-        """Kill all processes, as if the power failed, and clean up the machine. The Node object stays. Idempotent."""
+        """Kill all processes, as in a power failure, and clean up. The Node object stays. Idempotent."""
         self._processes.close()
 
     @property
@@ -86,7 +86,8 @@ class Node(StoppedAtTheEnd):
 
     def load_image(self, archive: Path) -> None:
         """Import an image archive, for pods with `imagePullPolicy: Never`."""
-        # Run `ctr` as a process of the node: the client unpacks the image, so it needs the mounts of containerd.
+        # Run `ctr` as a process of the node:
+        # the client unpacks the image, so it needs the mounts of containerd.
         command = [*self._ctr, "images", "import", "--local", "--snapshotter=native", str(archive)]
         self._processes.start("import", command)
         wait_until(

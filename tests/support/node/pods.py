@@ -24,7 +24,10 @@ def pod(
     labels: dict[str, str] | None = None,
     **spec: Any,
 ) -> dict[str, Any]:
-    """Return a pod with one container. Without `node`, a scheduler binds it. `spec` and `container` override fields."""
+    """Return a pod with one container.
+
+    Without `node`, a scheduler binds it. `spec` and `container` override fields.
+    """
     placed = {"nodeName": node} if node is not None else {}
     return {
         "apiVersion": "v1",

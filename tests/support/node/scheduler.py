@@ -9,7 +9,7 @@ from tests.support.node.binaries import NodePrograms
 
 
 class Scheduler(StoppedAtTheEnd):
-    """A kube-scheduler that runs from construction until `stop`. There is no wait for it: pending pods wait anyway."""
+    """A kube-scheduler that runs from construction until `stop`. It is not awaited: pending pods wait."""
 
     def __init__(self, plane: ControlPlane, programs: NodePrograms) -> None:
         self._processes = SupervisedProcesses()

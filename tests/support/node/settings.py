@@ -19,7 +19,7 @@ On a busy machine, a kubelet may get no processor time for many seconds. Its Nod
 
 
 def containerd(folder: Path, programs: NodePrograms) -> str:
-    """Return config.toml, version 3. All paths are below `folder`, and features that the tests do not need are off."""
+    """Return config.toml, version 3. All paths are below `folder`, and unneeded features are off."""
     cri = "plugins.'io.containerd.cri.v1"
     return f"""\
 version = 3
@@ -63,9 +63,9 @@ SystemdCgroup = false
 
 
 def network(folder: Path) -> str:
-    """Return a CNI configuration with a point-to-point link per pod. It vanishes with the pod: no bridge, no rules."""
-    # 198.18.0.0/15 is reserved for network benchmarks (RFC 2544), so no real host has such an address. Two nodes on one
-    # machine rarely get the same subnet. The last two subnets are those of OUTSIDE.
+    """Return a CNI configuration with a point-to-point link per pod. It leaves no bridge and no rules."""
+    # 198.18.0.0/15 is reserved for network benchmarks (RFC 2544), so no real host has such an address. Two
+    # nodes on one machine rarely get the same subnet. The last two subnets are those of OUTSIDE.
     second, third = divmod(crc32(folder.name.encode()) % 510, 256)
     addresses = {
         "type": "host-local",

@@ -13,15 +13,21 @@ from pathlib import Path
 from tests.support.controlplane import supervisor
 from tests.support.node.host import cgroup
 
-_HIERARCHIES = frozenset({"cgroup", "systemd", "unified", "cpu", "cpuacct", "cpu,cpuacct", "blkio"})
+_HIERARCHIES = frozenset({"cgroup", "systemd", "unified", "cpu", "cpuacct", "cpu,cpuacct", "blkio", "memory"})
+_MEMORY = 2**31
+"""The bytes that a host may use."""
 
 
 @contextmanager
 def surroundings(folder: Path) -> Iterator[None]:
     """Enter a new cgroup, because systemd-nspawn leaves its cgroups behind in the current one."""
     with cgroup(folder.name) as folders:
-        # Only move into the hierarchies that systemd uses, and those with weights. Others would refuse the process.
+        # Only move into the hierarchies that systemd uses, and those with weights or limits.
+        # Others would refuse the process.
         own = [path for path in folders if path.parent.name in _HIERARCHIES]
+        for file in (path / name for path in own for name in ("memory.max", "memory.limit_in_bytes")):
+            if file.exists():
+                file.write_text(str(_MEMORY))
         _move(own)
         try:
             yield

@@ -1,4 +1,4 @@
-"""The fixtures `agent_file` (the agent as one static file), `image` (the archive of the image) and `start_systemd`."""
+"""The fixtures `agent_file` (the static agent), `image` (the image's archive) and `start_systemd`."""
 
 from __future__ import annotations
 
@@ -41,7 +41,8 @@ def _build_image(report: Report) -> Path:
     archive, storage = _ROOT / "build" / "image.tar", cache() / "containers"
     archive.parent.mkdir(exist_ok=True)
     storage.mkdir(parents=True, exist_ok=True)
-    # It copies whole images where overlay file systems are not available. Sandboxes for build steps may be missing, too.
+    # It copies whole images where overlay file systems are not available.
+    # Sandboxes for build steps may be missing, too.
     places = f"--root={storage}/root --runroot={storage}/run"
     overlay = subprocess.run(
         ["buildah", "--storage-driver=overlay", *places.split(), "info"], capture_output=True, check=False

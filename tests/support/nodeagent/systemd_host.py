@@ -19,7 +19,7 @@ _PARENT = (
 
 
 class SystemdHost(StoppedAtTheEnd):
-    """A systemd that runs from construction until `stop`. It uses this machine's programs, but has its own files."""
+    """A systemd that runs from now until `stop`. It has this machine's programs, but own files."""
 
     def __init__(self) -> None:
         self._processes = SupervisedProcesses(("-I", "-c", _PARENT))
@@ -55,7 +55,8 @@ class SystemdHost(StoppedAtTheEnd):
             ],
         )
         wait_until(self._is_running, seconds=60, what="systemd runs")
-        # The host's kubelet runs outside the container and reports the machine's boot id. Show the host the same id.
+        # The host's kubelet runs outside the container and reports the machine's boot id.
+        # Show the host the same id.
         self.run("umount", "/proc/sys/kernel/random/boot_id")
 
     def _is_running(self) -> bool:
@@ -73,7 +74,7 @@ class SystemdHost(StoppedAtTheEnd):
 
     @property
     def beside(self) -> tuple[str, ...]:
-        """A command prefix that runs a command like a pod with hostPID: with the host's processes, but other files."""
+        """A prefix that runs a command like a pod with hostPID: the host's processes, but other files."""
         return ("nsenter", f"--target={self.pid}", "--pid", "--")
 
     def run(self, *command: str | Path, check: bool = True) -> str:
@@ -81,17 +82,17 @@ class SystemdHost(StoppedAtTheEnd):
         entered = ["nsenter", f"--target={self.pid}", "--all", "--", *command]
         return subprocess.run(entered, check=check, capture_output=True, text=True).stdout
 
-    def allow_cpu_weights(self) -> Path:
-        """Let the host change the weights below its own control group. Return that group, as the host sees it."""
+    def allow_controller(self, controller: str) -> Path:
+        """Let the host use `cpu` or `memory` below its own control group. Return the host's name for it."""
         top = self.root / "sys/fs/cgroup"
         if (top / "cgroup.controllers").exists():
             return top
-        # On cgroup v1, systemd-nspawn mounts the controllers read-only. systemd uses these two only together.
-        for name in ("cpu", "cpuacct"):
+        # On cgroup v1, systemd-nspawn mounts the controllers read-only. systemd needs cpuacct for cpu.
+        for name in {controller, "cpu", "cpuacct"}:
             assert (top / name).samefile(Path("/sys/fs/cgroup", name, self._processes.folder.name))
             self.run("mount", "-o", "remount,bind,rw", f"/sys/fs/cgroup/{name}")
         self.run("systemctl", "daemon-reexec")
-        return top / "cpu"
+        return top / controller
 
     def agent_pid(self) -> int:
         """Return the process id of the node agent's service as seen on the host, or 0 if it does not run."""

@@ -337,6 +337,8 @@ for _field in ("spec.reclaim.ownerFirst", "spec.reclaim.requireAgent"):
     _accepts(f"{_field} turned off", _field, False)
     _refuses(f"{_field} without programs", _field, True)
     _refuses(f"{_field} with an empty list", _field, True, also={"spec.killIfCommands": []})
+    _accepts(f"{_field} with onUnlock", _field, True, also={"spec.reclaim.onUnlock": True})
+    _refuses(f"{_field} with onUnlock turned off", _field, True, also={"spec.reclaim.onUnlock": False})
 
 # Durations
 for _field in (

@@ -24,7 +24,8 @@ class Row:
 
     Attributes:
         refused_at: the field at which the manifest is refused, or None if it is accepted.
-        only: `ours` or `server` if only this validator can know that the manifest is invalid; otherwise empty.
+        only: `ours` or `server` if only this validator can know that the manifest is invalid; otherwise
+            empty.
         because: why the other one cannot know it.
         before: for an update, the changes that make the stored object; None for a new object.
         machine_exists: for an update, whether the stored status names a CAPI Machine.
@@ -66,7 +67,7 @@ class Rows:
         self._add(name, field, values, None, more)
 
     def refuses(self, name: str, field: str, *values: Any, at: str | None = None, **more: Any) -> None:
-        """Add a row for each value of `field`, which must be refused at the field `at`, by default `field` itself."""
+        """Add a row for each value of `field`, which must be refused at the field `at`, or else `field`."""
         self._add(name, field, values, at or field, more)
 
     def update(self, name: str, before: Mapping[str, Any], after: Mapping[str, Any], **more: Any) -> None:

@@ -91,7 +91,7 @@ class Server:
         return {entry["type"]: entry["status"] for entry in found.get("status", {}).get("conditions", [])}
 
     def install_all(self, files: Sequence[Path]) -> None:
-        """Install CustomResourceDefinitions from files, wait until they are served, and create the test's namespace."""
+        """Install CRDs from files, wait until they are served, and create the test's namespace."""
         self.create_namespace()
         crds = [yaml.safe_load(file.read_text()) for file in files]
         for crd in crds:

@@ -1,7 +1,7 @@
 """The manifests on which our validator and a real API server must agree.
 
-`tests/core/api/test_admission.py` checks our validator, `tests/live/test_parity.py` the server. If only one of them can
-refuse a manifest, the row says which one and why.
+`tests/core/api/test_admission.py` checks our validator, `tests/live/test_parity.py` the server. If only one
+of them can refuse a manifest, the row says which one and why.
 """
 
 from fivespot.core.provider.kinds import BY_KIND

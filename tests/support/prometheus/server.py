@@ -80,7 +80,7 @@ class PrometheusServer(StoppedAtTheEnd):
         return json.loads(self._get(f"/api/v1/query?query={quote(query)}&time={at or ''}"))["data"]["result"]
 
     def questions(self) -> int:
-        """Return the number of successful queries by the server's own metric. It includes the queries of `value`."""
+        """Return the number of successful queries by the server's own metric. Those of `value` count."""
         lines = (line.rpartition(" ") for line in self._get("/metrics").splitlines())
         counts = [int(float(value)) for name, _, value in lines if name.startswith(_QUESTIONS)]
         return sum(counts)

@@ -24,7 +24,7 @@ def panel_queries(time_range: str) -> dict[str, str]:
 
 
 def scrape_jobs(file: str, ports: Mapping[str, Sequence[int]]) -> list[dict[str, Any]]:
-    """Return a job for each ServiceMonitor of a file. `ports` has the processes on loopback, by their label `app`."""
+    """Return a job for each ServiceMonitor of a file. `ports` has loopback ports by the label `app`."""
     renamed = {"sourceLabels": "source_labels", "targetLabel": "target_label"}
     jobs = []
     for monitor in yaml.safe_load_all((FOLDER / file).read_text()):

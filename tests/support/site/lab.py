@@ -1,4 +1,4 @@
-"""A site whose controller may crash at any request and start again without memory, and the invariants of the site."""
+"""A site whose controller may crash at any request and restart without memory, and its invariants."""
 
 from __future__ import annotations
 
@@ -14,8 +14,8 @@ from typing import Any, NamedTuple
 
 from fivespot.adapters.apiserver.deleting import delete
 from fivespot.adapters.apiserver.requests import RequestInfo
-from fivespot.adapters.apiserver.store import Change, Key
-from fivespot.adapters.apiserver.world import Target
+from fivespot.adapters.apiserver.store import Key, Revision
+from fivespot.adapters.apiserver.world import ApiTarget
 from fivespot.adapters.kube.client.errors import LeadershipLost
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.adapters.kube.control.machine.controller import MachineController
@@ -58,22 +58,20 @@ class Call(NamedTuple):
 
 @dataclass
 class Lab(Site):
-    """A site on a virtual clock, with simulated Cluster API, kubelets and garbage collector.
+    """A site on a virtual clock, in which Cluster API, kubelets and the garbage collector take their time.
 
     Attributes:
-        children: the child clusters by the names of their Clusters; `child` is the first.
         calls: all requests to either server, in order.
         begins: the number of requests before the part that the story is about.
         lives: the number of controllers that have been started.
         dead: whether no controller is running now.
         elected: whether each controller must win an election before it acts.
         broken: violated invariants.
-        strangers: objects that do not belong to us, by resource and key, with the version that they must keep.
+        strangers: objects that do not belong to us, by resource and key, with the version that they must
+            keep.
         vanishing: Machines that a story removes itself. They need no reason in the status.
     """
 
-    children: dict[str, FakeApi] = field(init=False)
-    others: Others = field(init=False)
     calls: list[Call] = field(default_factory=list)
     begins: int = 0
     lives: int = 0
@@ -90,10 +88,7 @@ class Lab(Site):
         self.children = {CLUSTER: self.child}
         self.others = Others(self.management, self.children)
 
-    def _others(self, change: Change) -> None:
-        self.others.notice(change)
-
-    def happened(self, change: Change) -> None:
+    def happened(self, change: Revision) -> None:
         self._look(change)
         super().happened(change)
 
@@ -217,14 +212,14 @@ class Lab(Site):
     def _delete(self, group: str, version: str, plural: str, name: str, options: Object) -> None:
         kind = self.management.world.kinds.find(group, version, plural)
         assert kind is not None
-        target = Target(kind=kind, version=version, namespace=NAMESPACE, name=name)
+        target = ApiTarget(kind=kind, version=version, namespace=NAMESPACE, name=name)
         delete(self.management.world, target, options)
 
     def delete_kind(self, label: str) -> None:
         """Delete a CustomResourceDefinition with all its objects."""
         kind = self.management.world.kinds.find("apiextensions.k8s.io", "v1", "customresourcedefinitions")
         assert kind is not None
-        delete(self.management.world, Target(kind=kind, version="v1", name=label), {})
+        delete(self.management.world, ApiTarget(kind=kind, version="v1", name=label), {})
 
     def hold_cluster(self) -> None:
         """Mark the Cluster as being deleted, while Cluster API waits for its Machines."""
@@ -335,7 +330,7 @@ class Lab(Site):
 
     # Invariants, checked at every change
 
-    def _look(self, change: Change) -> None:
+    def _look(self, change: Revision) -> None:
         old, new = change.old or {}, change.new or {}
         if new:
             self._seen.add(new["metadata"]["uid"])
@@ -347,6 +342,8 @@ class Lab(Site):
             self._look_at_deletion(old)
         if change.resource == MACHINES:
             self._look_at_machine(old, new)
+        if change.resource == "pods" and old and not _going(old) and (not new or _going(new)):
+            self._look_at_ended_pod(change.key, old)
 
     def _wrong(self, what: str) -> None:
         self.broken.append(f"after {len(self.calls)} calls: {what}")
@@ -382,6 +379,22 @@ class Lab(Site):
             )
             if not over and not self._going_cluster():
                 self._wrong(f"the Machine was deleted with {left} on its Node")
+
+    def _look_at_ended_pod(self, key: Key, pod: Object) -> None:
+        """A pod that the controller deletes has DisruptionTarget, unless that patch has failed or is slow."""
+        conditions = (pod.get("status") or {}).get("conditions") or []
+        if any((each["type"], each["status"]) == ("DisruptionTarget", "True") for each in conditions):
+            return
+        writes = (entry for child in self.children.values() for entry in child.writes)
+        unfinished = {
+            (asked.verb, asked.subresource)
+            for entry in writes
+            if (asked := entry.asked).resource == "pods"
+            and (asked.namespace, asked.name) == key
+            and not entry.done
+        }
+        if ("delete", "") in unfinished and ("patch", "status") not in unfinished:
+            self._wrong(f"pod {key[1]} was deleted without DisruptionTarget")
 
     def _going_cluster(self) -> bool:
         found = self.management.world.store.get(CLUSTERS, (NAMESPACE, CLUSTER))
@@ -451,7 +464,7 @@ async def lab(clock: VirtualClock, *, active: bool = True) -> AsyncIterator[Lab]
 
 
 def deaths(calls: list[Call], begins: int) -> Iterator[Death]:
-    """Yield a crash before and after each write. Skip a crash if another one leaves the same state in the same 30 seconds.
+    """Yield a crash before and after each write, but only one for the same state in the same 30 seconds.
 
     Reading and refused requests change nothing, so a crash there equals a crash at an earlier request.
     """
@@ -469,7 +482,7 @@ def deaths(calls: list[Call], begins: int) -> Iterator[Death]:
 
 
 def ending(here: Lab) -> dict[str, Any]:
-    """Return the final state of a story: all objects without times, versions and uids, and how many Machines were created."""
+    """Return a story's end: all objects without times, versions and uids, and the number of Machines made."""
     servers: tuple[FakeApi, ...] = (here.management, here.child)
     labels = (MACHINES, *MADE, CLUSTERS, "nodes", "pods")
     found: dict[str, Any] = {
@@ -485,6 +498,8 @@ _FLEETING = frozenset(
     {"uid", "resourceVersion", "managedFields", "creationTimestamp", "generation", "deletionTimestamp"}
 )
 _INSTANT = re.compile(r"\d{4}-\d\d-\d\dT[0-9:.]+Z")
+_REFUSED = re.compile(r"\w+ \S+: https://[0-9.:]+ \[Errno \d+\] Connect call failed \(.*?\)")
+"""Each run has another port, and a new controller begins with another request."""
 _TIMES = ("At", "Time", "Deadline", "startedAt", "notBefore", "holdUntil", "deadline")
 
 
@@ -497,7 +512,7 @@ def _told(value: Any) -> Any:
         }
     if isinstance(value, list):
         return sorted((_told(item) for item in value), key=repr)
-    return _INSTANT.sub("then", value) if isinstance(value, str) else value
+    return _INSTANT.sub("then", _REFUSED.sub("refused", value)) if isinstance(value, str) else value
 
 
 def _going(item: Object) -> bool:

@@ -1,4 +1,4 @@
-"""Common parts of the fault tests: run scenarios and check for leftovers, a manual clock, and watched kinds."""
+"""For the fault tests: run scenarios and check for leftovers, a manual clock, and watched kinds."""
 
 from __future__ import annotations
 
@@ -74,7 +74,8 @@ def run(scenario: Coroutine[Any, Any, None]) -> None:
             await asyncio.sleep(0.001)
         problems.extend(f"left behind: {task}" for task in left)
 
-    # Exclude older objects from the garbage collection, which then finds only the exceptions of this scenario.
+    # Exclude older objects from the garbage collection,
+    # which then finds only the exceptions of this scenario.
     gc.freeze()
     try:
         asyncio.run(guarded())
@@ -111,7 +112,7 @@ class HandClock(FakeClock):
             await asyncio.sleep(0)
 
     def _still_asleep(self) -> int:
-        """Return the number of sleepers whose deadline has not passed. Others are counted as awake before they run."""
+        """Return the number of sleepers whose deadline has not passed. The others count as awake."""
         return sum(not sleeper.done() for _, sleeper in self._sleepers)
 
     async def until_slept(self, pauses: int) -> None:
@@ -147,7 +148,7 @@ class Seen(NamedTuple):
 
 @dataclass(frozen=True)
 class Watched:
-    """A kind that the product watches, with the product's WatchSpec. `names` are objects that match its selectors."""
+    """A kind that the product watches, with its WatchSpec. `names` are objects that match its selectors."""
 
     stream: WatchSpec[Any]
     plural: str
@@ -329,7 +330,7 @@ class Following:
         return {seen.key: seen.version for seen in self.reflector.items()}
 
     def replayed(self) -> dict[Key, str]:
-        """Return the versions according to the reported changes alone, and check that the changes fit together."""
+        """Return the versions according to the reported changes alone, and check that these fit together."""
         believed: dict[Key, str] = {}
         for key, old, new in self.told:
             assert believed.pop(key, None) == (old.version if old else None)
@@ -349,7 +350,7 @@ class Following:
         await until_open(self.server, self.watched.plural)
 
     async def until_unwatched(self) -> None:
-        """Wait until the server has noticed that the client closed its stream. There is no event for that, so poll."""
+        """Wait until the server has noticed that the client closed its stream. No event says so: poll."""
         while any(asked.resource == self.watched.plural for asked in self.server.streams):  # noqa: ASYNC110
             await asyncio.sleep(0.001)
 
@@ -363,7 +364,7 @@ class Following:
 
 @asynccontextmanager
 async def gateway_to(server: FakeApi) -> AsyncIterator[Gateway]:
-    """Connect the product's gateway. Do not load the system's CA certificates: that takes longer than most tests."""
+    """Connect our gateway. Skip the system's CA certificates: they load longer than most tests run."""
     config = json.loads(server.kubeconfig())
     config["clusters"][0]["cluster"]["insecure-skip-tls-verify"] = True
     with TemporaryDirectory() as folder:
@@ -375,7 +376,7 @@ async def gateway_to(server: FakeApi) -> AsyncIterator[Gateway]:
 
 @asynccontextmanager
 async def followed(server: FakeApi, gateway: Gateway, watched: Watched) -> AsyncIterator[Following]:
-    """Watch one kind with the product's WatchSpec. Its objects exist, but the watch may not have started yet."""
+    """Watch one kind with the product's WatchSpec. Its objects exist, but the watch may start later."""
     told: list[tuple[Key, Seen | None, Seen | None]] = []
     clock, news = HandClock(), asyncio.Event()
 

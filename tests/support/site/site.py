@@ -1,16 +1,15 @@
-"""A controller with two fake servers and a clock, all in this process. Cluster API and kubelets are simulated."""
+"""A controller with two fake servers and a clock, all in this process. Other programs are simulated."""
 
 from __future__ import annotations
 
 import asyncio
-import contextlib
 from base64 import b64encode
 from collections.abc import AsyncIterator, Callable
 from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass, field
 from typing import Any, TypeVar
 
-from fivespot.adapters.apiserver.store import Change
+from fivespot.adapters.apiserver.store import Revision
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.adapters.kube.control.machine.controller import MachineController
@@ -19,13 +18,22 @@ from fivespot.adapters.telemetry.metrics import Metrics
 from tests.support import builders
 from tests.support.faultyapi import FakeApi, fake_api
 from tests.support.site.scenario import DESK, NAMESPACE, HandClock, gateway_to, install, machine
+from tests.support.site.standins import BOOTSTRAPS, CAPI, CLUSTER, HOSTS, MACHINES, Others
 
-CLUSTER = "grid"
+__all__ = [
+    "BOOTSTRAPS",
+    "CAPI",
+    "CLUSTER",
+    "HOSTS",
+    "MACHINES",
+    "SCHEDULES",
+    "SECRET",
+    "Site",
+    "running",
+    "site",
+]
+
 SECRET = "grid-kubeconfig"
-MACHINES = "scheduledmachines.5spot.finos.org"
-CAPI = "machines.cluster.x-k8s.io"
-BOOTSTRAPS = "k0sworkerconfigs.bootstrap.cluster.x-k8s.io"
-HOSTS = "remotemachines.infrastructure.cluster.x-k8s.io"
 SCHEDULES = "timebasedspotschedules.spotschedules.5spot.finos.org"
 
 
@@ -35,7 +43,8 @@ class Site:
 
     Attributes:
         changes: the changes of objects in both clusters, in order.
-        joins: whether the host of a new Machine joins at once.
+        children: the child clusters by the names of their Clusters; `child` is the first.
+        others: Cluster API, kubelets and the garbage collector. They act without delay.
     """
 
     management: FakeApi
@@ -43,49 +52,20 @@ class Site:
     gateway: Gateway
     clock: HandClock
     controller: MachineController
-    changes: list[Change] = field(default_factory=list)
-    joins: bool = True
+    changes: list[Revision] = field(default_factory=list)
+    children: dict[str, FakeApi] = field(init=False)
+    others: Others = field(init=False)
     news: asyncio.Event = field(default_factory=asyncio.Event)
 
-    def happened(self, change: Change) -> None:
+    def __post_init__(self) -> None:
+        self.children = {CLUSTER: self.child}
+        self.others = Others(self.management, self.children, delays=False, annotates=True)
+
+    def happened(self, change: Revision) -> None:
         """Record a change, and simulate the reaction of other programs in the next turn of the event loop."""
         self.changes.append(change)
         self.news.set()
-        asyncio.get_running_loop().call_soon(self._others, change)
-
-    def _others(self, change: Change) -> None:
-        name = change.key[1]
-        if change.resource == CAPI and change.old is None and self.joins:
-            self.join(name)
-        elif change.resource == CAPI and change.new is None:
-            for server, label, key in (
-                (self.management, BOOTSTRAPS, change.key),
-                (self.management, HOSTS, change.key),
-                (self.child, "nodes", ("", name)),
-            ):
-                if server.world.store.get(label, key) is not None:
-                    server.world.store.remove(label, key)
-        elif change.resource == "pods" and change.new and change.new["metadata"].get("deletionTimestamp"):
-            # If the pod had no grace period, it has already been removed.
-            with contextlib.suppress(KeyError):
-                self.child.world.store.remove("pods", change.key)
-
-    def join(self, name: str) -> None:
-        """Add the Node for a Machine's host."""
-        store, key = self.management.world.store, (NAMESPACE, name)
-        found = store.get(CAPI, key)
-        assert found is not None
-        provider_id = f"x://{name}"
-        # Cluster API adds these annotations.
-        named = {"cluster.x-k8s.io/machine": name, "cluster.x-k8s.io/cluster-namespace": NAMESPACE}
-        node = {"metadata": {"name": name, "annotations": named}, "spec": {"providerID": provider_id}}
-        if self.child.world.store.get("nodes", ("", name)) is None:
-            conditions = [{"type": "Ready", "status": "True"}]
-            self.child.create("v1", "nodes", {**node, "status": {"conditions": conditions}})
-        spec = {**found["spec"], "providerID": provider_id}
-        store.put(
-            CAPI, key, {**found, "spec": spec, "status": {"phase": "Running", "nodeRef": {"name": name}}}
-        )
+        asyncio.get_running_loop().call_soon(self.others.notice, change)
 
     def schedule(self, *, active: bool, name: str = "nights") -> None:
         """Set the answer that the schedule publishes."""
@@ -131,7 +111,7 @@ class Site:
     def add_pod(
         self, name: str, node: str = DESK, owner: str = "", kind: str = "ReplicaSet", claim: str = ""
     ) -> None:
-        """Create a running pod on a Node. `owner` names its controller, and `claim` the volume claim that it uses."""
+        """Create a running pod on a Node. `owner` names its controller, and `claim` its volume claim."""
         entry = {"apiVersion": "apps/v1", "kind": kind, "name": owner, "uid": owner, "controller": True}
         meta = {"name": name, "ownerReferences": [entry] if owner else []}
         spec: Object = {"nodeName": node, "containers": [{"name": "c", "image": "i"}]}
@@ -142,7 +122,7 @@ class Site:
         self.child.world.store.put("pods", ("default", name), {**made, "status": status})
 
     def attach_volume(self, name: str, node: str = DESK, *, listed: bool = True) -> None:
-        """Attach the volume of a claim to a Node. The Node's status lists it (`listed`) until its detachment begins."""
+        """Attach the volume of a claim to a Node. Its status lists it (`listed`) until detaching begins."""
         csi, claim = {"driver": "disk", "volumeHandle": name}, {"namespace": "default", "name": name}
         volume = {"metadata": {"name": name}, "spec": {"csi": csi, "claimRef": claim}}
         self.child.create("v1", "persistentvolumes", volume)
@@ -259,6 +239,7 @@ async def site(
         # A resync would hide a lost wake-up from the tests.
         controller = MachineController(gateway, clock, allow_local_child=True, metrics=metrics, resync=None)
         here = kind(management, child, gateway, clock, controller)
+        stack.callback(here.others.close)
         here.schedule(active=active)
         if kubeconfig:
             here.give_kubeconfig()

@@ -1,7 +1,7 @@
-"""Simulate the other programs in the clusters: Cluster API, its providers, kubelets and the garbage collector.
+"""Simulate the clusters' other programs: Cluster API, its providers, kubelets and the garbage collector.
 
-Each does one step at a time, with a delay, so that the product can act between any two steps. They change the stores
-directly, so all requests in the servers' logs come from the product.
+Each does one step at a time, with a delay, so that the product can act between any two steps. They change the
+stores directly, so all requests in the servers' logs come from the product.
 """
 
 from __future__ import annotations
@@ -10,20 +10,25 @@ import asyncio
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from fivespot.adapters.apiserver.store import Change, Key
+from fivespot.adapters.apiserver.store import Key, Revision
 from fivespot.adapters.kube.client.resources import Object
-from fivespot.core.names import EXCLUDE_NODE_DRAINING, PAUSED
+from fivespot.adapters.sandbox.clusterapi import VOLUME_RETRY, waits_for_volumes
+from fivespot.core.names import EXCLUDE_NODE_DRAINING, NODE_CLUSTER_NAMESPACE, NODE_MACHINE, PAUSED
 from tests.support.faultyapi import FakeApi
 from tests.support.site.scenario import NAMESPACE
-from tests.support.site.site import BOOTSTRAPS, CAPI, CLUSTER, HOSTS, MACHINES
 
+CLUSTER = "grid"
+MACHINES = "scheduledmachines.5spot.finos.org"
+CAPI = "machines.cluster.x-k8s.io"
+BOOTSTRAPS = "k0sworkerconfigs.bootstrap.cluster.x-k8s.io"
+HOSTS = "remotemachines.infrastructure.cluster.x-k8s.io"
 CLUSTERS = "clusters.cluster.x-k8s.io"
 MADE = (CAPI, HOSTS, BOOTSTRAPS)
 """The objects of a machine, in the order of their deletion."""
 STEP = 0.3
 JOINS = 4.0
 ENDS = 1.0
-"""Delays in seconds: between two steps of Cluster API, until a new host's kubelet joins, and until a pod has ended."""
+"""Seconds between two steps of Cluster API, until a new host's kubelet joins, and until a pod has ended."""
 _FINALIZER = "machine.cluster.x-k8s.io"
 
 
@@ -31,15 +36,27 @@ class Others:
     """All programs in the clusters except the product.
 
     Attributes:
+        delays: whether steps take time. Otherwise each follows in the next turn of the event loop.
+        annotates: whether a new Node has Cluster API's annotations, which name its Machine.
         reaches_child: whether Cluster API can reach the child cluster.
         collects: whether the garbage collector works.
         slow_pods: the names of pods that need their whole grace period to end.
         joins: whether hosts join the cluster as Nodes.
         adopts: whether Cluster API reconciles Machines.
-        drains: whether Cluster API waits for the pods of a deleted Machine, as it does if a budget protects them.
+        drains: whether Cluster API waits for the pods of a deleted Machine, as it does if a budget protects
+            them.
     """
 
-    def __init__(self, management: FakeApi, children: Mapping[str, FakeApi]) -> None:
+    def __init__(
+        self,
+        management: FakeApi,
+        children: Mapping[str, FakeApi],
+        *,
+        delays: bool = True,
+        annotates: bool = False,
+    ) -> None:
+        self.delays = delays
+        self.annotates = annotates
         self.reaches_child = True
         self.collects = True
         self.joins = True
@@ -49,13 +66,14 @@ class Others:
         self._management, self._children = management.world.store, children
         self._timers: set[asyncio.TimerHandle] = set()
         self._booting: set[str] = set()
+        self._deferred: set[Key] = set()
 
     def close(self) -> None:
         """Cancel all planned steps."""
         for timer in self._timers:
             timer.cancel()
 
-    def notice(self, change: Change) -> None:
+    def notice(self, change: Revision) -> None:
         """Plan the reactions to a change in either cluster."""
         resource, key, new = change.resource, change.key, change.new
         if resource in MADE:
@@ -77,7 +95,7 @@ class Others:
             self._timers.discard(timer)
             what(*arguments)
 
-        timer = asyncio.get_running_loop().call_later(seconds, now)
+        timer = asyncio.get_running_loop().call_later(seconds if self.delays else 0, now)
         self._timers.add(timer)
 
     def restart(self) -> None:
@@ -95,7 +113,7 @@ class Others:
     # Cluster API and its providers
 
     def _reconcile(self, key: Key) -> None:
-        if not self.adopts:
+        if not self.adopts or key in self._deferred:
             return
         machine = self._management.get(CAPI, key)
         if machine is None:
@@ -158,7 +176,9 @@ class Others:
                 "conditions": [{"type": "Ready", "status": "True"}],
                 "nodeInfo": {"systemUUID": f"system-{name}"},
             }
-            node = {"metadata": {"name": name}, "spec": {"providerID": f"x://{name}"}, "status": status}
+            named = {NODE_MACHINE: key[1], NODE_CLUSTER_NAMESPACE: key[0]}
+            metadata = {"name": name, "annotations": named} if self.annotates else {"name": name}
+            node = {"metadata": metadata, "spec": {"providerID": f"x://{name}"}, "status": status}
             child.create("v1", "nodes", node)
         status = {**(machine.get("status") or {}), "phase": "Running", "nodeRef": {"name": name}}
         spec = {**machine["spec"], "providerID": f"x://{name}"}
@@ -171,6 +191,11 @@ class Others:
         drains = self.drains and EXCLUDE_NODE_DRAINING not in (machine["metadata"].get("annotations") or {})
         if drains and any(pod["spec"].get("nodeName") == node[1] for _, pod in nodes.items("pods")):
             return
+        host = self._management.get(HOSTS, key)
+        if host and not _going(host) and waits_for_volumes(machine, nodes.get("nodes", node) or {}):
+            self._deferred.add(key)
+            self._timers.add(asyncio.get_running_loop().call_later(VOLUME_RETRY, self._resume, key))
+            return
         for label in (HOSTS, BOOTSTRAPS):
             if self._management.get(label, key) is not None:
                 self.delete(label, key)
@@ -181,6 +206,10 @@ class Others:
             self._later(STEP, self._reconcile, key)
             return
         self._release(CAPI, key)
+
+    def _resume(self, key: Key) -> None:
+        self._deferred.discard(key)
+        self._reconcile(key)
 
     def _child_of(self, machine: Object) -> FakeApi:
         return self._children[machine["spec"]["clusterName"]]
@@ -204,7 +233,7 @@ class Others:
     # The garbage collector
 
     def collect(self) -> None:
-        """Delete objects whose owners have all gone. Like the real garbage collector, compare the owners' uids."""
+        """Delete objects whose owners have all gone. Like the real garbage collector, compare uids."""
         if not self.collects:
             return
         there = {_uid(item) for label in (MACHINES, *MADE) for _, item in self._management.items(label)}

@@ -1,7 +1,8 @@
 """An event loop in which all time is virtual. When all tasks wait, its clock jumps to the next deadline.
 
-In the sandbox, only the clock is virtual. Here, every sleep and timeout uses it: those of the product, of asyncio, and of
-the servers in this process. So hours pass in the time that their work takes, and each run of a story is the same.
+In the sandbox, only the clock is virtual. Here, every sleep and timeout uses it: those of the product, of
+asyncio, and of the servers in this process. So hours pass in the time that their work takes, and each run of
+a story is the same.
 """
 
 from __future__ import annotations
@@ -64,12 +65,12 @@ class _Loop(VirtualLoop):
         super().__init__(selector)
 
     def time(self) -> float:
-        """Return the clock's monotonic time. Each turn adds a little, so that no rounding error keeps a deadline away."""
+        """Return the monotonic time. Each turn adds a little, so that rounding keeps no deadline away."""
         return self._virtual.monotonic() + self._turning.turns * _TURN
 
 
 def run_virtually(story: Callable[[VirtualClock], Coroutine[Any, Any, T]]) -> T:
-    """Run a story on its own virtual clock. Fail if it leaves a task running, or an exception that no code retrieves.
+    """Run a story on its own virtual clock. Fail if it leaves a task running, or an exception unretrieved.
 
     Raises:
         AssertionError: there is such a task or exception.

@@ -1,4 +1,4 @@
-"""Objects of a real cluster, kept up to date by watches. Reading them sends no request, and works in any thread."""
+"""Objects of a real cluster, kept up to date by watches. Any thread can read them without a request."""
 
 import asyncio
 from collections.abc import Callable

@@ -8,12 +8,12 @@ import asyncio
 from fivespot.adapters.clock import SystemClock
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.sandbox.clusterapi import ClusterApi
-from fivespot.adapters.sandbox.kubelets import Hosts
+from fivespot.adapters.sandbox.kubelets import ProviderHosts
 from tests.support.standins.kubelets import JOIN, BeatingKubelets
 from tests.support.standins.working import Job, serve
 
 
-def workers(gateway: Gateway, child: Gateway, hosts: Hosts | None = None) -> tuple[Job, ...]:
+def workers(gateway: Gateway, child: Gateway, hosts: ProviderHosts | None = None) -> tuple[Job, ...]:
     """Return the stand-in, and simulated kubelets unless there are real hosts."""
     kubelets = BeatingKubelets(child) if hosts is None else None
     joined = hosts or kubelets

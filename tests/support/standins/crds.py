@@ -20,12 +20,14 @@ def install(plane: ControlPlane, kinds: tuple[Kind, ...] = KINDS) -> None:
     items = [crd(*kind) for kind in kinds]
     plane.kubectl("apply", "-f", "-", input=json.dumps({"apiVersion": "v1", "kind": "List", "items": items}))
     names = [f"crd/{plural}.{group}" for group, _, _, plural in kinds]
-    plane.kubectl("wait", "--for=condition=Established", "--timeout=300s", *names)
+    plane.wait_for_definitions(*names)
 
 
 _FINOS_STATUS = {
-    "appliedNodeTaints", "bootstrapRef", "conditions", "inSchedule", "infrastructureRef", "lastScheduledTime", "machineRef",
-    "message", "nextActivation", "nextCleanup", "nodeRef", "observedGeneration", "phase", "providerID", "ready",
+    "appliedNodeTaints", "bootstrapRef", "conditions", "inSchedule",
+    "infrastructureRef", "lastScheduledTime", "machineRef",
+    "message", "nextActivation", "nextCleanup", "nodeRef",
+    "observedGeneration", "phase", "providerID", "ready",
 }  # fmt: skip
 """The status fields in the CRD of finos/5-spot."""
 

@@ -17,7 +17,10 @@ T = TypeVar("T")
 
 
 class InThread:
-    """Stand-ins in a thread, with the same `start` and `stop` as a process. If they crash, pytest reports the exception."""
+    """Stand-ins in a thread, with the same `start` and `stop` as a process.
+
+    If they crash, pytest reports the exception.
+    """
 
     def __init__(self, management: Path, child: Path, make: Makes) -> None:
         self._clusters = (management, child)
@@ -40,7 +43,7 @@ class InThread:
         self._started.wait()
 
     def stop(self) -> int:
-        """Stop the thread and return 0, the exit code of a process that ends normally. Hosts that have joined stay."""
+        """Stop the thread and return 0, the exit code of a normal end. Hosts that have joined stay."""
         if self._thread is not None and self._thread.is_alive():
             self._working.get_loop().call_soon_threadsafe(self._working.cancel)
             self._thread.join()

@@ -13,7 +13,7 @@ from fivespot.adapters.sandbox.kubelets import Kubelets
 LEASE_NAMESPACE = "kube-node-lease"
 HEARTBEAT = 10.0
 JOIN = 0.5
-"""Seconds until a host's kubelet starts. Real hosts need time to boot, and the delay makes the steps visible."""
+"""Seconds until a host's kubelet starts. Real hosts need time to boot, and it makes the steps visible."""
 
 
 class BeatingKubelets(Kubelets):
@@ -29,7 +29,7 @@ class BeatingKubelets(Kubelets):
             group.create_task(self._beat())
 
     async def _beat(self) -> None:
-        """Renew the Leases of our Nodes, as kubelets do. Otherwise the node controller sets the Nodes to Unknown."""
+        """Renew the Leases of our Nodes, as kubelets do. Otherwise the Nodes become Unknown."""
         while True:
             for name in tuple(self._ready_at):
                 await self._renew(name)

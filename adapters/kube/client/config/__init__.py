@@ -1,4 +1,4 @@
-"""The user's own kubeconfig, read as kubectl reads it (ADR/0050). `5spot` and the node agent share these modules.
+"""The user's own kubeconfig, read as kubectl reads it (ADR/0050). `5spot` and the node agent share this code.
 
-They need only attrs, PyYAML and the standard library. `../kubeconfig.py` has the stricter rules for tenants' Secrets.
+They need only attrs, PyYAML and the standard library. `../kubeconfig.py` has the rules for tenants' Secrets.
 """

@@ -72,7 +72,7 @@ class Context:
         )
 
     def complete_trust(self, tls: ssl.SSLContext) -> None:
-        """Trust what Go trusts: an authority need not be a root, and without one those of the system count."""
+        """Trust what Go trusts: an authority need not be a root, and without one the system's count."""
         tls.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
         if not self.authority.content and not self.insecure:
             tls.load_default_certs()
@@ -87,7 +87,7 @@ class Context:
 
 
 @attrs.frozen
-class Choice:
+class ContextChoice:
     """The values of `--context`, `--as` and `--as-group`."""
 
     context: str | None = None
@@ -95,10 +95,10 @@ class Choice:
     groups: tuple[str, ...] = ()
 
 
-def find_context(kubeconfig: str | None, choice: Choice, pod: InCluster | None) -> Context:
+def find_context(kubeconfig: str | None, choice: ContextChoice, pod: InCluster | None) -> Context:
     """Return the context that kubectl would use. This reads files, but runs no plugin.
 
-    The files are `kubeconfig`, else those in $KUBECONFIG, else ~/.kube/config. If they name no cluster, `pod` counts.
+    Read `kubeconfig`, else $KUBECONFIG, else ~/.kube/config. If they name no cluster, `pod` counts.
 
     Raises:
         NoCluster: there is no such context, or it cannot be used. The message names file, field and remedy.
@@ -114,30 +114,27 @@ def find_context(kubeconfig: str | None, choice: Choice, pod: InCluster | None) 
         where = f"no file in $KUBECONFIG exists ({variable})" if variable else "there is no ~/.kube/config"
         where += "" if pod else ", and this process does not run in a pod"
         where = f"{kubeconfig} does not exist" if kubeconfig else where
-        message = f"no kubeconfig found: {where}; name a kubeconfig with --kubeconfig"
-        raise NoCluster(message)
+        raise NoCluster(f"no kubeconfig found: {where}; name a kubeconfig with --kubeconfig")
     return resolve(merged, choice)
 
 
-def pod_context(pod: InCluster, choice: Choice) -> Context:
+def pod_context(pod: InCluster, choice: ContextChoice) -> Context:
     """Return the context of a pod's ServiceAccount. Raise NoCluster if its files cannot be used."""
     merged = Merged()
     merged.add(Entry(pod.kubeconfig, "the ServiceAccount of this pod"))
     return attrs.evolve(resolve(merged, attrs.evolve(choice, context=None)), name="", namespace=pod.namespace)
 
 
-def resolve(merged: Merged, choice: Choice) -> Context:
+def resolve(merged: Merged, choice: ContextChoice) -> Context:
     """Return the chosen context of merged kubeconfigs. Raise NoCluster if it is missing or cannot be used."""
     name, origin = choice.context or merged.current, ", ".join(merged.found)
     if not merged.contexts:
-        message = f"{origin} has no contexts; name another kubeconfig with --kubeconfig"
-        raise NoCluster(message)
+        raise NoCluster(f"{origin} has no contexts; name another kubeconfig with --kubeconfig")
     if name not in merged.contexts:
         missing = f"context {name!r}" if name else "current-context"
-        message = (
+        raise NoCluster(
             f"{origin} has no {missing}; choose one of these with --context: {listed(merged.contexts, 20)}"
         )
-        raise NoCluster(message)
     entry = merged.contexts[name]
     cluster = merged.clusters.get(entry.text("cluster"))
     if cluster is None:
@@ -177,23 +174,21 @@ def _proxy(cluster: Entry) -> str:
     return url
 
 
-def _impersonation(user: Entry, choice: Choice) -> tuple[tuple[str, str], ...]:
-    """Return the headers of kubernetes.io/docs/reference/access-authn-authz/authentication, "User impersonation"."""
+def _impersonation(user: Entry, choice: ContextChoice) -> tuple[tuple[str, str], ...]:
+    """Return the headers of "User impersonation" in kubernetes.io/docs/reference/access-authn-authz."""
     name, extra = choice.acting_as or user.text("as"), user.part("as-user-extra")
-    found = [("User", name), ("Uid", user.text("as-uid"))]
-    found += [("Group", group) for group in choice.groups or user.texts("as-groups")]
+    fields = [("User", name), ("Uid", user.text("as-uid"))]
+    fields += [("Group", group) for group in choice.groups or user.texts("as-groups")]
     for key in extra.fields:
-        found += [
+        fields += [
             (f"Extra-{quote(str(key), safe='', errors='replace')}", value) for value in extra.texts(key)
         ]
-    headers = tuple((f"Impersonate-{header}", value) for header, value in found if value)
+    headers = tuple((f"Impersonate-{header}", value) for header, value in fields if value)
     if headers and not name:
-        message = "groups, a uid and extra fields can only be impersonated with a user; add --as USER"
-        raise NoCluster(message)
+        raise NoCluster("groups, a uid and extra fields can only be impersonated with a user; add --as USER")
     for _, value in headers:
         if not value.isprintable():
-            message = f"{value!r} cannot be impersonated; remove its control characters"
-            raise NoCluster(message)
+            raise NoCluster(f"{value!r} cannot be impersonated; remove its control characters")
     return headers
 
 

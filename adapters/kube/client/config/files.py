@@ -3,7 +3,6 @@
 Messages do not repeat the values of fields, because they may be credentials.
 """
 
-import codecs
 import json
 import os
 import re
@@ -16,6 +15,7 @@ import yaml
 
 from fivespot.adapters.kube.client.errors import NoCluster
 from fivespot.adapters.node.files import file_stamp
+from fivespot.core.encodings import is_marked_utf16
 
 _MAX_MIB: Final = 16
 _TYPES: Final = {str: "a text in quotes", bool: "true or false", list: "a list", dict: "a mapping"}
@@ -61,7 +61,7 @@ class Entry:
         return [self._entry(name, item) for name, item in self._items(field)]
 
     def path(self, field: str) -> Path | None:
-        """Return an absolute path. A relative one starts in the folder of the file, not in that of a link's target."""
+        """Return an absolute path. A relative one starts in the file's folder, not in a link target's."""
         name = self.text(field)
         return Path(os.path.normpath(Path(self.file).absolute().parent / name)) if name else None
 
@@ -145,11 +145,7 @@ def listed_paths() -> list[str]:
 
 
 def merge(paths: Iterable[str], files: Files) -> Merged:
-    """Read kubeconfigs through `files`. Files that do not exist are skipped.
-
-    Raises:
-        NoCluster: a file cannot be read, or is no kubeconfig.
-    """
+    """Read kubeconfigs through `files`. Skip missing ones; raise NoCluster for unreadable or invalid ones."""
     merged = Merged(files)
     for path in paths:
         try:
@@ -171,18 +167,15 @@ for _tag in ("timestamp", "value"):
 
 
 def _parse(content: bytes, file: str) -> Entry:
-    wide = content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
     try:
-        config = _first_document(content.decode("utf-16" if wide else "utf-8-sig"))
+        config = _first_document(content.decode("utf-16" if is_marked_utf16(content) else "utf-8-sig"))
     except UnicodeDecodeError as error:
-        message = f"{file} is not a kubeconfig: its encoding is neither UTF-8 nor UTF-16"
-        raise NoCluster(message) from error
+        raise NoCluster(f"{file} is not a kubeconfig: its encoding is neither UTF-8 nor UTF-16") from error
     # For values with an unsuitable tag, PyYAML raises ValueError and others instead of YAMLError.
     except (yaml.YAMLError, ValueError, TypeError, LookupError, OverflowError, RecursionError) as error:
         mark = getattr(error, "problem_mark", None)
         place = f"{file}:{mark.line + 1}" if mark is not None else file
-        message = f"{place}: this is not valid YAML, so the file is not a kubeconfig"
-        raise NoCluster(message) from None
+        raise NoCluster(f"{place}: this is not valid YAML, so the file is not a kubeconfig") from None
     if not isinstance(config, dict | None):
         message = f"{file} is not a kubeconfig; a kubeconfig is a mapping with clusters, users and contexts"
         raise NoCluster(message)

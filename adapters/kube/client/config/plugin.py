@@ -52,7 +52,7 @@ class Plugin:
     spec: Mapping[str, Any]
 
     def interactive(self) -> bool:
-        """Return whether the plugin gets standard input. Raise NoCluster if it needs a terminal, and there is none."""
+        """Whether the plugin gets standard input. Raise NoCluster if it needs a terminal, and has none."""
         if self.mode == "Always" and not os.isatty(0):
             raise self.entry.refused("interactiveMode", "it is Always; run the command on a terminal")
         return self.mode != "Never" and os.isatty(0)
@@ -75,7 +75,7 @@ class Plugin:
         return self._failed(f"cannot be started: {error.strerror}; {hint}")
 
     def issued(self, status: int, output: bytes) -> Issued:
-        """Return the credentials of a run that ended with this exit status. Raise NoCluster if there are none."""
+        """Return the credentials of a run with this exit status. Raise NoCluster if there are none."""
         if status:
             raise self._failed(f"ended with exit status {status}; see its own message, or log in again")
         version = self.entry.text("apiVersion")

@@ -61,7 +61,7 @@ def proxy_of_environment(server: str) -> str | None:
 
 
 def _matches(entry: str, host: str, port: int) -> bool:
-    """Return whether an entry of NO_PROXY covers a server: `*`, a network, or an address or domain with an optional port."""
+    """Whether a NO_PROXY entry covers a server: `*`, a network, or an address or domain (port optional)."""
     if entry == "*":
         return True
     if parts := _WITH_PORT.fullmatch(entry):

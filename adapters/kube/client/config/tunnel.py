@@ -79,5 +79,4 @@ def _receive(proxy: socket.socket, count: int) -> bytes:
 
 def _require(holds: object, otherwise: str) -> None:
     if not holds:
-        message = f"the proxy {otherwise}"
-        raise ConnectionError(message)
+        raise ConnectionError(f"the proxy {otherwise}")

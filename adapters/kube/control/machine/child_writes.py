@@ -6,12 +6,7 @@ from typing import Any, Final
 
 import attrs
 
-from fivespot.adapters.kube.client.errors import (
-    AlreadyExists,
-    Forbidden,
-    NotFound,
-    Throttled,
-)
+from fivespot.adapters.kube.client.errors import AlreadyExists, Forbidden, NotFound, Throttled, unless_gone
 from fivespot.adapters.kube.client.operations import Operations
 from fivespot.adapters.kube.client.resources import CONFIG_MAPS, NODES, PODS, Object
 from fivespot.adapters.kube.control.machine.children import Child
@@ -21,9 +16,8 @@ from fivespot.adapters.telemetry.metrics import BLOCKED, EVICTED, FAILED, Metric
 from fivespot.core.agent.config_map import FULL_KEY, data_for
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.knowledge import value_of
+from fivespot.core.decision.node.taints import taints_annotation
 from fivespot.core.decision.observation import BlockedEviction, FoundTaint
-from fivespot.core.decision.outcome import Outcome
-from fivespot.core.decision.taints import taints_annotation
 from fivespot.core.names import (
     AGENT_CONFIG_PREFIX,
     AGENT_FIELD_MANAGER,
@@ -32,13 +26,14 @@ from fivespot.core.names import (
     APPLIED_TAINTS,
     CORDONED_BY,
     FIELD_MANAGER,
-    LEAVES_AT,
+    HOURS_LEFT,
     OWNER_FIRST_KEY,
     RECLAIM_REQUESTED,
     RECLAIM_REQUESTED_AT,
     SYSTEM_NAMESPACE,
     TAINT_FIELD_MANAGER,
 )
+from fivespot.core.reconcile.outcome import Outcome
 
 _BUDGET: Final = re.compile(r"disruption budget (\S+) needs")
 _NAMESPACE_TERMINATING: Final = "NamespaceTerminating"
@@ -58,21 +53,18 @@ class ChildWrites:
             case act.Cordon() | act.Uncordon():
                 mark = action.mark if isinstance(action, act.Cordon) else None
                 meta = {"resourceVersion": action.resource_version, "annotations": {CORDONED_BY: mark}}
+                meta |= {"labels": {HOURS_LEFT: None}} if mark else {}
                 patch = {"spec": {"unschedulable": True if mark else None}, "metadata": meta}
                 await self._patch_node(action.node, patch, FIELD_MANAGER)
             case act.SetTaints():
                 await self._set_taints(action)
-            case act.SetLeavesAt():
-                patch = {"metadata": {"uid": action.uid, "labels": {LEAVES_AT: action.value}}}
+            case act.SetLabels():
+                patch = {"metadata": {"uid": action.uid, "labels": dict(action.labels)}}
                 await self._patch_node(action.node, patch, FIELD_MANAGER)
             case act.EvictPod():
                 await self._evict(action, outcome)
             case act.DeletePod():
-                deletion = self.client.delete(
-                    PODS, action.namespace, action.name, uid=action.uid, grace_seconds=action.grace_seconds
-                )
-                await await_deleted(deletion, None, action.namespace, action.name, action.uid)
-                outcome.evicted.add(action.uid)
+                await self._delete_pod(action, outcome)
             case act.WriteAgentConfig():
                 await self._write_agent_config(action)
             case act.DeleteAgentConfig():
@@ -90,8 +82,7 @@ class ChildWrites:
             case act.ClearReclaimRequest():
                 await self._clear_request(action)
             case _:
-                message = f"no way to perform {action!r}"
-                raise TypeError(message)
+                raise TypeError(f"no way to perform {action!r}")
 
     async def _patch_node(self, node: str, patch: Mapping[str, Any], manager: str) -> None:
         body = await self.client.merge_patch(NODES, None, node, patch, field_manager=manager)
@@ -126,14 +117,18 @@ class ChildWrites:
     async def _set_taints(self, action: act.SetTaints) -> None:
         taints = [_taint(taint) for taint in action.taints]
         annotation = taints_annotation(action.applied) if action.applied else None
-        patch = {
-            "spec": {"taints": taints or None},
-            "metadata": {
-                "resourceVersion": action.resource_version,
-                "annotations": {APPLIED_TAINTS: annotation},
-            },
-        }
+        meta = {"resourceVersion": action.resource_version, "annotations": {APPLIED_TAINTS: annotation}}
+        patch = {"spec": {"taints": taints or None}, "metadata": meta}
         await self._patch_node(action.node, patch, TAINT_FIELD_MANAGER)
+
+    async def _delete_pod(self, action: act.DeletePod, outcome: Outcome) -> None:
+        await self.child.authors.mark(action)
+        deletion = self.client.delete(
+            PODS, action.namespace, action.name, uid=action.uid, grace_seconds=action.grace_seconds
+        )
+        if await unless_gone(deletion) is not None:
+            self.child.authors.ended(action)
+        outcome.evicted.add(action.uid)
 
     async def _evict(self, action: act.EvictPod, outcome: Outcome) -> None:
         try:
@@ -141,6 +136,7 @@ class ChildWrites:
                 action.namespace, action.name, uid=action.uid, grace_seconds=action.grace_seconds
             )
             self.metrics.evicted(EVICTED)
+            self.child.authors.ended(action)
             outcome.evicted.add(action.uid)
         except NotFound as error:
             if error.kind_not_served:
@@ -165,24 +161,20 @@ class ChildWrites:
         ):
             return
         # Remove only the request that was handled. A newer one has another time, and then the test fails.
-        tested = [("/metadata/uid", action.node.uid)]
-        tested += [(_annotation(key), annotations[key]) for key in act.NO_REQUEST if key in annotations]
-        patch: list[Mapping[str, Any]] = [
-            {"op": "test", "path": path, "value": value} for path, value in tested
-        ]
-        patch += [{"op": "remove", "path": _annotation(key)} for key in act.NO_REQUEST if key in annotations]
+        request = {_annotation(key): annotations[key] for key in act.NO_REQUEST if key in annotations}
+        tested = {"/metadata/uid": action.node.uid, **request}
+        patch = [{"op": "test", "path": path, "value": value} for path, value in tested.items()]
+        patch += [{"op": "remove", "path": path} for path in request]
         body = await self.client.json_patch(NODES, None, action.node.name, patch, field_manager=FIELD_MANAGER)
         if self.child.nodes is not None:
             self.child.nodes.feed(body)
 
 
 def _budget(error: Throttled) -> str:
-    """Return the budget's name from the server's message. The whole message contains pod counts, which change."""
+    """Return the budget's name from the server's message, which also has pod counts that change."""
     causes = error.details.get("causes") or []
-    texts = [
-        str(cause.get("message")) for cause in causes if isinstance(cause, Mapping) and cause.get("message")
-    ]
-    text = texts[0] if texts else error.message
+    texts = (cause.get("message") for cause in causes if isinstance(cause, Mapping))
+    text = str(next(filter(None, texts), error.message))
     named = _BUDGET.search(text)
     return f"PodDisruptionBudget {named.group(1)}" if named else text
 
@@ -194,10 +186,5 @@ def _annotation(key: str) -> str:
 
 def _taint(taint: FoundTaint) -> dict[str, str]:
     """Return a taint for a Node's spec. It keeps `timeAdded`, which taints of other controllers may have."""
-    fields = (
-        ("key", taint.key),
-        ("value", taint.value),
-        ("effect", taint.effect),
-        ("timeAdded", taint.time_added),
-    )
-    return {name: value for name, value in fields if value}
+    fields = {"key": taint.key, "value": taint.value, "effect": taint.effect, "timeAdded": taint.time_added}
+    return {name: value for name, value in fields.items() if value}

@@ -1,12 +1,12 @@
-"""Connections to child clusters, which have the Nodes and pods: a client and a watch of Nodes for each kubeconfig in use.
+"""Connections to child clusters: a client and a watch of Nodes for each kubeconfig in use.
 
-There is no fall-back. If a Secret is missing or rejected, the child cluster is unreachable; no other cluster is asked.
+If a Secret is missing or rejected, the child cluster is unreachable. No other cluster is asked instead.
 """
 
 import asyncio
 import functools
 import logging
-from collections.abc import Callable, Coroutine
+from collections.abc import Awaitable, Callable, Coroutine
 from typing import Any, Final
 
 import attrs
@@ -16,6 +16,8 @@ from fivespot.adapters.kube.client.backoff import URGENT
 from fivespot.adapters.kube.client.errors import ApiError, Forbidden, Unauthorized
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.kubeconfig import KubeconfigRejected
+from fivespot.adapters.kube.control.machine.authors import Authors
+from fivespot.adapters.kube.control.machine.running_writes import RunningWrites
 from fivespot.adapters.kube.control.machine.secrets import ChildKey, SecretMissing, Secrets
 from fivespot.adapters.kube.control.streams import NODES, cached_view
 from fivespot.adapters.kube.runtime.reflector import Reflector
@@ -28,6 +30,7 @@ from fivespot.core.decision.observation import MachineView, NodeView
 from fivespot.core.doctor.permissions import PRINT_ROLES
 from fivespot.core.errors import FivespotError
 from fivespot.core.ports import Clock
+from fivespot.core.reconcile.urgency import URGENT_PATIENCE
 
 __all__ = ["Child", "ChildKey", "Children", "child_key", "unreachable"]
 
@@ -47,17 +50,18 @@ def child_key(machine: MachineView) -> ChildKey:
 
 @functools.lru_cache(maxsize=1024)
 def _shared_key(namespace: str, secret: str, entry: str) -> ChildKey:
-    """Return one shared key for all machines of a cluster. It saves memory: indexes hold several for each machine."""
+    """Return one key for all machines of a cluster. It saves memory: indexes hold several per machine."""
     return ChildKey(namespace=namespace, secret=secret, entry=entry)
 
 
+@attrs.define(eq=False, repr=False)
 class Child:
     """A child cluster: its client and its streams. `heard` is set once its Nodes have been read."""
 
-    def __init__(self, gateway: Gateway, watches: Watches, heard: asyncio.Event) -> None:
-        self.gateway = gateway
-        self.watches = watches
-        self.heard = heard
+    gateway: Gateway
+    watches: Watches
+    heard: asyncio.Event
+    authors: Authors
 
     @property
     def nodes(self) -> Reflector[Known[NodeView]] | None:
@@ -76,21 +80,24 @@ class Child:
 
     @property
     def silence(self) -> ApiError | None:
-        """Return the error that has lasted so long that the cache is not reliable any more; None if there is none."""
+        """Return the error that has lasted so long that the cache is not reliable; None without one."""
         nodes = self.nodes
         return nodes.failing if nodes is not None and nodes.failing_for > _SILENT else None
 
     async def close(self) -> None:
         """Stop the streams and close the client."""
         await self.watches.close()
+        await self.authors.close()
         await self.gateway.close()
 
-    async def retire(self) -> None:
-        """Stop the streams, and close the client when its requests in flight have ended.
+    async def retire(self, written: Callable[[], Awaitable[None]]) -> None:
+        """Stop the streams, and close the client when `written` and its requests in flight have ended.
 
         A cancelled request may still have been applied.
         """
         await self.watches.close()
+        await written()
+        await self.authors.close()
         await self.gateway.retire()
 
 
@@ -105,30 +112,25 @@ class _Entry:
     why: Unknown = Unknown(reasons.CHILD_CLUSTER_UNREACHABLE, "it is being connected")
 
 
+@attrs.define(eq=False, repr=False)
 class Children:
-    """The child clusters in use, by the Secret of their kubeconfig. A change of the Secret replaces the connection."""
+    """The child clusters in use, by their kubeconfig Secret. A changed Secret replaces the connection."""
 
-    def __init__(
-        self,
-        gateway: Gateway,
-        clock: Clock,
-        *,
-        allow_local: bool,
-        on_change: Callable[[ChildKey, WatchSpec[Any], Key, Any, Any], None],
-        on_state: Callable[[ChildKey, frozenset[str]], None],
-        metrics: Metrics | None = None,
-    ) -> None:
-        self._gateway = gateway
-        self._metrics = metrics or Metrics()
-        self._clock = clock
-        self._allow_local = allow_local
-        self._on_change = on_change
-        self._on_state = on_state
-        self._entries: dict[ChildKey, _Entry] = {}
-        self._by_user: dict[str, ChildKey] = {}
-        self._secrets = Secrets(gateway, clock, on_news=self._secret_news, metrics=self._metrics)
-        self._ending: set[asyncio.Task[None]] = set()
-        self._closed = False
+    _gateway: Gateway
+    _clock: Clock
+    _allow_local: bool
+    _on_change: Callable[[ChildKey, WatchSpec[Any], Key, Any, Any], None]
+    _on_state: Callable[[ChildKey, frozenset[str]], None]
+    _metrics: Metrics = attrs.field(factory=Metrics)
+    _entries: dict[ChildKey, _Entry] = attrs.field(init=False, factory=dict)
+    _by_user: dict[str, ChildKey] = attrs.field(init=False, factory=dict)
+    _ending: set[asyncio.Task[None]] = attrs.field(init=False, factory=set)
+    _closed: bool = attrs.field(init=False, default=False)
+    _secrets: Secrets = attrs.field(init=False)
+    writes: RunningWrites = attrs.field(init=False, factory=RunningWrites)
+
+    def __attrs_post_init__(self) -> None:
+        self._secrets = Secrets(self._gateway, self._clock, on_news=self._secret_news, metrics=self._metrics)
 
     def want(self, user: str, key: ChildKey | None) -> None:
         """Set the child cluster that a machine needs; None releases it."""
@@ -146,7 +148,7 @@ class Children:
             entry = self._entries[key] = _Entry()
             if key.secret:
                 self._secrets.want(key)
-            entry.task = asyncio.get_running_loop().create_task(
+            entry.task = asyncio.create_task(
                 self._keep(key, entry), name=f"child {key.namespace}/{key.secret}"
             )
         entry.users.add(user)
@@ -168,11 +170,12 @@ class Children:
     async def close(self) -> None:
         """Disconnect from every child cluster. Afterwards `want` has no effect."""
         self._closed = True
-        entries = list(self._entries.values())
+        entries = list(self._entries.items())
         self._entries.clear()
         self._by_user.clear()
+        await self.writes.cancel()
         await self._secrets.close()
-        stopping = (self._stop(entry) for entry in entries)
+        stopping = (self._stop(key, entry) for key, entry in entries)
         await asyncio.gather(*stopping, *self._ending, return_exceptions=True)
 
     def _leave(self, user: str, key: ChildKey) -> None:
@@ -183,17 +186,18 @@ class Children:
         if not entry.users:
             del self._entries[key]
             self._secrets.release(key)
-            self._end(self._stop(entry))
+            self._end(self._stop(key, entry))
 
-    async def _stop(self, entry: _Entry) -> None:
+    async def _stop(self, key: ChildKey, entry: _Entry) -> None:
         if entry.task is not None:
             entry.task.cancel()
             await asyncio.gather(entry.task, return_exceptions=True)
         if entry.child is not None:
+            await self.writes.finished(key)
             await entry.child.close()
 
     def _end(self, ending: Coroutine[Any, Any, None]) -> None:
-        task = asyncio.get_running_loop().create_task(ending)
+        task = asyncio.create_task(ending)
         self._ending.add(task)
         task.add_done_callback(self._ending.discard)
 
@@ -202,13 +206,13 @@ class Children:
             entry.news.set()
 
     async def _keep(self, key: ChildKey, entry: _Entry) -> None:
-        """Follow the Secret, and report when the child cluster falls silent or answers again, until cancelled."""
+        """Follow the Secret until cancelled, and report when the cluster falls silent or answers again."""
         silent = False
         while True:
             entry.news.clear()
             await self._follow(key, entry)
             if entry.child is not None and (entry.child.silence is not None) is not silent:
-                # No watch event says that a child has fallen silent, or that it answers again without a change.
+                # No watch event says that a child has fallen silent, or answers again without a change.
                 silent = not silent
                 self._on_state(key, frozenset(entry.users))
             pause = URGENT.first if silent else _LISTEN
@@ -233,6 +237,7 @@ class Children:
                 allow_local=self._allow_local,
                 fence=self._gateway.fence,
                 answered=self._gateway.answered,
+                slow_after=URGENT_PATIENCE,
             )
         except FivespotError as error:
             self._refuse(key, entry, text, unreachable(error, ""))
@@ -262,8 +267,8 @@ class Children:
     async def _swap(self, key: ChildKey, entry: _Entry, child: Child, text: str) -> None:
         """Replace the previous connection once the new one has read the Nodes, or has had 5 s to do so.
 
-        So the child stays reachable while a token or certificate is renewed. A new kubeconfig that does not work still
-        replaces one that works: the Secret decides.
+        So the child stays reachable while a token or certificate is renewed. A new kubeconfig that does not
+        work still replaces one that works: the Secret decides.
         """
         before = entry.child
         if before is not None:
@@ -278,7 +283,7 @@ class Children:
             )
         entry.child, entry.text, entry.told = child, text, False
         if before is not None:
-            self._end(before.retire())
+            self._end(before.retire(lambda: self.writes.finished(key)))
         self._on_state(key, frozenset(entry.users))
 
     def _made(self, key: ChildKey, entry: _Entry, gateway: Gateway) -> Child:
@@ -299,7 +304,7 @@ class Children:
             metrics=self._metrics,
         )
         watches.want("nodes", [NODES])
-        return Child(gateway, watches, heard)
+        return Child(gateway, watches, heard, Authors(gateway, self._clock, self._metrics))
 
     def _kubeconfig(self, key: ChildKey) -> str | None:
         """Return the kubeconfig from the Secret; None while the Secret is being read.
@@ -309,20 +314,17 @@ class Children:
             FivespotError: the Secret cannot be read.
         """
         if not key.secret:
-            message = "spec.kubeconfigSecretRef cannot be read"
-            raise SecretMissing(message)
+            raise SecretMissing("spec.kubeconfigSecretRef cannot be read")
         return self._secrets.text(key)
 
 
 def unreachable(fault: FivespotError | None, otherwise: str) -> Unknown:
-    """Return Unknown, with the condition reason for a child cluster, or a part of one, that cannot be read."""
+    """Return Unknown, with the reason why a child cluster, or a part of one, cannot be read."""
     known = (
         (SecretMissing, reasons.KUBECONFIG_MISSING),
         (KubeconfigRejected, reasons.KUBECONFIG_REJECTED),
         (Unauthorized, reasons.KUBECONFIG_REJECTED),
         (Forbidden, reasons.PERMISSION_DENIED),
     )
-    found = next(
-        (reason for kind, reason in known if isinstance(fault, kind)), reasons.CHILD_CLUSTER_UNREACHABLE
-    )
-    return Unknown(found, str(fault or otherwise))
+    found = (reason for kind, reason in known if isinstance(fault, kind))
+    return Unknown(next(found, reasons.CHILD_CLUSTER_UNREACHABLE), str(fault or otherwise))

@@ -1,10 +1,9 @@
-"""The controller of ScheduledMachines: its set-up and its metrics.
+"""The controller of ScheduledMachines.
 
 `triggers` turns watch events into keys, and the worker loop passes each key to `reconcile`.
 """
 
-from collections import Counter
-from collections.abc import Awaitable, Callable, Iterable, Mapping
+from collections.abc import Awaitable, Callable, Mapping
 from typing import Final
 
 from fivespot.adapters.kube.client.gateway import Gateway
@@ -13,37 +12,29 @@ from fivespot.adapters.kube.control.machine.dry_run import LaterDryRuns
 from fivespot.adapters.kube.control.machine.live_reads import LiveReads
 from fivespot.adapters.kube.control.machine.observe import CacheObserver
 from fivespot.adapters.kube.control.machine.perform import KubePerformer
-from fivespot.adapters.kube.control.machine.reconcile import Reconciler
 from fivespot.adapters.kube.control.machine.slots import Slots
 from fivespot.adapters.kube.control.machine.status import KubeStatusWriter
 from fivespot.adapters.kube.control.machine.triggers import Triggers
-from fivespot.adapters.kube.control.streams import (
-    CAPI_MACHINES,
-    CLUSTERS,
-    MACHINES,
-    machines_stream,
-)
-from fivespot.adapters.kube.runtime.controller import RESYNC, Progress, Result, WorkerLoop
+from fivespot.adapters.kube.control.streams import CAPI_MACHINES, CLUSTERS, MACHINES, machines_stream
+from fivespot.adapters.kube.runtime.controller import RESYNC, WorkerLoop
 from fivespot.adapters.telemetry.fleet import FleetGauges
 from fivespot.adapters.telemetry.health import Check
-from fivespot.adapters.telemetry.metrics import ERROR, OK, OUTDATED, Metrics, Sample, State
+from fivespot.adapters.telemetry.metrics import ERROR, OK, OUTDATED, Metrics
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
-from fivespot.core.decision.agent_readiness import lacks_agent
-from fivespot.core.decision.caps import Caps, Stage
-from fivespot.core.decision.memory import Memory
-from fivespot.core.decision.needs import owner_waits
-from fivespot.core.decision.observation import (
-    MachineView,
-)
-from fivespot.core.decision.outcome import StepFailed
-from fivespot.core.decision.phase import Phase
+from fivespot.core.decision.lending import owner_waits
+from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
-from fivespot.core.decision.urgency import Urgency
 from fivespot.core.names import FIELD_MANAGER
 from fivespot.core.ports import Clock
+from fivespot.core.reconcile.caps import Caps, Stage
+from fivespot.core.reconcile.memory import Memory
+from fivespot.core.reconcile.outcome import StepFailed
+from fivespot.core.reconcile.reconciler import Reconciler
+from fivespot.core.reconcile.result import Progress, Result
+from fivespot.core.reconcile.urgency import Urgency
 
 _URGENT_WORKERS: Final = 8
-"""Workers that take only urgent machines, so that these do not wait for other work. With 1, twenty reclaims at once take half as long again."""
+"""Workers that take only urgent machines. With 1, twenty reclaims at once take half as long again."""
 _RESULT_LABELS: Final = {
     Progress.DONE: OK,
     Progress.WAITING: OUTDATED,
@@ -115,22 +106,8 @@ class MachineController:
             allow_local_child=allow_local_child,
         )
         self._watches, self._children = self._triggers.watches, self._triggers.children
-        self._gauges = FleetGauges(self._views.values())
-        self._metrics.watch_state(
-            *self._gauges.states(),
-            State("machines_by_phase", "Number of machines, by phase.", ("phase",), self._by_phase),
-            State("machines_active", "Number of machines that are ready.", (), self._active),
-            State(
-                "machines_lent_too_long", "Number of hosts that should be back, and are not.", (), self._late
-            ),
-            State(
-                "machines_agent_not_ready",
-                "Number of lent hosts whose node agent is missing, silent, or has an old list.",
-                (),
-                self._without_agent,
-            ),
-            State("held_verdicts", "Number of machines whose provider cannot be read now.", (), self._held),
-        )
+        self._gauges = FleetGauges(self._views, self._memory, clock)
+        self._metrics.watch_state(*self._gauges.states())
 
     async def run(self, won: Callable[[], Awaitable[object]]) -> None:
         """Start the watches, wait until `won()` returns, then reconcile until `stop` is called.
@@ -225,33 +202,8 @@ class MachineController:
             urgent=urgent,
         )
 
-    # Metrics
-
     def _count(self, key: str, result: Result, seconds: float) -> None:
         if (error := result.error) is not None:
             self._metrics.failed(error.reason if isinstance(error, StepFailed) else type(error).__name__)
         if (view := self._views.get(key)) is not None:
             self._metrics.reconciled(view.status.phase, _RESULT_LABELS[result.progress], seconds)
-
-    def _by_phase(self) -> Iterable[Sample]:
-        counted = Counter(view.status.phase for view in self._views.values())
-        return [Sample((phase.value,), counted[phase.value]) for phase in Phase]
-
-    def _active(self) -> Iterable[Sample]:
-        return [Sample((), sum(view.status.ready is True for view in self._views.values()))]
-
-    def _late(self) -> Iterable[Sample]:
-        now, memory = self._clock.now(), self._memory
-        # A standby decides nothing, and relies on the stored status.
-        deadlines = (
-            memory[key].late_at if key in memory else view.status.return_deadline
-            for key, view in self._views.items()
-        )
-        return [Sample((), sum(at is not None and at <= now for at in deadlines))]
-
-    def _without_agent(self) -> Iterable[Sample]:
-        return [Sample((), sum(lacks_agent(view.status) for view in self._views.values()))]
-
-    def _held(self) -> Iterable[Sample]:
-        answers = (view.status.spot_schedule for view in self._views.values())
-        return [Sample((), sum(answer is not None and answer.resolved is False for answer in answers))]

@@ -1,4 +1,4 @@
-"""The dry run of a machine's three objects. `core/decision/spec_check.py` says when it is due, and what it means."""
+"""The dry run of a machine's three objects. `spec_check.py` in the core has the rules."""
 
 import asyncio
 import logging
@@ -17,18 +17,18 @@ from fivespot.adapters.kube.client.errors import (
 from fivespot.adapters.kube.client.operations import Operations
 from fivespot.adapters.kube.control.machine.management_writes import resource_for
 from fivespot.adapters.kube.runtime.workqueue import WorkQueue, namespace_of
-from fivespot.core.api.scheduled_machine import SpecCheck
+from fivespot.core.api.machine_status import SpecCheck
 from fivespot.core.decision.actions import Create
-from fivespot.core.decision.manifest import creations
+from fivespot.core.decision.cluster_api.manifest import creations
+from fivespot.core.decision.cluster_api.spec_check import DryRunError, result_of
 from fivespot.core.decision.observation import MachineView
-from fivespot.core.decision.outcome import StepFailed
-from fivespot.core.decision.spec_check import DryRunError, result_of
 from fivespot.core.ports import Clock
+from fivespot.core.reconcile.outcome import StepFailed
 
 _LOG: Final = logging.getLogger(__name__)
 _PATIENCE: Final = 10.0
 _WORKERS: Final = 2
-"""Each sends three requests at once, so together they leave slots free. As many spare workers serve other namespaces."""
+"""Each sends three requests at once, so they leave slots free. As many spares serve other namespaces."""
 
 
 async def dry_run(client: Operations, machine: MachineView, capi_version: str, now: datetime) -> SpecCheck:
@@ -55,7 +55,7 @@ async def _try(client: Operations, namespace: str, create: Create) -> DryRunErro
 
 
 class LaterDryRuns:
-    """Calls `check` for each added key, after `turn` has returned. So no reconcile waits for these dry runs."""
+    """Calls `check` for each added key after `turn` has returned, so no reconcile waits for a dry run."""
 
     def __init__(self, clock: Clock, turn: Callable[[], Awaitable[None]]) -> None:
         self._queue: WorkQueue[str] = WorkQueue(clock, tenant=namespace_of)

@@ -1,7 +1,9 @@
-"""Reads the parts of an observation from the API server that a decision asks for. Each answer updates the cache."""
+"""The live reads that a decision asks for. Each answer updates the cache."""
 
 import asyncio
 from typing import Any, TypeVar
+
+import attrs
 
 from fivespot.adapters.kube.client import resources
 from fivespot.adapters.kube.client.errors import ApiError, KindNotServed, unless_gone
@@ -12,29 +14,27 @@ from fivespot.adapters.kube.control.machine.dry_run import dry_run
 from fivespot.adapters.kube.control.streams import CLUSTERS, NODES, pods_stream, role_stream, unreadable
 from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
 from fivespot.core.decision.actions import Part, Role
+from fivespot.core.decision.cluster_api.nodes import last_node_name
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, all_of, value_of
-from fivespot.core.decision.nodes import last_node_name
 from fivespot.core.decision.observation import Observation
 from fivespot.core.decision.reading import read_pooled_host
-from fivespot.core.decision.urgency import URGENT_PATIENCE
-from fivespot.core.decision.volumes import attached_to, blocking_volumes
+from fivespot.core.decision.reading.volumes import attached_to, blocking_volumes
 from fivespot.core.names import K0SMOTRON_POOLED_KIND, group_of
 from fivespot.core.ports import Clock
+from fivespot.core.reconcile.urgency import URGENT_PATIENCE
 
 T = TypeVar("T")
 
 
+@attrs.define(eq=False, repr=False)
 class LiveReads:
     """Reads for any machine. Urgent reads have reserved request slots."""
 
-    def __init__(
-        self, gateway: Gateway, watches: Watches, children: Children, clock: Clock, *, urgent: bool
-    ) -> None:
-        self._urgent = urgent
-        self._clock = clock
-        self._client = gateway.operations(urgent=urgent)
-        self._watches = watches
-        self._children = children
+    _gateway: Gateway
+    _watches: Watches
+    _children: Children
+    _clock: Clock
+    _urgent: bool
 
     async def read(self, obs: Observation, part: Part) -> Known[Any]:
         """Return one part; Unknown if it cannot be read."""
@@ -51,19 +51,18 @@ class LiveReads:
 
     async def _in_management(self, obs: Observation, part: Part) -> Known[Any]:
         machine, meta = obs.machine, obs.machine.metadata
+        client = self._gateway.operations(urgent=self._urgent)
         if part is Part.SPEC_CHECK:
-            return Present(await dry_run(self._client, machine, obs.capi_version, self._clock.now()))
+            return Present(await dry_run(client, machine, obs.capi_version, self._clock.now()))
         if part is Part.POOLED_HOST and (host := value_of(obs.infrastructure)) is not None:
-            pool = await self._client.resolve(group_of(host.api_version), K0SMOTRON_POOLED_KIND)
-            return read_pooled_host((await self._client.list(pool, meta.namespace)).each(), meta.name)
+            pool = await client.resolve(group_of(host.api_version), K0SMOTRON_POOLED_KIND)
+            return read_pooled_host((await client.list(pool, meta.namespace)).each(), meta.name)
         if part is Part.CLUSTER:
-            return await _get(
-                self._client, self._watches, CLUSTERS, meta.namespace, machine.intent.cluster_name
-            )
+            return await _get(client, self._watches, CLUSTERS, meta.namespace, machine.intent.cluster_name)
         if (stream := role_stream(machine, Role[part.name])) is None:
             # Neither the status nor a readable spec names an object of this role, so none was created.
             return Absent(live=True)
-        return await _get(self._client, self._watches, stream, meta.namespace, meta.name)
+        return await _get(client, self._watches, stream, meta.namespace, meta.name)
 
     async def _in_child(self, obs: Observation, part: Part) -> Known[Any]:
         child = self._children.get(child_key(obs.machine))

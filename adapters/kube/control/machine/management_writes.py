@@ -5,11 +5,7 @@ from typing import Any, Final
 
 import attrs
 
-from fivespot.adapters.kube.client.errors import (
-    AlreadyExists,
-    Conflict,
-    unless_gone,
-)
+from fivespot.adapters.kube.client.errors import AlreadyExists, Conflict, unless_gone
 from fivespot.adapters.kube.client.operations import Operations
 from fivespot.adapters.kube.client.resources import Object, Resource
 from fivespot.adapters.kube.control.streams import MACHINES, role_stream
@@ -19,15 +15,12 @@ from fivespot.core.api import reasons
 from fivespot.core.api.codec import decode_metadata
 from fivespot.core.api.common import ObjectReference
 from fivespot.core.decision import actions as act
-from fivespot.core.decision.manifest import drift, owner_reference
-from fivespot.core.decision.messages import name_conflict
+from fivespot.core.decision.cluster_api.manifest import drift, owner_reference
+from fivespot.core.decision.cluster_api.messages import name_conflict
+from fivespot.core.decision.cluster_api.ownership import is_ours
 from fivespot.core.decision.observation import MachineView
-from fivespot.core.decision.outcome import StepFailed
-from fivespot.core.decision.ownership import is_ours
-from fivespot.core.names import (
-    FINALIZER,
-    RECLAIM_HOLD,
-)
+from fivespot.core.names import FINALIZER, HOST_IN_USE, RECLAIM_HOLD
+from fivespot.core.reconcile.outcome import StepFailed
 
 _LOG: Final = logging.getLogger(__name__)
 
@@ -53,6 +46,8 @@ class ManagementWrites:
                 )
             case act.UnblockDeletion():
                 await unless_gone(self._unblock(machine, action))
+            case act.ForgetHost():
+                await unless_gone(self._forget_host(machine, action))
             case act.Create():
                 await self._create(machine, action)
             case act.Delete():
@@ -92,7 +87,7 @@ class ManagementWrites:
             raise StepFailed(action, error.reason, str(error)) from error
 
     def _require_ours(self, machine: MachineView, action: act.Create, body: Object) -> None:
-        """Raise StepFailed if an existing object was not created for this machine: such an object is never adopted."""
+        """Raise StepFailed if an existing object was not created for this machine. It is never adopted."""
         recorded = {
             act.Role.MACHINE: machine.status.machine_ref,
             act.Role.BOOTSTRAP: machine.status.bootstrap_ref,
@@ -125,10 +120,10 @@ class ManagementWrites:
         elif isinstance(action, act.LabelMachine):
             meta |= {"labels": dict(action.labels), "annotations": dict(action.annotations)}
         elif await self._is_going(machine):
-            # `--cascade=orphan` removes the owner reference. If we wrote it again, the garbage collector would delete the object.
+            # `--cascade=orphan` removed the owner. With it, the garbage collector would delete the object.
             return
         else:
-            # A merge patch replaces the whole list, and the cache does not keep all fields of the other owners.
+            # A merge patch replaces the whole list, and the cache lacks some fields of the other owners.
             role, found = action.role, await self.client.get(resource, namespace, target.name)
             meta |= {
                 "resourceVersion": action.resource_version,
@@ -144,14 +139,20 @@ class ManagementWrites:
             patch["metadata"]["finalizers"] = action.finalizers
         if action.ssh_key is not None:
             patch["spec"] = {"sshKeyRef": {"name": action.ssh_key}}
-        resource = await self._resource(action.target)
-        body = await self.client.merge_patch(resource, machine.metadata.namespace, action.target.name, patch)
-        _LOG.info(
-            "unblocked the deletion of %s: %s",
-            action.target.kind,
-            patch,
-            extra={"machine": machine.metadata.key},
-        )
+        await self._patch_host(machine, action.target, patch, "unblocked the deletion of")
+
+    async def _forget_host(self, machine: MachineView, action: act.ForgetHost) -> None:
+        meta = {"resourceVersion": action.resource_version, "annotations": {HOST_IN_USE: action.user}}
+        # A pool would fill the address in again, and a job needs none.
+        patch = {"metadata": meta, "spec": dict.fromkeys(("address", "pool", "provisionJob"))}
+        await self._patch_host(machine, action.target, patch, "removed the address of")
+
+    async def _patch_host(
+        self, machine: MachineView, target: ObjectReference, patch: Object, did: str
+    ) -> None:
+        resource = await self._resource(target)
+        body = await self.client.merge_patch(resource, machine.metadata.namespace, target.name, patch)
+        _LOG.info("%s %s: %s", did, target.kind, patch, extra={"machine": machine.metadata.key})
         self._feed(role_stream(machine, act.Role.INFRASTRUCTURE), body)
 
     async def _resource(self, target: ObjectReference) -> Resource:
@@ -160,7 +161,7 @@ class ManagementWrites:
         return await self.client.resolve(group, target.kind, version or None)
 
     async def _is_going(self, machine: MachineView) -> bool:
-        """Return whether the machine's deletion has begun since it was observed. Read it live: the watch may be late."""
+        """Return whether the machine's deletion has begun by now. Read it live: the watch may be late."""
         meta = machine.metadata
         body = await self.client.get(self.machines, meta.namespace, meta.name)
         self._feed(MACHINES, body)
@@ -177,7 +178,7 @@ def _adopted(body: Object, machine: MachineView, role: act.Role) -> list[dict[st
     owners = (body.get("metadata") or {}).get("ownerReferences") or []
     mine = [(owner.get("kind"), owner.get("name")) == (ours["kind"], ours["name"]) for owner in owners]
     if not any(mine):
-        # Cluster API gives an orphan to its Cluster. With that owner, it would survive a foreground deletion (ADR/0037).
+        # Cluster API gives an orphan to its Cluster. Then it would survive a foreground deletion (ADR/0037).
         return [*(owner for owner in owners if owner.get("kind") != "Cluster"), ours]
     return [{**owner, "uid": ours["uid"]} if own else owner for owner, own in zip(owners, mine, strict=True)]
 
@@ -189,6 +190,7 @@ async def resource_for(client: Operations, action: act.Create) -> Resource:
     if resource.version != version and action.role is not act.Role.MACHINE:
         # The fields may differ, so only a person can change the version.
         field = f"spec.{action.role.value}Spec.apiVersion"
-        message = f"{resource.kind} is not served as {group}/{version}; change {field} to {resource.api_version}, and check the fields beside it"
+        message = f"{resource.kind} is not served as {group}/{version}; "
+        message += f"change {field} to {resource.api_version}, and check the fields beside it"
         raise StepFailed(action, reasons.REFERENCES_INVALID, message)
     return resource

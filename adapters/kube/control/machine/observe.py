@@ -1,4 +1,4 @@
-"""The port `Observer`: everything about one machine from the caches. A part is Unknown until its cache has been filled."""
+"""The port `Observer`: all about one machine from the caches. A part is Unknown until its cache is filled."""
 
 from collections.abc import Callable, Sequence
 from typing import Any, TypeVar
@@ -12,14 +12,14 @@ from fivespot.adapters.kube.runtime.reflector import Reflector
 from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
 from fivespot.core.api import reasons
 from fivespot.core.decision.actions import Part, Role
-from fivespot.core.decision.knowledge import Absent, Known, Unknown, all_of, value_of
-from fivespot.core.decision.manifest import V1BETA2
-from fivespot.core.decision.memory import Memory
-from fivespot.core.decision.needs import is_reclaimed, needs_agent_config, needs_pods
-from fivespot.core.decision.nodes import find_last_node, find_node, recorded_node
+from fivespot.core.decision.cluster_api.manifest import V1BETA2
+from fivespot.core.decision.cluster_api.nodes import find_last_node, find_node, recorded_node
+from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, all_of, value_of
+from fivespot.core.decision.lending import is_reclaimed
 from fivespot.core.decision.observation import (
     AgentConfigView,
     CapiMachineView,
+    DependentView,
     MachineView,
     NodeView,
     Observation,
@@ -29,6 +29,9 @@ from fivespot.core.decision.observation import (
 )
 from fivespot.core.names import AGENT_CONFIG_PREFIX, SYSTEM_NAMESPACE
 from fivespot.core.ports import Clock
+from fivespot.core.reconcile.memory import Memory
+from fivespot.core.reconcile.needs import needs_agent_config, needs_pods
+from fivespot.core.reconcile.reconciler import confirmed
 
 T = TypeVar("T")
 
@@ -44,20 +47,16 @@ class CacheObserver:
     same_host: Callable[[str], str | None]
 
     def follow(self, machine: MachineView, memory: Memory) -> bool:
-        """Watch the agent's ConfigMap and the Node's pods while they matter. Return whether a first answer is missing."""
+        """Watch the agent's ConfigMap and the pods while they matter. Return whether an answer is missing."""
         key, meta = child_key(machine), machine.metadata
         if isinstance(child := self.children.get(key), Child):
             capi = value_of(self._cached(streams.CAPI_MACHINES, meta.namespace, meta.name))
             own, last = _nodes(machine, capi, _readable(child), memory)
             wanted: list[WatchSpec[Any]] = []
-            if (node := value_of(own) or value_of(last)) is not None and (
-                memory.stops_work or needs_pods(machine, node)
-            ):
-                wanted.append(
-                    streams.pods_stream(
-                        node.name, brief=is_reclaimed(machine, node) and not memory.stops_work
-                    )
-                )
+            node = value_of(own) or value_of(last)
+            if node is not None and (memory.stops_work or needs_pods(machine, node)):
+                brief = is_reclaimed(machine, node) and not memory.stops_work
+                wanted.append(streams.pods_stream(node.name, brief=brief))
             if needs_agent_config(machine, recorded_node(machine, child)):
                 wanted.append(streams.AGENT_CONFIGS)
             child.watches.want(meta.key, wanted)
@@ -69,6 +68,7 @@ class CacheObserver:
         """Return all parts as they are in the caches."""
         namespace, name = machine.metadata.namespace, machine.metadata.name
         capi = self._cached(streams.CAPI_MACHINES, namespace, name)
+        host = self._cached(streams.dependent_stream(machine, Role.INFRASTRUCTURE), namespace, name)
         child = _readable(self.children.get(child_key(machine)))
         node, last_node = _nodes(machine, value_of(capi), child, memory)
         machines = self.watches.reflector(streams.CAPI_MACHINES)
@@ -83,15 +83,15 @@ class CacheObserver:
             cluster=self._cached(streams.CLUSTERS, namespace, machine.intent.cluster_name),
             capi_machine=capi,
             bootstrap=self._cached(streams.dependent_stream(machine, Role.BOOTSTRAP), namespace, name),
-            infrastructure=self._cached(
-                streams.dependent_stream(machine, Role.INFRASTRUCTURE), namespace, name
-            ),
+            infrastructure=host,
+            host_users=self._host_users(machine, value_of(host)),
             node=node,
             last_node=last_node,
             last_node_claimed=claimed(value_of(last_node)),
             unclaimed_nodes=tuple(seen for seen in named if not claimed(seen)),
             pods=_pods(machine, child, value_of(node) or value_of(last_node), memory),
             pods_cached=True,
+            spec_check=Absent(),
             agent_config=_agent_config(machine, child, value_of(node)),
             capi_version=machines.resource.version if machines is not None else V1BETA2,
             same_host=self.same_host(machine.metadata.key) or "",
@@ -99,15 +99,34 @@ class CacheObserver:
 
     async def confirm(self, obs: Observation, parts: Sequence[Part]) -> Observation:
         """Return the observation with these parts read live."""
-        changes: dict[str, Any] = {part.value: await self.live.read(obs, part) for part in parts}
-        changes["last_node_confirmed"] = obs.last_node_confirmed or Part.LAST_NODE in parts
-        changes["machine_confirmed"] = obs.machine_confirmed or Part.MACHINE in parts
-        changes["pods_cached"] = obs.pods_cached and Part.PODS not in parts
-        return attrs.evolve(obs, **changes)
+        return confirmed(obs, {part: await self.live.read(obs, part) for part in parts})
 
     def _cached(self, stream: WatchSpec[Known[T]] | None, namespace: str, name: str) -> Known[T]:
         if stream is None:
             return Absent()
+        cache = self._reflector(stream)
+        return cache if isinstance(cache, Unknown) else streams.cached_view(cache, namespace, name)
+
+    def _host_users(
+        self, machine: MachineView, ours: DependentView | None
+    ) -> Known[tuple[DependentView, ...]]:
+        labelled, plain = (
+            streams.dependent_stream(machine, Role.INFRASTRUCTURE),
+            streams.plain_stream(machine),
+        )
+        if labelled is None or plain is None:
+            return Absent()
+        found: list[Known[DependentView]] = []
+        for cache in map(self._reflector, (labelled, plain)):
+            if isinstance(cache, Unknown):
+                return cache
+            for host in {machine.host, ours.host if ours is not None else ""}:
+                found += cache.by_token(host)
+        views = filter(None, map(value_of, found))
+        near = [view for view in views if view.metadata.namespace == machine.metadata.namespace]
+        return Present(tuple(sorted(near, key=lambda view: view.metadata.name)))
+
+    def _reflector(self, stream: WatchSpec[T]) -> Reflector[T] | Unknown:
         reflector = self.watches.reflector(stream)
         if reflector is None or not reflector.synced.is_set() or not reflector.served:
             return streams.unreadable(
@@ -115,7 +134,7 @@ class CacheObserver:
             )
         if (denied := self.watches.denied(stream)) is not None:
             return streams.unreadable(denied, "")
-        return streams.cached_view(reflector, namespace, name)
+        return reflector
 
     def _provider(self, machine: MachineView, memory: Memory) -> Known[ProviderView]:
         stream, schedule = streams.provider_stream(machine), machine.intent.schedule
@@ -152,11 +171,8 @@ def _pods(
         return child
     if node is None or not (memory.stops_work or needs_pods(machine, node)):
         return Absent()
-    if isinstance(
-        cache := _cache(child, streams.pods_stream(node.name), "its pods are being listed"), Unknown
-    ):
-        return cache
-    return all_of(cache.items())
+    cache = _cache(child, streams.pods_stream(node.name), "its pods are being listed")
+    return cache if isinstance(cache, Unknown) else all_of(cache.items())
 
 
 def _agent_config(

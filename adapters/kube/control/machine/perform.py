@@ -1,16 +1,14 @@
 """The port `Performer`: one write for each action, with the precondition that the action names.
 
-The response of every write updates the cache, so that the next reconcile sees the change. An action that fails raises
-`StepFailed`. The next observation contains it as its `Failure`.
+The response of every write updates the cache, so that the next reconcile sees the change. An action that
+fails raises `StepFailed`. The next observation contains it as its `Failure`.
 """
 
 import asyncio
 
-from fivespot.adapters.kube.client.errors import (
-    ApiError,
-    Conflict,
-    KindNotServed,
-)
+import attrs
+
+from fivespot.adapters.kube.client.errors import ApiError, Conflict, KindNotServed
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Resource
 from fivespot.adapters.kube.control.machine.child_writes import ChildWrites
@@ -22,65 +20,53 @@ from fivespot.core.api import reasons
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.knowledge import Unknown
 from fivespot.core.decision.observation import MachineView
-from fivespot.core.decision.outcome import Outcome, StepFailed
-from fivespot.core.decision.urgency import URGENT_PATIENCE, Urgency, urgency_of
+from fivespot.core.reconcile.outcome import Outcome, StepFailed
+from fivespot.core.reconcile.urgency import BORROWERS_PATIENCE, URGENT_PATIENCE, Urgency, urgency_of
 
 
+@attrs.define(eq=False, repr=False)
 class KubePerformer:
     """Performs actions for any machine. An urgent performer has reserved request slots.
 
     `machines` is the resource of ScheduledMachines.
     """
 
-    def __init__(
-        self,
-        gateway: Gateway,
-        watches: Watches,
-        children: Children,
-        machines: Resource,
-        metrics: Metrics | None = None,
-        *,
-        urgent: bool = False,
-    ) -> None:
-        self._metrics = metrics or Metrics()
-        self._urgent = urgent
-        self._management = ManagementWrites(gateway.operations(urgent=urgent), watches, machines)
-        self._children = children
+    _gateway: Gateway
+    _watches: Watches
+    _children: Children
+    _machines: Resource
+    _metrics: Metrics = attrs.field(factory=Metrics)
+    _urgent: bool = False
 
     async def perform(self, machine: MachineView, groups: tuple[act.Group, ...]) -> Outcome:
-        """Perform the groups in order, the actions of a group in parallel. Stop when a required group fails."""
+        """Perform the groups in order until a required one fails, and the actions of each in parallel."""
         outcome = Outcome()
         for group in groups:
             results = await asyncio.gather(
                 *(self._one(machine, action, outcome) for action in group.actions), return_exceptions=True
             )
-            failed: StepFailed | None = None
-            outdated = False
-            for result in results:
-                if isinstance(result, StepFailed):
-                    failed = failed or result
-                elif isinstance(result, Conflict):
-                    outdated = True
-                elif result is not None:
-                    raise result
-            outcome.outdated = outcome.outdated or outdated
-            if group.required and (failed or outdated):
-                outcome.failed = failed or outcome.failed
+            if not outcome.add(group, results):
                 break
-            outcome.failed = outcome.failed or failed
         return outcome
 
     async def _one(self, machine: MachineView, action: act.Action, outcome: Outcome) -> None:
         try:
             if isinstance(action, act.ManagementAction):
-                await self._management.perform(machine, action)
+                client = self._gateway.operations(urgent=self._urgent)
+                await ManagementWrites(client, self._watches, self._machines).perform(machine, action)
             elif isinstance(child := self._children.get(child_key(machine)), Unknown):
                 raise StepFailed(action, child.reason, child.why)
             else:
                 writes = ChildWrites(child, child.gateway.operations(urgent=self._urgent), self._metrics)
-                # The clean-up after a reclaim is not urgent, but must not wait for a silent child cluster, either.
-                urgent = self._urgent or urgency_of(machine) is Urgency.NOW
-                async with asyncio.timeout(URGENT_PATIENCE if urgent else None):
+                if isinstance(action, act.SetLabels):
+                    await self._label(machine, action, writes, outcome)
+                elif self._urgent or urgency_of(machine) is Urgency.NOW:
+                    # The clean-up after a reclaim is not urgent, but must not wait for a silent cluster.
+                    async with asyncio.timeout(URGENT_PATIENCE):
+                        done = await self._children.writes.perform(child_key(machine), action, writes.perform)
+                    outcome.evicted |= done.evicted
+                    outcome.blocked += done.blocked
+                else:
                     await writes.perform(action, outcome)
         except Conflict:
             raise
@@ -91,3 +77,13 @@ class KubePerformer:
             reason = error.reason if isinstance(error, ApiError) else "NotServed"
             after = error.retry_after if isinstance(error, ApiError) else None
             raise StepFailed(action, reason or type(error).__name__, str(error), after) from error
+
+    async def _label(
+        self, machine: MachineView, action: act.SetLabels, writes: ChildWrites, outcome: Outcome
+    ) -> None:
+        """Wait only briefly, because a reclaim of the machine waits for this reconcile. The write goes on."""
+        try:
+            async with asyncio.timeout(BORROWERS_PATIENCE):
+                await self._children.writes.perform(child_key(machine), action, writes.perform)
+        except TimeoutError:
+            outcome.outdated = True

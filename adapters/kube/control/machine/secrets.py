@@ -1,7 +1,7 @@
 """Read the Secrets with the kubeconfigs of child clusters. The controller reads no other Secrets.
 
-A machine uses the Secret `<clusterName>-kubeconfig`, or the one in `spec.kubeconfigSecretRef`. Each Secret is watched by its name, and only
-while a machine needs it.
+A machine uses the Secret `<clusterName>-kubeconfig`, or the one in `spec.kubeconfigSecretRef`. Each Secret is
+watched by its name, and only while a machine needs it.
 """
 
 import base64
@@ -84,8 +84,7 @@ class Secrets:
             raise fault
         if self._watches.pending(key.stream):
             return None
-        message = "it does not exist"
-        raise SecretMissing(message)
+        raise SecretMissing("it does not exist")
 
     async def close(self) -> None:
         """Stop every watch. Afterwards `want` has no effect."""
@@ -101,10 +100,8 @@ def text_in(secret: Mapping[str, Any], entry: str) -> str:
     data = secret.get("data")
     encoded = data.get(entry) if isinstance(data, Mapping) else None
     if not isinstance(encoded, str):
-        message = f"it has no key {entry!r}"
-        raise SecretMissing(message)
+        raise SecretMissing(f"it has no key {entry!r}")
     try:
         return base64.b64decode(encoded, validate=True).decode()
     except (binascii.Error, UnicodeDecodeError) as error:
-        message = f"the value of key {entry!r} is not text"
-        raise SecretMissing(message) from error
+        raise SecretMissing(f"the value of key {entry!r} is not text") from error

@@ -1,7 +1,7 @@
-"""Allocates slots to machines that begin to join or to drain: `core.decision.caps` with a clock and an event loop.
+"""The port `SlotAllocator`: `core/reconcile/caps.py` with a clock and an event loop.
 
-When a schedule changes or the controller starts, many machines ask at once. So the allocator waits a moment before it
-answers, and machines with a high priority come first. The answer requeues each machine that has asked.
+When a schedule changes or the controller starts, many machines ask at once. So the allocator waits a moment,
+and machines with a high priority come first. The answer requeues each machine that has asked.
 """
 
 import asyncio
@@ -9,11 +9,11 @@ from collections.abc import Callable, Mapping
 from typing import Final
 
 from fivespot.adapters.clock import event_or_time
-from fivespot.core.api.scheduled_machine import ScheduledMachineStatus
-from fivespot.core.decision.caps import Caps, SlotTable, Stage
+from fivespot.core.api.machine_status import ScheduledMachineStatus
 from fivespot.core.decision.observation import MachineView, Slot
 from fivespot.core.decision.policy import Policy
 from fivespot.core.ports import Clock
+from fivespot.core.reconcile.caps import Caps, SlotTable, Stage
 
 _MOMENT: Final = 0.05
 """Seconds to wait for more requests before slots are granted."""

@@ -4,54 +4,43 @@ import logging
 from collections.abc import Iterable, Mapping
 from typing import Any, Final
 
+import attrs
+
 from fivespot.adapters.kube.client.errors import Conflict, Invalid, NotFound
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Resource
 from fivespot.adapters.kube.control.machine.triggers import Triggers
-from fivespot.adapters.kube.control.streams import (
-    MACHINES,
-)
+from fivespot.adapters.kube.control.streams import MACHINES
 from fivespot.adapters.kube.runtime.recorder import EventRecorder
 from fivespot.adapters.telemetry.metrics import Metrics
 from fivespot.core.api.codec import encode
 from fivespot.core.api.kinds import SCHEDULED_MACHINE
 from fivespot.core.decision.actions import Decision, Event
-from fivespot.core.decision.memory import Memory
-from fivespot.core.decision.observation import (
-    MachineView,
-)
+from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reading import read_status
 from fivespot.core.decision.status.metrics import tally
 from fivespot.core.decision.status.pruned import Pruned, pruned_of, status_refused
 from fivespot.core.names import FIELD_MANAGER
 from fivespot.core.ports import Clock
+from fivespot.core.reconcile.memory import Memory
 
 _LOG: Final = logging.getLogger(__name__)
 
 
+@attrs.define(eq=False, repr=False)
 class KubeStatusWriter:
     """Writes the status of any machine. An urgent writer has reserved request slots.
 
     `resource` is that of ScheduledMachines.
     """
 
-    def __init__(
-        self,
-        gateway: Gateway,
-        clock: Clock,
-        metrics: Metrics,
-        *,
-        resource: Resource,
-        triggers: Triggers,
-        events: EventRecorder,
-        urgent: bool,
-    ) -> None:
-        self._gateway = gateway.operations(urgent=urgent)
-        self._clock = clock
-        self._metrics = metrics
-        self._resource = resource
-        self._triggers = triggers
-        self._events = events
+    _gateway: Gateway
+    _clock: Clock
+    _metrics: Metrics
+    _resource: Resource
+    _triggers: Triggers
+    _events: EventRecorder
+    _urgent: bool
 
     def next_report(self, view: MachineView, now: float) -> float:
         """Return the earliest time for a status that only reports."""
@@ -60,7 +49,7 @@ class KubeStatusWriter:
     async def write(self, view: MachineView, decision: Decision, memory: Memory) -> bool:
         """Write the status, then report the changes as metrics, Events and logs.
 
-        If the server drops fields or refuses the status, this process remembers it: otherwise, no removal could begin.
+        If the server drops fields or refuses the status, this process remembers it, or no removal would run.
 
         Return False if the machine is gone, or has changed.
         """
@@ -69,7 +58,8 @@ class KubeStatusWriter:
             "metadata": {"resourceVersion": meta.resource_version},
             "status": encode(decision.status, nulls=True),
         }
-        gateway, resource, events = self._gateway, self._resource, decision.events
+        gateway = self._gateway.operations(urgent=self._urgent)
+        resource, events = self._resource, decision.events
         try:
             body = await gateway.merge_patch(
                 resource, meta.namespace, meta.name, patch, subresource="status", field_manager=FIELD_MANAGER
@@ -82,7 +72,7 @@ class KubeStatusWriter:
         except (Invalid, NotFound) as error:
             if isinstance(error, NotFound) and error.kind_not_served:
                 raise
-            # The schema of the installed CRD is stricter, or lacks the subresource, which is a 404 that names the object.
+            # The installed CRD is stricter, or lacks the subresource, which is a 404 that names the object.
             try:
                 body = await gateway.get(resource, meta.namespace, meta.name)
             except NotFound:
@@ -93,7 +83,7 @@ class KubeStatusWriter:
         memory.status_written_at = self._clock.now()
         self._triggers.watches.feed(MACHINES, body)
         if memory.pruned is not None:
-            # The watch may have reported this status before the response arrived: restore the lost fields now.
+            # The watch may have reported this status before the response: restore the lost fields now.
             self._triggers.reread(meta.namespace, meta.name)
         self._triggers.rewrites[meta.key].wrote(
             meta.key, view.status, decision.status, self._clock.monotonic()
@@ -110,14 +100,5 @@ class KubeStatusWriter:
             self._events.record(meta, SCHEDULED_MACHINE.api_version, SCHEDULED_MACHINE.name, event)
         before, after = view.status.phase, decision.status.phase
         if before != after:
-            _LOG.info(
-                "%s -> %s: %s",
-                before,
-                after,
-                decision.status.message,
-                extra={
-                    "machine": meta.key,
-                    "phase": after,
-                    "decided_by": decision.status.decided_by,
-                },
-            )
+            fields = {"machine": meta.key, "phase": after, "decided_by": decision.status.decided_by}
+            _LOG.info("%s -> %s: %s", before, after, decision.status.message, extra=fields)

@@ -7,7 +7,6 @@ import attrs
 
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.control.machine.children import Child, ChildKey, Children, child_key
-from fivespot.adapters.kube.control.machine.hosts import Hosts
 from fivespot.adapters.kube.control.machine.slots import Slots
 from fivespot.adapters.kube.control.streams import (
     AGENT_CONFIGS,
@@ -15,6 +14,7 @@ from fivespot.adapters.kube.control.streams import (
     CLUSTERS,
     MACHINES,
     NODES,
+    dependent_stream,
     provider_stream,
     streams_of,
 )
@@ -24,17 +24,15 @@ from fivespot.adapters.kube.runtime.rewrites import Rewrites
 from fivespot.adapters.kube.runtime.watch_state import Key
 from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
 from fivespot.adapters.telemetry.metrics import Metrics
+from fivespot.core.decision.actions import Role
+from fivespot.core.decision.cluster_api.nodes import find_node, recorded_node, tokens_for, tokens_of
 from fivespot.core.decision.knowledge import Known, Present, value_of
-from fivespot.core.decision.memory import Memory
-from fivespot.core.decision.nodes import find_node, recorded_node, tokens_for, tokens_of
-from fivespot.core.decision.observation import (
-    MachineView,
-    NodeView,
-    ProviderView,
-)
-from fivespot.core.decision.urgency import Urgency, leaves_without_drain, urgency_of
+from fivespot.core.decision.observation import DependentView, MachineView, NodeView, ProviderView
 from fivespot.core.names import AGENT_CONFIG_PREFIX
 from fivespot.core.ports import Clock
+from fivespot.core.reconcile.hosts import Hosts
+from fivespot.core.reconcile.memory import Memory
+from fivespot.core.reconcile.urgency import Urgency, leaves_without_drain, urgency_of
 
 
 class Triggers:
@@ -70,7 +68,7 @@ class Triggers:
         self.rewrites: defaultdict[str, Rewrites] = defaultdict(Rewrites)
         self._by_provider: ReverseIndex[str, tuple[WatchSpec[Any], str, str]] = ReverseIndex()
         self._by_cluster: ReverseIndex[str, tuple[str, str]] = ReverseIndex()
-        self.hosts = Hosts(views, self._has_capi_machine, loop.enqueue)
+        self.hosts = Hosts(views, self._has_capi_machine, loop.enqueue, self._installed_host)
         self._by_node: ReverseIndex[str, tuple[ChildKey, str]] = ReverseIndex()
         self.watches = Watches(
             gateway,
@@ -110,7 +108,7 @@ class Triggers:
         return value_of(providers.get(view.metadata.namespace, schedule.name))
 
     def node_of(self, view: MachineView) -> NodeView | None:
-        """Return the machine's Node. While status cannot be written, perhaps only the CAPI Machine names it."""
+        """Return the machine's Node. While status cannot be written, only the CAPI Machine may name it."""
         child, machines = self.children.get(child_key(view)), self.watches.reflector(CAPI_MACHINES)
         if not isinstance(child, Child):
             return None
@@ -123,8 +121,14 @@ class Triggers:
         machines, meta = self.watches.reflector(CAPI_MACHINES), view.metadata
         return machines is not None and machines.get(meta.namespace, meta.name) is not None
 
+    def _installed_host(self, view: MachineView) -> str:
+        stream, meta = dependent_stream(view, Role.INFRASTRUCTURE), view.metadata
+        hosts = self.watches.reflector(stream) if stream is not None else None
+        found = value_of(hosts.get(meta.namespace, meta.name)) if hosts is not None else None
+        return found.host if found is not None else ""
+
     def _capi_machine(self, view: MachineView) -> tuple[bool, bool]:
-        """Return whether the CAPI Machine exists, and whether it is being deleted without a drain, or is gone."""
+        """Return whether the CAPI Machine exists, and whether it is gone or leaves without a drain."""
         machines, meta = self.watches.reflector(CAPI_MACHINES), view.metadata
         if machines is None:
             return False, False
@@ -141,12 +145,16 @@ class Triggers:
         if stream == MACHINES:
             self._machine_changed(f"{namespace}/{name}", new)
         elif stream.label is not None:
-            # If the label has changed, requeue both machines. An unreadable object has no label: use its name.
+            # If the label has changed, requeue both machines. An unreadable object has none: use its name.
             views = [found.value for found in (old, new) if isinstance(found, Present)]
             names = {view.metadata.labels.get(stream.label) for view in views} | {name}
             keys = {f"{namespace}/{named}" for named in names if named}
-            for key in keys & self._views.keys() if stream == CAPI_MACHINES else ():
-                self._index_node(key, self._views[key])
+            for key in keys & self._views.keys():
+                if stream == CAPI_MACHINES:
+                    self._index_node(key, self._views[key])
+                self.hosts.changed(key)
+            for host in {view.host for view in views if isinstance(view, DependentView)}:
+                keys.update(self.hosts.keys_with(namespace, host))
             self._loop.enqueue(keys)
         elif stream == CLUSTERS:
             self._loop.enqueue(self._by_cluster.of((namespace, name)))
@@ -171,7 +179,7 @@ class Triggers:
         self._views[key] = view
         self._slots.seen(view)
         self._index(key, view)
-        # A machine that is new to this process but has a status gets a low priority. So a start does not delay changes.
+        # A machine with a status that is new to this process has a low priority, so a start delays no change.
         changed = before is not None or view.status.phase is None
         self._loop.enqueue([key], self.urgency(key, changed=changed))
 
@@ -211,7 +219,7 @@ class Triggers:
     def _child_changed(
         self, child: ChildKey, stream: WatchSpec[Any], of: Key, old: Known[Any] | None, new: Known[Any] | None
     ) -> None:
-        """Requeue the machines that have, or had, the Node of a changed Node, pod or node agent's ConfigMap."""
+        """Requeue the machines that have, or had, the Node of a changed Node, pod or agent's ConfigMap."""
         if stream == AGENT_CONFIGS:
             names = {of[1].removeprefix(AGENT_CONFIG_PREFIX)}
         elif stream != NODES:

@@ -1,4 +1,4 @@
-"""The controller of a provider kind: publish the current answer of each object, and sleep until the answer changes.
+"""The controller of a provider kind: publish each object's answer, and sleep until that changes.
 
 The code is the same for every kind. `core/provider` interprets the specs.
 """
@@ -17,7 +17,7 @@ from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Object, Resource
 from fivespot.adapters.kube.control.provider.members import MemberWatches
 from fivespot.adapters.kube.control.provider.query_poller import QueryPoller, RunQuery
-from fivespot.adapters.kube.runtime.controller import RESYNC, Progress, Result, WorkerLoop
+from fivespot.adapters.kube.runtime.controller import RESYNC, WorkerLoop
 from fivespot.adapters.kube.runtime.rewrites import Rewrites
 from fivespot.adapters.kube.runtime.watch_state import Key
 from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
@@ -25,9 +25,8 @@ from fivespot.adapters.telemetry.health import Check
 from fivespot.adapters.telemetry.metrics import Metrics, Sample, State
 from fivespot.core.api.codec import encode
 from fivespot.core.api.common import Metadata
+from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.api.providers import ProviderStatus
-from fivespot.core.api.scheduled_machine import ScheduleReference
-from fivespot.core.decision.urgency import Urgency
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import PROVIDER_FIELD_MANAGER
 from fivespot.core.ports import Clock
@@ -36,6 +35,8 @@ from fivespot.core.provider.kinds import ProviderKind
 from fivespot.core.provider.publish import Publication, is_transition, publish, stored_status
 from fivespot.core.provider.query import Query
 from fivespot.core.provider.timed import Timed
+from fivespot.core.reconcile.result import Progress, Result
+from fivespot.core.reconcile.urgency import Urgency
 from fivespot.core.schedule.calendar_end import CalendarEnd, calendar_end
 
 _LOG: Final = logging.getLogger(__name__)
@@ -185,9 +186,9 @@ class ProviderController:
             self._loop.enqueue(self._known, Urgency.ROUTINE)
 
     def _logic_of_known(self, namespace: str, reference: ScheduleReference) -> Logic | None:
-        """Return the logic of another object of this kind. This cache is newer than that of the members' stream."""
-        found = self._known.get(f"{namespace}/{reference.name}")
-        return found.logic if found is not None and not isinstance(found.logic, InvalidSpec) else None
+        """Return the logic of another object of this kind. This cache is newer than the members' stream."""
+        known = self._known.get(f"{namespace}/{reference.name}")
+        return known.logic if known is not None and not isinstance(known.logic, InvalidSpec) else None
 
     def _changed(self, _stream: WatchSpec[_Known], of: Key, old: _Known | None, new: _Known | None) -> None:
         key, references = "/".join(of), new.references if new is not None else ()
@@ -297,28 +298,3 @@ class ProviderController:
                 self._transitions.labels(meta.namespace, meta.name).inc()
             answer = "active" if made.status.active else "inactive"
             _LOG.info("%s", answer, extra={"kind": self._kind.name, "schedule": key})
-
-
-def provider_controllers(
-    kinds: Iterable[ProviderKind],
-    gateway: Gateway,
-    clock: Clock,
-    *,
-    clock_trusted_from: datetime,
-    run_query: RunQuery | None = None,
-    metrics: Metrics | None = None,
-    resync: float | None = RESYNC,
-) -> list[ProviderController]:
-    """Return a controller for each kind."""
-    return [
-        ProviderController(
-            gateway,
-            clock,
-            of,
-            clock_trusted_from=clock_trusted_from,
-            run_query=run_query,
-            metrics=metrics,
-            resync=resync,
-        )
-        for of in kinds
-    ]

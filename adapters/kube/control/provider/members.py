@@ -14,7 +14,7 @@ from fivespot.adapters.kube.control.streams import providers_stream, seen_provid
 from fivespot.adapters.kube.runtime.index import ReverseIndex
 from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
 from fivespot.adapters.telemetry.metrics import Metrics
-from fivespot.core.api.scheduled_machine import ScheduleReference
+from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.decision.knowledge import Known, Present, value_of
 from fivespot.core.decision.observation import ProviderView
 from fivespot.core.errors import InvalidSpec
@@ -38,7 +38,7 @@ class _Member(ProviderView):
 
 @functools.lru_cache(maxsize=256)
 def _members_stream(api_version: str, kind: str) -> WatchSpec[Known[ProviderView]]:
-    """Return the stream of a provider kind. If the kind is one of ours, the cache also has the logic of each spec."""
+    """Return the stream of a provider kind. For our own kinds, the cache also has the logic of each spec."""
     stream, known = providers_stream(api_version, kind), BY_KIND.get(kind)
     if known is None or known.kind.api_version != api_version:
         return stream
@@ -47,17 +47,10 @@ def _members_stream(api_version: str, kind: str) -> WatchSpec[Known[ProviderView
         found, old = stream.read(item, None), value_of(before)
         if not isinstance(found, Present):
             return found
-        uid = str(item["metadata"].get("uid"))
-        same = isinstance(old, _Member) and (old.uid, old.generation) == (uid, found.value.generation)
+        uid, view = str(item["metadata"].get("uid")), found.value
+        same = isinstance(old, _Member) and (old.uid, old.generation) == (uid, view.generation)
         logic = old.logic if isinstance(old, _Member) and same else _logic(known, item)
-        return Present(
-            _Member(
-                generation=found.value.generation,
-                status=found.value.status,
-                uid=uid,
-                logic=logic,
-            )
-        )
+        return Present(_Member(generation=view.generation, status=view.status, uid=uid, logic=logic))
 
     return attrs.evolve(stream, read=read)
 
@@ -68,38 +61,33 @@ def _logic(known: ProviderKind, item: Object) -> Logic | None:
     return None
 
 
+@attrs.define(eq=False, repr=False, slots=False)
 class MemberWatches:
     """The members of each composite, and what they publish.
 
     Args:
         own: the stream of the controller's own kind.
-        on_news: called with the keys of composites whose members have changed, directly or through other composites.
+        on_news: gets the keys of composites whose members have changed, directly or through other composites.
         logic_of: returns the logic of an object of that kind.
     """
 
-    def __init__(
-        self,
-        gateway: Gateway,
-        clock: Clock,
-        *,
-        own: WatchSpec[Any],
-        on_news: Callable[[Iterable[str]], None],
-        logic_of: LogicOf,
-        metrics: Metrics,
-    ) -> None:
-        self._clock = clock
-        self._own = own
-        self._on_news = on_news
+    _gateway: Gateway
+    _clock: Clock
+    _own: WatchSpec[Any]
+    _on_news: Callable[[Iterable[str]], None]
+    _logic_of: LogicOf
+    _metrics: Metrics
+
+    def __attrs_post_init__(self) -> None:
         self._shared: dict[str, Shared] = {}
-        self._logic_of = logic_of
         self._users: ReverseIndex[str, _Place] = ReverseIndex()
         self._stale: dict[_Place, datetime] = {}
         self._watches = Watches(
-            gateway,
-            clock,
-            on_change=lambda stream, of, _old, _new: self._changed(stream, *of),
-            on_state=lambda _stream, users: self._state_changed(users),
-            metrics=metrics,
+            self._gateway,
+            self._clock,
+            on_change=self._changed,
+            on_state=self._state_changed,
+            metrics=self._metrics,
         )
 
     def want(self, key: str, namespace: str, references: Iterable[ScheduleReference]) -> None:
@@ -113,31 +101,31 @@ class MemberWatches:
         self._watches.want(key, [stream for stream, _, _ in places])
 
     def spec_changed(self, namespace: str, name: str) -> None:
-        """Requeue the composites above one whose spec has changed. Their forecast or their nesting may differ now."""
+        """Requeue the composites above one with a changed spec. Their forecast or nesting may differ."""
         self._shared.pop(namespace, None)
         self._on_news(self._above((self._own, namespace, name), DEPTH))
 
-    def _changed(self, stream: WatchSpec[Any], namespace: str, name: str) -> None:
+    def _changed(self, stream: WatchSpec[Any], of: tuple[str, str], _old: object, _new: object) -> None:
         if stream == self._own:
             # Only its direct users read the status of a composite.
-            self._on_news(self._above((stream, namespace, name), 1))
+            self._on_news(self._above((stream, *of), 1))
         else:
-            self._shared.pop(namespace, None)
-            self._on_news(self._above((stream, namespace, name), DEPTH))
+            self._shared.pop(of[0], None)
+            self._on_news(self._above((stream, *of), DEPTH))
 
-    def _state_changed(self, users: Iterable[str]) -> None:
+    def _state_changed(self, _stream: WatchSpec[Any], users: Iterable[str]) -> None:
         self._shared.clear()
         self._on_news(users)
 
     def _above(self, place: _Place, levels: int) -> list[str]:
         """Return the keys of the composites that contain a provider, the lowest level first."""
-        found: dict[str, None] = {}
+        above: dict[str, None] = {}
         due = [place]
         for _ in range(levels):
-            users = dict.fromkeys(user for at in due for user in self._users.of(at) if user not in found)
-            found |= users
+            users = dict.fromkeys(user for at in due for user in self._users.of(at) if user not in above)
+            above |= users
             due = [(self._own, place[1], user.partition("/")[2]) for user in users]
-        return list(found)
+        return list(above)
 
     def pending(self, key: str) -> bool:
         """Return whether the first answer about a member is still missing."""
@@ -158,12 +146,12 @@ class MemberWatches:
     def seen(self, namespace: str, reference: ScheduleReference) -> Known[ProviderView]:
         """Return what a member publishes, and since when that has been stale."""
         place = (_members_stream(reference.api_version, reference.kind), namespace, reference.name)
-        found, since = seen_provider(self._watches, *place, self._stale.get(place), self._clock.now())
+        provider, since = seen_provider(self._watches, *place, self._stale.get(place), self._clock.now())
         if since is None:
             self._stale.pop(place, None)
         else:
             self._stale[place] = since
-        return found
+        return provider
 
     def logic(self, namespace: str, reference: ScheduleReference) -> Logic | None:
         """Return the logic of a member's spec."""
@@ -171,5 +159,5 @@ class MemberWatches:
         if stream == self._own:
             return self._logic_of(namespace, reference)
         reflector = self._watches.reflector(stream)
-        found = value_of(reflector.get(namespace, reference.name)) if reflector is not None else None
-        return found.logic if isinstance(found, _Member) else None
+        member = value_of(reflector.get(namespace, reference.name)) if reflector is not None else None
+        return member.logic if isinstance(member, _Member) else None

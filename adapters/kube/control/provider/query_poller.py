@@ -3,11 +3,11 @@
 import asyncio
 import logging
 from collections.abc import Awaitable, Callable, Iterable
-from random import Random
 from typing import Final, TypeAlias
 
 import attrs
 
+from fivespot.adapters.kube.client.backoff import JITTER
 from fivespot.adapters.telemetry.metrics import ANSWERED, FAILED, Metrics
 from fivespot.core.api import reasons
 from fivespot.core.ports import Clock
@@ -34,6 +34,7 @@ class _Poll:
     history: QueryHistory | None = None
 
 
+@attrs.define(eq=False, repr=False)
 class QueryPoller:
     """The queries of the providers of one kind, each repeated by a task of its own.
 
@@ -42,21 +43,12 @@ class QueryPoller:
         on_result: called with the key of a provider after each attempt.
     """
 
-    def __init__(
-        self,
-        clock: Clock,
-        run_query: RunQuery | None,
-        *,
-        on_result: Callable[[Iterable[str]], None],
-        metrics: Metrics,
-    ) -> None:
-        self._clock = clock
-        self._run_query = run_query
-        self._on_result = on_result
-        self._metrics = metrics
-        self._random = Random()  # noqa: S311 - jitter, not a secret
-        self._polls: dict[str, _Poll] = {}
-        self._started = asyncio.Event()
+    _clock: Clock
+    _run_query: RunQuery | None
+    _on_result: Callable[[Iterable[str]], None]
+    _metrics: Metrics
+    _polls: dict[str, _Poll] = attrs.field(init=False, factory=dict)
+    _started: asyncio.Event = attrs.field(init=False, factory=asyncio.Event)
 
     def start(self) -> None:
         """Send the first queries. A standby does not call this: it would double the load of the server."""
@@ -96,7 +88,7 @@ class QueryPoller:
             if history.result.active is None and (before is None or before.result != history.result):
                 _LOG.warning("query failed: %s", history.result.text, extra={"schedule": key})
             self._on_result([key])
-            await self._clock.sleep_until(now + next_delay(poll.query, history, self._random.random()))
+            await self._clock.sleep_until(now + next_delay(poll.query, history, JITTER.random()))
 
     async def _result(self, query: Query) -> QueryResult:
         if self._run_query is None:

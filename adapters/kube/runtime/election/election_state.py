@@ -1,15 +1,15 @@
 """The state of a leader election: a pure state machine over one Lease. The time is an argument.
 
-Clocks of two machines are never compared. Each candidate measures with its own monotonic clock, and assumes the worst case
-for itself:
+Clocks of two machines are never compared. Each candidate measures with its own monotonic clock, and assumes
+the worst case for itself:
 
     holder       leads from before it SENT its last successful write, for renew_deadline
-    contender    may take over from when it SAW the Lease change last, after lease_duration without another change
+    contender    may take over lease_duration after it SAW the Lease change last
 
-The server applies the holder's write after it was sent and before a contender sees it, and renew_deadline is shorter than
-lease_duration. So the holder has always stopped before a contender leads, however slow the network is and however long
-either process was paused. A write replaces only the version that its author has seen. So a take-over fails if the
-contender has missed a renewal, and a late renewal fails after a take-over.
+The server applies the holder's write after it was sent and before a contender sees it, and renew_deadline is
+shorter than lease_duration. So the holder has always stopped before a contender leads, however slow the
+network is and however long either process was paused. A write replaces only the version that its author has
+seen. So a take-over fails if the contender has missed a renewal, and a late renewal fails after a take-over.
 
     unknown --seen--> free ------write------> ours --write--> ours, longer
        ^               ^ time, or released
@@ -49,11 +49,7 @@ class Timing:
     retry_period: float = 2.0
 
     def __attrs_post_init__(self) -> None:
-        """Check that the durations fit together.
-
-        Raises:
-            InvalidSpec: names the field, its value and the remedy.
-        """
+        """Raise InvalidSpec with field, value and remedy unless the durations fit together."""
         for name, value in attrs.asdict(self).items():
             if not 0 < value < math.inf:
                 raise InvalidSpec(name, value, "write a positive number of seconds")
@@ -81,7 +77,7 @@ class Write:
     """The Lease has to be written, now.
 
     Attributes:
-        record: what to write. The write replaces the record's version; without a version, it creates the Lease.
+        record: what to write. The write replaces the record's version; without one, it creates the Lease.
         sent: the reading of the monotonic clock before the write is sent.
     """
 
@@ -118,7 +114,7 @@ class Electing:
         self.record: Record | None = None
         self.led = False
         self.leads_until = _NEVER
-        # The latest version seen. It stays when the Lease is deleted, because another candidate may create it again.
+        # The latest version seen. It stays when the Lease is deleted, since a candidate may create it again.
         self._newest = ""
         # `_newest` when the last request was sent. Its answer is older only after a restore of etcd.
         self._newest_at_request = ""
@@ -171,7 +167,7 @@ class Electing:
             self._changed(record, now)
 
     def answered(self, record: Record, now: float) -> None:
-        """Report the Lease in the answer to the last step. Unlike an event of the watch, it counts if versions went back."""
+        """Report the Lease of the last step's answer. Unlike events, it counts if versions went back."""
         went_back = older(record.version, self._newest_at_request)
         if went_back:
             self._newest = ""
@@ -192,7 +188,7 @@ class Electing:
         self.led = True
 
     def doubted(self) -> None:
-        """Report a write that met another version, or may have been applied: the Lease is read before the next write."""
+        """Report a write that met another version, or may have been applied: read before the next write."""
         self._known = False
 
     def unread(self, now: float) -> None:
@@ -229,7 +225,7 @@ class Electing:
         self._free_at = now + self._patience(record) if record.holder else _NEVER
 
     def _vanished(self, before: Record, now: float) -> None:
-        """Handle a deleted Lease. Its holder may not know about the deletion yet, so other candidates have to wait."""
+        """Handle a deleted Lease. Its holder may not know that yet, so other candidates have to wait."""
         self.record = None
         # Wait also if the Lease was free when last seen: another candidate may have acquired it since.
         held = before.holder != self.identity

@@ -1,7 +1,7 @@
 """Leader election: acquires, renews and releases a Lease. `election_state` decides each step.
 
-The Lease is also watched, so that a released Lease is acquired at once. It is written by PUT, not by patch: the API
-server refuses a PUT of a Lease without a resourceVersion, but would apply such a patch.
+The Lease is also watched, so that a released Lease is acquired at once. It is written by PUT, not by patch:
+the API server refuses a PUT of a Lease without a resourceVersion, but would apply such a patch.
 """
 
 import asyncio
@@ -42,7 +42,7 @@ class Elector:
 
     Args:
         gateway: operations that do not wait for other requests (`Gateway.unfenced`).
-        clock: its `monotonic` should advance while the machine is suspended, because others take over meanwhile.
+        clock: its `monotonic` should advance during a suspend, because others take over meanwhile.
         identity: unique to this process.
         namespace: of the Lease.
         name: of the Lease.
@@ -94,7 +94,7 @@ class Elector:
         return left
 
     async def won(self) -> None:
-        """Stand for election, and return when this process leads. `run` does nothing before this is called."""
+        """Stand for election, and return when this process leads. `run` does nothing before this call."""
         self._standing.set()
         await self._won.wait()
 
@@ -118,7 +118,8 @@ class Elector:
                     until = min(until, self._electing.leads_until)
                 elif self._electing.led:
                     raise self._lost()
-                await self._wait(until)
+                if until > self._clock.monotonic():
+                    await event_or_time(self._news, self._clock, until)
         finally:
             following.cancel()
             await asyncio.gather(following, return_exceptions=True)
@@ -193,11 +194,10 @@ class Elector:
             if error.kind_not_served:
                 self._failed(error)
             elif not write.record.version:
-                message = (
+                raise LeaseNamespaceMissing(
                     f"Lease {self._shown} cannot be created: {error.message}; create the namespace, "
                     "or name another one with --lease-namespace"
-                )
-                raise LeaseNamespaceMissing(message) from error
+                ) from error
             self._electing.doubted()
         except (Unavailable, TimeoutError) as error:
             self._electing.doubted()
@@ -216,15 +216,10 @@ class Elector:
         return await self._gateway.create(LEASES, self._namespace, body)
 
     def _patience(self) -> float:
-        """Return the timeout of one request in seconds. After a dead connection, there must be time for a second try."""
+        """Return a request's timeout in seconds. After a dead connection, a second try must fit in."""
         half = self._electing.timing.renew_deadline / 2
         left = self._electing.leads_until - self._clock.monotonic()
         return min(half, left) if left > 0 else half
-
-    async def _wait(self, until: float) -> None:
-        if until <= self._clock.monotonic():
-            return
-        await event_or_time(self._news, self._clock, until)
 
     def _report(self) -> None:
         """Log a change of leader, and wake `won` if this process leads."""
@@ -239,8 +234,8 @@ class Elector:
 
     def _failed(self, error: ApiError | TimeoutError) -> None:
         said = str(error) or "the API server did not respond in time"
-        # A person has to fix missing permissions, so warn about them. A standby retries every few seconds, so log a
-        # repeated error only at DEBUG.
+        # A person has to fix missing permissions, so warn about them. A standby retries every few seconds, so
+        # log a repeated error only at DEBUG.
         level = logging.WARNING if isinstance(error, Forbidden | Unauthorized) else logging.INFO
         _LOG.log(level if said != self._fault else logging.DEBUG, "%s", said, extra={"lease": self._shown})
         self._fault = said

@@ -1,7 +1,7 @@
-"""Detects another installation of 5-Spot: a Lease of the same name in another namespace, which its holder renews.
+"""Detects another installation of 5-Spot: a renewed Lease of the same name in another namespace.
 
-Each release of a Helm chart has a Lease in its own namespace, but every leader acts on all machines of the cluster. Two
-would rewrite each other's statuses without end.
+Each release of a Helm chart has a Lease in its own namespace, but every leader acts on all machines of the
+cluster. Two would rewrite each other's statuses without end.
 """
 
 import logging
@@ -37,7 +37,7 @@ class OtherInstallations:
         self._clock = clock
         self._namespace, self._name = namespace, name
         self._period = timing.renew_deadline / 2
-        # Longer than a standby of the other installation needs to take over. Random, so that two installations differ.
+        # Longer than a standby of the other installation needs to take over. Random, so that the two differ.
         self._patience = timing.lease_duration * (2 + Random().random())  # noqa: S311 - jitter, not a secret
         self._seen: dict[str, tuple[str, float]] = {}
         self._told = ""
@@ -66,8 +66,7 @@ class OtherInstallations:
             LeadershipLost: another installation leads.
         """
         if leader := await self._leader():
-            message = f"{leader}. {_REMEDY}"
-            raise LeadershipLost(message)
+            raise LeadershipLost(f"{leader}. {_REMEDY}")
 
     async def _leader(self) -> str:
         """Return a sentence that names another installation's leader; empty if there is none.

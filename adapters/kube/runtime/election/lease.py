@@ -7,7 +7,7 @@ import attrs
 
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.adapters.kube.runtime.watch_state import version_of
-from fivespot.core.instant import parse_instant, require_aware
+from fivespot.core.instant import instant_or_none, require_aware
 
 
 @attrs.frozen(kw_only=True)
@@ -37,16 +37,16 @@ class Record:
 
 def read_lease(body: Object) -> Record:
     """Return the record of a Lease. A missing or invalid value counts as empty."""
-    found = body.get("spec")
-    spec: dict[str, Any] = found if isinstance(found, dict) else {}
+    given = body.get("spec")
+    spec: dict[str, Any] = given if isinstance(given, dict) else {}
     holder = spec.get("holderIdentity")
     return Record(
         holder=holder if isinstance(holder, str) else "",
         version=version_of(body),
         duration=_whole(spec.get("leaseDurationSeconds")),
         transitions=_whole(spec.get("leaseTransitions")),
-        acquired=_instant(spec.get("acquireTime")),
-        renewed=_instant(spec.get("renewTime")),
+        acquired=instant_or_none(spec.get("acquireTime")),
+        renewed=instant_or_none(spec.get("renewTime")),
         body=body,
     )
 
@@ -74,10 +74,3 @@ def micro_time(at: datetime) -> str:
 
 def _whole(value: object) -> int:
     return value if isinstance(value, int) and not isinstance(value, bool) and value > 0 else 0
-
-
-def _instant(value: object) -> datetime | None:
-    try:
-        return parse_instant(value) if isinstance(value, str) else None
-    except ValueError:
-        return None

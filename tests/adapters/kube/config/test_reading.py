@@ -6,10 +6,10 @@ from typing import Any
 
 import pytest
 import yaml
-from hypothesis import given, settings
+from hypothesis import given
 from hypothesis import strategies as st
 
-from fivespot.adapters.kube.client.config.context import Choice, find_context
+from fivespot.adapters.kube.client.config.context import ContextChoice, find_context
 from fivespot.adapters.kube.client.config.proxy import proxy_of_environment
 from fivespot.adapters.kube.client.errors import NoCluster
 from fivespot.adapters.kube.client.service_account import InCluster, single_context
@@ -29,10 +29,10 @@ def test_pod_counts_only_without_a_cluster(tmp_path: Path, monkeypatch: pytest.M
         (config(), ("https://a.invalid", "default")),
     ):
         path.write_text(filled(text))
-        found = find_context(None, Choice(), pod)
+        found = find_context(None, ContextChoice(), pod)
         assert (found.server, found.namespace) == expected
     with pytest.raises(NoCluster, match="no context 'typo'"):
-        find_context(None, Choice("typo"), pod)
+        find_context(None, ContextChoice("typo"), pod)
 
 
 def test_no_proxy_follows_go(monkeypatch: pytest.MonkeyPatch, subtests: pytest.Subtests) -> None:
@@ -52,7 +52,10 @@ def test_no_proxy_follows_go(monkeypatch: pytest.MonkeyPatch, subtests: pytest.S
 TEXTS = st.sampled_from(
     sorted({filled(shape.first) for shape in SHAPES.values() if shape.first.startswith("clusters:\n")})
 )
-PIECES = ["!!int ", "!!bool ", "!!float ", "!!binary ", "!!set ", "&a ", "*a", "<<: ", "[", "? ", "\t", "https://[", '"\\ud800"', '"\\UFFFFFFFF"', '"\\0"']  # fmt: skip
+PIECES = [
+    "!!int ", "!!bool ", "!!float ", "!!binary ", "!!set ", "&a ", "*a", "<<: ", "[", "? ", "\t",
+    "https://[", '"\\ud800"', '"\\UFFFFFFFF"', '"\\0"',
+]  # fmt: skip
 WORDS = st.text(st.characters(exclude_characters="/"), max_size=8) | st.sampled_from(PIECES)
 SCALARS = st.none() | st.booleans() | st.integers() | WORDS
 VALUES = SCALARS | st.lists(SCALARS, max_size=2) | st.dictionaries(SCALARS, SCALARS, max_size=2)
@@ -79,13 +82,12 @@ def damaged(draw: st.DrawFn) -> bytes:
     return content[:at] + piece + content[at + draw(st.integers(0, 9)) :]
 
 
-@settings(derandomize=True)
 @given(content=damaged())
 def test_damaged_file_is_read_or_refused(tmp_path_factory: pytest.TempPathFactory, content: bytes) -> None:
     path = tmp_path_factory.getbasetemp() / "damaged"
     path.write_bytes(content)
     try:
-        said = find_context(str(path), Choice(), None).server
+        said = find_context(str(path), ContextChoice(), None).server
     except NoCluster as error:
         said = str(error)
     assert said.startswith(("http://", "https://", str(path))) or "impersonated" in said

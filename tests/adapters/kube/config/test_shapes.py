@@ -20,6 +20,7 @@ from fivespot.core.errors import FivespotError
 from tests.adapters.kube.config.bench import Bench, running_bench
 from tests.adapters.kube.config.shapes import PLAIN, SHAPES, Shape, Z, config, plugin
 from tests.cli.running import FIVESPOT
+from tests.support.sizes import sized
 
 Check = Callable[[Bench, Shape], Awaitable[None]]
 Each = Callable[[dict[str, Shape], Check], None]
@@ -75,13 +76,14 @@ async def expect(bench: Bench, shape: Shape, asking: Awaitable[None]) -> object:
     return told
 
 
+@pytest.mark.quick(0)
 def test_both_commands_follow_the_table(each: Each) -> None:
     async def check(bench: Bench, shape: Shape) -> None:
         await expect(bench, shape, ask_as_5spot(shape))
         if shape.agent and not shape.flags:
             await expect(bench, shape, asyncio.to_thread(ask_as_agent))
 
-    each(SHAPES, check)
+    each(dict(list(SHAPES.items())[:: sized(3, 1)]), check)
 
 
 @pytest.mark.slow

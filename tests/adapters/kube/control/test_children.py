@@ -361,6 +361,7 @@ def test_late_secret_is_used_at_once() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(3)
 @pytest.mark.parametrize(
     ("data", "reason"),
     [
@@ -402,6 +403,7 @@ def test_secret_is_read_as_soon_as_it_is_permitted() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_secret_stays_as_read_after_the_permission_is_lost() -> None:
     async def scenario() -> None:
         async with world() as here:

@@ -4,6 +4,8 @@ import gc
 import json
 import tracemalloc
 
+import pytest
+
 from fivespot.adapters.kube.control.streams import MACHINES
 from fivespot.core.decision.knowledge import value_of
 from tests.support import builders
@@ -32,6 +34,7 @@ def test_cached_spec_is_smaller_than_its_json() -> None:
     assert kept < len(text)
 
 
+@pytest.mark.slow
 def test_large_spec_is_created_whole_killed_and_deleted() -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:

@@ -168,7 +168,10 @@ def test_machine_that_changes_at_every_step_is_not_forgotten() -> None:
 
 @pytest.mark.slow
 def test_failed_live_read_is_repeated_without_an_event() -> None:
-    """The removal waits for a live read that shows that the objects are gone. No event reports when that read will succeed."""
+    """The removal waits for a live read that shows that the objects are gone.
+
+    No event reports when that read will succeed.
+    """
 
     async def scenario() -> None:
         serving = Server(FakeClock(NOON), FINALIZER, refused=30)

@@ -11,8 +11,8 @@ from fivespot.adapters.kube.control.machine.children import Children
 from fivespot.adapters.kube.control.machine.perform import KubePerformer
 from fivespot.adapters.kube.runtime.watches import Watches
 from fivespot.core.decision.actions import Create, Group, Role
-from fivespot.core.decision.outcome import Outcome
 from fivespot.core.decision.reading import read_machine
+from fivespot.core.reconcile.outcome import Outcome
 from tests.adapters.kube.scripted import Reply, Request, connected, scripted
 from tests.support import builders
 
@@ -31,7 +31,10 @@ def _create(kind: str) -> Create:
 
 
 def _performed(answers: Mapping[str, Answer], *groups: Group) -> tuple[Outcome, list[str]]:
-    """Return the outcome, and the kinds that the server was asked to create. If an answer is an object, it exists already."""
+    """Return the outcome, and the kinds that the server was asked to create.
+
+    If an answer is an object, it exists already.
+    """
     asked: list[str] = []
 
     async def handler(request: Request, reply: Reply) -> None:

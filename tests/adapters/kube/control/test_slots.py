@@ -10,11 +10,11 @@ import attrs
 import pytest
 
 from fivespot.adapters.kube.control.machine.slots import Slots
-from fivespot.core.api.scheduled_machine import LastJoin, Provisioning, ScheduledMachineStatus
-from fivespot.core.decision.caps import Caps, SlotTable, Stage
+from fivespot.core.api.machine_status import LastJoin, Provisioning, ScheduledMachineStatus
 from fivespot.core.decision.observation import MachineView, Slot
 from fivespot.core.decision.policy import DEFAULT_POLICY
 from fivespot.core.decision.reading import read_machine
+from fivespot.core.reconcile.caps import Caps, SlotTable, Stage
 from tests.support import builders
 from tests.support.clock import FakeClock
 

@@ -6,6 +6,8 @@ from contextlib import asynccontextmanager
 from datetime import UTC, datetime
 from typing import Any
 
+import pytest
+
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.adapters.kube.runtime.watch_state import Key, whole
@@ -242,6 +244,7 @@ def test_lost_permission_is_reported_until_it_returns() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_broken_watch_is_not_reported_as_denied() -> None:
     async def scenario() -> None:
         clock, told = HandClock(), Told()

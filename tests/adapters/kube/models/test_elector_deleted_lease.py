@@ -38,7 +38,10 @@ def test_standby_that_missed_a_takeover_does_not_lead() -> None:
 
 
 def test_late_events_before_a_deletion_do_not_end_leadership() -> None:
-    """The Lease was deleted, created by another candidate, and taken over. The leader's watch reports all of that late."""
+    """The Lease was deleted, created by another candidate, and taken over.
+
+    The leader's watch reports all of that late.
+    """
     leader = Electing("leader", Timing())
     leader.seen(Record(holder="other", version="20", duration=15), 80.0)
     write = leader.step(95.0, AT)

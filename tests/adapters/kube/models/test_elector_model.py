@@ -1,15 +1,15 @@
 """Elections between candidates whose clocks drift, over a network that delays, loses and repeats messages.
 
-The candidates act like the elector: they send a request, wait for the response or a time-out, and then for an instant or an event.
-Pauses, crashes, partitions and deletions of the Lease are random.
+The candidates act like the elector: they send a request, wait for the response or a time-out, and then for an
+instant or an event. Pauses, crashes, partitions and deletions of the Lease are random.
 
-The tolerated drift: a holder with a slow clock leads for `renew_deadline / slow` of true time, and a contender with a fast clock waits
-for `lease_duration / fast`. The first is shorter as long as
+The tolerated drift: a holder with a slow clock leads for `renew_deadline / slow` of true time, and a
+contender with a fast clock waits for `lease_duration / fast`. The first is shorter as long as
 
     fast / slow < lease_duration / renew_deadline
 
-If clocks are wrong by at most d in either direction, this means d < (lease - renew) / (lease + renew): 20 % for 15 s and 10 s. Real
-clocks are wrong by 0.05 % at most.
+If clocks are wrong by at most d in either direction, this means d < (lease - renew) / (lease + renew): 20 %
+for 15 s and 10 s. Real clocks are wrong by 0.05 % at most.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from typing import ClassVar
 
 import attrs
 import pytest
-from hypothesis import HealthCheck, settings
+from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, precondition, rule
 
@@ -315,7 +315,7 @@ class Elections(RuleBasedStateMachine):
 
     @rule(name=st.sampled_from(("well", "slow answers", "late news")), after=st.floats(5, 20))
     def the_leader_is_cut_off(self, name: str, after: float) -> None:
-        """Cut the leader off. The network of the others has no faults, so they take over as soon as possible."""
+        """Cut the leader off. The network of the others has no faults, so they take over without delay."""
         self.world.network = NETWORKS[name]
         self.world.run(after)
         for one in self.world.candidates:
@@ -424,12 +424,6 @@ def test_default_timing_tolerates_20_percent_clock_drift() -> None:
 
 
 TestElections = Elections.TestCase
-TestElections.settings = settings(
-    max_examples=80,
-    stateful_step_count=40,
-    deadline=None,
-    derandomize=True,
-    suppress_health_check=[HealthCheck.too_slow],
-)
+TestElections.settings = settings(max_examples=80, stateful_step_count=40)
 TestClocksThatAreVeryWrong = ClocksThatAreVeryWrong.TestCase
 TestClocksThatAreVeryWrong.settings = settings(TestElections.settings, max_examples=30)

@@ -1,4 +1,4 @@
-"""The work queue compared with sets and sorted lists; and workers on an event loop, some of which are cancelled."""
+"""The work queue compared with sets and sorted lists; and workers, some of which are cancelled."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, 
 from fivespot.adapters.kube.client.backoff import Backoff
 from fivespot.adapters.kube.runtime.queue_state import FAIR, Queue
 from fivespot.adapters.kube.runtime.workqueue import WorkQueue
-from fivespot.core.decision.urgency import Urgency
+from fivespot.core.reconcile.urgency import Urgency
 from tests.support.clock import FakeClock
 
 NOON = datetime(2026, 3, 2, 12, tzinfo=UTC)
@@ -26,7 +26,7 @@ BACKOFF = Backoff(first=0.5, most=7.0)
 
 @attrs.define
 class Reference:
-    """The reference: a list of waiting keys, a list of appointments for each clock, and the set of keys in progress."""
+    """The reference: the waiting keys, the appointments for each clock, and the keys in progress."""
 
     waiting: list[tuple[Urgency, str]] = attrs.field(factory=list)
     due: list[tuple[float, int, str]] = attrs.field(factory=list)
@@ -222,7 +222,8 @@ class QueueAndReference(RuleBasedStateMachine):
 class Workers(RuleBasedStateMachine):
     """Workers on their own event loop. After each step, all runnable workers have run.
 
-    A worker finishes its key when the test says so, with success or failure. Some workers are cancelled while they wait or work.
+    A worker finishes its key when the test says so, with success or failure. Some workers are cancelled while
+    they wait or work.
     """
 
     def __init__(self) -> None:
@@ -393,8 +394,6 @@ class Workers(RuleBasedStateMachine):
 
 
 TestQueueAndReference = QueueAndReference.TestCase
-TestQueueAndReference.settings = settings(
-    max_examples=150, stateful_step_count=50, deadline=None, derandomize=True
-)
+TestQueueAndReference.settings = settings(max_examples=150, stateful_step_count=50)
 TestWorkers = Workers.TestCase
-TestWorkers.settings = settings(max_examples=80, stateful_step_count=30, deadline=None, derandomize=True)
+TestWorkers.settings = settings(max_examples=80, stateful_step_count=30)

@@ -56,7 +56,7 @@ def test_older_list_does_not_restore_an_earlier_object() -> None:
 
 
 def test_older_events_do_not_restore_a_deleted_object() -> None:
-    """Others change and delete an object. We create the next one and delete it. The watch reports all of that later."""
+    """Others change and delete an object. We create and delete the next one. The watch reports it later."""
     watching = listed(obj(1, "u1"))
     watching.fed(obj(13, "u2"))
     watching.forgotten(A, "u2")

@@ -1,8 +1,8 @@
-"""The cache of a reflector compared with a server: slow lists, watches that are cut anywhere, and kinds that disappear.
+"""A reflector's cache compared with a server: slow lists, watches cut anywhere, and kinds that disappear.
 
-For each key, the reference has the latest of two states: the server's state at the version that the watch has reached, and the last
-response to our own writes and reads. The cache must always equal the reference, and the emitted changes must be the difference between
-two of its states.
+For each key, the reference has the latest of two states: the server's state at the version that the watch has
+reached, and the last response to our own writes and reads. The cache must always equal the reference, and the
+emitted changes must be the difference between two of its states.
 """
 
 from __future__ import annotations
@@ -10,13 +10,13 @@ from __future__ import annotations
 from collections import deque
 
 import attrs
-from hypothesis import HealthCheck, settings
+from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, precondition, rule
 
 from fivespot.adapters.kube.client.frames import WatchEvent
 from fivespot.adapters.kube.client.resources import Object
-from fivespot.adapters.kube.runtime.watch_state import Change, Key, Watching
+from fivespot.adapters.kube.runtime.watch_state import CacheChange, Key, Watching
 
 NAMES = st.sampled_from("ab")
 TOKENS = st.sampled_from(("", "t1", "t2"))
@@ -138,7 +138,7 @@ class ReflectorCache(RuleBasedStateMachine):
         assert before == self.watching.objects.get(key(metadata["name"]))
         return kept(item)
 
-    def took(self, before: dict[Key, Kept], changes: list[Change[Kept]]) -> None:
+    def took(self, before: dict[Key, Kept], changes: list[CacheChange[Kept]]) -> None:
         after = self.watching.objects
         changed = {name for name in {*before, *after} if before.get(name) != after.get(name)}
         assert len(changes) == len(changed), "each change is emitted once"
@@ -231,7 +231,7 @@ class ReflectorCache(RuleBasedStateMachine):
 
     @rule(steps=st.integers(1, 4))
     def the_reflector_goes_on(self, steps: int) -> None:
-        """Do what the reflector would do next. The single steps are rules, too, so that others can come between them."""
+        """Do the next steps of the reflector. Each is also a rule, so that others can come in between."""
         for _ in range(steps):
             if self.listing is not None:
                 self.the_list_comes()
@@ -390,7 +390,7 @@ class ReflectorCache(RuleBasedStateMachine):
 
 
 class Redelivered(ReflectorCache):
-    """A watch that repeats events from before the known version. No API server does that, but the end is the same.
+    """A watch that repeats events older than the known version. No API server does, but the end is the same.
 
     While it repeats them, the cache follows the last event. The changes still add up to the cache.
     """
@@ -424,12 +424,6 @@ class Redelivered(ReflectorCache):
 
 
 TestReflectorCache = ReflectorCache.TestCase
-TestReflectorCache.settings = settings(
-    max_examples=200,
-    stateful_step_count=50,
-    deadline=None,
-    derandomize=True,
-    suppress_health_check=[HealthCheck.too_slow],
-)
+TestReflectorCache.settings = settings(max_examples=200, stateful_step_count=50)
 TestRedelivered = Redelivered.TestCase
 TestRedelivered.settings = settings(TestReflectorCache.settings, max_examples=60)

@@ -1,7 +1,7 @@
 """Discovery with a server whose kinds come, go, and change version and plural, and that sometimes fails.
 
-The reference stores the server's responses with their times. It may ask only as the resolver does: one GET for each group version, and
-one for each group.
+The reference stores the server's responses with their times. It may ask only as the resolver does: one GET
+for each group version, and one for each group.
 """
 
 from __future__ import annotations
@@ -250,7 +250,7 @@ class Discovery(RuleBasedStateMachine):
 
 
 TestDiscovery = Discovery.TestCase
-TestDiscovery.settings = settings(max_examples=120, stateful_step_count=40, deadline=None, derandomize=True)
+TestDiscovery.settings = settings(max_examples=120, stateful_step_count=40)
 
 
 def test_missing_kind_is_remembered_for_thirty_seconds() -> None:

@@ -1,4 +1,6 @@
-"""Machines change their references, disappear and return. The index finds the machines to requeue, and each used kind has a watch.
+"""Machines change their references, disappear and return.
+
+The index finds the machines to requeue, and each used kind has a watch.
 
 The watches use real sockets. The reference is a dictionary of what each machine refers to.
 """
@@ -11,7 +13,7 @@ from collections.abc import Callable
 from contextlib import AsyncExitStack
 from datetime import UTC, datetime
 
-from hypothesis import HealthCheck, settings
+from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, rule
 
@@ -219,10 +221,4 @@ class MachinesAndStreams(RuleBasedStateMachine):
 
 
 TestMachinesAndStreams = MachinesAndStreams.TestCase
-TestMachinesAndStreams.settings = settings(
-    max_examples=40,
-    stateful_step_count=25,
-    deadline=None,
-    derandomize=True,
-    suppress_health_check=[HealthCheck.too_slow],
-)
+TestMachinesAndStreams.settings = settings(max_examples=40, stateful_step_count=25)

@@ -1,4 +1,4 @@
-"""A user makes a mistake with which k0smotron never removes its finalizer. Correcting the manifest is enough."""
+"""A user makes a mistake, and k0smotron never removes its finalizer. A corrected manifest is enough."""
 
 from collections.abc import Callable
 from functools import partial
@@ -15,7 +15,7 @@ from tests.support.k0smotron.releases import V1
 from tests.support.k0smotron.remote_machines import FINALIZER
 
 Mistake = Callable[[Workstation], Object]
-"""Applies a wrong manifest, waits until the machine is stuck, and returns the changes of the right manifest."""
+"""Applies a wrong manifest, waits until the machine is stuck, and returns the changes that correct it."""
 
 
 def wrong_key(at: Workstation) -> Object:

@@ -1,4 +1,4 @@
-"""The API server drops unknown fields of a provider's objects without an error. A strict dry run finds them by day."""
+"""The API server silently drops unknown fields of a provider's objects. A strict dry run finds them early."""
 
 from typing import Final
 

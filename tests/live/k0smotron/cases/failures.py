@@ -8,7 +8,9 @@ import attrs
 from fivespot.adapters.kube.client.resources import NODES
 from fivespot.adapters.sandbox.clusterapi import MACHINES
 from fivespot.core.instant import format_instant, parse_instant
+from fivespot.core.names import EXCLUDE_NODE_DRAINING
 from tests.bench.fleets import SM
+from tests.live.k0smotron.floor import NAMESPACE
 from tests.live.k0smotron.workstation import Workstation, named
 from tests.live.managed import CLUSTER
 from tests.support.k0smotron.hosts import Ssh
@@ -49,6 +51,7 @@ def unhealthy_machine_is_replaced(at: Workstation) -> None:
     at.join({"machineTemplate": {"labels": labels}})
     entry = deadlock | {"lastTransitionTime": format_instant(datetime.now(UTC))}
     report = [{"op": "add", "path": "/status/conditions/-", "value": entry}]
+    at.run_pod()
     floor.call(floor.child.json_patch(NODES, None, at.name, report, "status"))
     floor.put(
         _HEALTH_CHECKS,
@@ -59,7 +62,14 @@ def unhealthy_machine_is_replaced(at: Workstation) -> None:
     at.wait_until_joined()
     unhealthy, _ = at.all_so_far(MACHINES)
     assert condition_of(unhealthy, "OwnerRemediated")["status"] == "False"
+    assert EXCLUDE_NODE_DRAINING in unhealthy["metadata"]["annotations"], "the drain was ours"
     at.wait_for_warning("MachineUnhealthy")
+
+
+def deletion_of_a_host_that_is_off_names_the_command(at: Workstation) -> None:
+    _miss_the_reset(at)
+    at.floor.world.plane.kubectl("delete", "sm", at.name, "-n", NAMESPACE, "--timeout=300s")
+    at.wait_for_warning("ignores reclaims. To clean up, run `sudo systemctl stop k0sworker &&")
 
 
 def old_kubelet_is_removed_by_day(at: Workstation) -> None:
@@ -123,7 +133,10 @@ def _miss_the_reset(at: Workstation) -> None:
 
 
 CASES: Final = named(
-    error_is_shown_until_the_host_joins, unhealthy_machine_is_replaced, old_kubelet_is_removed_by_day
+    deletion_of_a_host_that_is_off_names_the_command,
+    error_is_shown_until_the_host_joins,
+    unhealthy_machine_is_replaced,
+    old_kubelet_is_removed_by_day,
 )
 REPLACEMENTS: Final = named(
     old_kubelet_is_protected_without_a_failure,

@@ -1,0 +1,49 @@
+"""The part of `managedFields` that 5-Spot reads: the manager and time of each spec field and annotation.
+
+Only updates of ScheduledMachines and Nodes are recorded. As on a real server, a manager takes the fields that
+it changes from the others, and a write that only removes fields leaves no time.
+"""
+
+from fivespot.adapters.apiserver.errors import Object
+
+RECORDED = ("scheduledmachines", "nodes")
+
+
+def with_manager(old: Object, new: Object, manager: str, time: str) -> Object:
+    """Return `new` with the managedFields after a write that has replaced `old`."""
+    before, after = _fields(old), _fields(new)
+    changed = {path for path, value in after.items() if before.get(path) != value}
+    found = {entry["manager"]: entry for entry in old["metadata"].get("managedFields") or []}
+    owned = {name: _paths(entry["fieldsV1"]) & after.keys() - changed for name, entry in found.items()}
+    times = {name: entry["time"] for name, entry in found.items()}
+    if changed:
+        owned[manager], times[manager] = owned.get(manager, set()) | changed, time
+    same = {"operation": "Update", "apiVersion": new["apiVersion"], "fieldsType": "FieldsV1"}
+    entries = [
+        {"manager": name, "time": times[name], **same, "fieldsV1": _tree(paths)}
+        for name, paths in owned.items()
+        if paths
+    ]
+    metadata = {key: value for key, value in new["metadata"].items() if key != "managedFields"}
+    return {**new, "metadata": metadata | ({"managedFields": entries} if entries else {})}
+
+
+def _fields(item: Object) -> dict[tuple[str, ...], object]:
+    annotations, spec = item["metadata"].get("annotations") or {}, item.get("spec") or {}
+    return {
+        **{("f:metadata", "f:annotations", f"f:{key}"): value for key, value in annotations.items()},
+        **{("f:spec", f"f:{key}"): value for key, value in spec.items()},
+    }
+
+
+def _paths(tree: Object) -> set[tuple[str, ...]]:
+    return {(key, *rest) for key, below in tree.items() for rest in _paths(below) or [()]}
+
+
+def _tree(paths: set[tuple[str, ...]]) -> Object:
+    tree: Object = {}
+    for path in sorted(paths):
+        below = tree
+        for key in path:
+            below = below.setdefault(key, {})
+    return tree

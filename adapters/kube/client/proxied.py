@@ -1,0 +1,53 @@
+"""Checks the name of a child cluster that is reached through a proxy.
+
+The proxy resolves the name itself, and may get other addresses. docs/threat-model.md says what remains open.
+"""
+
+import asyncio
+import errno
+import socket
+from typing import Final
+
+import aiohttp
+
+from fivespot.adapters.network.addresses import LOCAL, is_local
+
+_LOOKUP_SECONDS: Final = 5.0
+"""Behind a proxy, the resolver may never answer. A reclaim must not wait for it."""
+
+
+def refuse_local(address: str) -> None:
+    """Raise OSError if the name of a child cluster has resolved to a local address."""
+    if is_local(address):
+        raise OSError(errno.EACCES, f"its name resolves to {address}, which is {LOCAL}")
+
+
+class NameCheck:
+    """A middleware that refuses each request until the server's name has resolved to no local address."""
+
+    def __init__(self) -> None:
+        self._passed = False
+
+    async def __call__(
+        self, request: aiohttp.ClientRequest, handler: aiohttp.ClientHandlerType
+    ) -> aiohttp.ClientResponse:
+        """See aiohttp's client middlewares."""
+        if not self._passed:
+            try:
+                # All of them: the proxy may choose any.
+                for address in await _addresses(request.host):
+                    refuse_local(address)
+            except OSError as error:
+                raise aiohttp.ClientConnectorError(request.connection_key, error) from error
+            self._passed = True
+        return await handler(request)
+
+
+async def _addresses(host: str) -> list[str]:
+    """Return the addresses of a host; none if the lookup fails, because often only the proxy can resolve."""
+    try:
+        async with asyncio.timeout(_LOOKUP_SECONDS):
+            found = await asyncio.get_running_loop().getaddrinfo(host, None, type=socket.SOCK_STREAM)
+    except OSError:
+        return []
+    return [str(target[0]) for *_, target in found]

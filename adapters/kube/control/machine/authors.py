@@ -1,0 +1,97 @@
+"""Sets DisruptionTarget on the pods that we delete, and publishes Events about their owners (ADR/0055)."""
+
+import asyncio
+import contextlib
+import logging
+from collections.abc import Coroutine
+from typing import Any, Final
+
+from fivespot.adapters.kube.client.errors import ApiError, LeadershipLost, NotFound
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import PODS
+from fivespot.adapters.kube.runtime.recorder import EventRecorder
+from fivespot.adapters.telemetry.metrics import Metrics
+from fivespot.core.api.common import Metadata
+from fivespot.core.decision.actions import DeletePod, Disruption, EvictPod
+from fivespot.core.decision.node.disruption import author_event, pod_condition
+from fivespot.core.names import FIELD_MANAGER
+from fivespot.core.ports import Clock
+from fivespot.core.reconcile.urgency import BORROWERS_PATIENCE
+
+_LOG: Final = logging.getLogger(__name__)
+_PATCHES_IN_FLIGHT: Final = 8
+"""More patches of the condition would compete with the deletions for the API server."""
+_YIELD_SECONDS: Final = 0.25
+"""How long late patches and Events wait, so that the API server handles the deletions first."""
+
+
+class Authors:
+    """The conditions and Events of one child cluster. No failure or delay of theirs stops a removal."""
+
+    def __init__(self, gateway: Gateway, clock: Clock, metrics: Metrics) -> None:
+        self._gateway = gateway
+        self._clock = clock
+        self._metrics = metrics
+        self._events = EventRecorder(
+            gateway, clock, FIELD_MANAGER, metrics.event_dropped, self._yield_to_deletions, repeats=False
+        )
+        self._slots = asyncio.Semaphore(_PATCHES_IN_FLIGHT)
+        self._quiet_until = 0.0
+        self._publishing: asyncio.Task[None] | None = None
+        self._marking: set[asyncio.Task[None]] = set()
+        self._refused = False
+
+    async def mark(self, pod: DeletePod) -> None:
+        """Give a pod the condition DisruptionTarget. If that is slow, return, and let the request go on."""
+        if pod.why is not None:
+            task = asyncio.create_task(_while_leading(self._mark(pod, pod.why)), name="mark a pod")
+            self._marking.add(task)
+            task.add_done_callback(self._marking.discard)
+            await asyncio.wait([task], timeout=BORROWERS_PATIENCE)
+            self._quiet_until = self._clock.monotonic() + _YIELD_SECONDS
+
+    def ended(self, pod: DeletePod | EvictPod) -> None:
+        """Count a pod that we have ended, and publish an Event later."""
+        if (why := pod.why) is None:
+            return
+        self._metrics.pod_ended(why.cause)
+        about = Metadata(name=why.about.name, namespace=pod.namespace, uid=why.about.uid or "")
+        self._events.record(about, why.about.api_version, why.about.kind, author_event(why))
+        if self._publishing is None:
+            self._publishing = asyncio.create_task(_while_leading(self._events.run()), name="tell authors")
+
+    async def close(self) -> None:
+        """Publish the waiting Events for a moment, then end all requests."""
+        tasks = [*self._marking]
+        if self._publishing is not None and not self._publishing.done():
+            tasks.append(self._publishing)
+            self._events.stop()
+            await self._events.finish()
+        for task in tasks:
+            task.cancel()
+        await asyncio.gather(*tasks, return_exceptions=True)
+
+    async def _yield_to_deletions(self) -> None:
+        await asyncio.sleep(max(0, min(self._quiet_until - self._clock.monotonic(), _YIELD_SECONDS)))
+
+    async def _mark(self, pod: DeletePod, why: Disruption) -> None:
+        late_at = self._clock.monotonic() + BORROWERS_PATIENCE
+        condition = pod_condition(why, self._clock.now())
+        try:
+            async with self._slots:
+                if self._clock.monotonic() >= late_at:
+                    await self._yield_to_deletions()
+                await self._gateway.aside.set_condition(PODS, pod.namespace, pod.name, pod.uid, condition)
+            self._refused = False
+        except NotFound:
+            pass  # the pod has ended, and no Job waits for it
+        except ApiError as error:
+            if not self._refused:
+                _LOG.warning("a Job may count the end of its pod as a failure: %s", error)
+            self._refused = True
+
+
+async def _while_leading(work: Coroutine[Any, Any, None]) -> None:
+    # The election ends the process.
+    with contextlib.suppress(LeadershipLost):
+        await work

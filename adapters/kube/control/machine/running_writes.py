@@ -1,0 +1,72 @@
+"""Writes to child clusters that go on after the reconcile has stopped waiting for them.
+
+The API server does not apply a cancelled request. So behind a slow webhook, no write with a short time-out
+would ever succeed. Each write ends at the client's own limits (`client/http.py`).
+"""
+
+import asyncio
+import logging
+from collections.abc import Awaitable, Callable
+from typing import Final, TypeAlias
+
+import attrs
+
+from fivespot.adapters.kube.control.machine.secrets import ChildKey
+from fivespot.core.decision.actions import Action
+from fivespot.core.errors import FivespotError, Outdated
+from fivespot.core.reconcile.outcome import Outcome, step_of
+
+_LOG: Final = logging.getLogger(__name__)
+_Send: TypeAlias = Callable[[Action, Outcome], Awaitable[None]]
+
+
+@attrs.define(eq=False)
+class _Write:
+    task: "asyncio.Task[Outcome]"
+    waiters: int = 0
+
+
+@attrs.define(eq=False, repr=False)
+class RunningWrites:
+    """The writes in progress, at most one for each action and child cluster."""
+
+    _writes: dict[tuple[ChildKey, Action], _Write] = attrs.field(init=False, factory=dict)
+
+    async def perform(self, child: ChildKey, action: Action, send: _Send) -> Outcome:
+        """Start a write unless it is in progress, and await it. Cancelling this call does not cancel it."""
+        if (write := self._writes.get((child, action))) is None:
+            task = asyncio.create_task(_outcome_of(action, send), name=step_of(action)[1])
+            write = self._writes[child, action] = _Write(task)
+            task.add_done_callback(lambda _: self._ended(child, action))
+        write.waiters += 1
+        try:
+            await asyncio.wait([write.task])
+        finally:
+            write.waiters -= 1
+        return write.task.result()
+
+    async def finished(self, child: ChildKey) -> None:
+        """Wait for the end of the present writes to a child cluster."""
+        if tasks := [write.task for (key, _), write in self._writes.items() if key == child]:
+            await asyncio.wait(tasks)
+
+    async def cancel(self) -> None:
+        """End all writes now."""
+        tasks = [write.task for write in self._writes.values()]
+        for task in tasks:
+            task.cancel()
+        await asyncio.gather(*tasks, return_exceptions=True)
+
+    def _ended(self, child: ChildKey, action: Action) -> None:
+        """Forget a write, and log an error that no reconcile waits for."""
+        write = self._writes.pop((child, action))
+        error = None if write.task.cancelled() else write.task.exception()
+        if error is not None and not write.waiters and not isinstance(error, Outdated):
+            trace = None if isinstance(error, FivespotError) else error
+            _LOG.warning("could not %s: %s", step_of(action)[1], error, exc_info=trace)
+
+
+async def _outcome_of(action: Action, send: _Send) -> Outcome:
+    outcome = Outcome()
+    await send(action, outcome)
+    return outcome

@@ -1,0 +1,37 @@
+"""Read the admission policies of a cluster, and their bindings."""
+
+from collections.abc import Iterable
+from typing import Final
+
+from fivespot.adapters.kube.client.errors import ApiError, Forbidden
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import Resource
+from fivespot.adapters.kube.client.sandbox_time import sandbox_time
+from fivespot.adapters.kube.doctor.access import unread
+from fivespot.core.doctor.admission import ShippedPolicy, enforcement
+from fivespot.core.doctor.checks import Diagnosis, ok
+
+_GROUP: Final = "admissionregistration.k8s.io"
+_KINDS: Final = (
+    Resource(_GROUP, "v1", "validatingadmissionpolicies", "ValidatingAdmissionPolicy", namespaced=False),
+    Resource(
+        _GROUP,
+        "v1",
+        "validatingadmissionpolicybindings",
+        "ValidatingAdmissionPolicyBinding",
+        namespaced=False,
+    ),
+)
+
+
+async def admission_policies(
+    gateway: Gateway, shipped: Iterable[ShippedPolicy], subject: str, *, as_controller: bool
+) -> list[Diagnosis]:
+    """Check that the cluster enforces these policies. The controller needs no permission to read them."""
+    try:
+        policies, bindings = [list((await gateway.list(kind)).each()) for kind in _KINDS]
+    except ApiError as error:
+        if as_controller and isinstance(error, Forbidden):
+            return [ok(subject, "not checked: only other accounts may read them")]
+        return [] if await sandbox_time(gateway) else [unread(subject, error)]
+    return enforcement(shipped, policies, bindings, subject)

@@ -1,0 +1,81 @@
+"""Restores the sysctls that a kubelet leaves on this host. `core.agent.sysctls` has the rules."""
+
+import os
+from pathlib import Path
+from typing import Final
+
+from fivespot.adapters.node.originals import Originals, kernel_text
+from fivespot.core.agent.sysctls import OF_KUBELET, configured, is_kubelet, sysctl_changes
+from fivespot.core.agent.weights import Changes, Values
+
+_FOLDERS: Final = ("lib", "usr/lib", "usr/local/lib", "run", "etc")
+"""A file in a later sysctl.d replaces one with the same name in an earlier one."""
+
+
+class Sysctls:
+    """The sysctls of a host.
+
+    Args:
+        state: the folder for the original values.
+        root: the folder that has the host's /proc, /etc and /boot.
+    """
+
+    def __init__(self, state: Path, root: Path) -> None:
+        self._root = root
+        self._originals = Originals(state / "sysctls.json")
+        self._files = {setting: root / "proc/sys" / setting.group / setting.name for setting in OF_KUBELET}
+        self._last: Values = {}
+        self._before: Values = {}
+        self._kubelet = ""
+
+    def hold(self) -> Values:
+        """Restore the values if the kubelet has gone, and return them. Raise FivespotError on a refusal."""
+        return self._apply(leaving=False, pods_run=True)
+
+    def restore(self, *, pods_run: bool) -> Values:
+        """Restore the values for the last time, unless a kubelet still runs pods, and return them.
+
+        Raises:
+            FivespotError: a value is refused.
+        """
+        return self._apply(leaving=True, pods_run=pods_run)
+
+    def _apply(self, *, leaving: bool, pods_run: bool) -> Values:
+        texts = {setting: kernel_text(file) for setting, file in self._files.items()}
+        current = {setting: int(text) for setting, text in texts.items() if text}
+        originals = self._originals.values
+        # The kubelet sets all three. One alone is the owner's choice, such as overcommit for Redis.
+        if current != OF_KUBELET:
+            self._before = self._before if originals else current
+        elif current != self._last and all(os.access(file, os.W_OK) for file in self._files.values()):
+            # In a container, the files are read-only, and belong to another host.
+            originals = {**self._configured(), **self._before, **originals}
+        self._last = current
+        if not originals:
+            return {}
+        planned = sysctl_changes(current, originals, lent=pods_run and self._kubelet_runs())
+        if leaving:
+            planned = Changes(planned.writes, {})
+        written = self._originals.apply(planned, lambda key, value: self._files[key].write_text(str(value)))
+        self._last = {**current, **written}
+        return written
+
+    def _kubelet_runs(self) -> bool:
+        # Reading all processes is slow, so remember the kubelet's.
+        if not is_kubelet(kernel_text(self._kubelet)):
+            files = (f"{folder}/stat" for folder in (self._root / "proc").glob("[0-9]*"))
+            self._kubelet = next((file for file in files if is_kubelet(kernel_text(file))), "")
+        return bool(self._kubelet)
+
+    def _configured(self) -> Values:
+        root = self._root
+        files = {file.name: file for name in _FOLDERS for file in (root / name).glob("sysctl.d/*.conf")}
+        ordered = [files[name] for name in sorted(files)]
+        if "99-sysctl.conf" not in files:
+            # Most distributions link this name to the file.
+            ordered.append(root / "etc/sysctl.conf")
+        return configured(
+            kernel_text(root / f"boot/config-{os.uname().release}"),
+            kernel_text(root / "proc/cmdline"),
+            map(kernel_text, ordered),
+        )

@@ -1,0 +1,20 @@
+"""What the options of both commands share."""
+
+from collections.abc import Callable
+from typing import Any, TypeVar, cast
+
+import click
+
+F = TypeVar("F", bound=Callable[..., Any])
+
+
+def setting(*names: str, **attributes: Any) -> Callable[[F], F]:
+    """Return an option whose help shows its default and its environment variable, if it has them."""
+    return click.option(*names, show_default=True, show_envvar=True, **attributes)
+
+
+def with_options(command: Callable[..., Any], *options: Callable[[F], F]) -> F:
+    """Return the command with these options, which its help lists in this order."""
+    for option in reversed(options):
+        command = option(cast("F", command))
+    return cast("F", command)

@@ -1,0 +1,45 @@
+"""Opens a connection soon after an outage in which traffic was dropped without a sign."""
+
+import queue
+import socket
+import time
+from collections.abc import Callable
+from threading import Lock, Thread
+from typing import Final
+
+_NEXT_ATTEMPT: Final = 1.0
+"""Seconds. The kernel retransmits with a growing back-off, and a proxy may never answer an attempt."""
+
+
+def first_connection(connect: Callable[[], socket.socket], seconds: float) -> socket.socket:
+    """Start an attempt each second, and return or raise the first result. Slow attempts go on meanwhile.
+
+    Raises:
+        TimeoutError: no attempt has ended after `seconds`.
+    """
+    results: queue.SimpleQueue[socket.socket | Exception] = queue.SimpleQueue()
+    decided = Lock()
+
+    def attempt() -> None:
+        result: socket.socket | Exception
+        try:
+            result = connect()
+        except Exception as error:  # noqa: BLE001 - the caller raises it
+            result = error
+        if decided.acquire(blocking=False):
+            results.put(result)
+        elif isinstance(result, socket.socket):
+            result.close()
+
+    deadline = time.monotonic() + seconds
+    while True:
+        Thread(target=attempt, name="connection", daemon=True).start()
+        try:
+            result = results.get(timeout=min(_NEXT_ATTEMPT, seconds))
+        except queue.Empty:
+            if time.monotonic() >= deadline and decided.acquire(blocking=False):
+                raise TimeoutError("timed out") from None
+            continue
+        if isinstance(result, Exception):
+            raise result
+        return result

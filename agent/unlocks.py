@@ -1,0 +1,63 @@
+"""Requests the machine back when a person unlocks the screen or logs in, in a thread of its own."""
+
+import time
+from collections.abc import Callable
+from threading import Thread
+from typing import Final
+
+from fivespot.agent.status import Status
+
+_RETRY: Final = 1.0
+"""Seconds between two tries to reach the bus."""
+
+
+class Unlocks:
+    """The part of the agent that `on_unlock` turns on.
+
+    Args:
+        submit: takes the reason and executable of a match.
+        status: gets the problem, and the matches.
+    """
+
+    def __init__(self, submit: Callable[[str, str], bool], status: Status) -> None:
+        self._submit = submit
+        self._status = status
+        self._thread: Thread | None = None
+        self._wanted = False
+        self._problem: str | None = None
+
+    @property
+    def problem(self) -> str | None:
+        """Why no unlock would be noticed; empty if it would. None while this is off, or starts."""
+        return self._problem if self._wanted else None
+
+    def turn(self, *, on: bool) -> None:
+        """Turn the requests on or off. Once started, the thread keeps following the sessions."""
+        self._wanted = on
+        if on and self._thread is None:
+            self._thread = Thread(target=self._run, name="logind", daemon=True)
+            self._thread.start()
+        if self._problem is not None:
+            self._status.problem("logind", self.problem or "")
+
+    def _run(self) -> None:
+        from fivespot.adapters.node.logind import Follower, LogindUnavailable  # noqa: PLC0415 - saves memory
+
+        follower = Follower(self._returned, self._set_problem)
+        while True:
+            try:
+                follower.follow()
+            except LogindUnavailable as error:
+                self._set_problem(str(error))
+            time.sleep(_RETRY)
+
+    def _set_problem(self, problem: str) -> None:
+        if self._wanted and not problem and self._problem != "":
+            self._status.log("info", "watching logind for an unlock or a login")
+        self._problem = problem
+
+    def _returned(self, reason: str) -> None:
+        if self._wanted:
+            self._submit(reason, "")
+            self._status.matches += 1
+            self._status.log("info", reason)

@@ -1,0 +1,357 @@
+"""The spec of a ScheduledMachine: when to lend a machine, and how it joins the cluster.
+
+Manifests for finos/5-spot v1beta1 must work unchanged, so fields and bounds stay compatible.
+"""
+
+from collections.abc import Mapping
+from enum import Enum
+from typing import Any, Final
+
+import attrs
+
+from fivespot.core.api.allowed import GROUP_PATTERN, VERSION_PATTERN
+from fivespot.core.api.common import (
+    KEY_PREFIX_LENGTH,
+    KIND_NAME,
+    LABEL_VALUE,
+    NO_TEXTS,
+    OBJECT_NAME,
+    QUALIFIED_KEY,
+    QUALIFIED_KEYS,
+)
+from fivespot.core.api.duration import Duration
+from fivespot.core.api.reserved import NO_RESERVED_KEYS, NOT_RESERVED_TAINT
+from fivespot.core.api.schema import Bounds, Rule, prop, rules
+from fivespot.core.names import KUBECONFIG_SECRET_KEY, PROVIDER_GROUP, group_of
+
+_LABELS: Final = Bounds(max_properties=64, item=LABEL_VALUE, rules=(NO_RESERVED_KEYS, QUALIFIED_KEYS))
+_ANNOTATIONS: Final = Bounds(
+    max_properties=64, item=Bounds(max_length=8192), rules=(NO_RESERVED_KEYS, QUALIFIED_KEYS)
+)
+_CLUSTER_NAME: Final = Bounds(
+    pattern="^[A-Za-z0-9][A-Za-z0-9._-]*$",
+    min_length=1,
+    max_length=63,
+    remedy="write the name of the Cluster: at most 63 letters, digits, '.', '_' or '-', "
+    "beginning with a letter or digit",
+)
+
+
+class DrainTimeout(Enum):
+    """What happens when the drain bound passes and budgets still protect pods."""
+
+    FORCE = "Force"
+    HOLD = "Hold"
+
+
+class TaintEffect(Enum):
+    """Kubernetes' taint effects."""
+
+    NO_SCHEDULE = "NoSchedule"
+    PREFER_NO_SCHEDULE = "PreferNoSchedule"
+    NO_EXECUTE = "NoExecute"
+
+
+@attrs.frozen(kw_only=True)
+class ScheduleReference:
+    """A schedule, or another provider, in the same namespace."""
+
+    api_version: str = prop(
+        "Group and version of the provider.",
+        bounds=Bounds(
+            pattern=f"^{PROVIDER_GROUP.replace('.', '[.]')}/v[0-9][a-z0-9]{{0,62}}$",
+            max_length=253,
+            states="group and version",
+            remedy=f"only providers of the group {PROVIDER_GROUP} are trusted; "
+            f"write {PROVIDER_GROUP}/v1alpha1",
+            rules=(
+                Rule(
+                    cel=f"self.startsWith('{PROVIDER_GROUP}/')",
+                    holds=lambda value: group_of(value) == PROVIDER_GROUP,
+                    remedy=f"the group must be {PROVIDER_GROUP}",
+                ),
+            ),
+        ),
+    )
+    kind: str = prop(
+        "Kind of the provider.",
+        bounds=attrs.evolve(KIND_NAME, remedy="write the kind in PascalCase, such as TimeBasedSpotSchedule"),
+    )
+    name: str = prop("Name of the provider.", bounds=OBJECT_NAME)
+
+    @property
+    def label(self) -> str:
+        """Name for messages: `TimeBasedSpotSchedule/nights`."""
+        return f"{self.kind}/{self.name}"
+
+
+@attrs.frozen(kw_only=True)
+class EmbeddedMetadata:
+    """Labels and annotations of an object that we create."""
+
+    labels: Mapping[str, str] = prop("Labels.", default=NO_TEXTS, bounds=_LABELS)
+    annotations: Mapping[str, str] = prop("Annotations.", default=NO_TEXTS, bounds=_ANNOTATIONS)
+
+
+_EMBEDDED_GROUP: Final = Bounds(
+    pattern=f"^{GROUP_PATTERN}/{VERSION_PATTERN}$",
+    max_length=253,
+    remedy="write the group and version of a kind, such as infrastructure.cluster.x-k8s.io/v1beta1",
+)
+"""Accepts every group that could be allowed. The operator decides which ones are (`allowed.py`)."""
+
+
+@attrs.frozen(kw_only=True)
+class EmbeddedTemplate:
+    """The bootstrap or infrastructure object of the machine. Its `spec` is copied unchanged."""
+
+    api_version: str = prop("Group and version.", bounds=_EMBEDDED_GROUP)
+    kind: str = prop(
+        "Kind of the object.",
+        bounds=attrs.evolve(
+            KIND_NAME, remedy="write the kind in PascalCase, such as K0sWorkerConfig or RemoteMachine"
+        ),
+    )
+    metadata: EmbeddedMetadata = prop(
+        "Labels and annotations. Name and namespace are those of the ScheduledMachine.",
+        default=EmbeddedMetadata(),
+        bounds=Bounds(forbidden=("name", "namespace")),
+    )
+    spec: Mapping[str, Any] = prop("Copied unchanged into the created object.")
+
+
+@attrs.frozen(kw_only=True)
+class NodeTaint:
+    """A taint of the Node. Key and effect identify it."""
+
+    key: str = prop(
+        "Key of the taint, such as example.com/role.",
+        bounds=attrs.evolve(QUALIFIED_KEY, rules=(KEY_PREFIX_LENGTH, NOT_RESERVED_TAINT)),
+    )
+    value: str | None = prop("Value of the taint.", default=None, bounds=LABEL_VALUE)
+    effect: TaintEffect = prop("NoSchedule, PreferNoSchedule or NoExecute.")
+
+
+@attrs.frozen(kw_only=True)
+class SecretKeyReference:
+    """One key of a Secret in the same namespace."""
+
+    name: str = prop("Name of the Secret.", bounds=OBJECT_NAME)
+    key: str = prop(
+        "Key in the data of the Secret.",
+        default=KUBECONFIG_SECRET_KEY,
+        server_default=KUBECONFIG_SECRET_KEY,
+        bounds=Bounds(
+            pattern="^[-._a-zA-Z0-9]+$",
+            min_length=1,
+            max_length=253,
+            remedy="write the key of the Secret's data: at most 253 letters, digits, '-', '_' or '.'",
+        ),
+    )
+
+
+@rules(
+    Rule(
+        cel="false",
+        holds=lambda _: False,
+        states="not supported ([migrating.md](migrating.md))",
+        remedy="5-Spot does not deliver this file; remove `kata`, and write "
+        "/etc/k0s/containerd.d/kata.toml with `files` in bootstrapSpec.spec of kind K0sWorkerConfig",
+    )
+)
+@attrs.frozen(kw_only=True)
+class KataFile:
+    """A file for the host, in finos/5-spot.
+
+    If the schema lacked the field, the API server would drop it silently. The schema has all parts, because
+    the API server accepts an unchanged stored value only then.
+    """
+
+    kind: str | None = prop("ConfigMap or Secret.", default=None)
+    name: str | None = prop("Its name.", default=None)
+    namespace: str | None = prop("Its namespace.", default=None)
+    key: str | None = prop("Its key.", default=None)
+    restart_service: str | None = prop("A unit of systemd.", default=None)
+
+
+class Rejoin(Enum):
+    """The event that ends a hold."""
+
+    NEXT_WINDOW = "NextWindow"
+
+
+@rules(
+    Rule(
+        cel="!(has(self.rejoin) && has(self.rejoinAfter))",
+        holds=lambda value: value.get("rejoin") is None or value.get("rejoinAfter") is None,
+        states="not together with `rejoinAfter`",
+        remedy="rejoin and rejoinAfter exclude each other; remove one of them",
+        field="rejoin",
+    )
+)
+@attrs.frozen(kw_only=True)
+class ReclaimPolicy:
+    """Allows reclaim requests of people, even without `killIfCommands`."""
+
+    rejoin_after: Duration | None = prop(
+        "How long a reclaimed machine stays out of its cluster. Each repeated reclaim doubles this time, "
+        "up to 24h. Without this field and `rejoin`, it stays out until a user releases it.",
+        default=None,
+    )
+    rejoin: Rejoin | None = prop(
+        "NextWindow: a reclaimed machine joins again when its provider turns active after at least an hour "
+        "of being inactive.",
+        default=None,
+    )
+    owner_first: bool | None = prop(
+        "true: while the host is lent, its own processes get processor time and disk before the pods. "
+        "Needs killIfCommands or onUnlock.",
+        default=None,
+    )
+    require_agent: bool | None = prop(
+        "true: the Node takes no new pods while the condition AgentReady is not True. "
+        "Needs killIfCommands or onUnlock. "
+        "The kubelet has to register with the taint 5spot.finos.org/agent-not-ready:NoSchedule.",
+        default=None,
+    )
+    on_unlock: bool | None = prop(
+        "true: when a person unlocks the screen or logs in at a desktop session, the machine leaves the "
+        "cluster at once. The host needs logind. Like killIfCommands, this installs the node agent.",
+        default=None,
+    )
+
+
+def _needs_agent(field: str) -> Rule:
+    """Return the rule that `field` of spec.reclaim may be true only for a machine that has a node agent."""
+
+    def holds(spec: Mapping[str, Any]) -> bool:
+        reclaim = spec.get("reclaim") or {}
+        return not reclaim.get(field) or bool(spec.get("killIfCommands") or reclaim.get("onUnlock"))
+
+    return Rule(
+        cel=(
+            f"!(has(self.reclaim) && has(self.reclaim.{field}) && self.reclaim.{field}) || "
+            "(has(self.killIfCommands) && size(self.killIfCommands) > 0) || "
+            "(has(self.reclaim.onUnlock) && self.reclaim.onUnlock)"
+        ),
+        holds=holds,
+        states="needs `killIfCommands` or `reclaim.onUnlock`",
+        remedy=f"{field} needs the node agent; list the owner's programs in spec.killIfCommands, "
+        f"set spec.reclaim.onUnlock, or remove {field}",
+        field=f"reclaim.{field}",
+    )
+
+
+@rules(_needs_agent("ownerFirst"), _needs_agent("requireAgent"))
+@attrs.frozen(kw_only=True)
+class ScheduledMachineSpec:
+    """The desired state of a machine."""
+
+    schedule: ScheduleReference = prop(
+        "The schedule, or other provider, that says when this machine may join its cluster."
+    )
+    enabled: bool = prop(
+        "false takes the machine out of its cluster, whatever its schedule says.",
+        default=True,
+        server_default=True,
+    )
+    cluster_name: str = prop(
+        "Name of the Cluster that the machine joins. It cannot change while a Machine exists.",
+        bounds=_CLUSTER_NAME,
+    )
+    bootstrap_spec: EmbeddedTemplate = prop(
+        "The bootstrap object to create, such as a K0sWorkerConfig. It turns the host into a Node."
+    )
+    infrastructure_spec: EmbeddedTemplate = prop(
+        "The infrastructure object to create, such as a RemoteMachine. It describes the host."
+    )
+    machine_template: EmbeddedMetadata | None = prop(
+        "Labels and annotations of the CAPI Machine.", default=None
+    )
+    version: str | None = prop(
+        "Kubernetes version of the Node, copied to Machine.spec.version.",
+        default=None,
+        bounds=Bounds(min_length=1, max_length=256),
+    )
+    failure_domain: str | None = prop(
+        "Copied to Machine.spec.failureDomain.", default=None, bounds=Bounds(min_length=1, max_length=256)
+    )
+    priority: int = prop(
+        "If many machines wait to join or to be drained, those with a higher priority go first.",
+        default=50,
+        server_default=50,
+        bounds=Bounds(minimum=0, maximum=255, remedy="write a whole number from 0 to 255"),
+    )
+    graceful_shutdown_timeout: Duration = prop(
+        "Longest time of a graceful removal. After that, "
+        "the Machine is deleted even if its Node could not be drained.",
+        default=Duration.parse("5m"),
+        server_default="5m",
+    )
+    node_drain_timeout: Duration = prop(
+        "Longest time of the drain.", default=Duration.parse("5m"), server_default="5m"
+    )
+    on_drain_timeout: DrainTimeout = prop(
+        "After nodeDrainTimeout, if pods are left: delete the machine anyway (Force), or wait (Hold).",
+        default=DrainTimeout.FORCE,
+        server_default="Force",
+    )
+    kill_switch: bool = prop(
+        "true deletes the machine at once, without a drain, whatever else is set.",
+        default=False,
+        server_default=False,
+    )
+    kill_if_commands: tuple[str, ...] | None = prop(
+        "Programs of the owner. When one of them starts, the machine leaves the cluster at once. "
+        "An entry is a name, a path or a part of a command line. It may begin with `exact:`, "
+        "`nocase:` or `except:`.",
+        default=None,
+        bounds=Bounds(
+            max_items=100,
+            remedy="write at most 100 commands",
+            item=Bounds(
+                min_length=1,
+                max_length=256,
+                pattern="[^\\t\\n\\v\\f\\r ]",
+                remedy="write a command of 1 to 256 characters that is not blank",
+            ),
+        ),
+    )
+    reclaim: ReclaimPolicy | None = prop(
+        "If set, `5spot reclaim` works for this machine, even without killIfCommands.", default=None
+    )
+    notice: Duration | None = prop(
+        "This long before its announced end, the Node gets the taint 5spot.finos.org/leaving:NoSchedule. "
+        "From its join, it has that end in the label 5spot.finos.org/leaves-at.",
+        default=None,
+    )
+    node_taints: tuple[NodeTaint, ...] = prop(
+        "Taints that the Node has while the machine is in the cluster.",
+        default=(),
+        bounds=Bounds(
+            max_items=100,
+            map_keys=("key", "effect"),
+            remedy="each pair of key and effect may occur once, at most 100",
+        ),
+    )
+    kubeconfig_secret_ref: SecretKeyReference | None = prop(
+        "The Secret with the kubeconfig of the cluster that the machine joins. Default: "
+        "key value of Secret <clusterName>-kubeconfig.",
+        default=None,
+    )
+    kata: KataFile | None = prop("Refused: a field of finos/5-spot.", default=None)
+
+    @property
+    def reclaims_on_unlock(self) -> bool:
+        """Whether `reclaim.onUnlock` is true."""
+        return bool(self.reclaim and self.reclaim.on_unlock)
+
+    @property
+    def has_agent(self) -> bool:
+        """Whether the host gets a node agent."""
+        return bool(self.kill_if_commands) or self.reclaims_on_unlock
+
+    @property
+    def accepts_reclaims(self) -> bool:
+        """Whether a reclaim request takes the machine out: that of its agent, or that of a person."""
+        return self.has_agent or self.reclaim is not None

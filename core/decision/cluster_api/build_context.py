@@ -1,0 +1,151 @@
+"""Build the context of a reconcile from the objects of Cluster API."""
+
+from datetime import datetime
+
+from fivespot.core.api.common import ObjectReference
+from fivespot.core.api.machine_status import ScheduledMachineStatus
+from fivespot.core.decision.actions import Role
+from fivespot.core.decision.cluster_api import ownership
+from fivespot.core.decision.cluster_api.nodes import joined_node, our_node
+from fivespot.core.decision.cluster_api.ownership import V
+from fivespot.core.decision.cluster_api.spec_check import current_check, next_check
+from fivespot.core.decision.context import ReconcileContext, decided_by_override
+from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, value_of
+from fivespot.core.decision.lending import is_lent
+from fivespot.core.decision.observation import (
+    CapiMachineView,
+    ClusterView,
+    DependentView,
+    MachineView,
+    Observation,
+)
+from fivespot.core.decision.policy import Policy
+from fivespot.core.decision.reclaim import request as reclaims
+from fivespot.core.decision.want import target as targets
+from fivespot.core.decision.want.override import override_of
+from fivespot.core.decision.want.verdict import effective, spot_schedule, verdict_of
+from fivespot.core.names import PAUSED
+
+
+def context_of(obs: Observation, now: datetime, policy: Policy) -> ReconcileContext:
+    """Return the context of an observation."""
+    obs = targets.with_kill_switch_of_host(obs, now)
+    machine = obs.machine
+    meta, status, intent = machine.metadata, machine.status, machine.intent
+    foreign: list[Role] = []
+    capi = ownership.only_ours(obs.capi_machine, meta, status.machine_ref, Role.MACHINE, foreign)
+    if (
+        isinstance(capi, Present)
+        and ownership.is_elsewhere(capi.value, machine)
+        and ownership.lacks_owner(capi.value, meta)
+    ):
+        # If we adopted it, we could not drain its Node.
+        foreign.append(Role.MACHINE)
+        capi = Absent(live=True)
+    # The Machine that refers to the other two objects, also if it is not ours.
+    seen, referring = value_of(capi), value_of(obs.capi_machine)
+    bootstrap = ownership.only_our_dependent(obs.bootstrap, machine, referring, Role.BOOTSTRAP, foreign)
+    infrastructure = ownership.only_our_dependent(
+        obs.infrastructure, machine, referring, Role.INFRASTRUCTURE, foreign
+    )
+    node = our_node(obs, meta, capi)
+    joined = joined_node(obs, meta, node)
+    request = reclaims.request_on(value_of(joined))
+    awaited = request if request is not None and reclaims.is_awaited(machine) else None
+    stale = awaited if awaited is not None and reclaims.is_stale(awaited, machine, seen) else None
+    verdict = verdict_of(obs.provider, intent.schedule)
+    begun = _begun(status, seen, value_of(bootstrap), value_of(infrastructure))
+    spot = spot_schedule(
+        verdict,
+        status.spot_schedule,
+        intent.schedule,
+        now,
+        begun=begun,
+        due=status.next_activation or status.next_cleanup,
+        window=policy.unsteady_window,
+    )
+    # A Machine that could not be read may exist, and must not be removed.
+    exists = isinstance(capi, Unknown) or (seen is not None and not seen.metadata.deleting)
+    schedule = effective(verdict, spot, machine_exists=exists)
+    facts = targets.Facts(
+        obs=obs,
+        schedule=schedule,
+        requested=awaited if stale is None else None,
+        override=override_of(meta.annotations),
+        now=now,
+    )
+    target = targets.target_of(facts)
+    bootstrap = _without_unserved(bootstrap, status.bootstrap_ref, capi, up=target.up)
+    infrastructure = _without_unserved(infrastructure, status.infrastructure_ref, capi, up=target.up)
+    capi = _without_unserved(capi, status.machine_ref, None, up=target.up)
+    cluster, check = value_of(obs.cluster), current_check(obs, seen)
+    return ReconcileContext(
+        obs=obs,
+        now=now,
+        policy=policy,
+        machine=machine,
+        status=status,
+        verdict=verdict,
+        spot=spot,
+        schedule=schedule,
+        facts=facts,
+        target=target,
+        capi=capi,
+        bootstrap=bootstrap,
+        infrastructure=infrastructure,
+        node=node if target.up else joined,
+        request=request,
+        stale=stale,
+        foreign=tuple(foreign),
+        cluster=cluster,
+        paused_by=_paused_by(machine, seen, cluster),
+        joined=value_of(joined),
+        spec_check=check,
+        check_at=next_check(obs, check, now),
+        adoptions=ownership.adoptions(meta, capi, infrastructure, bootstrap),
+    )
+
+
+def _without_unserved(
+    known: "Known[V]", recorded: ObjectReference | None, capi: Known[CapiMachineView] | None, *, up: bool
+) -> "Known[V]":
+    """Return `known`, or absent if its kind is not served and no such object can exist.
+
+    Args:
+        known: what was read of the object.
+        recorded: the object in status. Without one, nothing was created, and a removal need not wait.
+        capi: its Machine. Cluster API removes a Machine after its infrastructure and bootstrap object.
+        up: whether the machine is wanted. Then the server has to serve its kinds.
+    """
+    if not isinstance(known, Unknown) or known.served:
+        return known
+    if recorded is None:
+        return known if up else Absent(live=True)
+    return Absent(live=capi.live) if isinstance(capi, Absent) else known
+
+
+def _paused_by(machine: MachineView, capi: CapiMachineView | None, cluster: ClusterView | None) -> str | None:
+    if PAUSED in machine.metadata.annotations:
+        return f"the annotation {PAUSED} on this object"
+    if capi is not None and PAUSED in capi.metadata.annotations:
+        return f"the annotation {PAUSED} on its Machine"
+    if cluster is not None and cluster.paused:
+        return f"spec.paused of Cluster {machine.intent.cluster_name}"
+    return None
+
+
+def _begun(
+    status: ScheduledMachineStatus, capi: CapiMachineView | None, *dependents: DependentView | None
+) -> bool:
+    """Whether a create has begun that status does not record yet, and no removal since.
+
+    Objects that an override created do not count: they say nothing about the provider.
+    """
+    if is_lent(status) or status.shutdown is not None or decided_by_override(status):
+        return False
+    if capi is not None:
+        return not capi.metadata.deleting
+    return any(
+        view is not None and not view.metadata.deleting and not ownership.has_capi_owner(view)
+        for view in dependents
+    )

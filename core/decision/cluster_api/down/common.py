@@ -1,0 +1,155 @@
+"""What all removals share: the deletion of the Machine, and the wait for what is left."""
+
+from datetime import datetime
+
+import attrs
+
+from fivespot.core.api import reasons
+from fivespot.core.api.machine_status import Manner, Shutdown
+from fivespot.core.decision.actions import AnnotateMachine, Delete, Group, Role
+from fivespot.core.decision.cluster_api import messages
+from fivespot.core.decision.cluster_api.down.finalize import drop_finalizer, finish
+from fivespot.core.decision.cluster_api.leftovers.orphaned_dependents import remains
+from fivespot.core.decision.cluster_api.leftovers.stuck_deletion import await_deletion
+from fivespot.core.decision.cluster_api.machine_annotations import MARKS_OF_REMOVAL, unpause
+from fivespot.core.decision.cluster_api.ownership import reference
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.knowledge import Absent, Unknown, value_of
+from fivespot.core.decision.node.leaving import leaving
+from fivespot.core.decision.observation import CapiMachineView, StepKind
+from fivespot.core.decision.phase import RESTING_VALUES
+from fivespot.core.decision.plan import Plan, ask, best_effort, required
+from fivespot.core.decision.reclaim.messages import running_until_reset
+from fivespot.core.instant import later
+from fivespot.core.names import EXCLUDE_NODE_DRAINING, EXCLUDE_VOLUME_DETACH, FIELD_MANAGER
+
+
+def annotate(capi: CapiMachineView, *keys: str) -> Group | None:
+    """Add the missing annotations. Cluster API reads only their keys; the value marks them as ours."""
+    present = capi.metadata.annotations
+    missing: dict[str, str | None] = {key: FIELD_MANAGER for key in keys if key not in present}
+    return best_effort(AnnotateMachine(target=reference(capi), annotations=missing)) if missing else None
+
+
+def without_drain(context: ReconcileContext, capi: CapiMachineView) -> Group | None:
+    """Let Cluster API delete the Machine without draining its Node, and not replace it meanwhile."""
+    waits = unmounts_until(context, capi) is not None
+    return annotate(capi, *(key for key in MARKS_OF_REMOVAL if not waits or key != EXCLUDE_VOLUME_DETACH))
+
+
+def unmounts_until(context: ReconcileContext, capi: CapiMachineView) -> datetime | None:
+    """Return until when Cluster API keeps the kubelet, so that it reports its unmounts; None if it does not.
+
+    Without that report, Kubernetes leaves the volumes attached for six minutes. A drain has waited for them.
+    """
+    node, shutdown = value_of(context.node), context.status.shutdown
+    if node is None or not node.reachable or not node.volumes_attached or (shutdown and shutdown.drained_at):
+        return None
+    since = capi.metadata.deleting_since or context.now
+    until = later(since, context.policy.unmount_wait)
+    # Do not wait if the clocks disagree by more than that: the owner needs the host.
+    return until if abs(context.now - since) < context.policy.unmount_wait else None
+
+
+def with_unmounts_limited(context: ReconcileContext, plan: Plan) -> Plan:
+    """Extend a plan by the end of the wait for unmounts. That also ends if the machine is wanted again."""
+    capi = value_of(context.capi)
+    if capi is None or not capi.metadata.deleting or context.paused_by is not None:
+        return plan
+    marks = annotate(capi, EXCLUDE_VOLUME_DETACH)
+    undrained = capi.metadata.annotations.get(EXCLUDE_NODE_DRAINING) == FIELD_MANAGER
+    if marks is None or not undrained or isinstance(context.node, Absent):
+        return plan
+    if (until := unmounts_until(context, capi)) is not None:
+        return attrs.evolve(plan, wakes=(*plan.wakes, until))
+    return plan if marks in plan.groups else attrs.evolve(plan, groups=(marks, *plan.groups))
+
+
+def delete_machine(
+    context: ReconcileContext,
+    shutdown: Shutdown,
+    capi: CapiMachineView,
+    why: str,
+    reason: str,
+    after: Group | None = None,
+) -> Plan:
+    """Delete only the Machine: Cluster API then deletes infrastructure, bootstrap and Node.
+
+    If the API server keeps refusing that, the removal is overdue.
+    """
+    delete = required(Delete(role=Role.MACHINE, target=reference(capi)))
+    text = messages.deleting_machine(capi.metadata.name, why)
+    # The stored status does not show a drain that has ended just now.
+    marks = annotate(capi, *MARKS_OF_REMOVAL) if shutdown.drained_at else without_drain(context, capi)
+    plan = leaving(context, shutdown, reason, text, marks, delete, after)
+    failure = context.obs.failure
+    refused = failure is not None and failure.kind is StepKind.DELETE_MACHINE
+    return overdue(context, plan, shutdown.deadline) if refused else plan
+
+
+def unreadable(context: ReconcileContext, shutdown: Shutdown, unknown: Unknown) -> Plan:
+    """Wait for an object that could not be read. References stay as stored, and a phase unless it rests."""
+    plan = leaving(context, shutdown, unknown.reason, messages.unreadable(unknown.why))
+    if context.status.phase not in RESTING_VALUES:
+        plan = attrs.evolve(plan, state=None)
+    return overdue(context, plan, shutdown.deadline, unknown)
+
+
+def until_gone(context: ReconcileContext, shutdown: Shutdown) -> Plan:
+    """Wait for the deletion of the Machine. Then delete what Cluster API left, in its order."""
+    capi = value_of(context.capi)
+    if capi is not None:
+        wake = best_effort(*unpause(context, capi))
+        plan = _waiting_for(context, shutdown, f"Machine {capi.metadata.name}", wake)
+        until = unmounts_until(context, capi)
+        if until is None or EXCLUDE_VOLUME_DETACH in capi.metadata.annotations:
+            return plan
+        return attrs.evolve(
+            plan, message=f"{plan.message}; {messages.UNMOUNTING}", wakes=(*plan.wakes, until)
+        )
+    hands_off = context.paused_by is not None and shutdown.manner is Manner.GRACEFUL
+    left = remains(context, lambda _role, _view: True, hands_off=hands_off)
+    if left is None:
+        return finish(context)
+    if left.unknown is not None:
+        return unreadable(context, shutdown, left.unknown)
+    return ask(*left.confirm) if left.confirm else _waiting_for(context, shutdown, left.what, *left.groups)
+
+
+def _waiting_for(context: ReconcileContext, shutdown: Shutdown, what: str, *groups: Group) -> Plan:
+    plan = leaving(context, shutdown, reasons.MACHINE_DELETED, messages.waiting_for_deletion(what), *groups)
+    if plan.reclaim is not None and plan.reclaim.running_pods:
+        plan = attrs.evolve(plan, message=f"{plan.message}; {running_until_reset(plan.reclaim.running_pods)}")
+    return overdue(context, await_deletion(context, plan), shutdown.deadline)
+
+
+def overdue(
+    context: ReconcileContext, plan: Plan, deadline: datetime | None, unknown: Unknown | None = None
+) -> Plan:
+    """Return `plan`, which waits. After too long, remove a deleted object's finalizer, or tell the user how.
+
+    Args:
+        context: the machine.
+        plan: the wait.
+        deadline: the end of the removal; None while it does not run.
+        unknown: what could not be read. Without the finalizer, Kubernetes garbage-collects what is left. So
+            the finalizer is removed only if the kind is not served, and not if the object may be readable in
+            a moment.
+    """
+    due = later(deadline, context.policy.cleanup_grace) if deadline is not None else None
+    late = due is not None and context.removal_time >= due
+    unserved = unknown is not None and not unknown.served
+    if late:
+        remedy = f". {plan.if_stalled}" if plan.if_stalled else ""
+        plan = attrs.evolve(plan, reason=reasons.FINALIZER_CLEANUP_TIMED_OUT, remedy=remedy, if_stalled="")
+    elif due is not None:
+        plan = attrs.evolve(plan, wakes=(*plan.wakes, later(due, context.obs.clock_set_by)), if_stalled="")
+    drop = drop_finalizer(context)
+    if drop is None or context.paused_by is not None or not (late or unserved):
+        return plan
+    if late and context.policy.force_finalizer_on_timeout and (unknown is None or unserved):
+        # First, because the API server may refuse the other actions again.
+        return attrs.evolve(plan, groups=(drop, *plan.groups))
+    meta = context.machine.metadata
+    command = messages.remove_finalizers("sm", meta.namespace, meta.name)
+    return attrs.evolve(plan, remedy=messages.stuck(command) + plan.remedy)

@@ -1,0 +1,87 @@
+"""An urgent removal. The kill switch deletes the Machine at once; a reclaim first deletes the pods.
+
+All steps on the Node are best effort: if one fails, the Machine is deleted nevertheless.
+"""
+
+import attrs
+
+from fivespot.core.api import reasons
+from fivespot.core.api.common import ObjectReference
+from fivespot.core.api.machine_status import Reclaim, Shutdown
+from fivespot.core.decision.actions import Delete, DeleteNode, Group, Part, Role
+from fivespot.core.decision.cluster_api import messages
+from fivespot.core.decision.cluster_api.down.common import (
+    annotate,
+    delete_machine,
+    unreadable,
+    until_gone,
+    without_drain,
+)
+from fivespot.core.decision.cluster_api.machine_annotations import MARKS_OF_REMOVAL
+from fivespot.core.decision.cluster_api.ownership import CAPI_MACHINE_KIND
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.knowledge import Absent, Present, Unknown, value_of
+from fivespot.core.decision.node.leaving import leaving
+from fivespot.core.decision.node.stop_work import StopState, stop_step, stop_work
+from fivespot.core.decision.observation import NodeView
+from fivespot.core.decision.plan import Plan, ask, best_effort, groups_of, required
+from fivespot.core.decision.reclaim import request as reclaims
+from fivespot.core.decision.reclaim.messages import reclaim_in_progress
+from fivespot.core.names import CAPI_GROUP
+
+
+def urgent(context: ReconcileContext, shutdown: Shutdown) -> Plan:
+    """Return the next step. The intent is stored, in status or as the kill switch in the spec."""
+    if isinstance(context.capi, Absent):
+        return until_gone(context, shutdown)
+    record, capi, node = context.status.reclaim, value_of(context.capi), value_of(context.node)
+    if record is not None and reclaims.in_progress(record) and not context.machine.intent.kill_switch:
+        return _reclaim(context, shutdown, record)
+    # Cluster API does nothing during a pause, and drains a Machine that was deleted without our annotations.
+    # While it waits for volumes, only the end of the pods lets it go on.
+    drains = capi is not None and capi.metadata.deleting and annotate(capi, *MARKS_OF_REMOVAL) is not None
+    stop = stop_work(context, node) if node is not None and (context.paused_by or drains) else None
+    return _delete(context, shutdown, context.target.why, stop)
+
+
+def _reclaim(context: ReconcileContext, shutdown: Shutdown, record: Reclaim) -> Plan:
+    """Delete the pods on the host, wait for their end, then let Cluster API stop the host."""
+    node, step = value_of(context.node), stop_step(context, shutdown, record)
+    if node is None or step.state is StopState.OUT_OF_REACH:
+        return _delete(context, shutdown, messages.NODE_OUT_OF_REACH)
+    if step.state is StopState.UNCONFIRMED:
+        return ask(Part.PODS)
+    if step.state is StopState.STOPPING:
+        text, stop = messages.leaving(reclaim_in_progress(record.reason)), stop_work(context, node)
+        return leaving(context, step.shutdown, "", text, stop, wakes=(step.until,), reclaim=step.record)
+    why = messages.NO_PODS_TO_STOP if step.state is StopState.NOTHING_TO_STOP else messages.OWNER_WANTS_HOST
+    if step.empty and not node.volumes_attached:
+        return attrs.evolve(_delete(context, step.shutdown, why, empty=node), reclaim=step.record)
+    return attrs.evolve(_delete(context, step.shutdown, why, stop_work(context, node)), reclaim=step.record)
+
+
+def _delete(
+    context: ReconcileContext,
+    shutdown: Shutdown,
+    why: str,
+    stop: Group | None = None,
+    empty: NodeView | None = None,
+) -> Plan:
+    """Delete the Machine, by the uid in status if it is unreadable. Then delete an empty Node, or `stop`."""
+    after = best_effort(DeleteNode(node=empty.name, uid=empty.uid)) if empty else stop
+    if context.running is not None:
+        return delete_machine(context, shutdown, context.running, why, "", after)
+    if isinstance(context.capi, Present):
+        plan = until_gone(context, shutdown)
+        return attrs.evolve(
+            plan, groups=groups_of(without_drain(context, context.capi.value), after, *plan.groups)
+        )
+    recorded = context.status.machine_ref
+    if recorded is None or not recorded.uid:
+        plan = unreadable(context, shutdown, context.unknown or Unknown(reasons.MACHINE_MISSING))
+        return attrs.evolve(plan, groups=groups_of(*plan.groups, stop))
+    # Do not use the name and kind in status: a user who may write status could make us delete any object.
+    name, version = context.machine.metadata.name, f"{CAPI_GROUP}/{context.obs.capi_version}"
+    target = ObjectReference(api_version=version, kind=CAPI_MACHINE_KIND, name=name, uid=recorded.uid)
+    text = messages.deleting_machine(f"{name}, which could not be read", why)
+    return leaving(context, shutdown, "", text, required(Delete(role=Role.MACHINE, target=target)), after)

@@ -1,0 +1,191 @@
+"""The end of a removal, and the state after it: no object of the machine exists any more.
+
+Live reads must confirm this before references are cleared, a hold begins, or the finalizer is removed.
+"""
+
+from datetime import timedelta
+
+import attrs
+
+from fivespot.core.api import reasons
+from fivespot.core.api.common import condition
+from fivespot.core.api.machine_status import Decider, Manner, Reclaim
+from fivespot.core.decision.actions import (
+    Action,
+    AnnotateMachine,
+    ClearReclaimRequest,
+    Event,
+    Group,
+    Part,
+    RemoveFinalizer,
+    Role,
+)
+from fivespot.core.decision.cluster_api import messages
+from fivespot.core.decision.cluster_api.leftovers.orphaned_node import Settlement, is_left_behind, settle
+from fivespot.core.decision.cluster_api.machine_annotations import marks_of_removal
+from fivespot.core.decision.cluster_api.ownership import reference
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.knowledge import Unknown, gone, value_of
+from fivespot.core.decision.node.cordon import uncordon
+from fivespot.core.decision.node.labels import withdraw_labels
+from fivespot.core.decision.node.notice import withdraw_notice
+from fivespot.core.decision.observation import owned_by
+from fivespot.core.decision.phase import Phase, Presence
+from fivespot.core.decision.plan import ConditionState, Plan, ask, best_effort, groups_of, required
+from fivespot.core.decision.reclaim import request as reclaims
+from fivespot.core.decision.reclaim.messages import reclaim_held
+from fivespot.core.decision.records import reclaim_record
+from fivespot.core.names import FINALIZER, ORPHAN
+
+
+def finish(context: ReconcileContext) -> Plan:
+    """Return the plan for an unwanted machine of which no object was found."""
+    settled = settle(context)
+    confirm = (*_unconfirmed(context), *settled.confirm)
+    if confirm:
+        return ask(*confirm)
+    record, events = _hold_after_reclaim(context)
+    reason, message = _why_gone(context)
+    until = record.hold_until if record is not None else None
+    doubt = f"; {settled.doubt}" if settled.doubt else ""
+    state = None if context.target.decider is Decider.DELETED else Presence.GONE
+    if context.target.decider is Decider.KILL_SWITCH and Role.MACHINE in context.foreign:
+        meta = context.machine.metadata
+        state, reason = Presence.FAILING, reasons.NAME_CONFLICT
+        message = messages.not_ours_to_kill(meta.namespace, meta.name)
+    return Plan(
+        state=state,
+        reason=reason,
+        message=f"{settled.message or message}{_unreadable_node(context, settled)}{doubt}",
+        groups=groups_of(*settled.groups, _clear_request(context), drop_finalizer(context)),
+        events=events + settled.events,
+        if_stalled=settled.if_stalled,
+        clear=True,
+        reclaim=record,
+        last_node=settled.last_node,
+        node_ref=settled.node_ref,
+        machine_ready=ConditionState("False", reasons.MACHINE_DELETED, messages.NO_MACHINE),
+        node_removed=settled.condition,
+        scheduled=message if reason == reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE else "",
+        wakes=(until, *settled.wakes) if until is not None else settled.wakes,
+    )
+
+
+def leave_machine(context: ReconcileContext) -> Plan:
+    """Undo what a removal has begun, because the ScheduledMachine is deleted and its machine stays."""
+    capi, node = value_of(context.capi), value_of(context.node)
+    marks = marks_of_removal(context, capi) if capi is not None else {}
+    undo: list[Action] = []
+    if capi is not None and marks:
+        undo.append(AnnotateMachine(target=reference(capi), annotations=marks))
+    if node is not None:
+        undo.extend(uncordon(context, node))
+    # The labels go last: their patch changes the resourceVersion that the uncordon needs.
+    labels = best_effort(*withdraw_labels(node)) if node is not None and context.obs.failure is None else None
+    groups = groups_of(best_effort(*undo), labels, drop_finalizer(context))
+    if node is not None and context.obs.failure is None and (withdrawal := withdraw_notice(node)):
+        # In a step of its own, because it changes the Node's resourceVersion.
+        groups = (required(*withdrawal),)
+    return Plan(
+        state=None,
+        reason=reasons.MACHINE_DELETED,
+        message=messages.DELETED_WITHOUT_MACHINE,
+        groups=groups,
+        clear=True,
+    )
+
+
+def machine_stays(context: ReconcileContext) -> bool:
+    """Whether the object was deleted with `--cascade=orphan`, as people do to uninstall 5-Spot.
+
+    Kubernetes removes the finalizer `orphan` once the dependents have no owner. Then only a Machine without
+    an owner shows it. The kill switch and a reclaim have precedence, and a Machine that is being deleted
+    cannot stay.
+    """
+    if not _awaits_finalizer(context) or context.target.manner is Manner.NOW:
+        return False
+    meta, capi = context.machine.metadata, value_of(context.capi)
+    if capi is not None and capi.metadata.deleting:
+        return False
+    return ORPHAN in meta.finalizers or (capi is not None and owned_by(capi.metadata, meta) is None)
+
+
+def _unreadable_node(context: ReconcileContext, settled: Settlement) -> str:
+    """Report a missing permission to read the last Node. Other errors end without the user."""
+    unknown: object = settled.unknown or (
+        context.obs.cluster if context.status.last_node is not None else None
+    )
+    if not isinstance(unknown, Unknown) or unknown.reason != reasons.PERMISSION_DENIED:
+        return ""
+    return f"; {messages.last_node_unreadable(unknown.why)}"
+
+
+def _unconfirmed(context: ReconcileContext) -> tuple[Part, ...]:
+    """Return the parts that a live read has yet to show as gone."""
+    status = context.status
+    recorded = status.machine_ref or status.bootstrap_ref or status.infrastructure_ref or status.shutdown
+    if not recorded and not reclaims.in_progress(status.reclaim) and not _awaits_finalizer(context):
+        # The cache lacks a Machine that a user has taken over.
+        unproven = context.machine.intent.kill_switch and status.phase != Phase.TERMINATED.value
+        return (Part.MACHINE,) if unproven and not gone(context.capi) else ()
+    return tuple(part for part, seen in context.parts if not gone(seen))
+
+
+def _hold_after_reclaim(context: ReconcileContext) -> tuple[Reclaim | None, tuple[Event, ...]]:
+    """Return the new `status.reclaim` and its Events: a reclaim becomes a hold, which may be released."""
+    record = reclaim_record(context)
+    if record is None:
+        return None, ()
+    if reclaims.held(record):
+        until = reclaims.hold_until(context.machine)
+        return record if until == record.hold_until else attrs.evolve(record, hold_until=until), ()
+    if not reclaims.in_progress(record):
+        return record, ()
+    if condition(context.status.conditions, reasons.HOST_RESET) is None:
+        record = attrs.evolve(record, running_pods=None)
+    after = context.machine.intent.rejoin_after
+    held = reclaims.hold(record, context.now, timedelta(seconds=after.seconds) if after else None)
+    text = reclaim_held(record.reason, reclaims.kubectl_release(context.machine))
+    return held, (Event(reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE, text),)
+
+
+def _clear_request(context: ReconcileContext) -> Group | None:
+    """Remove the request from the Node once the hold is stored, or right before the object is deleted."""
+    record = context.status.reclaim
+    if record is None or record.node is None:
+        return None
+    if not reclaims.held(record) and not (reclaims.in_progress(record) and _awaits_finalizer(context)):
+        return None
+    node = value_of(context.obs.last_node)
+    if node is None or not is_left_behind(context, node) or not reclaims.has_request_of(record, node):
+        return None
+    return best_effort(ClearReclaimRequest(node=record.node, requested_at=record.requested_at))
+
+
+def _awaits_finalizer(context: ReconcileContext) -> bool:
+    meta = context.machine.metadata
+    return meta.deleting and FINALIZER in meta.finalizers
+
+
+def drop_finalizer(context: ReconcileContext) -> Group | None:
+    """Remove our finalizer if the object is being deleted."""
+    version = context.machine.metadata.resource_version
+    return required(RemoveFinalizer(resource_version=version)) if _awaits_finalizer(context) else None
+
+
+def _why_gone(context: ReconcileContext) -> tuple[str, str]:
+    """Return reason and message of a machine without any object."""
+    intent, record = context.machine.intent, context.status.reclaim
+    if context.target.decider is Decider.DELETED:
+        return reasons.MACHINE_DELETED, messages.REMOVED_FOR_DELETION
+    if intent.kill_switch:
+        text = context.target.why if context.obs.host_killed_by else messages.KILLED
+        return reasons.KILL_SWITCH_ACTIVATED, text
+    if context.target.decider is Decider.RECLAIM and record is not None:
+        text = reclaim_held(record.reason, reclaims.kubectl_release(context.machine))
+        return reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE, text
+    if not intent.enabled:
+        return reasons.SCHEDULE_DISABLED, messages.DISABLED
+    if context.target.decider is Decider.NEVER_RESOLVED:
+        return reasons.AWAITING_SCHEDULE, context.target.why
+    return reasons.SCHEDULE_INACTIVE, context.target.why

@@ -1,0 +1,129 @@
+"""A graceful removal: drain the Node, then delete the Machine. The first step that returns a plan decides."""
+
+from typing import Final
+
+import attrs
+
+from fivespot.core.api import reasons
+from fivespot.core.api.machine_status import Shutdown
+from fivespot.core.decision.actions import Group, Part
+from fivespot.core.decision.cluster_api import messages
+from fivespot.core.decision.cluster_api.down.common import (
+    annotate,
+    delete_machine,
+    unreadable,
+    until_gone,
+    without_drain,
+)
+from fivespot.core.decision.cluster_api.ownership import is_elsewhere
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.knowledge import Absent, Present, Unknown, gone, value_of
+from fivespot.core.decision.node.deadlines import forced_end, outlasts_deadlines
+from fivespot.core.decision.node.drain import drain_of
+from fivespot.core.decision.node.drain_step import DrainState, after_timeout, drain_step, evict
+from fivespot.core.decision.node.labels import withdraw_hours
+from fivespot.core.decision.node.leaving import leaving, not_begun
+from fivespot.core.decision.node.messages import HELD_AFTER_TIMEOUT, NODE_EMPTY, drain_timed_out
+from fivespot.core.decision.observation import CapiMachineView
+from fivespot.core.decision.plan import Plan, ask, best_effort, groups_of
+from fivespot.core.deprecated.removal import WAITING_FOR_AGENT, agent_wait_ends
+from fivespot.core.instant import later
+from fivespot.core.names import SKIP_REMEDIATION
+
+
+def graceful(context: ReconcileContext, shutdown: Shutdown) -> Plan:
+    """Return the next step of a graceful removal whose intent is stored."""
+    if isinstance(context.capi, Unknown):
+        return unreadable(context, shutdown, context.capi)
+    if (capi := context.running) is None:
+        return _await_cluster_api(context, shutdown, value_of(context.capi))
+    return next(plan for step in _STEPS if (plan := step(context, shutdown, capi)) is not None)
+
+
+def _await_cluster_api(context: ReconcileContext, shutdown: Shutdown, capi: CapiMachineView | None) -> Plan:
+    """Wait for a deleted Machine. Without our annotations, Cluster API drains: end that at our deadline."""
+    plan, deadline = until_gone(context, shutdown), shutdown.drain_deadline
+    if capi is None or isinstance(context.node, Absent) or deadline is None:
+        return plan
+    if context.paused_by is not None or outlasts_deadlines(context, shutdown):
+        return plan
+    marks = without_drain(context, capi)
+    if context.removal_time >= deadline:
+        return attrs.evolve(plan, groups=groups_of(marks, _pods_left(context, shutdown), *plan.groups))
+    wake = later(deadline, context.obs.clock_set_by)
+    return attrs.evolve(plan, wakes=(*plan.wakes, wake)) if marks else plan
+
+
+def _pods_left(context: ReconcileContext, shutdown: Shutdown) -> Group | None:
+    """Delete the pods that outlast the drain: a deletion may have failed, or Cluster API has drained."""
+    node, pods, returning = value_of(context.node), value_of(context.obs.pods), context.obs.returning
+    if node is None or not pods or shutdown.drained_at:
+        return None
+    drain = drain_of(node, pods, (), deadline=None, now=context.removal_time, returning=returning)
+    # Pods that keep coming back have the back-off of their evictions.
+    due = {eviction.uid for eviction in drain.evictions}
+    return best_effort(*(each for each in after_timeout(drain, node) if each.uid in due))
+
+
+def _not_begun(context: ReconcileContext, shutdown: Shutdown, _capi: CapiMachineView) -> Plan | None:
+    waits = shutdown.started_at is None or context.paused_by is not None
+    return not_begun(context, shutdown) if waits else None
+
+
+def _cluster_gone(context: ReconcileContext, shutdown: Shutdown, capi: CapiMachineView) -> Plan | None:
+    absent = isinstance(context.obs.cluster, Absent)
+    if absent and not gone(context.obs.cluster):
+        return ask(Part.CLUSTER)
+    going = absent or (context.cluster is not None and context.cluster.deleting)
+    if not going or is_elsewhere(capi, context.machine):
+        return None
+    why = messages.cluster_going(context.machine.intent.cluster_name)
+    return delete_machine(context, shutdown, capi, why, reasons.CHILD_CLUSTER_UNREACHABLE)
+
+
+def _no_node(context: ReconcileContext, shutdown: Shutdown, capi: CapiMachineView) -> Plan | None:
+    if gone(context.node):
+        return delete_machine(context, shutdown, capi, messages.NO_NODE_TO_DRAIN, reasons.GRACE_PERIOD_ACTIVE)
+    # If only Cluster API has found a Node, we read another cluster, or our cache is incomplete.
+    return ask(Part.NODE) if isinstance(context.node, Absent) and not capi.node_name else None
+
+
+def _drain(context: ReconcileContext, shutdown: Shutdown, capi: CapiMachineView) -> Plan | None:
+    """Delete the Machine when the drain has ended. A Node whose pods are not listed may not be empty."""
+    node = value_of(context.node)
+    if node is None or not isinstance(context.obs.pods, Present):
+        return None
+    step = drain_step(context, shutdown, node)
+    if step.state is DrainState.VOLUMES_UNREAD:
+        return ask(Part.VOLUMES)
+    if until := agent_wait_ends(context, step.shutdown):
+        return leaving(context, step.shutdown, reasons.NODE_DRAINED, WAITING_FOR_AGENT, wakes=(until,))
+    if step.state is DrainState.EMPTY:
+        return delete_machine(context, step.shutdown, capi, NODE_EMPTY, reasons.NODE_DRAINED)
+    if step.state is DrainState.TIMED_OUT:
+        why, pods = drain_timed_out(step.left), best_effort(*after_timeout(step.drain, node))
+        return delete_machine(context, step.shutdown, capi, why, reasons.NODE_DRAIN_TIMED_OUT, pods)
+    # Without pods, the deletion follows soon and sets all annotations together.
+    return evict(context, step, node, annotate(capi, SKIP_REMEDIATION) if step.drain.remaining else None)
+
+
+def _wait_for_node(context: ReconcileContext, shutdown: Shutdown, capi: CapiMachineView) -> Plan:
+    """Wait for a Node that cannot be read. Delete the Machine at the deadline, but not under Hold."""
+    unread = context.node if isinstance(context.node, Unknown) else context.obs.pods
+    if isinstance(context.node, Absent):
+        reason, why = reasons.NODE_NOT_FOUND, messages.node_not_in_cluster(capi.metadata.name, capi.node_name)
+    elif isinstance(unread, Unknown):
+        reason, why = unread.reason, unread.why
+    else:
+        reason, why = reasons.NODE_DRAINING, "its pods have not been listed"
+    over = shutdown.deadline is not None and context.removal_time >= shutdown.deadline
+    if over and not outlasts_deadlines(context, shutdown):
+        why = messages.removal_timed_out(why)
+        return delete_machine(context, shutdown, capi, why, reasons.NODE_DRAIN_TIMED_OUT)
+    text, remedy = messages.waiting_to_drain(why), HELD_AFTER_TIMEOUT if over else ""
+    hours = best_effort(*withdraw_hours(value_of(context.node))) if isinstance(unread, Unknown) else None
+    wakes = (forced_end(context, shutdown),)
+    return leaving(context, shutdown, reason, text, hours, wakes=wakes, remedy=remedy)
+
+
+_STEPS: Final = (_not_begun, _cluster_gone, _no_node, _drain, _wait_for_node)

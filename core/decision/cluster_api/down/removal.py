@@ -1,0 +1,167 @@
+"""Plan for a machine that is not wanted. The first step in the tables at the end that returns a plan decides.
+
+A decision that starts a removal, or makes it more urgent, only stores `status.shutdown`, and may annotate and
+cordon. Steps that cannot be undone require this stored intent. So status always says why a Machine was
+deleted, even after a write conflict, a crash or a change of leader.
+"""
+
+from datetime import timedelta
+from typing import Final
+
+import attrs
+
+from fivespot.core.api import reasons
+from fivespot.core.api.machine_status import Decider, Manner, Shutdown
+from fivespot.core.decision.actions import Event
+from fivespot.core.decision.cluster_api import messages
+from fivespot.core.decision.cluster_api.down.common import overdue, without_drain
+from fivespot.core.decision.cluster_api.down.emergency import urgent
+from fivespot.core.decision.cluster_api.down.finalize import finish, leave_machine, machine_stays
+from fivespot.core.decision.cluster_api.down.graceful import graceful
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.knowledge import Present, Unknown, value_of
+from fivespot.core.decision.lending import is_lent
+from fivespot.core.decision.messages import RUN_DOCTOR
+from fivespot.core.decision.node.cordon import cordon
+from fivespot.core.decision.node.deadlines import current_removal, must_be_stored
+from fivespot.core.decision.node.disruption import REPLACEMENT
+from fivespot.core.decision.node.drain import has_to_go, unstoppable_pods
+from fivespot.core.decision.node.leaving import leaving, not_begun
+from fivespot.core.decision.phase import Presence
+from fivespot.core.decision.plan import ConditionState, Plan, best_effort, groups_of
+from fivespot.core.decision.reclaim.messages import reclaim_in_progress
+from fivespot.core.decision.reclaim.stale_request import clear_stale, stale_request
+from fivespot.core.decision.records import new_reclaim, reclaim_events, reclaim_record
+from fivespot.core.instant import later
+
+
+def plan_down(context: ReconcileContext) -> Plan:
+    """Return the plan for a machine that should not exist."""
+    for check in _WITHOUT_REMOVAL:
+        if (plan := check(context)) is not None:
+            return plan
+    shutdown = current_removal(context)
+    return next(plan for step in _REMOVAL if (plan := step(context, shutdown)) is not None)
+
+
+def plan_replacement(context: ReconcileContext, kept: Plan) -> Plan:
+    """Return the next step of the graceful removal of a wanted Machine. It begins a drain of its own."""
+    stored = context.status.shutdown
+    stored = stored if stored is not None and stored.cause == REPLACEMENT else None
+    going = attrs.evolve(
+        context,
+        status=attrs.evolve(context.status, shutdown=stored),
+        target=attrs.evolve(context.target, up=False, why=kept.message),
+        node=Present(context.joined) if context.joined is not None else context.node,
+    )
+    shutdown = attrs.evolve(current_removal(going), cause=REPLACEMENT)
+    plan = _store_removal(going, shutdown) or _drain(going, shutdown)
+    return attrs.evolve(plan, state=Presence.JOINING, provisioning=kept.provisioning)
+
+
+def _stays(context: ReconcileContext) -> Plan | None:
+    return leave_machine(context) if machine_stays(context) else None
+
+
+def _gone(context: ReconcileContext) -> Plan | None:
+    return finish(context) if context.nothing_exists else None
+
+
+def _cannot_begin(context: ReconcileContext) -> Plan | None:
+    """Wait if no object was found, and one could not be read. Phase and references stay as stored."""
+    if context.status.shutdown is not None or any(isinstance(part, Present) for _, part in context.parts):
+        return None
+    if isinstance(context.capi, Unknown) and is_lent(context.status) and context.target.manner is Manner.NOW:
+        return None  # the uid in status is enough to delete the Machine
+    unknown = context.unknown or Unknown(reasons.MACHINE_MISSING)
+    plan = Plan(
+        state=None,
+        reason=unknown.reason,
+        message=messages.unreadable(unknown.why),
+        if_stalled=RUN_DOCTOR if is_lent(context.status) else "",
+        reclaim=reclaim_record(context),
+        provisioning=context.status.provisioning,
+        last_node=context.status.last_node,
+        node_ref=context.status.node_ref,
+        machine_ready=ConditionState("Unknown", unknown.reason, unknown.why),
+    )
+    since = context.machine.metadata.deleting_since
+    bound = timedelta(seconds=context.machine.intent.graceful_shutdown_timeout.seconds)
+    return overdue(context, plan, later(since, bound) if since else None, unknown)
+
+
+def _kill(context: ReconcileContext, shutdown: Shutdown) -> Plan | None:
+    """The kill switch needs no stored intent, because the spec has it."""
+    return _with_reclaim(context, urgent(context, shutdown)) if context.machine.intent.kill_switch else None
+
+
+def _store_reclaim(context: ReconcileContext, shutdown: Shutdown) -> Plan | None:
+    if context.facts.requested is None:
+        return None
+    # Later reconciles have the same text: a new one would need a status write before the pods are deleted.
+    why = reclaim_in_progress(context.facts.requested.reason)
+    shutdown, group = _with_pod_count(context, shutdown), None
+    if context.running is not None and not shutdown.remaining_pods:
+        # The next step deletes the Machine, which needs these annotations. The cordon keeps the Node empty.
+        # If the pods could not be listed, it would only be a second wait for a silent cluster.
+        node = None if isinstance(context.obs.pods, Unknown) else value_of(context.node)
+        marks = without_drain(context, context.running)
+        group = best_effort(*(marks.actions if marks else ()), *(cordon(context, node) if node else ()))
+    plan = leaving(context, shutdown, "", messages.leaving(why), group, events=_adoption_events(context))
+    plan = _with_reclaim(context, plan)
+    return attrs.evolve(plan, scheduled=why) if context.target.decider is Decider.RECLAIM else plan
+
+
+def _store_removal(context: ReconcileContext, shutdown: Shutdown) -> Plan | None:
+    if context.status.shutdown is not None and not must_be_stored(context.status.shutdown, shutdown):
+        return None
+    if shutdown.started_at is None and shutdown.manner is Manner.GRACEFUL:
+        plan = not_begun(context, shutdown)
+    else:
+        plan = leaving(context, shutdown, reasons.GRACE_PERIOD_ACTIVE, messages.leaving(context.target.why))
+    return attrs.evolve(plan, events=_adoption_events(context))
+
+
+def _drain_first(context: ReconcileContext, shutdown: Shutdown) -> Plan | None:
+    return _drain(context, shutdown) if shutdown.manner is Manner.GRACEFUL else None
+
+
+def _drain(context: ReconcileContext, shutdown: Shutdown) -> Plan:
+    """Remove the machine gracefully, and a reclaim request that was meant for the previous Machine."""
+    plan, capi, node = graceful(context, shutdown), value_of(context.capi), value_of(context.node)
+    if capi is None or node is None or context.stale is None or plan.confirm:
+        return plan
+    record, events = stale_request(context, capi.metadata.uid)
+    clearing = groups_of(best_effort(*clear_stale(context, node, capi.metadata.uid)))
+    return attrs.evolve(plan, reclaim=record, events=plan.events + events, groups=clearing + plan.groups)
+
+
+def _with_reclaim(context: ReconcileContext, plan: Plan) -> Plan:
+    """Extend the plan to record the requested reclaim."""
+    request, node = context.facts.requested, value_of(context.node)
+    if request is None or node is None or plan.confirm:
+        return plan
+    record = new_reclaim(context, request, node)
+    pods = value_of(context.obs.pods)
+    if context.obs.pods_stopped_at is None:
+        record = attrs.evolve(record, running_pods=unstoppable_pods(pods or ()) or None)
+    return attrs.evolve(plan, reclaim=record, events=plan.events + reclaim_events(context, record))
+
+
+def _with_pod_count(context: ReconcileContext, shutdown: Shutdown) -> Shutdown:
+    """Record the number of pods if they are listed already: a reclaim waits only if there were any."""
+    pods = [pod for pod in value_of(context.obs.pods) or () if has_to_go(pod)]
+    stopping = any(not pod.deleting for pod in pods)
+    return attrs.evolve(shutdown, remaining_pods=len(pods)) if stopping else shutdown
+
+
+def _adoption_events(context: ReconcileContext) -> tuple[Event, ...]:
+    """Report a Machine that was missing from status. It is removed like any other."""
+    capi = value_of(context.capi)
+    if capi is None or context.status.shutdown is not None or is_lent(context.status):
+        return ()
+    return (Event(reasons.ORPHAN_ADOPTED, messages.removing_unrecorded(capi.metadata.name)),)
+
+
+_WITHOUT_REMOVAL: Final = (_stays, _gone, _cannot_begin)
+_REMOVAL: Final = (_kill, _store_reclaim, _store_removal, _drain_first, urgent)

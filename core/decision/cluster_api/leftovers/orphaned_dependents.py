@@ -1,0 +1,61 @@
+"""Infrastructure and bootstrap objects that are left after their CAPI Machine was deleted.
+
+Delete them only after a live read has shown that the Machine is gone, and the infrastructure object first:
+its provider needs the Machine and the bootstrap data to clean up the host.
+"""
+
+from collections.abc import Callable
+
+import attrs
+
+from fivespot.core.decision.actions import Delete, Group, Part, Role
+from fivespot.core.decision.cluster_api.ownership import reference
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.knowledge import Unknown, gone, value_of
+from fivespot.core.decision.observation import DependentView
+from fivespot.core.decision.plan import required
+
+
+@attrs.frozen(kw_only=True)
+class Remains:
+    """The next object to delete or to wait for.
+
+    Attributes:
+        what: its kind and name, for a message; empty if it could not be read.
+        unknown: why it could not be read.
+        groups: its deletion; empty if it is being deleted, during a pause, or before a live read.
+        confirm: parts to read live before it may be deleted.
+    """
+
+    what: str = ""
+    unknown: Unknown | None = None
+    groups: tuple[Group, ...] = ()
+    confirm: tuple[Part, ...] = ()
+
+
+def remains(
+    context: ReconcileContext, counts: Callable[[Role, DependentView], bool], *, hands_off: bool
+) -> Remains | None:
+    """Return the next object for which `counts` is true; None if none was found.
+
+    `hands_off` is for a pause: nothing is deleted.
+    """
+    before: dict[Part, object] = {Part.MACHINE: context.capi}
+    for role, part, known in (
+        (Role.INFRASTRUCTURE, Part.INFRASTRUCTURE, context.infrastructure),
+        (Role.BOOTSTRAP, Part.BOOTSTRAP, context.bootstrap),
+    ):
+        if isinstance(known, Unknown):
+            return Remains(unknown=known)
+        view = value_of(known)
+        if view is None:
+            before[part] = known
+        elif counts(role, view):
+            what = f"{view.kind} {view.metadata.name}"
+            if view.metadata.deleting or hands_off:
+                return Remains(what=what)
+            confirm = tuple(name for name, seen in before.items() if not gone(seen))
+            if confirm:
+                return Remains(what=what, confirm=confirm)
+            return Remains(what=what, groups=(required(Delete(role=role, target=reference(view))),))
+    return None

@@ -1,0 +1,221 @@
+"""Remove a Node whose Machine is gone: its host was stopped, came back, or registered too late.
+
+Until then, no Machine is created in its cluster: Cluster API would assign the stale Node to a new Machine
+with the same provider id, and never correct that.
+
+A Node is changed only if it names this machine, or has the provider id of its last Machine. Status alone
+proves nothing: a user who may write it could have any Node deleted.
+"""
+
+from datetime import datetime
+
+import attrs
+
+from fivespot.core.api import reasons
+from fivespot.core.api.common import condition
+from fivespot.core.api.machine_spec import DrainTimeout
+from fivespot.core.api.machine_status import LastNode, NodeReference
+from fivespot.core.decision.actions import Cordon, DeleteNode, Event, Group, Part, Role
+from fivespot.core.decision.cluster_api import messages
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.knowledge import Absent, Unknown, gone, value_of
+from fivespot.core.decision.lending import is_lent, owner_waits
+from fivespot.core.decision.node.cordon import cordoned_by_us
+from fivespot.core.decision.node.deadlines import drain_limit, has_timed_out
+from fivespot.core.decision.node.drain import NEVER_GONE, drain_of, has_to_go, owner_of
+from fivespot.core.decision.node.drain_step import after_timeout, evictions
+from fivespot.core.decision.node.stop_work import pod_deletions
+from fivespot.core.decision.observation import NodeView, machine_named_by, names_of
+from fivespot.core.decision.plan import ConditionState, best_effort, groups_of
+from fivespot.core.decision.records import last_node
+from fivespot.core.instant import later
+
+
+@attrs.define(kw_only=True)
+class Settlement:
+    """What to do about the machine's last Node; no groups and no message if it is not orphaned.
+
+    Attributes:
+        doubt: a message about a Node that may be orphaned, without proof.
+        elsewhere: whether the Node is in another cluster than the spec names. Then it delays no Machine.
+        unknown: why the Node could not be looked up.
+        draining: whether its drain has begun. The time of the condition NodeRemoved says since when.
+        wakes: when the drain times out.
+    """
+
+    last_node: LastNode | None
+    node_ref: NodeReference | None = None
+    groups: tuple[Group, ...] = ()
+    events: tuple[Event, ...] = ()
+    message: str = ""
+    doubt: str = ""
+    elsewhere: bool = False
+    unknown: Unknown | None = None
+    confirm: tuple[Part, ...] = ()
+    draining: bool = False
+    wakes: tuple[datetime, ...] = ()
+
+    @property
+    def condition(self) -> ConditionState | None:
+        """The condition NodeRemoved."""
+        if self.draining:
+            return ConditionState("Unknown", reasons.NODE_RETURNED, self.message)
+        return ConditionState("False", reasons.NODE_RETURNED, self.doubt) if self.doubt else None
+
+    @property
+    def pending(self) -> bool:
+        """Whether an orphaned Node still exists."""
+        return bool(self.message)
+
+    @property
+    def if_stalled(self) -> str:
+        """What a user can do if the Node does not go; empty if nothing waits for it."""
+        return messages.delete_node(self.last_node.name) if self.pending and self.last_node else ""
+
+
+def settle(context: ReconcileContext) -> Settlement:
+    """Look for an orphaned Node of this machine, and return the next step of its removal.
+
+    Without a Machine, `status.nodeRef` records that such a Node came back, and was cordoned and reported. If
+    our mark is gone from it afterwards, a user has taken the Node over.
+    """
+    node = value_of(context.obs.last_node)
+    last, ours = context.status.last_node, node is not None and is_left_behind(context, node)
+    if ours and node is not None and (last is None or last.name != node.name):
+        last = last_node(context, node)
+    if last is None:
+        return Settlement(last_node=None)
+    elsewhere = last.cluster != context.machine.intent.cluster_name
+    if isinstance(context.obs.cluster, Absent) and not elsewhere:
+        # The Node is gone with its cluster, if a live read confirms that.
+        confirmed = gone(context.obs.cluster)
+        return Settlement(last_node=None if confirmed else last, confirm=() if confirmed else (Part.CLUSTER,))
+    if isinstance(context.obs.last_node, Unknown) and last.system_uuid:
+        return Settlement(
+            last_node=last,
+            node_ref=_recorded_node(context),
+            elsewhere=elsewhere,
+            unknown=context.obs.last_node,
+        )
+    if node is None:
+        return Settlement(last_node=last)
+    if not ours:
+        return Settlement(last_node=last, doubt=_doubt(context, last, node))
+    if not context.obs.last_node_confirmed:
+        # Caches lag: a user may have just created its Machine, or the Node may be gone.
+        return Settlement(
+            last_node=context.status.last_node,
+            node_ref=_recorded_node(context),
+            confirm=(Part.MACHINE, Part.LAST_NODE),
+        )
+    return attrs.evolve(_next_step(context, last, node), elsewhere=elsewhere)
+
+
+def _recorded_node(context: ReconcileContext) -> NodeReference | None:
+    """Return the recorded Node that came back. Until a removal ends, nodeRef is the Machine's own Node."""
+    status = context.status
+    return status.node_ref if not is_lent(status) and status.shutdown is None else None
+
+
+def is_left_behind(context: ReconcileContext, node: NodeView) -> bool:
+    """Whether the Node proves that it is this machine's, and no Machine has it."""
+    if context.obs.last_node_claimed or Role.MACHINE in context.foreign:
+        return False
+    if named := machine_named_by(node):
+        return named in names_of(context.machine.metadata)
+    return bool(node.provider_id) and node.provider_id == context.obs.former_provider_id
+
+
+def _doubt(context: ReconcileContext, last: LastNode, node: NodeView) -> str:
+    """Return a message if the Node may be orphaned: it is on the recorded host, and names no machine."""
+    same_host = node.name == last.name and last.system_uuid and node.system_uuid == last.system_uuid
+    if not same_host or context.obs.last_node_claimed or machine_named_by(node):
+        return ""
+    return messages.unproven_node(node.name)
+
+
+def _next_step(context: ReconcileContext, last: LastNode, node: NodeView) -> Settlement:
+    if context.paused_by is not None:
+        text = messages.orphaned_node_paused(node.name, context.paused_by)
+        return Settlement(last_node=last, node_ref=_recorded_node(context), message=text)
+    # A Node stays Ready for 50 seconds after its kubelet has stopped, and a finalizer may keep it as long.
+    over = node.unschedulable and (node.deleting or has_timed_out(context, context.status.shutdown))
+    if node.uid == last.uid and (not node.ready or over):
+        return Settlement(
+            last_node=last,
+            groups=(best_effort(DeleteNode(node=node.name, uid=node.uid)),),
+            message=messages.deleting_orphaned_node(node.name),
+        )
+    return _returned(context, last, node)
+
+
+def _returned(context: ReconcileContext, last: LastNode, node: NodeView) -> Settlement:
+    mark = cordoned_by_us(context, node)
+    ref = _recorded_node(context)
+    known = ref is not None and ref.uid == node.uid
+    if known and not mark:
+        return Settlement(last_node=last, node_ref=ref)
+    message = messages.returned_node(node.name)
+    if not mark:
+        cordon = Cordon(node=node.name, resource_version=node.resource_version, mark=context.mark)
+        return Settlement(last_node=last, groups=(best_effort(cordon),), message=message)
+    here = NodeReference(name=node.name, uid=node.uid, cluster=last.cluster)
+    deadline = _drain_deadline(context)
+    # Evict its pods only after status records the Node.
+    return Settlement(
+        last_node=last,
+        node_ref=here,
+        draining=True,
+        wakes=(deadline,) if deadline is not None else (),
+        groups=_drain(context, node, deadline) if known else (),
+        events=() if known else (Event(reasons.NODE_RETURNED, message),),
+        message=message,
+    )
+
+
+def _drain_deadline(context: ReconcileContext) -> datetime | None:
+    """Return when the drain of the Node times out, by the limits of every drain; None for never."""
+    intent, found = context.machine.intent, condition(context.status.conditions, reasons.NODE_REMOVED)
+    if intent.on_drain_timeout is DrainTimeout.HOLD:
+        return None
+    since = found.last_transition_time if found is not None and found.status == "Unknown" else None
+    return later(min(since or context.now, context.now), drain_limit(intent))
+
+
+def _drain(context: ReconcileContext, node: NodeView, deadline: datetime | None) -> tuple[Group, ...]:
+    pods, deletion = value_of(context.obs.pods), best_effort(DeleteNode(node=node.name, uid=node.uid))
+    returning = context.obs.returning
+    drain = drain_of(
+        node, pods or (), context.obs.blocked, deadline=deadline, now=context.now, returning=returning
+    )
+    if deadline is not None and context.now >= deadline:
+        return groups_of(best_effort(*after_timeout(drain, node)), deletion)
+    if pods is None:
+        return ()
+    never_gone = {entry.owner for entry in returning if entry.times >= NEVER_GONE}
+    urgent = _is_wanted_back(context, node)
+    running = [pod for pod in pods if urgent and has_to_go(pod) and not pod.deleting]
+    if all(owner_of(pod) in never_gone for pod in (*drain.remaining, *running)):
+        # Without its Node, the kubelet could not report its unmounts. Pods that stay never unmount.
+        kept = any(pod.claims for pod in pods if pod.daemon or pod.mirror or pod.skips_drain)
+        return () if drain.volumes and not kept and deadline is not None else (deletion,)
+    ends = pod_deletions(context, node) if urgent else evictions(context, drain, node)
+    return groups_of(best_effort(*ends))
+
+
+def wanted_back(context: ReconcileContext) -> NodeView | None:
+    """Return the Node without a Machine whose owner waits. Change it only if `context.name_is_free`."""
+    node = value_of(context.obs.last_node) if isinstance(context.capi, Absent) else None
+    return (
+        node
+        if node is not None and is_left_behind(context, node) and _is_wanted_back(context, node)
+        else None
+    )
+
+
+def _is_wanted_back(context: ReconcileContext, node: NodeView) -> bool:
+    """Whether the owner waits for the host of an orphaned Node, which no user has taken over."""
+    known = _recorded_node(context)
+    if known is not None and known.uid == node.uid and not cordoned_by_us(context, node):
+        return False
+    return owner_waits(context.machine, node)

@@ -1,0 +1,49 @@
+"""Cordon each Node that names the machine, unless it gets the machine's taints and agent.
+
+A host that missed its reset registers a Node at each boot. So the rule holds in every phase and every wait.
+"""
+
+import attrs
+
+from fivespot.core.api.machine_status import Manner
+from fivespot.core.decision.actions import Cordon, DeleteNode, Part, Role
+from fivespot.core.decision.cluster_api.provider_errors import failure_of
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.knowledge import Absent, Unknown, value_of
+from fivespot.core.decision.lending import is_lent
+from fivespot.core.decision.observation import NodeView
+from fivespot.core.decision.plan import Plan, ask, best_effort
+
+
+def with_stray_nodes_cordoned(context: ReconcileContext, plan: Plan) -> Plan:
+    """Extend a plan by the cordons that it lacks."""
+    if not context.obs.unclaimed_nodes or context.paused_by is not None or Role.MACHINE in context.foreign:
+        return plan
+    handled = {
+        action.node
+        for group in plan.groups
+        for action in group.actions
+        if isinstance(action, Cordon | DeleteNode)
+    }
+    cordons = [
+        Cordon(node=node.name, resource_version=node.resource_version, mark=context.mark)
+        for node in context.obs.unclaimed_nodes
+        if not node.unschedulable and node.name not in handled and _is_stray(context, node)
+    ]
+    if cordons and isinstance(context.capi, Absent) and not context.name_is_free:
+        return plan if plan.confirm else ask(Part.MACHINE)
+    group = best_effort(*cordons)
+    # An urgent deletion does not wait for the child cluster.
+    groups = (*plan.groups, group) if context.target.manner is Manner.NOW else (group, *plan.groups)
+    return attrs.evolve(plan, groups=groups) if cordons else plan
+
+
+def _is_stray(context: ReconcileContext, node: NodeView) -> bool:
+    capi, status = value_of(context.capi), context.status
+    if capi is None:
+        # A user may have taken over the Machine of a Node with a provider id, or the Node itself.
+        recorded = not is_lent(status) and status.node_ref is not None and status.node_ref.uid == node.uid
+        unread = isinstance(context.capi, Unknown)
+        return not (node.provider_id or recorded or unread) and context.cluster is not None
+    joining = context.target.up and not capi.metadata.deleting and not failure_of(context, capi)
+    return not joining or context.joined is None or context.joined.uid != node.uid

@@ -1,0 +1,107 @@
+"""Wait for the deletion of a machine's objects, and unblock one that k0smotron can never finish.
+
+k0smotron sets its finalizer on a RemoteMachine at once. It removes it only if a Machine owns the object, that
+Machine has bootstrap data, and the SSH Secret exists. So after a mistake in the spec, the object would stay
+forever, and keep the corrected one out.
+"""
+
+from datetime import timedelta
+from typing import Final
+
+import attrs
+
+from fivespot.core.decision.actions import Part, UnblockDeletion
+from fivespot.core.decision.cluster_api import messages
+from fivespot.core.decision.cluster_api.ownership import has_capi_owner, reference
+from fivespot.core.decision.cluster_api.provider_errors import with_provider_error
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.knowledge import gone, value_of
+from fivespot.core.decision.messages import RUN_DOCTOR, paused
+from fivespot.core.decision.observation import DependentView, HostAccess
+from fivespot.core.decision.plan import Plan, ask, best_effort
+from fivespot.core.decision.reading import read_access
+from fivespot.core.instant import later
+from fivespot.core.names import K0SMOTRON_FINALIZER, group_of
+
+_PROVIDERS_TURN: Final = timedelta(seconds=5)
+"""How long k0smotron may act first. After that, its cache has the deletion, and it begins no provisioning."""
+_POOL_INTERVAL: Final = timedelta(seconds=30)
+"""Pools are not watched."""
+
+
+def await_deletion(context: ReconcileContext, plan: Plan) -> Plan:
+    """Extend a plan that waits for a deletion: say what delays it, and end the delay if that is safe."""
+    if context.paused_by is not None:
+        return attrs.evolve(plan, message=f"{plan.message}; {paused(context.paused_by)}")
+    plan = attrs.evolve(plan, message=with_provider_error(context, plan.message), if_stalled=_advice(context))
+    host = value_of(context.infrastructure)
+    if host is None or host.access is None or host.metadata.deleting_since is None:
+        return plan
+    # A key that has worked is kept for longer: the new one in the spec may be the mistake.
+    patience = context.policy.stalled_after if host.done and not host.failure else _PROVIDERS_TURN
+    due = later(host.metadata.deleting_since, patience)
+    if context.now < due:
+        return attrs.evolve(plan, wakes=(*plan.wakes, due))
+    return _unblock(context, plan, host, host.access)
+
+
+def _unblock(context: ReconcileContext, plan: Plan, host: DependentView, access: HostAccess) -> Plan:
+    if access.pooled:
+        if context.obs.pooled_host is None:
+            return ask(Part.POOLED_HOST)
+        plan = attrs.evolve(plan, wakes=(*plan.wakes, later(context.now, _POOL_INTERVAL)))
+    action = UnblockDeletion(target=reference(host), resource_version=host.metadata.resource_version)
+    if _never_provisioned(context, host, access):
+        if not context.obs.machine_confirmed:
+            return ask(Part.MACHINE, Part.BOOTSTRAP)
+        others = tuple(name for name in host.metadata.finalizers if name != K0SMOTRON_FINALIZER)
+        action = attrs.evolve(action, finalizers=others)
+    elif (key := _wanted_key(context, access)) and key != access.ssh_key:
+        action = attrs.evolve(action, ssh_key=key)
+    else:
+        return plan
+    return attrs.evolve(plan, groups=(*plan.groups, best_effort(action)))
+
+
+def _never_provisioned(context: ReconcileContext, host: DependentView, access: HostAccess) -> bool:
+    """Whether k0smotron provably ran nothing on a host: it had no host, or no bootstrap data.
+
+    A missing provider id proves nothing: it is set after the last command. The same goes for the address of a
+    pooled host, but the pool's reservation comes first.
+    """
+    capi, bootstrap = value_of(context.capi), value_of(context.bootstrap)
+    if host.done or context.unknown is not None or (context.foreign and has_capi_owner(host)):
+        return False
+    if not access.addressed and (not access.pooled or gone(context.obs.pooled_host)):
+        return True
+    if capi is not None:
+        return not capi.bootstrapped
+    if bootstrap is not None:
+        # Also if there was a Machine: one that is deleted before Cluster API has seen it is gone at once.
+        return not bootstrap.done and not host.failure
+    # The garbage collector removes the owner reference to a deleted Machine, so look for other traces, too.
+    had_machine = has_capi_owner(host) or context.status.machine_ref is not None or host.failure
+    return not had_machine
+
+
+def _wanted_key(context: ReconcileContext, access: HostAccess) -> str:
+    """Return the SSH Secret that the pool or the spec now names for the same address; empty for none.
+
+    If the address was wrong, too, a working key would let k0smotron reset an unrelated host.
+    """
+    spec, wanted = context.machine.spec, value_of(context.obs.pooled_host)
+    if not access.pooled and spec is not None:
+        wanted = read_access(spec.infrastructure_spec.spec)
+    return wanted.ssh_key if wanted is not None and wanted.address == access.address else ""
+
+
+def _advice(context: ReconcileContext) -> str:
+    """Name the object that the others wait for, and how to delete it by force."""
+    for view in (value_of(context.infrastructure), value_of(context.bootstrap), value_of(context.capi)):
+        if view is not None and view.metadata.deleting and view.metadata.finalizers:
+            meta, kind = view.metadata, reference(view).kind
+            resource = f"{kind.lower()}.{group_of(view.api_version)}"
+            key = view.access.ssh_key if isinstance(view, DependentView) and view.access else ""
+            command = messages.remove_finalizers(resource, meta.namespace, meta.name)
+            return messages.held_by_finalizers(f"{kind} {meta.name}", meta.finalizers, key, command)
+    return RUN_DOCTOR

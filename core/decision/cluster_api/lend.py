@@ -1,0 +1,82 @@
+"""Lend a host as a Machine of Cluster API: the plan, and the Node on which work has to stop."""
+
+import attrs
+
+from fivespot.core.decision.actions import Cordon, Decision, DeleteNode, Part
+from fivespot.core.decision.cluster_api.down.common import with_unmounts_limited
+from fivespot.core.decision.cluster_api.down.finalize import machine_stays
+from fivespot.core.decision.cluster_api.down.removal import plan_down, plan_replacement
+from fivespot.core.decision.cluster_api.host_users import with_host_spared
+from fivespot.core.decision.cluster_api.leftovers import orphaned_node
+from fivespot.core.decision.cluster_api.leftovers.stray_nodes import with_stray_nodes_cordoned
+from fivespot.core.decision.cluster_api.up.provisioning import plan_up
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.knowledge import Absent, Present, value_of
+from fivespot.core.decision.lending import is_due_back_now, is_lent
+from fivespot.core.decision.node.labels import withdraw_hours
+from fivespot.core.decision.observation import NodeView
+from fivespot.core.decision.plan import Plan, ask, best_effort
+from fivespot.core.decision.reclaim import request as reclaims
+from fivespot.core.decision.records import new_reclaim, reclaim_events
+
+
+def plan_for(context: ReconcileContext) -> Plan | Decision:
+    """Return the plan; a decision if a reclaim has to be stored before anything else happens."""
+    if (begun := _reclaim_without_machine(context)) is not None:
+        return begun
+    plan = plan_up(context) if context.target.up else plan_down(context)
+    if plan.replace:
+        plan = plan_replacement(context, plan)
+    if machine_stays(context):
+        return plan
+    plan = with_stray_nodes_cordoned(context, with_unmounts_limited(context, plan))
+    return with_host_spared(context, _with_hours_withdrawn(context, plan))
+
+
+def _with_hours_withdrawn(context: ReconcileContext, plan: Plan) -> Plan:
+    """Extend a plan for an open Node whose Machine is gone, or whose deletion is paused: it has no hours."""
+    node, orphaned = value_of(context.obs.last_node), isinstance(context.capi, Absent)
+    if not orphaned:
+        node = context.joined if context.paused_by is not None and context.running is None else None
+    if node is None or node.unschedulable or plan.confirm or not (withdrawal := withdraw_hours(node)):
+        return plan
+    if any(isinstance(action, Cordon | DeleteNode) for group in plan.groups for action in group.actions):
+        return plan
+    if orphaned and not orphaned_node.is_left_behind(context, node):
+        return plan
+    if orphaned and not context.name_is_free:
+        return ask(Part.MACHINE)
+    return attrs.evolve(plan, groups=(*plan.groups, best_effort(*withdrawal)))
+
+
+def _reclaim_without_machine(context: ReconcileContext) -> Decision | None:
+    """Store a request that is first seen after the Machine has gone, or it would be deleted with its Node.
+
+    Between two windows such a request begins no hold: the host is not lent then.
+    """
+    node, status = orphaned_node.wanted_back(context), context.status
+    request = reclaims.request_on(node)
+    if node is None or request is None or not reclaims.is_awaited(context.machine):
+        return None
+    lent = context.target.up or is_lent(status)
+    if not lent or context.machine.metadata.deleting or reclaims.may_be_handled(request, status.reclaim):
+        return None
+    if not context.name_is_free:
+        return Decision(status=status, confirm=(Part.MACHINE, Part.LAST_NODE))
+    record = new_reclaim(context, request, node)
+    return Decision(status=attrs.evolve(status, reclaim=record), events=reclaim_events(context, record))
+
+
+def node_to_stop(context: ReconcileContext) -> NodeView | None:
+    """Return the Node on which no work may run any more; None if there is none, or if it may be a user's."""
+    if context.joined is None:
+        return orphaned_node.wanted_back(context) if context.name_is_free else None
+    # Without a Machine, status may name a Node that a user has taken over.
+    lent = isinstance(context.capi, Present) or is_lent(context.status)
+    waits = is_due_back_now(context.target.manner, context.target.decider)
+    return context.joined if lent and waits else None
+
+
+def needs_proof(context: ReconcileContext) -> bool:
+    """Whether `node_to_stop` depends on a live read of the Machine."""
+    return not context.name_is_free and orphaned_node.wanted_back(context) is not None

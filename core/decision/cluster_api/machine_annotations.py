@@ -1,0 +1,58 @@
+"""Labels and annotations of the CAPI Machine: those of its template, and those that steer Cluster API."""
+
+from collections.abc import Mapping
+
+from fivespot.core import names
+from fivespot.core.api.machine_spec import EmbeddedMetadata
+from fivespot.core.decision.actions import Action, AnnotateMachine, LabelMachine
+from fivespot.core.decision.cluster_api.manifest import template_keys
+from fivespot.core.decision.cluster_api.ownership import reference
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.observation import CapiMachineView
+from fivespot.core.deprecated.removal import empty_marks
+
+MARKS_OF_REMOVAL = (names.SKIP_REMEDIATION, names.EXCLUDE_NODE_DRAINING, names.EXCLUDE_VOLUME_DETACH)
+"""With these, Cluster API deletes a Machine without draining its Node, and does not replace it meanwhile."""
+
+
+def unpause(context: ReconcileContext, capi: CapiMachineView) -> tuple[AnnotateMachine, ...]:
+    """Requeue a Machine that still reports a pause: Cluster API does not when its Cluster is unpaused."""
+    if not capi.paused_condition or context.paused_by is not None or context.cluster is None:
+        return ()
+    wake = str(context.cluster.generation)
+    if capi.metadata.annotations.get(names.UNPAUSED) == wake:
+        return ()
+    return (AnnotateMachine(target=reference(capi), annotations={names.UNPAUSED: wake}),)
+
+
+def marks_of_removal(context: ReconcileContext, capi: CapiMachineView) -> dict[str, str | None]:
+    """Return the change that removes the annotations of a removal from the Machine. Those of a user stay."""
+    ours = [key for key in MARKS_OF_REMOVAL if capi.metadata.annotations.get(key) == names.FIELD_MANAGER]
+    return dict.fromkeys([*ours, *empty_marks(context, capi)])
+
+
+def machine_actions(context: ReconcileContext, capi: CapiMachineView) -> tuple[Action, ...]:
+    """Return the changes to the CAPI Machine."""
+    if context.paused_by is not None:
+        return ()
+    actions: list[Action] = list(unpause(context, capi))
+    if undone := marks_of_removal(context, capi):
+        actions.append(AnnotateMachine(target=reference(capi), annotations=undone))
+    spec = context.machine.spec
+    if spec is not None and (spec.machine_template or names.TEMPLATE_KEYS in capi.metadata.annotations):
+        template = spec.machine_template or EmbeddedMetadata()
+        labelled, _, annotated = capi.metadata.annotations.get(names.TEMPLATE_KEYS, "").partition(";")
+        labels = _changed(template.labels, capi.metadata.labels, labelled)
+        annotations = _changed(template.annotations, capi.metadata.annotations, annotated)
+        if labels or annotations:
+            annotations[names.TEMPLATE_KEYS] = template_keys(template)
+            actions.append(LabelMachine(target=reference(capi), labels=labels, annotations=annotations))
+    return tuple(actions)
+
+
+def _changed(wanted: Mapping[str, str], present: Mapping[str, str], recorded: str) -> dict[str, str | None]:
+    """Return the values to set, and None for each recorded key that is no longer wanted."""
+    changes: dict[str, str | None] = {
+        key: value for key, value in wanted.items() if present.get(key) != value
+    }
+    return changes | {key: None for key in recorded.split(",") if key in present and key not in wanted}

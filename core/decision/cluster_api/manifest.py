@@ -1,0 +1,229 @@
+"""The manifests of the three objects that are created for a machine.
+
+Owner references and time-outs are part of the create: Cluster API's own list patches could drop a later
+addition. The ScheduledMachine is the controller of the Machine, so that garbage collection works, and a
+deletion of the Cluster does not delete the Machine without us. Cluster API must become the controller of the
+other two, or the Machine stays Pending.
+"""
+
+import contextlib
+import functools
+import hashlib
+import json
+import sys
+from collections.abc import Mapping
+from ipaddress import ip_address
+from typing import Any, Final
+
+from fivespot.core import names
+from fivespot.core.api.common import Metadata
+from fivespot.core.api.machine_spec import EmbeddedMetadata, EmbeddedTemplate, ScheduledMachineSpec
+from fivespot.core.api.packed import unpacked
+from fivespot.core.decision.actions import Create, Role
+
+V1BETA1: Final = "v1beta1"
+V1BETA2: Final = "v1beta2"
+
+_SSH: Final = 22
+_CLUSTER: Final = "clusterName"
+_BOOTSTRAP: Final = "bootstrapSpec"
+_INFRASTRUCTURE: Final = "infrastructureSpec"
+
+
+def labels_of(machine: Metadata, spec: ScheduledMachineSpec) -> dict[str, str]:
+    """Return the two labels that all objects of a machine have."""
+    return {names.MACHINE_LABEL: machine.name, names.CLUSTER_LABEL: spec.cluster_name}
+
+
+def made_of(spec: ScheduledMachineSpec) -> str:
+    """Return digests of the spec fields that a machine is created from and that no later edit changes.
+
+    The created objects have them in an annotation, which shows whether the spec was edited since. The objects
+    themselves do not show it, because providers add defaults to them.
+    """
+    fields = (
+        (_CLUSTER, spec.cluster_name),
+        (_BOOTSTRAP, _content(spec.bootstrap_spec)),
+        (_INFRASTRUCTURE, _content(spec.infrastructure_spec)),
+        ("version", spec.version),
+        ("failureDomain", spec.failure_domain),
+    )
+    return " ".join(f"{name}={_digest(value)}" for name, value in fields)
+
+
+def spec_digest(spec: ScheduledMachineSpec, origin: str) -> str:
+    """Return a digest of all that the user writes into the three objects; `origin` is from `made_of`."""
+    template = spec.machine_template or EmbeddedMetadata()
+    return sys.intern(_digest([origin, template.labels, template.annotations]))
+
+
+def _content(embedded: EmbeddedTemplate) -> list[Any]:
+    meta = embedded.metadata
+    return [embedded.api_version, embedded.kind, meta.labels, meta.annotations, unpacked(embedded.spec)]
+
+
+_canonical_json: Final = json.JSONEncoder(sort_keys=True, separators=(",", ":"), default=str).encode
+
+
+def _digest(value: Any) -> str:
+    text = _canonical_json(value)
+    return hashlib.blake2b(text.encode("utf-8", "backslashreplace"), digest_size=6).hexdigest()
+
+
+def host_of(spec: ScheduledMachineSpec) -> str:
+    """Return the host that a spec names."""
+    return host_in(spec.infrastructure_spec.spec)
+
+
+def host_in(fields: Mapping[str, Any]) -> str:
+    """Return `address:port` of an infrastructure spec; empty without an address, as for cloud machines."""
+    address = fields.get("address")
+    if not isinstance(address, str) or not address:
+        return ""
+    # The same IP address can be written in several ways.
+    with contextlib.suppress(ValueError):
+        address = str(ip_address(address))
+    port = fields.get("port") or _SSH
+    return sys.intern(f"{address.lower().rstrip('.')}:{port}")
+
+
+def drift(wanted: str, annotations: Mapping[str, str]) -> tuple[str, ...]:
+    """Return the spec fields that have changed since an object was created; none without its annotation."""
+    origin = annotations.get(names.CREATED_FROM)
+    if not wanted or not origin or origin == wanted:
+        return ()
+    return _drift(wanted, origin)
+
+
+@functools.lru_cache(maxsize=256)
+def _drift(wanted: str, origin: str) -> tuple[str, ...]:
+    before, now = _digests(origin), _digests(wanted)
+    return tuple(name for name, digest in now.items() if before.get(name, digest) != digest)
+
+
+def _digests(text: str) -> dict[str, str]:
+    entries = (entry.partition("=") for entry in text.split())
+    return {name: digest for name, _, digest in entries}
+
+
+def creations(
+    machine: Metadata, spec: ScheduledMachineSpec, origin: str, capi_version: str, *, strict: bool = True
+) -> tuple[Create, Create, Create]:
+    """Return the actions that create bootstrap, infrastructure and Machine, in this order.
+
+    `origin` has the digests of `made_of`. `strict` applies to the two objects whose fields the user writes.
+    """
+    bootstrap = _dependent(machine, spec, spec.bootstrap_spec, _only(origin, _BOOTSTRAP))
+    infrastructure = _dependent(machine, spec, spec.infrastructure_spec, _only(origin, _INFRASTRUCTURE))
+    return (
+        Create(role=Role.BOOTSTRAP, name=machine.name, manifest=bootstrap, strict=strict),
+        Create(role=Role.INFRASTRUCTURE, name=machine.name, manifest=infrastructure, strict=strict),
+        Create(role=Role.MACHINE, name=machine.name, manifest=_machine(machine, spec, capi_version, origin)),
+    )
+
+
+def _only(origin: str, field: str) -> str:
+    """Return the digests for a bootstrap or infrastructure object: its own field and the Cluster's name."""
+    return " ".join(
+        f"{name}={digest}" for name, digest in _digests(origin).items() if name in (_CLUSTER, field)
+    )
+
+
+def _metadata(
+    machine: Metadata,
+    spec: ScheduledMachineSpec,
+    labels: Mapping[str, str],
+    annotations: Mapping[str, str],
+    origin: str,
+    *,
+    controller: bool,
+) -> dict[str, Any]:
+    return {
+        "name": machine.name,
+        "namespace": machine.namespace,
+        "labels": {**labels, **labels_of(machine, spec)},
+        "annotations": {**annotations, names.CREATED_FROM: origin},
+        "ownerReferences": [owner_reference(machine, controller=controller)],
+    }
+
+
+def owner_reference(machine: Metadata, *, controller: bool) -> dict[str, Any]:
+    """Return an owner reference to the ScheduledMachine, which is the controller of its CAPI Machine only."""
+    return {
+        "apiVersion": names.MACHINE_API_VERSION,
+        "kind": names.MACHINE_KIND,
+        "name": machine.name,
+        "uid": machine.uid,
+        "controller": controller,
+        "blockOwnerDeletion": True,
+    }
+
+
+def _dependent(
+    machine: Metadata, spec: ScheduledMachineSpec, embedded: EmbeddedTemplate, origin: str
+) -> dict[str, Any]:
+    meta = embedded.metadata
+    return {
+        "apiVersion": embedded.api_version,
+        "kind": embedded.kind,
+        "metadata": _metadata(machine, spec, meta.labels, meta.annotations, origin, controller=False),
+        "spec": unpacked(embedded.spec),
+    }
+
+
+def template_keys(template: EmbeddedMetadata) -> str:
+    """Return the keys of a template as the CAPI Machine records them: labels, a semicolon, annotations."""
+    return ";".join(",".join(sorted(keys)) for keys in (template.labels, template.annotations))
+
+
+def _machine(machine: Metadata, spec: ScheduledMachineSpec, capi_version: str, origin: str) -> dict[str, Any]:
+    template = spec.machine_template
+    labels = template.labels if template else {}
+    annotations = {**template.annotations, names.TEMPLATE_KEYS: template_keys(template)} if template else {}
+    body: dict[str, Any] = {
+        "clusterName": spec.cluster_name,
+        "bootstrap": {"configRef": _reference(machine, spec.bootstrap_spec, capi_version)},
+        "infrastructureRef": _reference(machine, spec.infrastructure_spec, capi_version),
+        **_timeouts(spec, capi_version),
+    }
+    if spec.version is not None:
+        body["version"] = spec.version
+    if spec.failure_domain is not None:
+        body["failureDomain"] = spec.failure_domain
+    return {
+        "apiVersion": f"{names.CAPI_GROUP}/{capi_version}",
+        "kind": "Machine",
+        "metadata": _metadata(machine, spec, labels, annotations, origin, controller=True),
+        "spec": body,
+    }
+
+
+def _reference(machine: Metadata, embedded: EmbeddedTemplate, capi_version: str) -> dict[str, str]:
+    """Return a reference to a dependent: by group in v1beta2, by version and namespace in v1beta1."""
+    if capi_version == V1BETA1:
+        return {
+            "apiVersion": embedded.api_version,
+            "kind": embedded.kind,
+            "name": machine.name,
+            "namespace": machine.namespace,
+        }
+    return {"apiGroup": names.group_of(embedded.api_version), "kind": embedded.kind, "name": machine.name}
+
+
+def _timeouts(spec: ScheduledMachineSpec, capi_version: str) -> dict[str, Any]:
+    """Return the Machine's time-outs. For Cluster API, 0 or none means unlimited, so our 0 becomes 1 s."""
+    whole = max(1, spec.graceful_shutdown_timeout.seconds)
+    drain = min(max(1, spec.node_drain_timeout.seconds), whole)
+    if capi_version == V1BETA1:
+        return {
+            "nodeDrainTimeout": f"{drain}s",
+            "nodeVolumeDetachTimeout": f"{drain}s",
+            "nodeDeletionTimeout": f"{whole}s",
+        }
+    return {
+        "deletion": {
+            "nodeDrainTimeoutSeconds": drain,
+            "nodeVolumeDetachTimeoutSeconds": drain,
+            "nodeDeletionTimeoutSeconds": whole,
+        }
+    }

@@ -1,0 +1,259 @@
+"""The wording of creating and removing the objects of Cluster API."""
+
+from collections.abc import Sequence
+from datetime import datetime
+from typing import Final
+
+from fivespot.core.decision.messages import paused
+from fivespot.core.instant import format_instant
+from fivespot.core.text import listed
+
+
+def answer_expired(provider: str | None, end: datetime) -> str:
+    return f"not creating the machine: the last answer of {provider} ended at {format_instant(end)}"
+
+
+# Creating the machine
+
+CREATING: Final = "creating the machine"
+CREATING_AGAIN: Final = "the machine was removed; creating it again"
+CREATING_REPLACEMENT: Final = "the replaced Machine was deleted; creating a new one"
+WAITING_FOR_PROVISIONING_SLOT: Final = "waiting to be created: the limit --max-provisioning is reached"
+INVALID_SPEC: Final = "the spec is invalid"
+
+
+def unreadable(why: str) -> str:
+    return f"waiting until all objects of the machine can be read: {why}"
+
+
+def machine_vanished(machine: str) -> str:
+    return f"Machine {machine} was deleted, but not by 5-Spot; creating it again"
+
+
+def machine_taken_over(machine: str) -> str:
+    return (
+        f"Machine {machine} has neither the label nor the owner reference of this ScheduledMachine any "
+        "more; leaving it alone"
+    )
+
+
+def name_conflict(kind: str, name: str) -> str:
+    return (
+        f"{kind} {name} exists already, and does not belong to this ScheduledMachine: delete it, "
+        "or use another name"
+    )
+
+
+def cluster_missing(cluster: str) -> str:
+    return f"Cluster {cluster} does not exist: create it, or correct spec.clusterName"
+
+
+def cluster_unreadable(cluster: str, why: str) -> str:
+    return f"Cluster {cluster} could not be read: {why}"
+
+
+def no_access(why: str) -> str:
+    return f"not joining without access to the child cluster, which reclaims and taints need: {why}"
+
+
+def machine_failed(machine: str, failure: str) -> str:
+    return f"Machine {machine} has failed: {failure}"
+
+
+def provider_error(kind: str, error: str) -> str:
+    return f"the {kind} reports {error}"
+
+
+def replacing_unhealthy(machine: str, why: str) -> str:
+    return f"replacing Machine {machine}, which has failed its MachineHealthCheck: {why}"
+
+
+def replacing_machine(machine: str, fields: Sequence[str]) -> str:
+    return f"replacing Machine {machine}: {_spec(fields)} changed before its host joined"
+
+
+def replacing_displaced(machine: str, user: str) -> str:
+    return f"deleting Machine {machine} without a reset: its host belongs to RemoteMachine {user}"
+
+
+def health_check_failed(machine: str, why: str) -> str:
+    return f"Machine {machine} has failed its MachineHealthCheck before its Node was Ready: {why}"
+
+
+def spec_differs(fields: Sequence[str]) -> str:
+    return f"changes of {_spec(fields)} take effect when the machine is created again"
+
+
+def _spec(fields: Sequence[str]) -> str:
+    return " and ".join(f"spec.{name}" for name in fields)
+
+
+def adopted(machine: str) -> str:
+    return f"adopted Machine {machine}, which was missing from status"
+
+
+# The dry run of the spec
+
+DRY_RUN_PASSED: Final = "the API server accepts the objects of this machine"
+NOTHING_IS_CREATED: Final = "; until then, nothing is created"
+JOINS_UNTIL_EDITED: Final = (
+    "; the spec is older than this check, so the machine still joins, until the spec is edited"
+)
+
+
+def unknown_fields(fields: Sequence[str]) -> str:
+    return (
+        f"the provider does not know {listed(fields, 10)}: "
+        "correct the spelling or the apiVersion (kubectl explain lists the fields)"
+    )
+
+
+def dry_run_refused(errors: Sequence[str]) -> str:
+    return f"a dry run shows that the machine cannot be created: {'; '.join(errors)}"
+
+
+def dry_run_unanswered(error: str) -> str:
+    return f"the spec is not checked, because its dry run got no answer: {error}"
+
+
+# The Node of the machine
+
+
+def node_ready(node: str) -> str:
+    return f"Node {node} is Ready"
+
+
+def node_not_ready(node: str) -> str:
+    return f"Node {node} is not Ready"
+
+
+def waiting_for_node(machine: str) -> str:
+    return f"waiting for the Node of Machine {machine}"
+
+
+def waiting_for_ready(node: str) -> str:
+    return f"waiting for Node {node} to be Ready"
+
+
+def no_node(machine: str, minutes: int, provider_id: str) -> str:
+    which = f"the provider id {provider_id}" if provider_id else "a provider id"
+    return (
+        f"Machine {machine} has no Node after {minutes} minutes: is the host switched on and reachable, "
+        f"and does its Node have {which}?"
+    )
+
+
+def node_not_in_cluster(machine: str, node: str) -> str:
+    return (
+        f"Machine {machine} runs on Node {node}, which is not in the child cluster: was it deleted, "
+        "or does the kubeconfig belong to another cluster?"
+    )
+
+
+# Removing the machine
+
+NO_MACHINE: Final = "the machine does not exist"
+REMOVED_FOR_DELETION: Final = "the machine was removed; deleting the ScheduledMachine"
+DELETED_WITHOUT_MACHINE: Final = "deleting only the ScheduledMachine; its machine stays in the cluster"
+KILLED: Final = "removed by the kill switch; to use the machine again, set spec.killSwitch to false"
+DISABLED: Final = "disabled: spec.enabled is false"
+
+
+def not_ours_to_kill(namespace: str, name: str) -> str:
+    command = f"kubectl delete machine.cluster.x-k8s.io -n {namespace} {name}"
+    return (
+        f"the kill switch has stopped nothing: Machine {name} does not belong to this ScheduledMachine. "
+        f"To stop its host: {command}"
+    )
+
+
+def leaving(why: str) -> str:
+    return f"leaving the cluster: {why}"
+
+
+def deleting_machine(machine: str, why: str) -> str:
+    return f"deleting Machine {machine}: {why}"
+
+
+NO_NODE_TO_DRAIN: Final = "it has no Node to drain"
+NO_PODS_TO_STOP: Final = "its Node has no pods to stop"
+NODE_OUT_OF_REACH: Final = "its Node cannot be reached to stop the pods first"
+UNMOUNTING: Final = "its kubelet is unmounting the volumes"
+OWNER_WANTS_HOST: Final = "the owner wants the host back"
+
+
+def cluster_going(cluster: str) -> str:
+    return f"without a drain, because Cluster {cluster} is deleted or being deleted"
+
+
+def removal_timed_out(why: str) -> str:
+    return f"the removal timed out before its Node could be drained: {why}"
+
+
+def waiting_for_deletion(what: str) -> str:
+    return f"waiting for {what} to be deleted"
+
+
+def waiting_to_drain(why: str) -> str:
+    return f"waiting until the Node can be drained: {why}"
+
+
+def stuck(command: str) -> str:
+    return f". If this does not end, check the host. To delete this ScheduledMachine anyway: {command}"
+
+
+def removing_unrecorded(machine: str) -> str:
+    return f"removing Machine {machine}, which was missing from status"
+
+
+# A Node without a Machine
+
+
+def returned_node(node: str) -> str:
+    return f"Node {node} came back without its Machine: cordoning and draining it"
+
+
+def deleting_orphaned_node(node: str) -> str:
+    return f"deleting Node {node}, whose Machine is gone"
+
+
+def orphaned_node_paused(node: str, pause: str) -> str:
+    return f"Node {node} has no Machine; its removal is {paused(pause)}"
+
+
+def unproven_node(node: str) -> str:
+    return (
+        f"Node {node} has no Machine, but nothing on it proves that it was this machine's: "
+        f"if it is not in use, run kubectl delete node {node}"
+    )
+
+
+def last_node_unreadable(why: str) -> str:
+    return f"could not check whether its last Node still exists: {why}"
+
+
+# What to do if a wait does not end. These are sentences of their own
+
+
+CHECK_ADDRESS: Final = "Correct spec.infrastructureSpec.spec.address, or take the other machine out"
+
+
+def describe_machine(namespace: str, name: str) -> str:
+    return f"To find the cause: kubectl describe machine.cluster.x-k8s.io -n {namespace} {name}"
+
+
+def delete_node(node: str) -> str:
+    return f"To remove the Node together with its pods, run in the child cluster: kubectl delete node {node}"
+
+
+def held_by_finalizers(what: str, finalizers: Sequence[str], ssh_key: str, command: str) -> str:
+    secret = f", and does the SSH Secret {ssh_key} exist" if ssh_key else ""
+    return (
+        f"{what} still has the finalizer {listed(finalizers)}: does its controller run{secret}? "
+        f"If you have cleaned the host up yourself: {command}"
+    )
+
+
+def remove_finalizers(resource: str, namespace: str, name: str) -> str:
+    patch = '{"metadata":{"finalizers":null}}'
+    return f"kubectl patch {resource} -n {namespace} {name} --type merge -p '{patch}'"

@@ -1,0 +1,129 @@
+"""Which Node is the machine's."""
+
+from typing import Protocol
+
+from fivespot.core.api import reasons
+from fivespot.core.api.common import Metadata
+from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, value_of
+from fivespot.core.decision.observation import (
+    CapiMachineView,
+    MachineView,
+    NodeView,
+    Observation,
+    machine_named_by,
+    names_of,
+)
+
+
+class Nodes(Protocol):
+    """The Nodes of a cluster at one instant."""
+
+    def named(self, name: str) -> Known[NodeView]:
+        """Return the Node of this name."""
+
+    def matching(self, *tokens: str) -> list[NodeView]:
+        """Return the Nodes whose `tokens_of` has one of these."""
+
+
+def tokens_of(node: NodeView) -> list[str]:
+    """Return by what a Node is found beside its name: its provider id, and the machine that it names."""
+    return [token for token in (node.provider_id, machine_named_by(node)) if token]
+
+
+def tokens_for(machine: MachineView, capi: CapiMachineView | None, former_provider_id: str) -> set[str]:
+    """Return the names and tokens of the Nodes that a machine has, had, or will have."""
+    status = machine.status
+    recorded = (status.node_ref, status.last_node, status.reclaim.node if status.reclaim else None)
+    return {
+        *names_of(machine.metadata),
+        *(node.name for node in recorded if node is not None),
+        *((capi.provider_id, capi.node_name) if capi is not None else ()),
+        status.provider_id or "",
+        former_provider_id,
+    } - {""}
+
+
+def find_node(machine: MachineView, capi: CapiMachineView | None, nodes: Nodes) -> Known[NodeView]:
+    """Return `Observation.node`. The provider id comes first: the Machine may have a wrong name for it."""
+    if capi is None:
+        ref = machine.status.node_ref
+        return nodes.named(ref.name) if ref is not None and ref.name else Absent(live=True)
+    if matches := nodes.matching(capi.provider_id):
+        # A renamed host leaves its earlier Node behind, which is not Ready.
+        return Present(max(matches, key=lambda node: (node.ready, node.name == capi.node_name)))
+    if capi.node_name:
+        return nodes.named(capi.node_name)
+    # k0smotron sets the provider id of a Node after it has joined.
+    joined = [node for node in nodes.matching(*names_of(machine.metadata)) if not node.provider_id]
+    return Present(joined[0]) if joined else Absent(live=not capi.provider_id)
+
+
+def find_last_node(
+    machine: MachineView, capi: CapiMachineView | None, nodes: Nodes, former_provider_id: str
+) -> Known[NodeView]:
+    """Return `Observation.last_node`: by the machine's name or former provider id, else the one in status."""
+    last, remembered = machine.status.last_node, last_node_name(machine)
+    if last is not None and last.cluster != machine.intent.cluster_name:
+        return Unknown(reasons.CHILD_CLUSTER_UNREACHABLE, f"Node {last.name} was in Cluster {last.cluster}")
+    if capi is not None:
+        return Absent(live=True)
+    if matches := nodes.matching(*names_of(machine.metadata), former_provider_id):
+        return Present(max(matches, key=lambda node: node.name == remembered))
+    return nodes.named(remembered) if remembered else Absent(live=True)
+
+
+def recorded_node(machine: MachineView, nodes: Nodes) -> NodeView | None:
+    """Return the Node in status, else one that names the machine: status has none without a provider id."""
+    if (recorded := machine.status.node_ref) is not None:
+        return value_of(nodes.named(recorded.name))
+    return next(iter(nodes.matching(*names_of(machine.metadata))), None)
+
+
+def last_node_name(machine: MachineView) -> str:
+    """Return the name of the Node that may be left over, else of the Node with the reclaim request."""
+    last, reclaim = machine.status.last_node, machine.status.reclaim
+    if last is not None:
+        return last.name
+    return reclaim.node.name if reclaim is not None and reclaim.node is not None else ""
+
+
+def our_node(obs: Observation, machine: Metadata, capi: Known[CapiMachineView]) -> Known[NodeView]:
+    """Return the Node with our Machine's provider id. If that is unreadable, the recorded Node counts."""
+    if not isinstance(obs.node, Present):
+        return obs.node
+    if isinstance(capi, Absent):
+        return Absent(live=True)
+    node = obs.node.value
+    if isinstance(capi, Unknown):
+        if machine_named_by(node) in names_of(machine) and not _is_another(obs, node):
+            return obs.node
+        return Unknown(
+            reasons.NO_NODE_YET, f"Node {node.name} may be another machine's: its Machine could not be read"
+        )
+    wanted = capi.value.provider_id
+    if not node.provider_id:
+        return Unknown(reasons.NO_NODE_YET, f"Node {node.name} has no provider id yet")
+    if not wanted:
+        return Unknown(
+            reasons.NO_NODE_YET,
+            f"Node {node.name} may be another machine's: the Machine has no provider id yet",
+        )
+    # With another provider id, it is another machine's Node, which has this name by chance.
+    return obs.node if node.provider_id == wanted else Absent()
+
+
+def _is_another(obs: Observation, node: NodeView) -> bool:
+    """Whether no Machine can be read, and status records another Node. It may be that of a user's Machine."""
+    recorded = obs.machine.status.node_ref
+    return isinstance(obs.capi_machine, Unknown) and recorded is not None and recorded.uid != node.uid
+
+
+def joined_node(obs: Observation, machine: Metadata, node: Known[NodeView]) -> Known[NodeView]:
+    """Return `node`, or a Node that names this machine and has no provider id yet.
+
+    Until Cluster API can find it, the machine is not Active. But it may have pods, and a reclaim request.
+    """
+    seen = value_of(obs.node)
+    if not isinstance(node, Unknown) or seen is None or seen.provider_id or _is_another(obs, seen):
+        return node
+    return obs.node if machine_named_by(seen) in names_of(machine) else node

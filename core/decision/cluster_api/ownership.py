@@ -1,0 +1,116 @@
+"""Which CAPI Machine, bootstrap and infrastructure object belong to a machine."""
+
+from typing import Final, TypeVar
+
+from fivespot.core.api.common import Metadata, ObjectReference
+from fivespot.core.decision.actions import AdoptOwner, Role
+from fivespot.core.decision.knowledge import Absent, Known, Present
+from fivespot.core.decision.observation import CapiMachineView, DependentView, MachineView, owned_by
+from fivespot.core.names import CLUSTER_LABEL, MACHINE_LABEL
+
+V = TypeVar("V", CapiMachineView, DependentView)
+
+CAPI_MACHINE_KIND: Final = "Machine"
+
+
+def reference(view: CapiMachineView | DependentView) -> ObjectReference:
+    """Return a reference to an object, with its uid."""
+    kind = CAPI_MACHINE_KIND if isinstance(view, CapiMachineView) else view.kind
+    return ObjectReference(
+        api_version=view.api_version, kind=kind, name=view.metadata.name, uid=view.metadata.uid or None
+    )
+
+
+def is_ours(meta: Metadata, machine: Metadata, recorded: ObjectReference | None) -> bool:
+    """Whether an object belongs to this machine: it has our label, and our owner reference or no controller.
+
+    If status recorded the object, its label or its owner reference is enough. Status alone proves nothing: a
+    user who may write it could have any object deleted. The owner's uid does not matter, because backups
+    restore owners with new ones. `--cascade=orphan` leaves objects without an owner.
+    """
+    labelled = meta.labels.get(MACHINE_LABEL) == machine.name
+    owned = owned_by(meta, machine) is not None
+    if recorded is not None and recorded.uid and recorded.uid == meta.uid:
+        return labelled or owned
+    return labelled and (owned or has_no_controller(meta))
+
+
+def has_no_controller(meta: Metadata) -> bool:
+    """Whether no controller owns an object, so that we may adopt it."""
+    return not any(owner.controller for owner in meta.owners)
+
+
+def has_capi_owner(view: DependentView) -> bool:
+    """Whether a CAPI Machine owns a bootstrap or infrastructure object, or did until it was deleted."""
+    return any(owner.kind == CAPI_MACHINE_KIND for owner in view.metadata.owners)
+
+
+def only_ours(
+    seen: "Known[V]", machine: Metadata, recorded: ObjectReference | None, role: Role, foreign: list[Role]
+) -> "Known[V]":
+    """Return `seen`, or absent if the object is not ours."""
+    if not isinstance(seen, Present) or is_ours(seen.value.metadata, machine, recorded):
+        return seen
+    foreign.append(role)
+    return Absent(live=True)
+
+
+def lacks_owner(capi: CapiMachineView, machine: Metadata) -> bool:
+    """Whether a Machine has no owner reference to the ScheduledMachine."""
+    return owned_by(capi.metadata, machine) is None
+
+
+def is_elsewhere(capi: CapiMachineView, machine: MachineView) -> bool:
+    """Whether a Machine is in another Cluster than the spec says. Only an older CRD allows such an edit."""
+    cluster = machine.intent.cluster_name
+    return capi.metadata.labels.get(CLUSTER_LABEL, cluster) != cluster
+
+
+def only_our_dependent(
+    seen: Known[DependentView],
+    machine: MachineView,
+    capi: CapiMachineView | None,
+    role: Role,
+    foreign: list[Role],
+) -> Known[DependentView]:
+    """Return `seen`, or absent if the object is not ours.
+
+    If the Machine of our name refers to the object, they belong together. When a user has taken the Machine
+    over, a deletion of its infrastructure object would stop the host.
+    """
+    if not isinstance(seen, Present):
+        return seen
+    if role is Role.BOOTSTRAP:
+        recorded, named = machine.status.bootstrap_ref, capi.bootstrap if capi else None
+    else:
+        recorded, named = machine.status.infrastructure_ref, capi.infrastructure if capi else None
+    if named is None or named.kind != seen.value.kind or named.name != seen.value.metadata.name:
+        return only_ours(seen, machine.metadata, recorded, role, foreign)
+    if Role.MACHINE not in foreign:
+        return seen
+    foreign.append(role)
+    return Absent(live=True)
+
+
+def adoptions(
+    machine: Metadata,
+    capi: Known[CapiMachineView],
+    host: Known[DependentView],
+    bootstrap: Known[DependentView],
+) -> tuple[AdoptOwner, ...]:
+    """Return the actions that correct the owner references of our objects."""
+    actions = []
+    for role, known in ((Role.MACHINE, capi), (Role.INFRASTRUCTURE, host), (Role.BOOTSTRAP, bootstrap)):
+        if isinstance(known, Present) and _needs_owner(known.value.metadata, machine):
+            version = known.value.metadata.resource_version
+            actions.append(AdoptOwner(role=role, target=reference(known.value), resource_version=version))
+    return tuple(actions)
+
+
+def _needs_owner(metadata: Metadata, machine: Metadata) -> bool:
+    """Whether an object needs the ScheduledMachine as its owner, or the owner's new uid after a restore."""
+    owner = owned_by(metadata, machine)
+    if owner is None:
+        # During a deletion, a missing owner means `--cascade=orphan`: Kubernetes must not delete the object.
+        return has_no_controller(metadata) and not machine.deleting
+    return owner.uid != machine.uid and bool(machine.uid)

@@ -1,0 +1,28 @@
+"""The errors that the bootstrap provider and the infrastructure provider report about a machine."""
+
+from fivespot.core.decision.cluster_api import messages
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.knowledge import value_of
+from fivespot.core.decision.observation import CapiMachineView
+
+
+def failure_of(context: ReconcileContext, capi: CapiMachineView) -> str:
+    """Return why the Machine fails; empty if it does not.
+
+    Cluster API never clears a failure that it has copied, and copies none from k0smotron 2.x. So the
+    providers' own objects come first. Once there is a provider id, a failure counts only while both the
+    Machine and a provider report it.
+    """
+    host, bootstrap = value_of(context.infrastructure), value_of(context.bootstrap)
+    reported = next((view.failure for view in (host, bootstrap) if view is not None and view.failure), "")
+    if capi.provider_id or (host is not None and host.done):
+        return reported if capi.failure else ""
+    return reported or capi.failure
+
+
+def with_provider_error(context: ReconcileContext, message: str) -> str:
+    """Return the message of a wait, followed by a provider's error if there is one."""
+    for view in (value_of(context.infrastructure), value_of(context.bootstrap)):
+        if view is not None and (error := view.failure or view.warning):
+            return f"{message}; {messages.provider_error(view.kind, error)}"
+    return message

@@ -1,0 +1,138 @@
+"""When the spec needs a dry run, and what its result means.
+
+The API server silently drops unknown fields of the embedded objects, and some fields select the host. So each
+new spec is checked once, and one with unknown fields creates nothing. Other refusals may pass, such as a full
+quota: they only cause a warning. A dry run that has not passed is repeated until it does.
+"""
+
+import re
+from collections.abc import Sequence
+from datetime import datetime
+from typing import Final
+
+import attrs
+
+from fivespot.core.api import reasons
+from fivespot.core.api.common import condition, in_brief
+from fivespot.core.api.machine_status import SpecCheck
+from fivespot.core.decision.actions import Create
+from fivespot.core.decision.cluster_api import messages
+from fivespot.core.decision.cluster_api.manifest import drift
+from fivespot.core.decision.knowledge import value_of
+from fivespot.core.decision.lending import is_lent
+from fivespot.core.decision.observation import CapiMachineView, MachineView, Observation
+from fivespot.core.decision.plan import ConditionState
+from fivespot.core.decision.recheck import recheck_at
+from fivespot.core.text import one_line
+
+_UNKNOWN_FIELD: Final = re.compile(r'unknown field "([^"]+)"')
+_OVER_QUOTA: Final = "exceeded quota"
+"""The API server reports unknown fields and a full quota only in its message."""
+
+
+@attrs.frozen(kw_only=True)
+class DryRunError:
+    """Why the dry run of one object did not pass. `answered` is False after a time-out or a server error."""
+
+    create: Create
+    message: str
+    answered: bool = True
+
+
+def result_of(machine: MachineView, errors: Sequence[DryRunError], now: datetime) -> SpecCheck:
+    """Return the result of the dry runs of a machine's objects: the most serious of their errors."""
+    errors = [error for error in errors if not _counts_twice(machine, error)]
+    unknown = [
+        f"spec.{error.create.role.value}Spec.{one_line(field, 100)}"
+        for error in errors
+        if error.create.strict
+        for field in _UNKNOWN_FIELD.findall(error.message)
+    ]
+    if unknown:
+        reason, text = reasons.UNKNOWN_FIELDS, messages.unknown_fields(unknown)
+    elif refused := [error.message for error in errors if error.answered]:
+        reason, text = reasons.DRY_RUN_REFUSED, messages.dry_run_refused(refused)
+    elif errors:
+        reason, text = reasons.DRY_RUN_UNANSWERED, messages.dry_run_unanswered(errors[0].message)
+    else:
+        return SpecCheck(digest=machine.digest, reason=reasons.DRY_RUN_PASSED)
+    return SpecCheck(digest=machine.digest, reason=reason, message=in_brief(text), checked_at=now)
+
+
+def _counts_twice(machine: MachineView, error: DryRunError) -> bool:
+    """Whether a quota refuses an object that exists. The server checks quotas last, but before the name."""
+    return is_lent(machine.status) and _OVER_QUOTA in error.message
+
+
+def current_check(obs: Observation, capi: CapiMachineView | None) -> SpecCheck | None:
+    """Return the new `status.specCheck`. It has no reason until the present spec is checked."""
+    machine, status = obs.machine, obs.machine.status
+    check = status.spec_check
+    if (check is None and obs.spec_check is None) or (check is not None and machine.spec is None):
+        return check
+    if check is None:
+        # The controller writes the field with its first status, so this status is from a release without it.
+        inherited = status.phase is not None and status.observed_generation in (
+            None,
+            machine.metadata.generation,
+        )
+        if inherited and machine.spec is None:
+            return None  # an invalid spec has no digest yet
+        check = SpecCheck(digest=machine.digest, lenient=inherited or None)
+    elif check.digest != machine.digest:
+        check = SpecCheck(digest=machine.digest)
+    result = value_of(obs.spec_check)
+    if result is not None and result.digest == check.digest:
+        check = attrs.evolve(result, lenient=check.lenient)
+    created = (
+        capi is not None and not is_lent(status) and not drift(machine.made_of, capi.metadata.annotations)
+    )
+    if created and check.reason == reasons.DRY_RUN_REFUSED:
+        # The API server has accepted the real objects since.
+        return SpecCheck(digest=check.digest, lenient=check.lenient, reason=reasons.DRY_RUN_PASSED)
+    return check
+
+
+def is_news(result: SpecCheck, machine: MachineView) -> bool:
+    """Whether the result of a dry run is about the present spec, and status does not have it yet."""
+    stored = machine.status.spec_check
+    if stored is None or stored.digest != result.digest:
+        return result.digest == machine.digest
+    same = (stored.reason, stored.checked_at) == (result.reason, result.checked_at)
+    return not same and stored.reason != reasons.DRY_RUN_PASSED
+
+
+def blocks_creation(check: SpecCheck | None) -> bool:
+    """Whether nothing may be created from the spec."""
+    return check is not None and check.reason == reasons.UNKNOWN_FIELDS and not check.lenient
+
+
+def next_check(obs: Observation, check: SpecCheck | None, now: datetime) -> datetime | None:
+    """Return when the spec needs a dry run; None if only an edit makes one necessary."""
+    machine = obs.machine
+    if check is None or obs.spec_check is None or machine.spec is None or machine.metadata.deleting:
+        return None
+    if check.reason is None:
+        return now
+    if check.checked_at is None:
+        return None
+    found = condition(machine.status.conditions, reasons.SPEC_ACCEPTED)
+    valid = condition(machine.status.conditions, reasons.REFERENCES_VALID)
+    arrived = valid.last_transition_time if valid is not None and valid.status == "True" else None
+    if arrived is not None and check.checked_at < arrived <= now:
+        return now  # a missing CRD has arrived since
+    since = found.last_transition_time if found is not None else None
+    return recheck_at(since or check.checked_at, check.checked_at)
+
+
+def spec_condition(check: SpecCheck | None) -> ConditionState | None:
+    """Return the condition SpecAccepted; None until the present spec is checked."""
+    if check is None or check.reason is None:
+        return None
+    if check.reason == reasons.DRY_RUN_PASSED:
+        return ConditionState("True", check.reason, messages.DRY_RUN_PASSED)
+    text = check.message or ""
+    if check.reason == reasons.UNKNOWN_FIELDS:
+        text += messages.JOINS_UNTIL_EDITED if check.lenient else messages.NOTHING_IS_CREATED
+    status = "Unknown" if check.reason == reasons.DRY_RUN_UNANSWERED else "False"
+    return ConditionState(status, check.reason, text)

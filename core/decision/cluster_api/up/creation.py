@@ -1,0 +1,293 @@
+"""Create a wanted machine that has no Machine, or one that is being deleted.
+
+Nothing is created while objects of the previous Machine exist, while the Cluster cannot be read, or while an
+orphaned Node could be mistaken for the new one.
+"""
+
+from functools import partial
+from typing import Any, Final
+
+import attrs
+
+from fivespot.core.api import reasons
+from fivespot.core.api.machine_status import Decider, Provisioning
+from fivespot.core.decision.actions import Event, Group, Part, Role
+from fivespot.core.decision.cluster_api import messages
+from fivespot.core.decision.cluster_api.host_users import host_user, kind_of_user
+from fivespot.core.decision.cluster_api.leftovers import orphaned_node
+from fivespot.core.decision.cluster_api.leftovers.orphaned_dependents import remains
+from fivespot.core.decision.cluster_api.leftovers.stuck_deletion import await_deletion
+from fivespot.core.decision.cluster_api.machine_annotations import unpause
+from fivespot.core.decision.cluster_api.manifest import creations, drift
+from fivespot.core.decision.cluster_api.ownership import has_capi_owner
+from fivespot.core.decision.cluster_api.spec_check import blocks_creation
+from fivespot.core.decision.context import ReconcileContext, decided_by_override
+from fivespot.core.decision.knowledge import Absent, Present, Unknown, value_of
+from fivespot.core.decision.messages import RUN_DOCTOR, host_in_use, paused
+from fivespot.core.decision.node.deadlines import has_timed_out
+from fivespot.core.decision.observation import DependentView, Slot
+from fivespot.core.decision.phase import RESTING_VALUES, Presence
+from fivespot.core.decision.plan import ConditionState, Plan, ask, best_effort, groups_of, required
+from fivespot.core.decision.records import reclaim_record
+from fivespot.core.decision.want.verdict import announced_end, is_punctual
+from fivespot.core.names import HOST_IN_USE
+
+
+def _pending(context: ReconcileContext, reason: str, message: str, **more: Any) -> Plan:
+    """Return a plan for a machine that does not exist yet."""
+    plan = Plan(
+        state=Presence.JOINING,
+        reason=reason,
+        message=message,
+        reclaim=reclaim_record(context),
+        shutdown=context.status.shutdown,
+        provisioning=context.status.provisioning,
+        last_node=context.status.last_node,
+        node_ref=context.status.node_ref,
+    )
+    return attrs.evolve(plan, **more) if more else plan
+
+
+def _unreadable(context: ReconcileContext) -> Plan | None:
+    unknown = context.unknown
+    if unknown is None or isinstance(context.capi, Present):
+        return None
+    text = messages.unreadable(unknown.why)
+    # In a resting phase, no object existed.
+    state = Presence.JOINING if context.status.phase in RESTING_VALUES else None
+    ready = ConditionState("Unknown", unknown.reason, unknown.why)
+    return _pending(context, unknown.reason, text, state=state, machine_ready=ready, if_stalled=RUN_DOCTOR)
+
+
+def _previous_machine(context: ReconcileContext) -> Plan | None:
+    """Wait for the deletion of the previous Machine, and delete what Cluster API left of it."""
+    capi = value_of(context.capi)
+    if capi is not None:
+        return _waiting_for(context, f"Machine {capi.metadata.name}", best_effort(*unpause(context, capi)))
+    left = remains(context, partial(_is_left_over, context), hands_off=context.paused_by is not None)
+    if left is None:
+        return None
+    return ask(*left.confirm) if left.confirm else _waiting_for(context, left.what, *left.groups)
+
+
+def _waiting_for(context: ReconcileContext, what: str, *groups: Group) -> Plan:
+    text = messages.waiting_for_deletion(f"the previous {what}")
+    return await_deletion(
+        context, _pending(context, reasons.WAITING_FOR_PREVIOUS, text, groups=groups_of(*groups))
+    )
+
+
+def _is_left_over(context: ReconcileContext, role: Role, view: DependentView) -> bool:
+    """Whether an object is left from the previous Machine, and not from an unfinished create."""
+    spec, meta = context.machine.spec, view.metadata
+    if (
+        spec
+        and view.kind != (spec.bootstrap_spec if role is Role.BOOTSTRAP else spec.infrastructure_spec).kind
+    ):
+        return True
+    used = meta.deleting or has_capi_owner(view) or HOST_IN_USE in meta.annotations
+    return used or bool(drift(context.machine.made_of, meta.annotations))
+
+
+def _shutdown_is_over(context: ReconcileContext) -> Plan | None:
+    """Create the machine again, if it is wanted when its removal has finished."""
+    if context.status.shutdown is None or not context.nothing_exists:
+        return None
+    plan = _clear_missing(context, messages.CREATING_AGAIN, ())
+    if not has_timed_out(context, context.status.shutdown):
+        return plan
+    # Cluster API leaves a Node without a provider id. It must not get the time of a drain again.
+    settled = orphaned_node.settle(context)
+    confirm = dict.fromkeys((*plan.confirm, *settled.confirm))
+    return ask(*confirm) if confirm else attrs.evolve(plan, groups=settled.groups)
+
+
+def _vanished(context: ReconcileContext) -> Plan | None:
+    """Create the machine again, if the Machine in status is gone and no removal deleted it."""
+    if (recorded := context.status.machine_ref) is None:
+        return None
+    stored = context.status.provisioning
+    if stored is not None and stored.replacing is not None and stored.replacing == recorded.uid:
+        return _clear_missing(context, messages.CREATING_REPLACEMENT, ())
+    lost = messages.machine_taken_over if Role.MACHINE in context.foreign else messages.machine_vanished
+    text = lost(recorded.name or "")
+    return _clear_missing(context, text, (Event(reasons.MACHINE_MISSING, text),))
+
+
+def _clear_missing(context: ReconcileContext, message: str, events: tuple[Event, ...]) -> Plan:
+    """Clear a missing Machine from status. The next reconcile creates a new one."""
+    confirm = tuple(part for part, seen in context.parts if isinstance(seen, Absent) and not seen.live)
+    if confirm:
+        return ask(*confirm)
+    return _pending(
+        context,
+        reasons.MACHINE_MISSING if events else reasons.PROVISIONING,
+        message,
+        clear=True,
+        shutdown=None,
+        node_ref=None,
+        provisioning=_next_attempt(context),
+        events=events,
+    )
+
+
+def _paused(context: ReconcileContext) -> Plan | None:
+    if context.paused_by is None:
+        return None
+    return _pending(context, reasons.PAUSED, paused(context.paused_by))
+
+
+def _invalid(context: ReconcileContext) -> Plan | None:
+    """Create nothing from an invalid spec. A Machine that exists stays."""
+    if context.machine.spec is not None:
+        return None
+    problems = context.machine.problems
+    text = str(problems[0]) if problems else messages.INVALID_SPEC
+    return _pending(context, reasons.REFERENCES_INVALID, text)
+
+
+def _conflict(context: ReconcileContext) -> Plan | None:
+    """Report an object that has our name and is not ours. It is never adopted."""
+    if not context.foreign:
+        return None
+    what = " and ".join(role.value for role in context.foreign)
+    text = messages.name_conflict(what, context.machine.metadata.name)
+    return _pending(context, reasons.NAME_CONFLICT, text)
+
+
+def _no_cluster(context: ReconcileContext) -> Plan | None:
+    if context.cluster is not None:
+        return None
+    name, read = context.machine.intent.cluster_name, context.obs.cluster
+    if isinstance(read, Unknown):
+        text = messages.cluster_unreadable(name, read.why)
+        return _pending(context, read.reason, text, if_stalled=RUN_DOCTOR)
+    return _pending(context, reasons.PROVISIONING, messages.cluster_missing(name), if_stalled=RUN_DOCTOR)
+
+
+def _no_access(context: ReconcileContext) -> Plan | None:
+    """Lend only what can be taken back: requests, the agent and taints all need the child cluster."""
+    spec, unknown = context.machine.spec, context.no_access
+    if unknown is None or spec is None or not (context.machine.intent.reclaim_enabled or spec.node_taints):
+        return None
+    return _pending(context, unknown.reason, messages.no_access(unknown.why), if_stalled=RUN_DOCTOR)
+
+
+def _orphaned_node(context: ReconcileContext) -> Plan | None:
+    settled = orphaned_node.settle(context)
+    if settled.confirm:
+        return ask(*settled.confirm)
+    if settled.elsewhere or settled.unknown is not None:
+        # This machine needs no child cluster to join, so an expired kubeconfig must not prevent it.
+        settled = orphaned_node.Settlement(last_node=context.status.last_node)
+    if settled.pending:
+        return _pending(
+            context,
+            reasons.WAITING_FOR_PREVIOUS,
+            settled.message,
+            if_stalled=settled.if_stalled,
+            groups=settled.groups,
+            events=settled.events,
+            last_node=settled.last_node,
+            node_ref=settled.node_ref,
+            node_removed=settled.condition,
+            wakes=settled.wakes,
+        )
+    if (settled.last_node, settled.node_ref) != (context.status.last_node, context.status.node_ref):
+        # Clear the previous Machine's Node from status before a new Machine exists. A wait goes on.
+        plan = _waits_for_host(context) or _pending(context, reasons.PROVISIONING, messages.CREATING)
+        return attrs.evolve(plan, last_node=settled.last_node, node_ref=None)
+    return None
+
+
+def _unknown_fields(context: ReconcileContext) -> Plan | None:
+    """Create nothing from a new spec before its dry run, nor if that finds unknown fields."""
+    check = context.spec_check
+    if check is None or check.lenient:
+        return None
+    if check.reason is None and context.obs.spec_check is not None:
+        return ask(Part.SPEC_CHECK)
+    return _pending(context, reasons.UNKNOWN_FIELDS, check.message or "") if blocks_creation(check) else None
+
+
+def _answer_expired(context: ReconcileContext) -> Plan | None:
+    """Create nothing after the announced end of the answer: the owner may be at the desk."""
+    end = announced_end(context.verdict, context.status)
+    if end is None or context.now < end or context.target.decider is Decider.OVERRIDE:
+        return None
+    if not is_punctual(context.machine.intent.schedule):
+        return None
+    text = messages.answer_expired(context.spot.held_from, end)
+    return _pending(context, reasons.PROVIDER_STALE, text, if_stalled=RUN_DOCTOR)
+
+
+def _waits_for_host(context: ReconcileContext) -> Plan | None:
+    why, users = context.obs.host_taken, context.obs.host_users
+    if isinstance(users, Unknown):
+        return _pending(context, users.reason, messages.unreadable(users.why), if_stalled=RUN_DOCTOR)
+    if not why and (user := host_user(context)) is not None:
+        why = host_in_use(context.machine.host, user.metadata.name, kind_of_user(user))
+    return _pending(context, reasons.HOST_SHARED, why, if_stalled=messages.CHECK_ADDRESS) if why else None
+
+
+def _waits_for_slot(context: ReconcileContext) -> Plan | None:
+    if context.obs.slot is Slot.GRANTED:
+        return None
+    return _pending(context, reasons.WAITING_FOR_SLOT, messages.WAITING_FOR_PROVISIONING_SLOT)
+
+
+def _create(context: ReconcileContext) -> Plan | None:
+    """Create the missing objects by POST, bootstrap first.
+
+    Usually status is written only after all three were seen, to save a write. It is written first if the next
+    reconcile would otherwise misread the objects: a hold was just released, or an override decides, or did so
+    until now.
+    """
+    spec = context.machine.spec
+    if spec is None:
+        return None
+    read = {Role.BOOTSTRAP: context.bootstrap, Role.INFRASTRUCTURE: context.infrastructure}
+    machine = context.machine
+    strict = context.spec_check is None or not context.spec_check.lenient
+    wanted = creations(machine.metadata, spec, machine.made_of, context.obs.capi_version, strict=strict)
+    elsewhere = orphaned_node.settle(context)
+    overridden = context.target.decider is Decider.OVERRIDE or decided_by_override(context.status)
+    released = reclaim_record(context) is not context.status.reclaim
+    return _pending(
+        context,
+        reasons.PROVISIONING,
+        messages.CREATING,
+        groups=(
+            *(elsewhere.groups if elsewhere.elsewhere else ()),
+            *(required(action) for action in wanted if not isinstance(read.get(action.role), Present)),
+        ),
+        # Status may name a Node that a user has taken over. It is not the new Machine's.
+        node_ref=None,
+        write_status=released or overridden or bool(context.obs.failure or context.status.node_ref),
+        provisioning=_next_attempt(context),
+    )
+
+
+def _next_attempt(context: ReconcileContext) -> Provisioning | None:
+    """Keep the count of replacements after the failed Machine is gone."""
+    stored = context.status.provisioning
+    return Provisioning(attempt=stored.attempt) if stored is not None and stored.attempt else None
+
+
+WITHOUT_MACHINE: Final = (
+    _unreadable,
+    _previous_machine,
+    _shutdown_is_over,
+    _vanished,
+    _paused,
+    _invalid,
+    _conflict,
+    _no_cluster,
+    _no_access,
+    _orphaned_node,
+    _unknown_fields,
+    _answer_expired,
+    _waits_for_host,
+    _waits_for_slot,
+    _create,
+)

@@ -1,0 +1,93 @@
+"""What all plans for a wanted Machine share."""
+
+from datetime import datetime
+
+from fivespot.core.api import reasons
+from fivespot.core.api.machine_status import Provisioning
+from fivespot.core.decision.actions import Event
+from fivespot.core.decision.cluster_api import messages
+from fivespot.core.decision.cluster_api.machine_annotations import machine_actions
+from fivespot.core.decision.cluster_api.manifest import drift
+from fivespot.core.decision.cluster_api.provider_errors import failure_of
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.knowledge import value_of
+from fivespot.core.decision.lending import is_lent
+from fivespot.core.decision.messages import paused
+from fivespot.core.decision.node.upkeep import node_upkeep
+from fivespot.core.decision.observation import CapiMachineView, NodeView
+from fivespot.core.decision.phase import RESTING_VALUES, Presence
+from fivespot.core.decision.plan import ConditionState, Plan, best_effort
+from fivespot.core.decision.reclaim.stale_request import stale_request
+from fivespot.core.decision.records import last_node, node_reference
+from fivespot.core.deprecated.removal import cancelled_shutdown
+
+
+def keep_machine(
+    context: ReconcileContext,
+    capi: CapiMachineView,
+    node: NodeView | None,
+    state: Presence | None,
+    reason: str,
+    message: str,
+    wakes: tuple[datetime, ...] = (),
+) -> Plan:
+    """Return the plan that keeps a running Machine and its Node up to date."""
+    ready = node is not None and node.ready
+    # `stray_nodes.py` cordons a Node that a failed installation has registered.
+    stray = context.joined is not None and not context.joined.provider_id and bool(failure_of(context, capi))
+    upkeep = node_upkeep(context, capi.metadata.uid, stray=stray)
+    if context.paused_by is not None:
+        message = f"{message}; {paused(context.paused_by)}"
+    record, events = stale_request(context, capi.metadata.uid)
+    if _is_unrecorded(context, capi):
+        events = (*events, Event(reasons.ORPHAN_ADOPTED, messages.adopted(capi.metadata.name)))
+    actions = machine_actions(context, capi) + upkeep.actions
+    return Plan(
+        state=state,
+        reason=reason,
+        message=message + _changed_spec(context, capi),
+        groups=tuple([best_effort(action) for action in actions]),
+        events=events + upkeep.events,
+        reclaim=record,
+        shutdown=cancelled_shutdown(context, capi),
+        provisioning=None if ready or was_ready(context) else _provisioning_status(context, capi),
+        last_node=last_node(context, node),
+        node_ref=node_reference(context, node),
+        machine_ready=ConditionState(str(ready), reasons.MACHINE_READY if ready else reason, message),
+        taints=upkeep.taints,
+        wakes=wakes + upkeep.wakes,
+    )
+
+
+def had_node(context: ReconcileContext, capi: CapiMachineView) -> bool:
+    """Whether the Machine has a Node, or has had one."""
+    return context.status.node_ref is not None or bool(capi.node_name) or value_of(context.node) is not None
+
+
+def was_ready(context: ReconcileContext) -> bool:
+    """Whether the Node was Ready before. Status has `provisioning` until then."""
+    return context.status.node_ref is not None and context.status.provisioning is None
+
+
+def _changed_spec(context: ReconcileContext, capi: CapiMachineView) -> str:
+    """Return how the spec differs from the running Machine, as the end of a sentence."""
+    fields = drift(context.machine.made_of, capi.metadata.annotations)
+    if not fields or not had_node(context, capi):
+        return ""
+    return f"; {messages.spec_differs(fields)}"
+
+
+def _provisioning_status(context: ReconcileContext, capi: CapiMachineView) -> Provisioning:
+    """Return the new `status.provisioning`. Only a Ready Node resets the count of replacements."""
+    stored = context.status.provisioning or Provisioning()
+    if (capi.unhealthy or failure_of(context, capi)) and stored.replacing == capi.metadata.uid:
+        return stored
+    return Provisioning(started_at=capi.metadata.created_at, attempt=stored.attempt)
+
+
+def _is_unrecorded(context: ReconcileContext, capi: CapiMachineView) -> bool:
+    """Whether status lacks a Machine that has a Node. Without a Node, it may have just been created."""
+    status = context.status
+    if is_lent(status) or not capi.node_name:
+        return False
+    return status.phase is None or status.phase in RESTING_VALUES

@@ -1,0 +1,119 @@
+"""Replace a wanted Machine: its host is another's, its spec was corrected, a health check asks, or it fails.
+
+A Node is drained as in the morning: even that of a failed installation may have work.
+"""
+
+import attrs
+
+from fivespot.core.api import reasons
+from fivespot.core.api.machine_status import Provisioning
+from fivespot.core.decision.actions import Delete, Role
+from fivespot.core.decision.cluster_api import messages
+from fivespot.core.decision.cluster_api.host_users import displaced_by
+from fivespot.core.decision.cluster_api.manifest import drift
+from fivespot.core.decision.cluster_api.ownership import reference
+from fivespot.core.decision.cluster_api.provider_errors import failure_of, with_provider_error
+from fivespot.core.decision.cluster_api.up.existing import had_node, keep_machine
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.knowledge import Absent, Present, Unknown, gone, value_of
+from fivespot.core.decision.messages import RUN_DOCTOR
+from fivespot.core.decision.observation import CapiMachineView
+from fivespot.core.decision.phase import Presence
+from fivespot.core.decision.plan import Plan, required
+from fivespot.core.instant import later
+from fivespot.core.names import FIELD_MANAGER, SKIP_REMEDIATION
+
+
+def replace_displaced(context: ReconcileContext, capi: CapiMachineView) -> Plan | None:
+    """Replace a Machine whose host another object has installed. The next one waits for a host."""
+    if not (user := displaced_by(context)):
+        return None
+    text = messages.replacing_displaced(capi.metadata.name, user)
+    return _replace(context, capi, _keep(context, capi, reasons.HOST_SHARED, text), at_once=True)
+
+
+def replace_outdated(context: ReconcileContext, capi: CapiMachineView) -> Plan | None:
+    """Replace a Machine that was created from another spec, unless its host has joined.
+
+    The user has corrected an address or a version: without this, the wrong host would join.
+    """
+    fields = drift(context.machine.made_of, capi.metadata.annotations)
+    if not fields or _may_have_joined(context, capi) or context.paused_by is not None:
+        return None
+    text = messages.replacing_machine(capi.metadata.name, fields)
+    return _replace(context, capi, _keep(context, capi, reasons.PROVISIONING, text), at_once=True)
+
+
+def replace_unhealthy(context: ReconcileContext, capi: CapiMachineView) -> Plan | None:
+    """Replace a Machine whose health check leaves that to us. If it was never Ready, its join has failed."""
+    # Our own annotation comes from the drain.
+    exempt = capi.metadata.annotations.get(SKIP_REMEDIATION, FIELD_MANAGER) != FIELD_MANAGER
+    if not capi.unhealthy or context.paused_by is not None or exempt:
+        return None
+    name, stored = capi.metadata.name, context.status.provisioning
+    # `provisioning.startedAt` is set only for a Machine whose Node was never Ready.
+    if had_node(context, capi) and (stored is None or stored.started_at is None):
+        text = messages.replacing_unhealthy(name, capi.unhealthy)
+        return _replace(context, capi, _keep(context, capi, reasons.MACHINE_UNHEALTHY, text), at_once=True)
+    text = with_provider_error(context, messages.health_check_failed(name, capi.unhealthy))
+    return _replace(context, capi, _keep(context, capi, reasons.PROVISIONING_TIMED_OUT, text), at_once=False)
+
+
+def replace_failed(context: ReconcileContext, capi: CapiMachineView) -> Plan | None:
+    """Report a failing Machine. If its host never joined, replace it.
+
+    k0smotron cannot install a host that missed its reset, and resets it only when the Machine is deleted.
+    """
+    failure = failure_of(context, capi)
+    if not failure or isinstance(context.obs.node, Unknown):
+        return None
+    text = messages.machine_failed(capi.metadata.name, failure)
+    plan = _keep(context, capi, reasons.MACHINE_CREATION_FAILED, text, Presence.FAILING)
+    return plan if _may_have_joined(context, capi) else _replace(context, capi, plan, at_once=False)
+
+
+def _may_have_joined(context: ReconcileContext, capi: CapiMachineView) -> bool:
+    created = capi.metadata.created_at or context.now
+    stalled = context.now >= later(created, context.policy.stalled_after)
+    if not capi.provider_id and not capi.node_name and (stalled or failure_of(context, capi)):
+        # If there is a Node, the kubelet of an earlier Machine has registered it.
+        return False
+    # An unreadable Node may exist once the Machine has a provider id. One without a provider id does exist.
+    exists = isinstance(context.obs.node, Present) or bool(capi.provider_id)
+    return had_node(context, capi) or (isinstance(context.node, Unknown) and exists)
+
+
+def _keep(
+    context: ReconcileContext,
+    capi: CapiMachineView,
+    reason: str,
+    message: str,
+    state: Presence = Presence.JOINING,
+) -> Plan:
+    return keep_machine(context, capi, value_of(context.node), state, reason, message)
+
+
+def _replace(context: ReconcileContext, capi: CapiMachineView, plan: Plan, *, at_once: bool) -> Plan:
+    """Store the intent, wait until it is due, then remove the Machine. The wait doubles with each attempt."""
+    stored, uid = context.status.provisioning or Provisioning(), capi.metadata.uid
+    if context.paused_by is not None:
+        return plan
+    if stored.replacing != uid or stored.not_before is None:
+        entry = Provisioning(attempt=stored.attempt, replacing=uid, not_before=context.now)
+        if at_once:
+            return attrs.evolve(plan, provisioning=entry)
+        attempt = max(0, stored.attempt or 0) + 1
+        delay = min(context.policy.replace_after * 2 ** min(attempt - 1, 16), context.policy.replace_at_most)
+        due = later(context.now, delay)
+        entry = attrs.evolve(entry, started_at=capi.metadata.created_at, attempt=attempt, not_before=due)
+        return attrs.evolve(plan, provisioning=entry, wakes=(due,))
+    plan = attrs.evolve(plan, provisioning=stored)
+    if not at_once and context.now < stored.not_before:
+        return attrs.evolve(plan, wakes=(stored.not_before,))
+    if isinstance(context.obs.host_users, Unknown):
+        return attrs.evolve(plan, if_stalled=RUN_DOCTOR)  # the deletion may reset the host of another machine
+    # An unhealthy Machine may have lost its Node. If only our cache lacks it, Cluster API drains it.
+    if gone(context.node) or (capi.unhealthy and isinstance(context.node, Absent)):
+        deletion = required(Delete(role=Role.MACHINE, target=reference(capi)))
+        return attrs.evolve(plan, groups=(*plan.groups, deletion))
+    return attrs.evolve(plan, replace=True)

@@ -1,0 +1,49 @@
+"""Whether a host is lent, and the ways in which its owner can be waiting for it.
+
+| function          | kill switch | reclaim requested or in progress | hold | stored urgent removal |
+| ----------------- | ----------- | -------------------------------- | ---- | --------------------- |
+| `is_reclaimed`    |             | yes                              |      |                       |
+| `must_leave_now`  | yes         | yes                              |      | yes                   |
+| `owner_waits`     | yes         | yes                              | yes  |                       |
+| `is_due_back_now` | yes         | yes                              | yes  | yes                   |
+"""
+
+from fivespot.core.api.machine_status import Decider, Manner, ScheduledMachineStatus
+from fivespot.core.decision.observation import MachineView, NodeView
+from fivespot.core.decision.reclaim import request as reclaims
+
+
+def is_lent(status: ScheduledMachineStatus) -> bool:
+    """Whether status records that the host is lent: from the creation of its Machine until that is gone."""
+    return status.machine_ref is not None
+
+
+def is_switched_off(machine: MachineView) -> bool:
+    """Whether a machine is disabled or killed, and not lent. It needs no schedule, Cluster or kubeconfig."""
+    return (machine.intent.kill_switch or not machine.intent.enabled) and not is_lent(machine.status)
+
+
+def is_reclaimed(machine: MachineView, node: NodeView) -> bool:
+    """Whether the owner takes a lent host back. The first status of a reclaim records if there are pods."""
+    status = machine.status
+    return reclaims.in_progress(status.reclaim) or (is_lent(status) and reclaims.is_requested(machine, node))
+
+
+def must_leave_now(status: ScheduledMachineStatus, *, asked: bool) -> bool:
+    """Whether a removal skips the drain. `asked`: the kill switch or a new request applies to the host."""
+    stored = status.shutdown
+    return (
+        asked or reclaims.in_progress(status.reclaim) or (stored is not None and stored.manner is Manner.NOW)
+    )
+
+
+def owner_waits(machine: MachineView, node: NodeView | None) -> bool:
+    """Whether all work on the host is forbidden, lent or not. This needs no decision."""
+    record = machine.status.reclaim
+    reclaimed = reclaims.in_progress(record) or reclaims.held(record) or reclaims.is_requested(machine, node)
+    return machine.intent.kill_switch or reclaimed
+
+
+def is_due_back_now(manner: Manner, decider: Decider) -> bool:
+    """Whether a `Target` leaves no time for a drain. A hold counts only if it decides."""
+    return manner is Manner.NOW or decider is Decider.RECLAIM

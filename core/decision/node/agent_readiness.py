@@ -1,0 +1,148 @@
+"""The condition AgentReady, and the taint of `spec.reclaim.requireAgent` (ADR/0048)."""
+
+from collections.abc import Sequence
+from datetime import datetime, timedelta
+from typing import Final
+
+import attrs
+
+from fivespot.core.agent.heartbeat import digest_in, file_digest, has_logind, is_owner_first
+from fivespot.core.api import reasons
+from fivespot.core.api.common import Condition, condition
+from fivespot.core.api.machine_spec import NodeTaint, ScheduledMachineSpec, TaintEffect
+from fivespot.core.api.machine_status import Manner, Taint
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.knowledge import Unknown
+from fivespot.core.decision.node import messages
+from fivespot.core.decision.node.agent_setup import agent_file
+from fivespot.core.decision.observation import NodeView
+from fivespot.core.decision.plan import ConditionState
+from fivespot.core.instant import later
+from fivespot.core.names import AGENT_HEARTBEAT, AGENT_TAINT
+
+AGENT_PROBLEMS: Final = frozenset(
+    {reasons.AGENT_NOT_SEEN, reasons.AGENT_SILENT, reasons.AGENT_OUTDATED, reasons.AGENT_WITHOUT_LOGIND}
+)
+"""The reasons that cause a Warning, and count in the gauge."""
+
+_START: Final = timedelta(minutes=4)
+"""How long an agent may take to start, which includes the pull of its image, or to get a new list."""
+_UNREAD: Final = timedelta(minutes=2)
+"""How long the condition stays True while the Node cannot be read, as after the start of a controller."""
+_TAINT: Final = NodeTaint(key=AGENT_TAINT, effect=TaintEffect.NO_SCHEDULE)
+
+
+@attrs.frozen
+class Readiness:
+    """AgentReady, when time alone changes it, and OwnerFirst. None stands for no condition."""
+
+    condition: ConditionState | None = None
+    until: datetime | None = None
+    owner_first: ConditionState | None = None
+
+
+_NO_AGENT: Final = Readiness()
+
+
+def agent_readiness(context: ReconcileContext) -> Readiness:
+    """Return whether an agent watches for everything that the spec names."""
+    spec = context.machine.spec
+    if spec is None or not spec.has_agent or _is_being_freed(context):
+        return _NO_AGENT
+    before = condition(context.status.conditions, reasons.AGENT_READY)
+    if context.joined is not None:
+        return _by_heartbeat(context, context.joined, spec, before)
+    if before is None or not isinstance(context.node, Unknown):
+        return _NO_AGENT
+    until = _unchanged_until(context, _UNREAD)
+    if before.reason in AGENT_PROBLEMS or (until is not None and context.now < until):
+        return Readiness(ConditionState(before.status, before.reason, before.message), until)
+    return Readiness(ConditionState("Unknown", context.node.reason, context.node.why))
+
+
+def agent_taints(context: ReconcileContext) -> tuple[NodeTaint, ...]:
+    """Return the taints that the Node needs because of `requireAgent`."""
+    spec = context.machine.spec
+    if spec is None or spec.reclaim is None or not spec.reclaim.require_agent:
+        return ()
+    state = agent_readiness(context).condition
+    return () if state is not None and state.status == "True" else (_TAINT,)
+
+
+def with_startup_taint(recorded: Sequence[Taint], node: NodeView) -> Sequence[Taint]:
+    """Return our taints on a Node. The start-up taint is one of them, although the kubelet has set it."""
+    startup = [
+        Taint(key=taint.key, value=taint.value, effect=taint.effect)
+        for taint in node.taints
+        if taint.key == AGENT_TAINT
+    ]
+    return [*(taint for taint in recorded if taint.key != AGENT_TAINT), *startup] if startup else recorded
+
+
+def _is_being_freed(context: ReconcileContext) -> bool:
+    """Whether a request of the agent could not free the host any sooner."""
+    deleted = context.running is None and not isinstance(context.capi, Unknown)
+    return deleted or context.target.manner is Manner.NOW
+
+
+def _by_heartbeat(
+    context: ReconcileContext, node: NodeView, spec: ScheduledMachineSpec, before: Condition | None
+) -> Readiness:
+    value = node.annotations.get(AGENT_HEARTBEAT)
+    starting = ConditionState("Unknown", reasons.AGENT_STARTING, messages.agent_starting(node.name, spec))
+    if not value:
+        problem = ConditionState("Unknown", reasons.AGENT_NOT_SEEN, messages.agent_not_seen(node.name, spec))
+        return _after_start(context, before, starting, problem)
+    # A heartbeat from before this process may have any age. Until it changes, the stored reason counts.
+    renewed = context.obs.heartbeat is None or context.obs.heartbeat.renewed
+    stored = before.reason if before is not None else ""
+    until = _unchanged_until(context, context.policy.agent_silent_after)
+    if (until is not None and context.now >= until) or (not renewed and stored == reasons.AGENT_SILENT):
+        text = messages.agent_silent(node.name, spec)
+        return Readiness(ConditionState("False", reasons.AGENT_SILENT, text))
+    if text := _outdated(node, spec, value):
+        problem = ConditionState("False", reasons.AGENT_OUTDATED, text)
+        outdated = _after_start(context, before, starting, problem)
+        return Readiness(outdated.condition, min(filter(None, (outdated.until, until)), default=None))
+    if spec.reclaims_on_unlock and not has_logind(value):
+        text = messages.agent_without_logind(node.name)
+        return Readiness(ConditionState("False", reasons.AGENT_WITHOUT_LOGIND, text), until)
+    if renewed or stored == reasons.AGENT_WATCHING:
+        return _watching(node, spec, value, until)
+    return Readiness(starting, until)
+
+
+def _outdated(node: NodeView, spec: ScheduledMachineSpec, heartbeat: str) -> str:
+    """Return how the agent's configuration differs from the spec; empty if it does not."""
+    if digest_in(heartbeat) != file_digest(agent_file(spec)):
+        return messages.agent_outdated(node.name)
+    if spec.reclaims_on_unlock and has_logind(heartbeat) is None:
+        return messages.agent_ignores_unlock(node.name)
+    return ""
+
+
+def _after_start(
+    context: ReconcileContext, before: Condition | None, starting: ConditionState, problem: ConditionState
+) -> Readiness:
+    """Return the problem if the agent has had its time. The stored condition says when the wait began."""
+    since = before.last_transition_time if before is not None and before.status == "Unknown" else None
+    until = later(since or context.now.replace(microsecond=0), _START)
+    if context.now >= until or (before is not None and before.reason in AGENT_PROBLEMS):
+        return Readiness(problem)
+    return Readiness(starting, until)
+
+
+def _watching(
+    node: NodeView, spec: ScheduledMachineSpec, heartbeat: str, until: datetime | None
+) -> Readiness:
+    text, first = messages.agent_watching(node.name, spec), None
+    if spec.reclaim and spec.reclaim.owner_first and not is_owner_first(heartbeat):
+        text = messages.owner_not_first(node.name, spec)
+        first = ConditionState("False", reasons.OWNER_NOT_FIRST, text)
+    return Readiness(ConditionState("True", reasons.AGENT_WATCHING, text), until, first)
+
+
+def _unchanged_until(context: ReconcileContext, limit: timedelta | None) -> datetime | None:
+    """Return when the heartbeat will have been the same for `limit`; None if that is not measured."""
+    seen = context.obs.heartbeat
+    return None if seen is None or limit is None else later(context.now, limit - seen.age)

@@ -1,0 +1,27 @@
+"""Our cordon of a Node. A mark in an annotation tells it from the cordons of others."""
+
+from fivespot.core.decision.actions import Cordon, Uncordon
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.observation import NodeView
+from fivespot.core.names import CORDONED_BY
+
+
+def cordoned_by_us(context: ReconcileContext, node: NodeView) -> bool:
+    """Whether the Node carries our mark, for this machine."""
+    return node.annotations.get(CORDONED_BY) == context.mark
+
+
+def cordon(context: ReconcileContext, node: NodeView) -> tuple[Cordon, ...]:
+    """Cordon the Node with our mark. If it is cordoned already, that cordon may be a user's, and stays.
+
+    Do not use a NoExecute taint: it starts graceful deletions that nothing can shorten.
+    """
+    if node.unschedulable:
+        return ()
+    return (Cordon(node=node.name, resource_version=node.resource_version, mark=context.mark),)
+
+
+def uncordon(context: ReconcileContext, node: NodeView) -> tuple[Uncordon, ...]:
+    """Remove the cordon if it is ours."""
+    ours = cordoned_by_us(context, node)
+    return (Uncordon(node=node.name, resource_version=node.resource_version),) if ours else ()

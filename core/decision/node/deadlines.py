@@ -1,0 +1,84 @@
+"""The deadlines of a removal: when they begin to run, and when a drain may outlast them."""
+
+from datetime import datetime, timedelta
+
+import attrs
+
+from fivespot.core.api.machine_spec import DrainTimeout
+from fivespot.core.api.machine_status import Decider, Manner, Shutdown
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.observation import Intent, Slot
+from fivespot.core.instant import later
+
+_NEVER_WAITS = frozenset({Decider.DELETED, Decider.KILL_SWITCH, Decider.RECLAIM, Decider.CLUSTER_DELETING})
+"""A drain with one of these causes needs no slot."""
+
+
+def current_removal(context: ReconcileContext) -> Shutdown:
+    """Return the stored removal with its present manner and deadlines. It never becomes less urgent."""
+    cause = context.target.decider.value
+    stored = context.status.shutdown or Shutdown(cause=cause)
+    if context.target.manner is Manner.NOW and stored.manner is not Manner.NOW:
+        stored = attrs.evolve(stored, manner=Manner.NOW, cause=cause, remaining_pods=None, blocked_by=())
+    return _with_deadlines(context, stored)
+
+
+def _with_deadlines(context: ReconcileContext, shutdown: Shutdown) -> Shutdown:
+    """Return the removal with its deadlines, by the time-outs that the spec has now.
+
+    They count from when the drain has a slot and nothing is paused.
+    """
+    if context.paused_by is not None:
+        # After the pause, the drain begins again.
+        unstarted = attrs.evolve(
+            shutdown, started_at=None, drain_deadline=None, deadline=None, drained_at=None
+        )
+        return unstarted if context.running is not None else shutdown
+    needs_slot = shutdown.manner is Manner.GRACEFUL and context.target.decider not in _NEVER_WAITS
+    if shutdown.started_at is None and needs_slot and context.obs.slot is Slot.WAITING:
+        return shutdown
+    # If the start is in the future, the clock was set back while no controller ran: start again now.
+    started = min(shutdown.started_at or context.removal_time, context.removal_time)
+    if shutdown.deadline is not None and context.machine.spec is None:
+        return shutdown  # an invalid spec must not shorten a deadline
+    intent = context.machine.intent
+    whole = timedelta(seconds=intent.graceful_shutdown_timeout.seconds)
+    bounds = (started, later(started, drain_limit(intent)), later(started, whole))
+    if bounds == (shutdown.started_at, shutdown.drain_deadline, shutdown.deadline):
+        return shutdown
+    return attrs.evolve(shutdown, started_at=started, drain_deadline=bounds[1], deadline=bounds[2])
+
+
+def drain_limit(intent: Intent) -> timedelta:
+    """Return how long a drain may take."""
+    return timedelta(seconds=min(intent.node_drain_timeout.seconds, intent.graceful_shutdown_timeout.seconds))
+
+
+def has_timed_out(context: ReconcileContext, shutdown: Shutdown | None) -> bool:
+    """Whether a drain has had its time, and has to end."""
+    if shutdown is None or shutdown.drain_deadline is None or outlasts_deadlines(context, shutdown):
+        return False
+    return context.removal_time >= shutdown.drain_deadline
+
+
+def must_be_stored(stored: Shutdown, wanted: Shutdown) -> bool:
+    """Whether to store the removal first: it became more urgent, or deadlines that matter have changed."""
+    if stored.manner is not wanted.manner:
+        return True
+    return wanted.manner is Manner.GRACEFUL and (
+        (stored.started_at, stored.drain_deadline, stored.deadline)
+        != (wanted.started_at, wanted.drain_deadline, wanted.deadline)
+    )
+
+
+def outlasts_deadlines(context: ReconcileContext, shutdown: Shutdown) -> bool:
+    """Whether `onDrainTimeout: Hold` applies: only an empty Node or another target ends the wait."""
+    ends = forced_end(context, shutdown)
+    held = context.machine.intent.on_drain_timeout is DrainTimeout.HOLD
+    return held and (ends is None or context.removal_time < ends)
+
+
+def forced_end(context: ReconcileContext, shutdown: Shutdown) -> datetime | None:
+    """Return when `--force-finalizer-on-timeout` ends that wait for a deleted machine; None for never."""
+    forced = context.policy.force_finalizer_on_timeout and context.machine.metadata.deleting
+    return later(shutdown.deadline, context.policy.cleanup_grace) if forced and shutdown.deadline else None

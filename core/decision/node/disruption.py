@@ -1,0 +1,79 @@
+"""What the author of a pod learns when we end it: the condition DisruptionTarget, and an Event (ADR/0055).
+
+A Job's failure policy can ignore a pod with this condition. No text here names the program of the host's
+owner, or quotes a request: borrowers can read it.
+"""
+
+from collections.abc import Iterable, Sequence
+from datetime import datetime
+from typing import Any, Final, TypeVar
+
+import attrs
+
+from fivespot.core.api import reasons
+from fivespot.core.api.common import ObjectReference
+from fivespot.core.api.machine_status import Decider
+from fivespot.core.decision.actions import Cause, DeletePod, Disruption, Event, EvictPod
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.lending import owner_waits
+from fivespot.core.decision.node import messages
+from fivespot.core.decision.observation import NodeView, PodView
+from fivespot.core.instant import format_instant
+
+REPLACEMENT: Final = "Replacement"
+"""`status.shutdown.cause` while the machine is wanted."""
+
+_OF_DRAIN: Final = {
+    Decider.PROVIDER.value: Cause.SCHEDULE,
+    Decider.HELD.value: Cause.SCHEDULE,
+    REPLACEMENT: Cause.REPLACEMENT,
+}
+
+A = TypeVar("A", EvictPod, DeletePod)
+
+
+def cause_of_drain(context: ReconcileContext) -> Cause:
+    """Return why a Node is drained. Without a removal, it has come back without its Machine."""
+    shutdown = context.status.shutdown
+    return Cause.LEFT_OVER if shutdown is None else _OF_DRAIN.get(shutdown.cause or "", Cause.OPERATOR)
+
+
+def cause_of_stop(context: ReconcileContext, node: NodeView) -> Cause:
+    """Return why the work on a host is stopped at once."""
+    shutdown = context.status.shutdown
+    killed = shutdown is not None and shutdown.cause == Decider.KILL_SWITCH.value
+    # The removal of a deleted machine stays urgent after the kill switch, and does not name it.
+    reclaimed = not (killed or context.machine.intent.kill_switch) and owner_waits(context.machine, node)
+    return Cause.RECLAIM if reclaimed else Cause.KILL_SWITCH
+
+
+def explained(actions: Iterable[A], cause: Cause, node: NodeView, pods: Sequence[PodView]) -> list[A]:
+    """Return the actions on these pods, each with its `why`."""
+    text = messages.pods_ended(node.name, cause)
+    about = {pod.uid: pod for pod in pods}
+    return [
+        attrs.evolve(action, why=Disruption(cause=cause, message=text, about=_author(about[action.uid])))
+        for action in actions
+    ]
+
+
+def pod_condition(why: Disruption, now: datetime) -> dict[str, Any]:
+    """Return the condition. Without a present time, the disruption controller would reset it as stale."""
+    return {
+        "type": "DisruptionTarget",
+        "status": "True",
+        "reason": "TerminationBy5Spot",
+        "message": why.message,
+        "lastTransitionTime": format_instant(now.replace(microsecond=0)),
+    }
+
+
+def author_event(why: Disruption) -> Event:
+    """Return the Event. It names no pod, so that all pods of a Job on one Node share it."""
+    return Event(reasons.PODS_DISRUPTED, why.message)
+
+
+def _author(pod: PodView) -> ObjectReference:
+    if (owner := pod.controller) is None:
+        return ObjectReference(api_version="v1", kind="Pod", name=pod.name, uid=pod.uid)
+    return ObjectReference(api_version=owner.api_version, kind=owner.kind, name=owner.name, uid=owner.uid)

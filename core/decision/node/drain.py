@@ -1,0 +1,206 @@
+"""Which pods must leave a Node before it is empty, and which to evict now, in parallel and without an order.
+
+Mirror pods of static pods, DaemonSet pods, and finished pods that are not being deleted may stay. A drain
+never force-deletes a pod: only its kubelet knows when it has ended.
+"""
+
+import re
+from collections.abc import Collection, Mapping, Sequence
+from datetime import datetime, timedelta
+from typing import Final
+
+import attrs
+
+from fivespot.core.decision.actions import DeletePod, EvictPod
+from fivespot.core.decision.observation import BlockedEviction, NodeView, PodView, ReturningPods
+from fivespot.core.instant import later
+
+_FIRST_WAIT: Final = timedelta(seconds=1)
+_LONGEST_WAIT: Final = timedelta(minutes=1)
+_MOST_NAMED: Final = 110
+"""As many pods as a kubelet runs by default."""
+NEVER_GONE: Final = 5
+"""Pods that came back this many times will always come back."""
+
+
+@attrs.define(kw_only=True)
+class Drain:
+    """The state of a drain, and its next evictions.
+
+    Attributes:
+        remaining: pods that must still leave, with the terminating pods whose end is awaited.
+        evictions: the pods to evict now.
+        blocked_by: `namespace/name: budget` for each pod that a PodDisruptionBudget protects.
+        volumes: volumes that are still attached.
+        returning: those of the remaining pods that come back after each eviction.
+    """
+
+    remaining: tuple[PodView, ...]
+    evictions: tuple[EvictPod, ...]
+    blocked_by: tuple[str, ...]
+    volumes: tuple[str, ...]
+    returning: tuple[ReturningPods, ...] = ()
+
+    @property
+    def done(self) -> bool:
+        """Whether the node is empty."""
+        return not self.remaining and not self.volumes
+
+
+def has_to_go(pod: PodView) -> bool:
+    """Whether a removal can end this pod. The others would come back at once, or have ended."""
+    return not (pod.mirror or pod.daemon or pod.finished)
+
+
+def _is_ending(pod: PodView) -> bool:
+    """Whether a finished pod is being deleted. The drain waits for it.
+
+    Its kubelet first reports the end of the containers, and unmounts the volumes afterwards.
+    """
+    return pod.finished and pod.deleting and not (pod.mirror or pod.daemon)
+
+
+def drain_of(
+    node: NodeView,
+    pods: Sequence[PodView],
+    blocked: Sequence[BlockedEviction],
+    *,
+    deadline: datetime | None,
+    now: datetime,
+    known_blocked: Sequence[str] = (),
+    returning: Sequence[ReturningPods] = (),
+) -> Drain:
+    """Return the state of a Node's drain, and the next evictions.
+
+    `deadline` is the end of the drain. A longer grace period of a pod is shortened to end by then, because it
+    cannot be shortened after the pod began to terminate. None shortens nothing.
+
+    `known_blocked` is the stored `blocked_by`. A pod stays in it until it terminates, because a controller
+    that has just started has not tried to evict it yet. Pods that are `returning` are evicted at growing
+    intervals.
+    """
+    leaving = [pod for pod in pods if not pod.skips_drain and (has_to_go(pod) or _is_ending(pod))]
+    # On a Node whose kubelet stopped reporting, nothing ends a terminating pod.
+    waited = tuple([pod for pod in leaving if node.reachable or not pod.deleting])
+    # A grace of 0 would be a forced deletion.
+    left = max(1, int((deadline - now).total_seconds())) if deadline is not None else None
+    owners = {owner_of(pod) for pod in waited} if returning else set()
+    here = tuple([entry for entry in returning if entry.owner in owners])
+    waiting = {entry.owner for entry in here if now < entry.evicted_at}
+    return Drain(
+        remaining=waited,
+        evictions=tuple(
+            [_eviction(pod, left) for pod in leaving if not pod.deleting and owner_of(pod) not in waiting]
+        ),
+        blocked_by=_blocked(waited, blocked, known_blocked) if blocked or known_blocked else (),
+        # A Node whose kubelet stopped reporting detaches no volume.
+        volumes=node.volumes_attached if node.reachable else (),
+        returning=here,
+    )
+
+
+def _blocked(
+    waited: Sequence[PodView], blocked: Sequence[BlockedEviction], known: Sequence[str]
+) -> tuple[str, ...]:
+    before = {entry.partition(": ")[0]: entry for entry in known}
+    protectors = {entry.uid: entry.by for entry in blocked}
+    entries = []
+    for pod in waited:
+        name = f"{pod.namespace}/{pod.name}"
+        if pod.deleting:
+            continue
+        if pod.uid in protectors:
+            entries.append(f"{name}: {protectors[pod.uid]}")
+        elif name in before:
+            entries.append(before[name])
+    return tuple(sorted(entries))
+
+
+def _eviction(pod: PodView, seconds_left: int | None) -> EvictPod:
+    capped = seconds_left is not None and seconds_left < pod.grace_seconds
+    return EvictPod(
+        namespace=pod.namespace, name=pod.name, uid=pod.uid, grace_seconds=seconds_left if capped else None
+    )
+
+
+def forced_deletions(
+    node: NodeView, pods: Sequence[PodView], returning: Sequence[ReturningPods], now: datetime
+) -> list[DeletePod]:
+    """Return the actions that stop the work. No label exempts a pod; returning pods have a back-off."""
+    waiting = {entry.owner for entry in returning if entry.times > 1 and now < entry.evicted_at}
+    return [
+        forced_deletion(pod, node)
+        for pod in pods
+        if has_to_go(pod) and not pod.deleting and owner_of(pod) not in waiting
+    ]
+
+
+def unstoppable_pods(pods: Sequence[PodView]) -> tuple[str, ...]:
+    """Return the pods that a reclaim cannot stop. A kubelet does not shorten a running grace period."""
+    left = [
+        pod
+        for pod in pods
+        if not pod.finished and (pod.daemon or pod.mirror or (pod.deleting and not pod.forced))
+    ]
+    return tuple(sorted(f"{pod.namespace}/{pod.name}" for pod in left)[:_MOST_NAMED])
+
+
+def forced_deletion(pod: PodView, node: NodeView) -> DeletePod:
+    """Return the action that stops a pod at once.
+
+    A kubelet before 1.31 takes the grace period 0 for a missing one, and grants the pod's own
+    (kubernetes#120449). It gets 1 second instead. No deletion with 0 may follow: on a busy host, it would
+    replace the first one.
+    """
+    version = re.match(r"v?(\d{1,4})\.(\d{1,4})", node.kubelet_version)
+    understood = version is not None and (int(version[1]), int(version[2])) >= (1, 31)
+    # Every kubelet reports a version, so a Node without one runs no containers.
+    grace = 0 if understood or not node.kubelet_version else 1
+    return DeletePod(namespace=pod.namespace, name=pod.name, uid=pod.uid, grace_seconds=grace)
+
+
+def owner_of(pod: PodView) -> str:
+    """Return the controller that would replace a pod, as `namespace/kind/name`.
+
+    Some programs replace pods without owning them, so the other pods of a namespace count as one owner's.
+    """
+    return f"{pod.namespace}/{pod.owner or 'pods without an owner'}"
+
+
+@attrs.frozen(kw_only=True)
+class DrainHistory:
+    """What the controller keeps in memory about a Node's pods during a drain.
+
+    Attributes:
+        owners: the owner of each pod that was seen, by the pod's uid.
+        evicted: owners of evicted pods.
+        returning: pods that their owners replaced on the same Node.
+        volumes: whether any pod had a PersistentVolumeClaim.
+    """
+
+    owners: Mapping[str, str] = attrs.field(factory=dict)
+    evicted: frozenset[str] = frozenset()
+    returning: tuple[ReturningPods, ...] = ()
+    volumes: bool = False
+
+    def seen(self, pods: Sequence[PodView], evicted: Collection[str], now: datetime) -> "DrainHistory":
+        """Return the history after `pods` were listed. `evicted` has the uids evicted since the last call."""
+        known = self.evicted | {self.owners.get(uid, "") for uid in evicted} - {""}
+        new = {pod.uid: owner_of(pod) for pod in pods if pod.uid not in self.owners}
+        back = known.intersection(new.values())
+        if not new and known == self.evicted:
+            return self
+        before = {entry.owner: entry for entry in self.returning}
+        after = before | {owner: _returned(owner, before.get(owner), now) for owner in back}
+        return DrainHistory(
+            owners={**self.owners, **new},
+            evicted=known,
+            returning=tuple(after.values()),
+            volumes=self.volumes or any(pod.claims for pod in pods),
+        )
+
+
+def _returned(owner: str, before: ReturningPods | None, now: datetime) -> ReturningPods:
+    times = before.times if before is not None else 0
+    wait = min(_FIRST_WAIT * 2 ** min(times, 10), _LONGEST_WAIT)
+    return ReturningPods(owner=owner, times=times + 1, evicted_at=later(now, wait))

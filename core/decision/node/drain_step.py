@@ -1,0 +1,133 @@
+"""One step of a drain: its state, and the cordon and evictions that it needs. The caller ends the lending."""
+
+from datetime import timedelta
+from enum import Enum, auto
+from typing import Final
+
+import attrs
+
+from fivespot.core.api import reasons
+from fivespot.core.api.machine_status import Shutdown
+from fivespot.core.decision.actions import Cause, DeletePod, Event, EvictPod, Group
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.knowledge import Present, Unknown, value_of
+from fivespot.core.decision.node import messages
+from fivespot.core.decision.node.cordon import cordon, cordoned_by_us
+from fivespot.core.decision.node.deadlines import forced_end, outlasts_deadlines
+from fivespot.core.decision.node.disruption import cause_of_drain, explained
+from fivespot.core.decision.node.drain import Drain, drain_of
+from fivespot.core.decision.node.leaving import leaving
+from fivespot.core.decision.observation import NodeView, PodView
+from fivespot.core.decision.plan import Plan, best_effort, required
+from fivespot.core.instant import later
+
+_DETACHING: Final = timedelta(seconds=5)
+
+
+class DrainState(Enum):
+    """How far a drain is."""
+
+    VOLUMES_UNREAD = auto()
+    """No pod is left. A read of the VolumeAttachments has to tell whether the Node is empty."""
+    DRAINING = auto()
+    EMPTY = auto()
+    TIMED_OUT = auto()
+    HELD = auto()
+    """Timed out, and goes on because of `onDrainTimeout: Hold`."""
+
+
+@attrs.define(eq=False)
+class DrainStep:
+    """The state of a drain, the new `status.shutdown`, and the pods and volumes."""
+
+    state: DrainState
+    shutdown: Shutdown
+    drain: Drain
+
+    @property
+    def left(self) -> str:
+        """What is still on the Node, for a message."""
+        pods = [f"{pod.namespace}/{pod.name}" for pod in self.drain.remaining]
+        return messages.left_on_node(pods, len(self.drain.volumes))
+
+
+def drain_step(context: ReconcileContext, shutdown: Shutdown, node: NodeView) -> DrainStep:
+    """Return the state of the drain. Each reconcile checks all pods again, because some come back."""
+    obs, now, holds = context.obs, context.removal_time, outlasts_deadlines(context, shutdown)
+    pods: tuple[PodView, ...] = value_of(obs.pods) or ()
+    drain = drain_of(
+        node,
+        pods,
+        obs.blocked,
+        deadline=None if holds else shutdown.drain_deadline,
+        now=now,
+        known_blocked=shutdown.blocked_by,
+        returning=obs.returning,
+    )
+    if not drain.remaining and node.unschedulable and node.reachable and (drain.volumes or obs.had_volumes):
+        if obs.volumes is None:
+            return DrainStep(DrainState.VOLUMES_UNREAD, shutdown, drain)
+        if isinstance(obs.volumes, Present):
+            drain = attrs.evolve(drain, volumes=obs.volumes.value)
+    empty = drain.done and node.unschedulable
+    shutdown = attrs.evolve(
+        shutdown,
+        cordoned=cordoned_by_us(context, node),
+        remaining_pods=len(drain.remaining),
+        blocked_by=drain.blocked_by,
+        drained_at=(shutdown.drained_at or now) if empty else None,
+    )
+    if empty:
+        return DrainStep(DrainState.EMPTY, shutdown, drain)
+    if shutdown.drain_deadline is None or now < shutdown.drain_deadline:
+        return DrainStep(DrainState.DRAINING, shutdown, drain)
+    return DrainStep(DrainState.HELD if holds else DrainState.TIMED_OUT, shutdown, drain)
+
+
+def evictions(context: ReconcileContext, drain: Drain, node: NodeView) -> list[EvictPod]:
+    """Return the next evictions of a drain."""
+    pods: tuple[PodView, ...] = value_of(context.obs.pods) or ()
+    return explained(drain.evictions, cause_of_drain(context), node, pods)
+
+
+def after_timeout(drain: Drain, node: NodeView) -> list[DeletePod]:
+    """Return the deletions of the pods that a drain has not moved, so that their kubelet frees their volumes.
+
+    With a grace period, a pod stays until its kubelet confirms its end: no successor runs beside it.
+    """
+    left = [pod for pod in drain.remaining if not pod.deleting]
+    deletions = [
+        DeletePod(namespace=pod.namespace, name=pod.name, uid=pod.uid, grace_seconds=1) for pod in left
+    ]
+    return explained(deletions, Cause.DRAIN_TIMEOUT, node, left)
+
+
+def evict(context: ReconcileContext, step: DrainStep, node: NodeView, between: Group | None) -> Plan:
+    """Cordon the Node, perform the caller's actions `between`, and evict the pods."""
+    drain, volumes, held = step.drain, context.obs.volumes, step.state is DrainState.HELD
+    message = messages.draining(
+        node.name,
+        step.left,
+        protected=drain.blocked_by,
+        recreated=[entry.owner for entry in drain.returning if entry.times > 1],
+        volumes_unreadable=volumes.why if isinstance(volumes, Unknown) else None,
+    )
+    # No watch reports that a volume was detached.
+    detached = later(context.removal_time, _DETACHING) if drain.volumes else None
+    return leaving(
+        context,
+        step.shutdown,
+        reasons.NODE_DRAIN_TIMED_OUT if held else reasons.NODE_DRAINING,
+        message,
+        *(required(*cordon(context, node)), between, best_effort(*evictions(context, drain, node))),
+        wakes=(step.shutdown.drain_deadline, forced_end(context, step.shutdown), detached),
+        events=_blocked_events(context, drain),
+        remedy=messages.HELD_AFTER_TIMEOUT if held else "",
+    )
+
+
+def _blocked_events(context: ReconcileContext, drain: Drain) -> tuple[Event, ...]:
+    before = context.status.shutdown.blocked_by if context.status.shutdown else ()
+    if not drain.blocked_by or before:
+        return ()
+    return (Event(reasons.DRAIN_BLOCKED, messages.drain_blocked(drain.blocked_by)),)

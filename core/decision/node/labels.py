@@ -1,0 +1,58 @@
+"""The labels by which work selects a lent Node: that it is lent, when it leaves, and its hours until then."""
+
+from collections.abc import Mapping
+from datetime import datetime, timedelta
+from typing import Final
+
+from fivespot.core.decision.actions import SetLabels
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.node.notice import Notice
+from fivespot.core.decision.observation import NodeView
+from fivespot.core.instant import later
+from fivespot.core.names import HOURS_LEFT, LEAVES_AT, LENT, LENT_VALUE
+
+_HOUR: Final = timedelta(hours=1)
+_EARLY: Final = timedelta(minutes=2)
+"""How much earlier the hours are lowered: the writes for a whole fleet take time."""
+
+
+def label_upkeep(
+    context: ReconcileContext, node: NodeView, notice: Notice | None
+) -> tuple[tuple[SetLabels, ...], tuple[datetime, ...]]:
+    """Return the action that the labels of a wanted Node need, and when its hours are one fewer."""
+    end = notice.leaves_at if notice is not None else None
+    hours = _hours(end - context.now) if end is not None and context.policy.label_hours else None
+    wakes = (later(end, -_EARLY - hours * _HOUR),) if end is not None and hours else ()
+    if context.paused_by is not None or context.machine.spec is None:
+        # Nothing is kept up to date now, but the Node must not promise more than it has.
+        promised = node.labels.get(HOURS_LEFT)
+        if promised is None or (hours is not None and promised.isdecimal() and int(promised) <= hours):
+            return (), wakes
+        return _changes(node, {HOURS_LEFT: _text(hours)}), wakes
+    # A label value cannot begin with a minus.
+    seconds = max(0, int(end.timestamp())) if end is not None else None
+    return _changes(node, {LENT: LENT_VALUE, LEAVES_AT: _text(seconds), HOURS_LEFT: _text(hours)}), wakes
+
+
+def withdraw_hours(node: NodeView | None) -> tuple[SetLabels, ...]:
+    """Return the action that removes `hours-left` from a Node that is due to leave, but not cordoned."""
+    return _changes(node, {HOURS_LEFT: None}) if node is not None else ()
+
+
+def withdraw_labels(node: NodeView) -> tuple[SetLabels, ...]:
+    """Return the action that removes the labels from a Node that stays in its cluster without 5-Spot."""
+    return _changes(node, dict.fromkeys((LENT, LEAVES_AT, HOURS_LEFT)))
+
+
+def _hours(left: timedelta) -> int:
+    """Return the whole hours. An exact hour is rounded down too, so the label changes at the requeue."""
+    return max(0, (left - _EARLY - timedelta.resolution) // _HOUR)
+
+
+def _text(number: int | None) -> str | None:
+    return None if number is None else str(number)
+
+
+def _changes(node: NodeView, wanted: Mapping[str, str | None]) -> tuple[SetLabels, ...]:
+    changed = {key: value for key, value in wanted.items() if node.labels.get(key) != value}
+    return (SetLabels(node=node.name, uid=node.uid, labels=changed),) if changed else ()

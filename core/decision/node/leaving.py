@@ -1,0 +1,60 @@
+"""The plan of one step of a removal."""
+
+from datetime import datetime
+
+from fivespot.core.api import reasons
+from fivespot.core.api.machine_status import Manner, Reclaim, Shutdown
+from fivespot.core.decision.actions import Event, Group
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.knowledge import value_of
+from fivespot.core.decision.messages import paused
+from fivespot.core.decision.node import messages
+from fivespot.core.decision.node.labels import withdraw_hours
+from fivespot.core.decision.phase import Goal, Presence
+from fivespot.core.decision.plan import Plan, best_effort, groups_of
+from fivespot.core.decision.records import last_node, node_reference, reclaim_record
+from fivespot.core.instant import later
+
+
+def leaving(
+    context: ReconcileContext,
+    shutdown: Shutdown,
+    reason: str,
+    message: str,
+    *groups: Group | None,
+    wakes: tuple[datetime | None, ...] = (),
+    events: tuple[Event, ...] = (),
+    reclaim: Reclaim | None = None,
+    remedy: str = "",
+) -> Plan:
+    """Return the plan. In an urgent removal, the reason is its cause."""
+    if context.target.manner is Manner.NOW:
+        reason = (
+            reasons.EMERGENCY_RECLAIM if context.goal is Goal.RECLAIMED else reasons.KILL_SWITCH_ACTIVATED
+        )
+    node = value_of(context.node)
+    return Plan(
+        state=Presence.LEAVING,
+        reason=reason,
+        message=message,
+        remedy=remedy,
+        groups=groups_of(*groups),
+        events=events,
+        shutdown=shutdown,
+        reclaim=reclaim if reclaim is not None else reclaim_record(context),
+        last_node=last_node(context, node),
+        node_ref=node_reference(context, node),
+        wakes=tuple(
+            [later(at, context.obs.clock_set_by) for at in (shutdown.deadline, *wakes) if at is not None]
+        ),
+    )
+
+
+def not_begun(context: ReconcileContext, shutdown: Shutdown) -> Plan:
+    """Wait for the end of a pause, or for a slot."""
+    withdrawal = best_effort(*withdraw_hours(value_of(context.node)))
+    if context.paused_by:
+        return leaving(context, shutdown, reasons.PAUSED, paused(context.paused_by), withdrawal)
+    return leaving(
+        context, shutdown, reasons.WAITING_FOR_SLOT, messages.WAITING_FOR_DRAINING_SLOT, withdrawal
+    )

@@ -1,0 +1,179 @@
+"""The wording of a Node's taints, agent and drain."""
+
+from collections.abc import Sequence
+from typing import Final
+
+from fivespot.core.api.machine_spec import ScheduledMachineSpec
+from fivespot.core.decision.actions import Cause
+from fivespot.core.names import DRAIN, LEAVING_TAINT
+from fivespot.core.text import counted, listed
+
+# The Node of the machine
+
+TAINTS_WAIT_FOR_NODE: Final = "the taints are set as soon as the Node exists"
+TAINTS_WAIT_FOR_PAUSE: Final = "the taints are set after the pause"
+SETTING_TAINTS: Final = "setting the taints"
+
+
+def leaving_soon(node: str, at: str) -> str:
+    return f"Node {node} leaves its cluster at {at}, and takes no new pods: it has the taint {LEAVING_TAINT}"
+
+
+def taints_set(count: int) -> str:
+    return f"{counted(count, 'taint')} set"
+
+
+def taint_conflict(taints: Sequence[str]) -> str:
+    return (
+        f"the Node has {listed(taints)} already, not set by 5-Spot: "
+        "remove it from the Node or from spec.nodeTaints"
+    )
+
+
+AGENT_SET_UP: Final = "the ConfigMap and the label for the node agent are in place"
+_AGENT_PODS: Final = "in the child cluster, run: kubectl describe pods -n 5spot-node-agent"
+
+
+def owner_not_first(node: str, spec: ScheduledMachineSpec) -> str:
+    return (
+        f"{agent_watching(node, spec)}, but spec.reclaim.ownerFirst is not in force there; "
+        "deploy/node-agent-pod cannot do this: use deploy/node-agent, "
+        "and check 5spot-owner-first.service on the host"
+    )
+
+
+def agent_watching(node: str, spec: ScheduledMachineSpec) -> str:
+    watched = _asked(spec, "the programs of spec.killIfCommands", "an unlock or a login")
+    return f"the node agent on Node {node} watches for {watched}"
+
+
+def agent_starting(node: str, spec: ScheduledMachineSpec) -> str:
+    fields = _asked(spec, "spec.killIfCommands", "spec.reclaim.onUnlock")
+    return f"waiting for the node agent on Node {node} to confirm {fields}"
+
+
+def agent_not_seen(node: str, spec: ScheduledMachineSpec) -> str:
+    return (
+        f"no node agent has reported from Node {node}, so {_triggers(spec)} may not give the host back: "
+        f"it is not installed, lacks its image, or is too old to report; {_pods_of(spec)}"
+    )
+
+
+def agent_silent(node: str, spec: ScheduledMachineSpec) -> str:
+    return (
+        f"the node agent on Node {node} has stopped reporting, so {_triggers(spec)} may not give the "
+        f"host back; on the host, run: systemctl status 5spot-reclaim-agent; {_pods_of(spec)}"
+    )
+
+
+def agent_outdated(node: str) -> str:
+    return (
+        f"the node agent on Node {node} watches for other programs than spec.killIfCommands; "
+        f"on the host, run: 5spot-agent status; {_AGENT_PODS}"
+    )
+
+
+def agent_ignores_unlock(node: str) -> str:
+    return (
+        f"the node agent on Node {node} watches for no unlock: it is too old for spec.reclaim.onUnlock, "
+        "so upgrade it; in an installation by hand, also write on_unlock = true into reclaim.toml"
+    )
+
+
+def agent_without_logind(node: str) -> str:
+    return (
+        f"the node agent on Node {node} cannot reach logind, so spec.reclaim.onUnlock has no effect; "
+        "on the host, run: systemctl status dbus systemd-logind"
+    )
+
+
+def _asked(spec: ScheduledMachineSpec, programs: str, unlock: str) -> str:
+    """Return the texts for the fields that the spec sets."""
+    texts = ((programs, spec.kill_if_commands), (unlock, spec.reclaims_on_unlock))
+    return " and ".join(text for text, is_set in texts if is_set)
+
+
+def _triggers(spec: ScheduledMachineSpec) -> str:
+    return _asked(spec, "the owner's programs", "an unlock")
+
+
+def _pods_of(spec: ScheduledMachineSpec) -> str:
+    """Return the remedy for a missing heartbeat. An older agent does not run without a program to match."""
+    too_old = "an agent that is too old for spec.reclaim.onUnlock does not run; "
+    return _AGENT_PODS if spec.kill_if_commands else f"{too_old}{_AGENT_PODS}"
+
+
+def setting_up_agent(part: str, *, wanted: bool) -> str:
+    return f"{'writing' if wanted else 'removing'} the {part} of the node agent"
+
+
+# The drain
+
+WAITING_FOR_DRAINING_SLOT: Final = "waiting to be drained: the limit --max-draining is reached"
+NODE_EMPTY: Final = "its Node is drained"
+
+
+def drain_timed_out(left: str) -> str:
+    return f"the drain timed out with {left}"
+
+
+HELD_AFTER_TIMEOUT: Final = ". spec.onDrainTimeout is Hold: to delete the machine anyway, set it to Force"
+
+
+def draining(
+    node: str,
+    left: str,
+    *,
+    protected: Sequence[str],
+    recreated: Sequence[str],
+    volumes_unreadable: str | None,
+) -> str:
+    """Return the state of a drain.
+
+    Args:
+        node: its name.
+        left: what is still on it.
+        protected: pods that a PodDisruptionBudget protects, with the budget.
+        recreated: owners of pods that come back after each eviction.
+        volumes_unreadable: why VolumeAttachments could not be read; None if they could.
+    """
+    text = f"draining Node {node}: {left}"
+    if volumes_unreadable is not None:
+        text += f"; VolumeAttachments could not be read: {volumes_unreadable}"
+    if protected:
+        text += f"; protected: {listed(protected)}"
+    if recreated:
+        text += (
+            "; recreated on this Node after each eviction, because they tolerate the cordon: "
+            f"{listed(recreated)}. Remove the toleration, or label their pods {DRAIN}: skip"
+        )
+    return text
+
+
+def left_on_node(pods: Sequence[str], volumes: int) -> str:
+    """Return what a drain still waits for."""
+    parts = [f"{counted(len(pods), 'pod')} left ({listed(pods)})"] if pods else []
+    if volumes:
+        parts.append(f"{counted(volumes, 'volume')} attached")
+    return " and ".join(parts) or "nothing left"
+
+
+def drain_blocked(protected: Sequence[str]) -> str:
+    return f"a PodDisruptionBudget blocks the drain: {listed(protected)}"
+
+
+# For the authors of pods
+
+_WHY: Final = {
+    Cause.SCHEDULE: "its time in the cluster has ended",
+    Cause.OPERATOR: "an operator has taken it out of the cluster",
+    Cause.REPLACEMENT: "its machine is being replaced",
+    Cause.LEFT_OVER: "its host is no longer lent",
+    Cause.DRAIN_TIMEOUT: "it leaves the cluster, and its drain has timed out",
+    Cause.RECLAIM: "its owner has reclaimed it",
+    Cause.KILL_SWITCH: "an operator has used its kill switch",
+}
+
+
+def pods_ended(node: str, cause: Cause) -> str:
+    return f"5-Spot has ended the pods on Node {node}, because {_WHY[cause]}"

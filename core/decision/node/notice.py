@@ -1,0 +1,98 @@
+"""`spec.notice`: a label on the Node says when it leaves, and a taint keeps new pods away shortly before.
+
+Both only report the announced end. They have no influence on when the machine leaves (ADR/0043).
+"""
+
+from collections.abc import Sequence
+from datetime import datetime, timedelta
+from typing import Final
+
+import attrs
+
+from fivespot.core.api import reasons
+from fivespot.core.api.machine_spec import NodeTaint, TaintEffect
+from fivespot.core.api.machine_status import Decider, Taint
+from fivespot.core.decision.actions import Action, Event, SetTaints
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.node import messages
+from fivespot.core.decision.node.taints import applied_taints
+from fivespot.core.decision.observation import NodeView
+from fivespot.core.decision.want.verdict import announced_end
+from fivespot.core.instant import format_instant, later
+from fivespot.core.names import AGENT_TAINT, LEAVING_TAINT
+
+_TAINT: Final = NodeTaint(key=LEAVING_TAINT, effect=TaintEffect.NO_SCHEDULE)
+_TEMPORARY: Final = (LEAVING_TAINT, AGENT_TAINT)
+
+
+@attrs.frozen(kw_only=True)
+class Notice:
+    """The announced end of a machine's time in its cluster.
+
+    Attributes:
+        leaves_at: the instant in the label; None if no end is announced.
+        taint_at: when the Node gets the taint; None if the machine is not expected to leave.
+    """
+
+    leaves_at: datetime | None = None
+    taint_at: datetime | None = None
+
+
+def notice_of(context: ReconcileContext) -> Notice | None:
+    """Return the notice of a wanted machine with `spec.notice`; None for all others."""
+    spec, target = context.machine.spec, context.target
+    if spec is None or spec.notice is None or not target.up:
+        return None
+    end = announced_end(context.verdict, context.status)
+    if target.decider is Decider.OVERRIDE:
+        if target.until is None:
+            return Notice()
+        if context.schedule.active:
+            end = max(end, target.until) if end is not None else None
+        elif _opens_by(context, target.until):
+            # A window opens before the override ends. Only then does the provider announce its end.
+            return Notice(leaves_at=target.until)
+        else:
+            end = target.until
+    if end is None:
+        return Notice()
+    return Notice(leaves_at=end, taint_at=later(end, -timedelta(seconds=spec.notice.seconds)))
+
+
+def _opens_by(context: ReconcileContext, at: datetime) -> bool:
+    opens = context.verdict.next_transition if context.verdict.active is False else None
+    return opens is not None and context.now < opens <= at
+
+
+def notice_taints(notice: Notice | None, now: datetime) -> tuple[NodeTaint, ...]:
+    """Return the taints that the Node needs beside `spec.nodeTaints`."""
+    return (_TAINT,) if notice is not None and notice.taint_at is not None and now >= notice.taint_at else ()
+
+
+def notice_events(
+    context: ReconcileContext, notice: Notice | None, node: NodeView, recorded: Sequence[Taint]
+) -> tuple[Event, ...]:
+    """Return an Event if our `recorded` taints have gained the notice since status was written."""
+    if notice is None or notice.leaves_at is None:
+        return ()
+    if not _has_taint(recorded) or _has_taint(context.status.applied_node_taints):
+        return ()
+    return (Event(reasons.LEAVING_SOON, messages.leaving_soon(node.name, format_instant(notice.leaves_at))),)
+
+
+def withdraw_notice(node: NodeView) -> tuple[Action, ...]:
+    """Return the action that removes the temporary taints from a Node that 5-Spot leaves."""
+    recorded = applied_taints(node.annotations)
+    if not _has_taint(recorded) and all(taint.key != AGENT_TAINT for taint in node.taints):
+        return ()
+    untaint = SetTaints(
+        node=node.name,
+        resource_version=node.resource_version,
+        taints=tuple(taint for taint in node.taints if taint.key not in _TEMPORARY),
+        applied=tuple(taint for taint in recorded if taint.key not in _TEMPORARY),
+    )
+    return (untaint,)
+
+
+def _has_taint(taints: Sequence[Taint]) -> bool:
+    return any(taint.key == LEAVING_TAINT for taint in taints)

@@ -1,0 +1,95 @@
+"""Add, change and remove our taints on a Node, and keep the taints of others.
+
+Key and effect identify a taint. The Node's annotation `applied-taints` lists those that are ours. It is
+written in the same patch as the taints, so that the two agree even after a crash.
+"""
+
+import functools
+import json
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+import attrs
+
+from fivespot.core.api.codec import decode, encode
+from fivespot.core.api.machine_spec import NodeTaint
+from fivespot.core.api.machine_status import Taint
+from fivespot.core.decision.observation import FoundTaint
+from fivespot.core.errors import InvalidSpec
+from fivespot.core.names import APPLIED_TAINTS
+
+
+@attrs.define(kw_only=True)
+class TaintPlan:
+    """The Node's new taints, which of them are ours, and the taints of others that conflict with the spec.
+
+    `changed` says whether anything has to be written, and `wanted` how many taints the spec asks for.
+    """
+
+    taints: tuple[FoundTaint, ...]
+    applied: tuple[Taint, ...]
+    conflicts: tuple[FoundTaint, ...]
+    changed: bool
+    wanted: int = 0
+
+
+def plan_taints(
+    wanted: Sequence[NodeTaint], present: Sequence[FoundTaint], applied: Sequence[Taint]
+) -> TaintPlan:
+    """Merge the wanted taints into those that the Node has.
+
+    * Missing: add it.
+    * Ours, with another value: update it.
+    * As wanted, but not ours, such as one that the kubelet has registered with: keep it. It stays theirs.
+    * Same key and effect, but another value that is not ours: keep it, and report a conflict.
+    * Ours, unchanged and no longer wanted: remove it.
+    """
+    mine = {(taint.key, taint.effect): taint.value or None for taint in applied}
+    goal = {(taint.key, taint.effect.value): taint.value or None for taint in wanted}
+    missing, kept, conflicts = goal.copy(), [], []
+    for taint in present:
+        identity, value = (taint.key, taint.effect), taint.value or None
+        if identity not in mine or mine[identity] != value:
+            kept.append(taint)
+            if identity in goal:
+                if goal.pop(identity) != value:
+                    conflicts.append(taint)
+                missing.pop(identity, None)
+        elif identity in goal and goal[identity] == value:
+            kept.append(taint)
+            missing.pop(identity, None)
+    added = [FoundTaint(key=key, effect=effect, value=value) for (key, effect), value in missing.items()]
+    return TaintPlan(
+        taints=(*kept, *added),
+        applied=tuple([Taint(key=key, effect=effect, value=value) for (key, effect), value in goal.items()]),
+        conflicts=tuple(conflicts),
+        changed=bool(added) or len(kept) != len(present) or goal != mine,
+        wanted=len(wanted),
+    )
+
+
+def applied_taints(annotations: Mapping[str, str]) -> tuple[Taint, ...]:
+    """Return the taints that a Node's annotations record as ours; none if the record is malformed."""
+    text = annotations.get(APPLIED_TAINTS)
+    return _recorded(text) if text is not None else ()
+
+
+@functools.lru_cache(maxsize=1024)
+def _recorded(text: str) -> tuple[Taint, ...]:
+    try:
+        return tuple([_taint(entry) for entry in json.loads(text)])
+    except (ValueError, TypeError, KeyError, AttributeError, RecursionError, InvalidSpec):
+        return ()
+
+
+def _taint(entry: Any) -> Taint:
+    """Read one entry of the record. Key and effect are required."""
+    taint = decode(entry, Taint)
+    if not taint.key or not taint.effect:
+        raise ValueError("a taint has a key and an effect")
+    return attrs.evolve(taint, value=taint.value or None)
+
+
+def taints_annotation(applied: Sequence[Taint]) -> str:
+    """Return the value of the annotation that records our taints."""
+    return json.dumps([encode(taint) for taint in applied], separators=(",", ":"))

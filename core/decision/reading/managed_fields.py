@@ -1,0 +1,53 @@
+"""The API server's times in `metadata.managedFields`.
+
+An entry has the time of its manager's last change, in whole seconds. So a field has had its value at least
+since that time. The removal of a field leaves no time.
+"""
+
+from collections.abc import Mapping
+from datetime import datetime
+from typing import Any
+
+from fivespot.core import names
+from fivespot.core.decision.reading.fields import entries, part, text_of
+from fivespot.core.instant import instant_or_none
+
+_REQUEST = (f"f:{names.RECLAIM_REQUESTED}", f"f:{names.RECLAIM_REQUESTED_AT}")
+
+
+def edits(metadata: Mapping[str, Any]) -> list[Mapping[str, Any]]:
+    """Return the entries that are neither the controller's nor those of a status."""
+    return [
+        entry
+        for entry in entries(metadata, "managedFields")
+        if not entry.get("subresource") and entry.get("manager") != names.FIELD_MANAGER
+    ]
+
+
+def edited_at(metadata: Mapping[str, Any]) -> datetime | None:
+    """Return when a user last wrote a ScheduledMachine; None if unknown."""
+    return _latest(edits(metadata))
+
+
+def has_request(metadata: Mapping[str, Any]) -> bool:
+    """Whether an object has the annotation of a reclaim request."""
+    return text_of(part(metadata, "annotations"), names.RECLAIM_REQUESTED) == "true"
+
+
+def requested_at(metadata: Mapping[str, Any]) -> datetime | None:
+    """Return when the reclaim request of a Node was stored; None without one, or if unknown.
+
+    The agent is also the manager of its heartbeat, but writes none while its Node has a request.
+    """
+    if not has_request(metadata):
+        return None
+    return _latest([entry for entry in entries(metadata, "managedFields") if _manages_request(entry)])
+
+
+def _manages_request(entry: Mapping[str, Any]) -> bool:
+    annotations = part(part(part(entry, "fieldsV1"), "f:metadata"), "f:annotations")
+    return any(key in annotations for key in _REQUEST)
+
+
+def _latest(found: list[Mapping[str, Any]]) -> datetime | None:
+    return max(filter(None, [instant_or_none(entry.get("time")) for entry in found]), default=None)

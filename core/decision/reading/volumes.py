@@ -1,0 +1,37 @@
+"""Which volumes a drained Node still has to detach, by the rules of Cluster API.
+
+A Node stops listing a volume before it is detached, so VolumeAttachments count, too. Volumes of pods that
+stay on the Node do not: they are never detached.
+"""
+
+from collections.abc import Iterable, Mapping
+from typing import Any
+
+from fivespot.core.decision.observation import NodeView, PodView
+from fivespot.core.decision.reading import part
+
+
+def attached_to(node: NodeView, attachments: Iterable[Mapping[str, Any]]) -> list[str]:
+    """Return the names of the PersistentVolumes that these VolumeAttachments have attached to a Node."""
+    specs = [part(item, "spec") for item in attachments if part(item, "status").get("attached") is True]
+    names = [
+        part(spec, "source").get("persistentVolumeName")
+        for spec in specs
+        if spec.get("nodeName") == node.name
+    ]
+    return [str(name) for name in names if name]
+
+
+def blocking_volumes(
+    node: NodeView, pods: Iterable[PodView], attached: Mapping[str, Mapping[str, Any] | None]
+) -> tuple[str, ...]:
+    """Return the volumes to wait for. `pods` stay on the Node; `attached` has None for a deleted volume."""
+    kept = {f"{pod.namespace}/{claim}" for pod in pods for claim in pod.claims}
+    left, listed = set[str](), set(node.volumes_attached)
+    for name, volume in attached.items():
+        csi, claim = part(part(volume, "spec"), "csi"), part(part(volume, "spec"), "claimRef")
+        # The Node lists the same volume under its CSI name.
+        listed.discard(f"kubernetes.io/csi/{csi.get('driver')}^{csi.get('volumeHandle')}")
+        if f"{claim.get('namespace')}/{claim.get('name')}" not in kept:
+            left.add(name)
+    return tuple(sorted(left | listed))

@@ -1,0 +1,95 @@
+"""The copy of a hold in an annotation of the ScheduledMachine.
+
+A restore and `clusterctl move` drop status, and the owner's desk would join. They keep annotations, and
+GitOps tools leave those alone that are not in Git. Either copy brings the other one back, so a release
+removes the annotation before it changes status.
+
+The copy names its machine and its host, so that it does not hold a manifest that is copied for another desk.
+"""
+
+import json
+
+import attrs
+
+from fivespot.core.api.codec import decode, encode
+from fivespot.core.api.machine_status import Reclaim, ReclaimRecord
+from fivespot.core.api.schema import prop
+from fivespot.core.decision.actions import CopyHold
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.observation import MachineView
+from fivespot.core.decision.reclaim import messages
+from fivespot.core.decision.reclaim import request as reclaims
+from fivespot.core.decision.records import reclaim_record
+from fivespot.core.errors import InvalidSpec
+from fivespot.core.names import RECLAIM_HOLD
+from fivespot.core.text import one_line
+
+
+@attrs.frozen(kw_only=True)
+class _Copy(ReclaimRecord):
+    """The annotation. Earlier releases wrote neither `machine` nor `host`."""
+
+    machine: str | None = prop("Namespace and name.", default=None)
+    host: str | None = prop("Address and port.", default=None)
+
+
+def has_copy(machine: MachineView) -> bool:
+    """Whether the annotation has a hold that is meant for this machine."""
+    return _copy_on(machine) is not None
+
+
+def _copy_on(machine: MachineView) -> _Copy | None:
+    """Return the annotation, unless it is another machine's. One that cannot be read may be ours."""
+    meta = machine.metadata
+    if (text := meta.annotations.get(RECLAIM_HOLD)) is None:
+        return None
+    try:
+        copy = decode(json.loads(text), _Copy)
+    except (ValueError, RecursionError, InvalidSpec):
+        return _Copy()
+    if copy.machine in (None, meta.key) or machine.spec is None:
+        return copy
+    # A move may change the namespace. Without an address, only the name tells the host.
+    same = copy.host == machine.host if copy.host else str(copy.machine).endswith(f"/{meta.name}")
+    return copy if same else None
+
+
+def restored_hold(context: ReconcileContext) -> Reclaim | None:
+    """Return the hold that only the annotation has; None if there is none, or if it is released."""
+    machine, stored = context.machine, context.status.reclaim
+    if reclaims.held(stored) or reclaims.in_progress(stored) or (copy := _copy_on(machine)) is None:
+        return None
+    if copy.observed_at and stored and any(past.observed_at == copy.observed_at for past in stored.history):
+        # Status has released this hold, and the annotation could not be removed before.
+        return None
+    since = copy.observed_at or machine.metadata.created_at or context.now
+    reason = one_line(copy.reason or messages.HOLD_UNREADABLE, reclaims.REASON_LENGTH)
+    begun = attrs.evolve(stored or Reclaim(), observed_at=since, reason=reason)
+    record = reclaims.hold(begun, since, None, copy.repeats or 0)
+    with_hold = attrs.evolve(machine, status=attrs.evolve(context.status, reclaim=record))
+    return None if reclaims.is_released(with_hold, context.now) else record
+
+
+def has_outdated_copy(context: ReconcileContext) -> bool:
+    """Whether the annotation has a hold, and the new status has none."""
+    if RECLAIM_HOLD not in context.machine.metadata.annotations:
+        return False
+    record = reclaim_record(context)
+    return record is None or record.state is None
+
+
+def copy_hold(context: ReconcileContext) -> tuple[CopyHold, ...]:
+    """Return the action that makes the annotation agree with status, if it does not."""
+    meta, record, text = context.machine.metadata, reclaim_record(context), None
+    if record is not None and record.state is not None:
+        copy = _Copy(
+            observed_at=record.observed_at,
+            reason=record.reason,
+            repeats=reclaims.repeats_of(record),
+            machine=meta.key,
+            host=context.machine.host or None,
+        )
+        text = json.dumps(encode(copy))
+    if text == meta.annotations.get(RECLAIM_HOLD):
+        return ()
+    return (CopyHold(resource_version=meta.resource_version, text=text),)

@@ -1,0 +1,82 @@
+"""The functions behind `5spot reclaim`: request a reclaim, release a machine, and list reclaimed machines."""
+
+from datetime import datetime
+
+import attrs
+
+from fivespot.core.api.machine_spec import Rejoin
+from fivespot.core.decision.observation import MachineView
+from fivespot.core.decision.reclaim.request import held, hold_until, in_progress
+from fivespot.core.errors import FivespotError
+from fivespot.core.instant import format_instant
+
+
+@attrs.frozen(kw_only=True)
+class ReclaimedMachine:
+    """A machine that a reclaim keeps out of its cluster.
+
+    Attributes:
+        leaving: whether the removal has not finished yet.
+        reason: the reason in the request.
+        since: when the controller noticed the request.
+        until: when `rejoinAfter` ends the hold; None if it does not.
+        next_window: whether the provider's next window ends the hold.
+        release: the value of the annotation that releases the machine.
+        running_pods: pods that end only with the reset of the host.
+    """
+
+    namespace: str
+    name: str
+    leaving: bool
+    reason: str
+    since: datetime
+    until: datetime | None
+    release: str
+    running_pods: tuple[str, ...] = ()
+    next_window: bool = False
+
+
+def reclaimed(machine: MachineView) -> ReclaimedMachine | None:
+    """Return the reclaim that keeps a machine out of its cluster; None if there is none."""
+    stored, meta = machine.status.reclaim, machine.metadata
+    if stored is None or stored.observed_at is None or not (in_progress(stored) or held(stored)):
+        return None
+    return ReclaimedMachine(
+        namespace=meta.namespace,
+        name=meta.name,
+        leaving=in_progress(stored),
+        reason=stored.reason or "no reason given",
+        since=stored.observed_at,
+        until=hold_until(machine),
+        running_pods=stored.running_pods or (),
+        next_window=machine.intent.rejoin is Rejoin.NEXT_WINDOW,
+        release=format_instant(stored.observed_at),
+    )
+
+
+def release_command(namespace: str, name: str) -> str:
+    """Return the command that releases a machine."""
+    return f"5spot reclaim release sm/{name} -n {namespace}"
+
+
+def node_to_ask(machine: MachineView) -> tuple[str, str]:
+    """Return name and uid of the Node on which to write a reclaim request for this machine.
+
+    Raises:
+        FivespotError: a request would have no effect; the message says why, and what to do.
+    """
+    meta, node = machine.metadata, machine.status.node_ref
+    reclaim = reclaimed(machine)
+    if reclaim is not None:
+        problem = f"{'is leaving' if reclaim.leaving else 'has left'} the cluster already: {reclaim.reason}"
+    elif not machine.intent.reclaim_enabled:
+        problem = (
+            "ignores requests, since it has neither spec.reclaim nor spec.killIfCommands; change that with: "
+            f"kubectl patch sm {meta.name} -n {meta.namespace} --type=merge "
+            """-p '{"spec":{"reclaim":{}}}'"""
+        )
+    elif node is None or not node.uid:
+        problem = "has no Node: it is not in a cluster"
+    else:
+        return node.name, node.uid
+    raise FivespotError(f"sm/{meta.name} in namespace {meta.namespace} {problem}")

@@ -1,0 +1,30 @@
+"""The wording of reclaims and holds."""
+
+from collections.abc import Sequence
+from typing import Final
+
+from fivespot.core.names import RECLAIM_HOLD
+from fivespot.core.text import listed
+
+HOLD_UNREADABLE: Final = f"the annotation {RECLAIM_HOLD} has no reason that can be read"
+
+
+def reclaim_in_progress(reason: str | None) -> str:
+    return f"reclaim in progress: {reason}"
+
+
+def reclaim_held(reason: str | None, release: str = "") -> str:
+    text = f"kept out of the cluster after a reclaim: {reason}"
+    return f"{text}; to release it: {release}" if release else text
+
+
+def running_until_reset(pods: Sequence[str]) -> str:
+    return f"until the host is reset, these pods may still run: {listed(pods, 10)}"
+
+
+def reclaimed_again(minutes: int) -> str:
+    return f"reclaimed for the third time within {minutes} minutes"
+
+
+def stale_request_removed(reason: str) -> str:
+    return f"removed a reclaim request that is older than this machine: {reason}"

@@ -1,0 +1,45 @@
+"""`spec.reclaim.rejoin: NextWindow`: a hold ends when the provider turns active after an inactive hour.
+
+`status.reclaim` records both steps, so a restart loses neither. If status is lost, the controller has to see
+an inactive answer again: the hold may last longer, but never ends early (ADR/0043).
+"""
+
+from datetime import datetime, timedelta
+from typing import Final
+
+import attrs
+
+from fivespot.core.api.machine_spec import Rejoin
+from fivespot.core.api.machine_status import Reclaim
+from fivespot.core.decision.context import ReconcileContext
+
+LEAST_GAP: Final = timedelta(hours=1)
+"""After a shorter time of being inactive, the same window goes on."""
+
+
+def follow_provider(context: ReconcileContext, hold: Reclaim) -> Reclaim:
+    """Return the record of a hold with what the provider answers now."""
+    if context.machine.intent.rejoin is not Rejoin.NEXT_WINDOW:
+        return attrs.evolve(hold, inactive_since=None, window_opened_at=None)
+    since, active = hold.inactive_since, context.verdict.active
+    if active is False:
+        return attrs.evolve(hold, inactive_since=since or _inactive_since(context, hold))
+    if since is None or (active is None and context.spot.resolved):
+        # In the second case, the answer is stale for a moment after an edit.
+        return hold
+    until = _changed_after(context, since) or context.now
+    if until - since < LEAST_GAP:
+        return attrs.evolve(hold, inactive_since=None)
+    return attrs.evolve(hold, window_opened_at=until) if active else hold
+
+
+def _inactive_since(context: ReconcileContext, hold: Reclaim) -> datetime:
+    spot = context.spot
+    seen = spot.last_transition_time if spot.ignored_answer is None else None
+    return _changed_after(context, hold.observed_at or context.now) or seen or context.now
+
+
+def _changed_after(context: ReconcileContext, after: datetime) -> datetime | None:
+    """Return the provider's `lastTransitionTime` if plausible. The controller may have been down then."""
+    changed = context.verdict.last_transition
+    return changed if changed is not None and after < changed <= context.now else None

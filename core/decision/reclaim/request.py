@@ -1,0 +1,248 @@
+"""Emergency reclaim: the request, the hold that then keeps the machine out of its cluster, and the release.
+
+The hold is in status, with a copy in an annotation (`hold_copy.py`). If the controller wrote `spec`, a GitOps
+controller would revert it, and the machine would join and leave in a loop.
+"""
+
+from datetime import datetime, timedelta
+from typing import Final
+
+import attrs
+
+from fivespot.core.api.duration import LIMIT_SECONDS
+from fivespot.core.api.machine_spec import Rejoin
+from fivespot.core.api.machine_status import (
+    Reclaim,
+    ReclaimedNode,
+    ReclaimRecord,
+    ReclaimState,
+    ScheduledMachineStatus,
+)
+from fivespot.core.decision.observation import CapiMachineView, MachineView, NodeView
+from fivespot.core.instant import format_instant, later, parse_instant
+from fivespot.core.names import RECLAIM_REASON, RECLAIM_RELEASE, RECLAIM_REQUESTED, RECLAIM_REQUESTED_AT
+
+REASON_LENGTH: Final = 128
+_HISTORY: Final = 10
+RAPID: Final = 3
+"""This many reclaims within the policy's window are reported."""
+_REPEATED_WITHIN: Final = timedelta(hours=1)
+"""A reclaim this soon after the end of the last hold is a repeat: the owner's program probably still runs."""
+_NOTICED_LATE: Final = timedelta(seconds=2)
+"""The API server's times are rounded down to seconds, so a shorter delay may be none."""
+_LEAST_BACK_OFF: Final = timedelta(minutes=1)
+_MOST_REPEATS: Final = 11
+"""So many doublings take the least back-off to the longest duration."""
+
+
+@attrs.frozen(kw_only=True)
+class Request:
+    """A reclaim request on a Node; `requested_at` is its time as written there, None without one."""
+
+    reason: str
+    requested_at: str | None
+    node_uid: str = ""
+
+
+def request_on(node: NodeView | None) -> Request | None:
+    """Return the reclaim request in the Node's annotations; None without one."""
+    if node is None or node.annotations.get(RECLAIM_REQUESTED) != "true":
+        return None
+    reason = "".join(char for char in node.annotations.get(RECLAIM_REASON, "") if char.isprintable())
+    return Request(
+        reason=reason[:REASON_LENGTH] or "no reason given",
+        requested_at=node.annotations.get(RECLAIM_REQUESTED_AT),
+        node_uid=node.uid,
+    )
+
+
+def is_stale(request: Request, machine: MachineView, capi: CapiMachineView | None) -> bool:
+    """Whether a request was meant for the previous Machine: it is on its Node, and older than this Machine.
+
+    Once status records a Node, every request counts. So does one with a missing or malformed time, because
+    workstation clocks are often wrong. If the Machine could not be read, its creation time in status is used.
+    Only one request is cleared for each Machine: a request that is written after that counts.
+    """
+    status = machine.status
+    if status.node_ref is not None:
+        return False
+    created = capi.metadata.created_at if capi is not None else status.last_scheduled_time
+    asked = _asked_at(request)
+    if created is None or asked is None or asked >= created:
+        return False
+    record, recorded = status.reclaim, status.machine_ref
+    uid = capi.metadata.uid if capi is not None else recorded.uid if recorded is not None else None
+    if record is not None and record.stale_cleared_for == uid:
+        return record.requested_at == request.requested_at
+    return _had_earlier_machine(status, request.node_uid)
+
+
+def _had_earlier_machine(status: ScheduledMachineStatus, node_uid: str) -> bool:
+    """Whether status proves that the Node is left from an earlier Machine.
+
+    The age of the present Machine does not: a restore and `clusterctl move` give a running Machine a new
+    creation time. Nor does `lastNode` alone: it has the Node also if the ScheduledMachine was restored before
+    its Machine.
+    """
+    joined_before = status.last_join is not None or bool(status.reclaim and status.reclaim.history)
+    return joined_before and status.last_node is not None and status.last_node.uid == node_uid
+
+
+def may_be_handled(request: Request, stored: Reclaim | None) -> bool:
+    """Whether a request may be that of the last reclaim, which could not be removed from its Node."""
+    held_at = stored.history[-1].held_at if stored is not None and stored.history else None
+    return held_at is not None and (_asked_at(request) or held_at) <= held_at
+
+
+def _asked_at(request: Request) -> datetime | None:
+    try:
+        return parse_instant(request.requested_at or "")
+    except ValueError:
+        return None
+
+
+def is_awaited(machine: MachineView) -> bool:
+    """Whether a request can start a reclaim: the machine honours requests, and has no reclaim or hold."""
+    stored = machine.status.reclaim
+    return machine.intent.reclaim_enabled and not (in_progress(stored) or held(stored))
+
+
+def is_requested(machine: MachineView, node: NodeView | None) -> bool:
+    """Whether the Node has a request that can start a reclaim if the machine exists."""
+    return is_awaited(machine) and request_on(node) is not None
+
+
+def received_at(machine: MachineView, node: NodeView, now: datetime) -> datetime | None:
+    """Return since when the request on the Node has waited; None if it is new, or if that is unknown."""
+    status, since = machine.status, node.requested_at
+    starts = (machine.metadata.created_at, status.last_scheduled_time)
+    if since is None or status.machine_ref is None or since < max(filter(None, starts), default=since):
+        return None
+    if machine.metadata.generation != status.observed_generation:
+        # The edit may have enabled reclaims.
+        since = max(since, machine.edited_at or now)
+    return since if now - since >= _NOTICED_LATE else None
+
+
+def begin(
+    request: Request, stored: Reclaim | None, node: NodeView, now: datetime, received: datetime | None = None
+) -> Reclaim:
+    """Return the record of a new reclaim. A release names `observedAt`, so it follows all earlier ones."""
+    history = stored.history if stored else ()
+    latest = max((entry.observed_at for entry in history if entry.observed_at), default=None)
+    observed = now if latest is None or now > latest else latest + timedelta(microseconds=1)
+    return Reclaim(
+        state=ReclaimState.IN_PROGRESS,
+        reason=request.reason,
+        requested_at=request.requested_at,
+        observed_at=observed,
+        received_at=received,
+        node=ReclaimedNode(name=node.name, uid=node.uid),
+        history=history,
+        stale_cleared_for=stored.stale_cleared_for if stored else None,
+    )
+
+
+def hold(stored: Reclaim, now: datetime, rejoin_after: timedelta | None, repeats: int = 0) -> Reclaim:
+    """Return the record after the machine has left: the hold begins, and the history grows.
+
+    `repeats` counts only if the history does not show a repeated reclaim.
+    """
+    if stored.history:
+        last = stored.history[-1]
+        ended = _hold_end(last, rejoin_after)
+        if ended is not None and (stored.observed_at or now) - ended < _REPEATED_WITHIN:
+            repeats = (last.repeats or 0) + 1
+    record = ReclaimRecord(
+        observed_at=stored.observed_at, held_at=now, reason=stored.reason, repeats=_bounded(repeats) or None
+    )
+    return attrs.evolve(
+        stored,
+        state=ReclaimState.HELD,
+        history=(*stored.history, record)[-_HISTORY:],
+        hold_until=_hold_end(record, rejoin_after),
+    )
+
+
+def _bounded(repeats: int | None) -> int:
+    return max(0, min(repeats or 0, _MOST_REPEATS))
+
+
+def _hold_end(record: ReclaimRecord, rejoin_after: timedelta | None) -> datetime | None:
+    """Return when `rejoinAfter` ends a hold. Each repeat doubles it, up to the longest duration."""
+    if rejoin_after is None or record.held_at is None:
+        return None
+    if repeats := _bounded(record.repeats):
+        rejoin_after = max(rejoin_after, _LEAST_BACK_OFF) * 2**repeats
+    return later(record.held_at, min(rejoin_after, timedelta(seconds=LIMIT_SECONDS)))
+
+
+def hold_until(machine: MachineView) -> datetime | None:
+    """Return when the hold ends by the present `spec.reclaim.rejoinAfter`; None for never."""
+    stored = machine.status.reclaim
+    after = machine.intent.rejoin_after
+    if stored is None or stored.state is not ReclaimState.HELD or after is None or not stored.history:
+        return None
+    return _hold_end(stored.history[-1], timedelta(seconds=after.seconds))
+
+
+def repeats_of(reclaim: Reclaim) -> int | None:
+    """Return how often `rejoinAfter` is doubled for the present hold; None if it is not."""
+    return reclaim.history[-1].repeats if held(reclaim) and reclaim.history else None
+
+
+def is_released(machine: MachineView, now: datetime) -> bool:
+    """Whether the release annotation, `enabled: false`, `rejoinAfter` or the next window ends the hold."""
+    stored = machine.status.reclaim
+    if stored is None or stored.state is not ReclaimState.HELD:
+        return False
+    named = machine.metadata.annotations.get(RECLAIM_RELEASE)
+    until = hold_until(machine)
+    return (
+        (stored.observed_at is not None and named == format_instant(stored.observed_at))
+        or not machine.intent.enabled
+        or (until is not None and now >= until)
+        or (stored.window_opened_at is not None and machine.intent.rejoin is Rejoin.NEXT_WINDOW)
+    )
+
+
+def release(stored: Reclaim) -> Reclaim:
+    """Return the record after a release: only the history."""
+    return Reclaim(history=stored.history, stale_cleared_for=stored.stale_cleared_for)
+
+
+def kubectl_release(machine: MachineView) -> str:
+    """Return the command that releases the hold, for the condition."""
+    stored = machine.status.reclaim
+    when = format_instant(stored.observed_at) if stored and stored.observed_at else ""
+    meta = machine.metadata
+    return f"kubectl annotate sm -n {meta.namespace} {meta.name} --overwrite {RECLAIM_RELEASE}={when}"
+
+
+def is_rapid(reclaim: Reclaim, window: timedelta) -> bool:
+    """Whether this is the third reclaim within the window."""
+    if reclaim.observed_at is None:
+        return False
+    recent = [
+        entry
+        for entry in reclaim.history
+        if entry.observed_at is not None and reclaim.observed_at - entry.observed_at <= window
+    ]
+    return len(recent) >= RAPID - 1
+
+
+def in_progress(reclaim: Reclaim | None) -> bool:
+    """Whether a reclaim has begun, and the machine has not left its cluster yet."""
+    return reclaim is not None and reclaim.state is ReclaimState.IN_PROGRESS
+
+
+def held(reclaim: Reclaim | None) -> bool:
+    """Whether a finished reclaim keeps the machine out of its cluster."""
+    return reclaim is not None and reclaim.state is ReclaimState.HELD
+
+
+def has_request_of(reclaim: Reclaim, node: NodeView) -> bool:
+    """Whether the Node still has the request that started this reclaim."""
+    if reclaim.node is None or node.uid != reclaim.node.uid or RECLAIM_REQUESTED not in node.annotations:
+        return False
+    return node.annotations.get(RECLAIM_REQUESTED_AT) == reclaim.requested_at

@@ -1,0 +1,94 @@
+"""Since when a host is due back. After an outage, this is long before the controller sees the cause.
+
+A time counts only if the stored status shows that this Machine had no such cause until then.
+"""
+
+from datetime import datetime
+
+from fivespot.core.api import reasons
+from fivespot.core.api.common import condition
+from fivespot.core.api.kinds import COMPOSITE
+from fivespot.core.api.machine_status import Manner
+from fivespot.core.decision.context import ReconcileContext, decided_by_override
+from fivespot.core.decision.knowledge import value_of
+from fivespot.core.decision.reclaim import request as reclaims
+from fivespot.core.decision.want.override import Override
+from fivespot.core.decision.want.verdict import is_punctual
+
+
+def unwanted_since(context: ReconcileContext) -> datetime | None:
+    """Return the time of the first cause of a graceful removal that status lacks; None if unknown."""
+    scheduled, machine = condition(context.status.conditions, reasons.SCHEDULED), context.machine
+    if scheduled is None or scheduled.status != "True":
+        return None
+    override = context.facts.override
+    off = isinstance(override, Override) and not override.active and override.applies(context.now)
+    edited = machine.edited_at if off or not machine.intent.enabled else None
+    cluster_deleted = context.cluster.deleting_since if context.cluster is not None else None
+    return _first(context, machine.metadata.deleting_since, cluster_deleted, edited, _closed_at(context))
+
+
+def urgent_since(context: ReconcileContext) -> datetime | None:
+    """Return the time of a kill switch or a reclaim request that status lacks; None if unknown."""
+    machine, status, node = context.machine, context.status, context.joined
+    if status.shutdown is not None and status.shutdown.manner is Manner.NOW:
+        return None
+    edited = machine.metadata.generation != status.observed_generation
+    own = machine.edited_at if edited and machine.intent.kill_switch else None
+    asked = context.facts.requested is not None
+    return _first(
+        context,
+        context.obs.host_killed_at if context.obs.host_killed_by else own,
+        reclaims.received_at(machine, node, context.now) if asked and node else None,
+    )
+
+
+def _first(context: ReconcileContext, *times: datetime | None) -> datetime | None:
+    """Return the earliest time at which the recorded Machine was lent, by the clock of the removal."""
+    status, capi = context.status, value_of(context.capi)
+    recorded, scheduled = status.machine_ref, condition(status.conditions, reasons.SCHEDULED)
+    if recorded is None or scheduled is None or (capi is not None and capi.metadata.uid != recorded.uid):
+        return None
+    starts = (context.machine.metadata.created_at, status.last_scheduled_time, scheduled.last_transition_time)
+    start = max(filter(None, starts), default=context.now).replace(microsecond=0)
+    first = min([at for at in times if at is not None and start <= at <= context.now], default=None)
+    return first - context.obs.clock_set_by if first is not None else None
+
+
+def _closed_at(context: ReconcileContext) -> datetime | None:
+    """Return since when neither the provider nor an override wants the machine."""
+    status, override = context.status, context.facts.override
+    if context.schedule.active or status.spot_schedule is None:
+        return None
+    ends = [_provider_closed_at(context)] if status.spot_schedule.active is not False else []
+    if isinstance(override, Override) and override.active:
+        # An end that status does not have may have been written after that instant.
+        known = override.until is not None and override.until == status.next_transition
+        ends.append(override.until)
+        if decided_by_override(status) and not known:
+            ends.append(context.machine.edited_at)
+    elif decided_by_override(status):
+        # The removal of an annotation leaves no time.
+        return None
+    return None if None in ends else max(filter(None, ends), default=None)
+
+
+def _provider_closed_at(context: ReconcileContext) -> datetime | None:
+    """Return when the provider's stored answer, active, ended."""
+    verdict, stored = context.verdict, context.status.spot_schedule
+    reference, announced = context.machine.intent.schedule, context.status.next_cleanup
+    if verdict.active is not False or stored is None or reference is None:
+        return None
+    changed = verdict.last_transition or announced
+    if changed is None or stored.held_from != reference.label:
+        return None
+    began = (stored.last_transition_time or changed).replace(microsecond=0)
+    if changed < began:
+        return None
+    ours = is_punctual(reference)
+    if stored.generation != verdict.generation:
+        # Our providers publish the time of their write. Others may compute an earlier one from the new spec.
+        return verdict.last_transition if ours or (announced is not None and changed >= announced) else None
+    # That write is late after their own outage. But the edit of a member may have moved a composite's end.
+    exact = ours and reference.kind != COMPOSITE.name
+    return min(changed, announced) if exact and announced is not None and announced >= began else changed

@@ -1,0 +1,135 @@
+"""What is wrong with a machine, by the table in `api/reasons.py` (ADR/0054).
+
+AsWanted, the gauges, `status`, its page and `doctor` all ask this module. It reads only the status, so a
+standby and a command find the same as the leader.
+"""
+
+from collections.abc import Collection, Iterator, Mapping
+from datetime import datetime
+from typing import Final, NamedTuple
+
+from fivespot.core.api import reasons
+from fivespot.core.api.common import Condition, condition
+from fivespot.core.api.machine_status import Decider, ScheduledMachineStatus
+from fivespot.core.api.reasons import Severity
+from fivespot.core.decision.lending import is_lent
+from fivespot.core.decision.phase import RESTING_VALUES, Phase
+from fivespot.core.decision.plan import ConditionState
+from fivespot.core.decision.status import messages
+from fivespot.core.decision.want.verdict import OVERDUE
+from fivespot.core.deprecated.conditions import reports_owner_not_first
+from fivespot.core.instant import later
+
+_ROUTINE: Final = frozenset(name for name, row in reasons.REASONS.items() if row.severity is Severity.ROUTINE)
+_SWITCHED_OFF: Final = frozenset({reasons.SCHEDULE_DISABLED, reasons.KILL_SWITCH_ACTIVATED})
+_ORDER: Final = (
+    reasons.RETURNED_ON_TIME, reasons.STATUS_STORED, reasons.REFERENCES_VALID, reasons.SPEC_ACCEPTED,
+    reasons.SPOT_SCHEDULE_RESOLVED, reasons.CHILD_CLUSTER_REACHABLE, reasons.RECLAIM_HONOURED, reasons.READY,
+    reasons.PROGRESSING, reasons.AGENT_PROJECTED, reasons.AGENT_READY, *reasons.CONDITION_TYPES,
+)  # fmt: skip
+"""The types of conditions: a host that is lent too long first, then causes before their effects."""
+
+
+class Trouble(NamedTuple):
+    """Something about a machine that needs a person. `condition` is empty if other fields show it."""
+
+    severity: Severity
+    reason: str
+    message: str
+    condition: str = ""
+
+
+def trouble(reason: str, message: str, of_type: str = "") -> Trouble:
+    """Return a trouble with the severity that its reason has on this type of condition."""
+    row = reasons.row_of(reason)
+    return Trouble(row.on.get(of_type, row.severity), reason, message, of_type)
+
+
+def judge(status: ScheduledMachineStatus, now: datetime) -> list[Trouble]:
+    """Return what needs a person, also if no controller has updated the status for a while."""
+    found = _of_conditions(status.conditions)
+    told = {each.reason for each in found}
+    return found + [each for each in _of_fields(status, now) if each.reason not in told]
+
+
+def as_wanted(phase: str | None, conditions: Mapping[str, Condition]) -> ConditionState:
+    """Return AsWanted: False with the first fault, Unknown on the way, and True at the goal.
+
+    It follows from the phase and the new `conditions` alone, so it never causes a write of its own.
+    """
+    for each in _of_conditions(conditions.values()):
+        if each.severity >= Severity.FAULT and each.condition != reasons.AS_WANTED:
+            return ConditionState("False", each.reason, each.message)
+    ready = conditions[reasons.READY]
+    wanted = conditions[reasons.SCHEDULED].status == "True"
+    arrived = ready.status == "True" if wanted else phase in RESTING_VALUES
+    agent = conditions.get(reasons.AGENT_READY)
+    if wanted and arrived and agent is not None and agent.status != "True":
+        # Otherwise a commit that adds killIfCommands would pass although no agent is installed.
+        return ConditionState("Unknown", agent.reason, agent.message)
+    # During a wait, the phase may be the stored one.
+    arrived = arrived and reasons.PROGRESSING not in conditions
+    return ConditionState("True" if arrived else "Unknown", ready.reason, ready.message)
+
+
+def is_joining(status: ScheduledMachineStatus) -> bool:
+    """Whether the host is wanted, and not in its cluster."""
+    if status.phase not in (Phase.PENDING.value, Phase.ERROR.value):
+        return False
+    states = {each.type: each.status for each in status.conditions}
+    return states.get(reasons.SCHEDULED) == "True" and states.get(reasons.MACHINE_READY) != "True"
+
+
+def needs_provider(conditions: Collection[Condition]) -> bool:
+    """Whether the provider's answer matters. It does not while a switch in the spec keeps the machine out."""
+    return not any(each.type == reasons.SCHEDULED and each.reason in _SWITCHED_OFF for each in conditions)
+
+
+def _of_conditions(conditions: Collection[Condition]) -> list[Trouble]:
+    unusual = [each for each in conditions if each.reason not in _ROUTINE and _counts(each)]
+    if not unusual:
+        return []
+    if not needs_provider(conditions):
+        unusual = [each for each in unusual if each.type != reasons.SPOT_SCHEDULE_RESOLVED]
+    unusual.sort(key=lambda each: _ORDER.index(each.type))
+    return [trouble(each.reason, each.message, each.type) for each in unusual]
+
+
+def _counts(each: Condition) -> bool:
+    """Whether a condition is ours, and does not repeat another one."""
+    if each.type == reasons.AS_WANTED:
+        # A later release may repeat a type of condition that this one does not know.
+        return each.reason not in reasons.REASONS
+    if each.type == reasons.PROGRESSING:
+        return each.status == "False"
+    return each.type != reasons.MACHINE_READY and each.type in reasons.CONDITION_TYPES
+
+
+def _of_fields(status: ScheduledMachineStatus, now: datetime) -> Iterator[Trouble]:
+    if (due := due_back(status)) is not None and due <= now:
+        yield trouble(reasons.LENT_TOO_LONG, messages.lent_too_long(due, messages.STILL_LENT))
+    if status.shutdown is not None and status.shutdown.blocked_by:
+        ready = condition(status.conditions, reasons.READY)
+        if ready is not None and ready.reason == reasons.NODE_DRAINING:
+            yield trouble(reasons.DRAIN_BLOCKED, ready.message)
+    # The replacement of a failed Machine reports no fault for a while. That must not reset the alert.
+    if status.provisioning is not None and status.provisioning.attempt and is_joining(status):
+        yield trouble(reasons.JOIN_RETRIED, messages.join_retried(status.message))
+    if agent := reports_owner_not_first(status):
+        yield trouble(reasons.OWNER_NOT_FIRST, agent.message)
+
+
+def due_back(status: ScheduledMachineStatus) -> datetime | None:
+    """Return from when a controller would report the host as lent too long (`return_deadline.py`)."""
+    if status.return_deadline is not None or not is_lent(status):
+        return status.return_deadline
+    if status.shutdown is not None:
+        # Releases without AsWanted stored no returnDeadline.
+        end = None if condition(status.conditions, reasons.AS_WANTED) else status.shutdown.deadline
+    else:
+        end, spot = status.next_cleanup, status.spot_schedule
+        began = spot.last_transition_time if spot is not None else None
+        # A provider may leave an announcement in the past, after the change that it announced.
+        if status.decided_by == Decider.OVERRIDE.value or (end and began and began >= end):
+            return None
+    return later(end, OVERDUE) if end is not None else None

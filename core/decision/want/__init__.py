@@ -1,0 +1,1 @@
+"""Is the machine wanted? `target.py` decides that from the provider's verdict, an override and the spec."""

@@ -1,0 +1,86 @@
+"""The wording of why a machine is wanted or not."""
+
+from typing import Final
+
+from fivespot.core.text import counted
+
+# What decides whether the machine is wanted
+
+NO_RECLAIM: Final = "no reclaim"
+NO_OVERRIDE: Final = "no override"
+
+
+def being_deleted(what: str, *, deleting: bool) -> str:
+    return f"{what} is {'' if deleting else 'not '}being deleted"
+
+
+def switch(field: str, *, on: bool) -> str:
+    return f"{field} is {str(on).lower()}"
+
+
+def host_killed(other: str) -> str:
+    return f"spec.killSwitch is true on ScheduledMachine {other}, which has the same host"
+
+
+def reclaim_requested(reason: str) -> str:
+    return f"reclaim requested: {reason}"
+
+
+def override(text: str, *, ended: bool) -> str:
+    return f"the override {'has ended:' if ended else 'says'} {text}"
+
+
+# The provider's answer
+
+NO_REFERENCE: Final = "spec.schedule is missing or invalid"
+
+
+def answer(provider: str, active: bool) -> str:  # noqa: FBT001 - a value, not a flag
+    return f"{provider} is {'active' if active else 'inactive'}"
+
+
+def provider_not_served(kind: str) -> str:
+    return f"the API server does not serve the kind {kind}: install its CRD"
+
+
+def provider_missing(provider: str) -> str:
+    return f"{provider} does not exist in this namespace"
+
+
+def provider_unreadable(provider: str, why: str) -> str:
+    return f"{provider} could not be read: {why}"
+
+
+def provider_without_answer(provider: str) -> str:
+    return f"status.active of {provider} is neither true nor false: is its controller running?"
+
+
+def provider_not_ready(provider: str, why: str) -> str:
+    return f"{provider} is not Ready{f': {why}' if why else ''}"
+
+
+def provider_stale(provider: str, observed: int, generation: int) -> str:
+    return (
+        f"{provider} has not answered for the latest change of its spec (generation {generation}, "
+        f"answered {observed}): is its controller running?"
+    )
+
+
+def provider_overdue(text: str) -> str:
+    return f"{text}, but its announced change is overdue: is its controller running?"
+
+
+def provider_unsteady(provider: str | None, minutes: int) -> str:
+    return (
+        f"{provider} changes its answer too often; "
+        f"the machine does not join until the answer is the same for {counted(minutes, 'minute')}"
+    )
+
+
+def last_answer_counts(why: str, active: bool, provider: str | None) -> str:  # noqa: FBT001 - a value
+    source = f" from {provider}" if provider else ""
+    return f"{why}; the last answer still counts: {'active' if active else 'inactive'}{source}"
+
+
+def never_answered(why: str) -> str:
+    return f"{why}; without any answer yet, the machine stays as it is"

@@ -1,0 +1,50 @@
+"""The override: an annotation that keeps a machine in (`on`) or out (`off`), whatever its provider says.
+
+It may have an end: `on until 2026-03-02T18:00:00Z`. `target.py` lists what has precedence over it.
+"""
+
+from collections.abc import Mapping
+from datetime import datetime
+from typing import Final
+
+import attrs
+
+from fivespot.core.errors import InvalidSpec
+from fivespot.core.instant import format_instant, parse_instant
+from fivespot.core.names import OVERRIDE
+
+FIELD: Final = f'metadata.annotations["{OVERRIDE}"]'
+_STATES: Final = {"on": True, "off": False}
+_UNTIL: Final = " until "
+
+
+@attrs.frozen(kw_only=True)
+class Override:
+    """An override: `active` says whether the machine should exist.
+
+    The override has ended at `until`. If that is None, it ends when the annotation is removed.
+    """
+
+    active: bool
+    until: datetime | None = None
+
+    def applies(self, now: datetime) -> bool:
+        """Whether the override has not ended yet."""
+        return self.until is None or now < self.until
+
+    def __str__(self) -> str:
+        """Return the value of the annotation."""
+        state = "on" if self.active else "off"
+        return state if self.until is None else f"{state}{_UNTIL}{format_instant(self.until)}"
+
+
+def override_of(annotations: Mapping[str, str]) -> Override | InvalidSpec | None:
+    """Return the override in a machine's annotations, or why its value is ignored; None without one."""
+    text = annotations.get(OVERRIDE)
+    if text is None:
+        return None
+    state, ends, end = text.partition(_UNTIL)
+    try:
+        return Override(active=_STATES[state], until=parse_instant(end) if ends else None)
+    except (KeyError, ValueError):
+        return InvalidSpec(FIELD, text, "write on, off, or either with an end: on until 2026-03-02T18:00:00Z")

@@ -1,0 +1,195 @@
+"""Decide whether the machine should exist, and how fast it must leave if not.
+
+`_CHAIN` has all steps in order of precedence: the first that applies decides. `5spot explain` prints them.
+"""
+
+from collections.abc import Callable
+from datetime import datetime
+from typing import Final
+
+import attrs
+
+from fivespot.core.api.machine_status import Decider, Manner
+from fivespot.core.decision.knowledge import value_of
+from fivespot.core.decision.lending import is_lent, must_leave_now
+from fivespot.core.decision.observation import Observation
+from fivespot.core.decision.reclaim import request as reclaim
+from fivespot.core.decision.reclaim.messages import reclaim_held, reclaim_in_progress
+from fivespot.core.decision.want import messages
+from fivespot.core.decision.want.override import Override
+from fivespot.core.decision.want.verdict import Effective
+from fivespot.core.errors import InvalidSpec
+
+
+@attrs.define(kw_only=True)
+class Facts:
+    """The input of the steps.
+
+    Attributes:
+        requested: a request that starts a reclaim now.
+        override: the annotation's override, even if it has ended. An InvalidSpec says why it is ignored.
+    """
+
+    obs: Observation
+    schedule: Effective
+    requested: reclaim.Request | None
+    override: Override | InvalidSpec | None
+    now: datetime
+
+
+@attrs.frozen
+class _Link:
+    """One step: whether it applies, what it found (for people), and whether the machine is then wanted."""
+
+    decider: Decider
+    decides: Callable[[Facts], bool]
+    text: Callable[[Facts], str]
+    up: Callable[[Facts], bool] = lambda _: False
+
+
+@attrs.frozen(kw_only=True)
+class Step:
+    """One step with its result, as `5spot explain` prints it."""
+
+    decider: Decider
+    decides: bool
+    up: bool
+    text: str
+
+
+@attrs.frozen(kw_only=True)
+class Target:
+    """Whether the machine is wanted, and why, in one sentence.
+
+    `manner` matters only if `up` is False. `until` is the end of an override that decides, if it has one.
+    """
+
+    up: bool
+    decider: Decider
+    manner: Manner
+    why: str
+    until: datetime | None = None
+
+
+def with_kill_switch_of_host(obs: Observation, now: datetime) -> Observation:
+    """Return the observation with the kill switch on, if another machine with the same host has it on."""
+    machine = obs.machine
+    if not obs.host_killed_by:
+        return obs
+    held = reclaim.held(machine.status.reclaim) and not reclaim.is_released(machine, now)
+    kept_out = held or not machine.intent.enabled
+    if machine.intent.kill_switch or (kept_out and not is_lent(machine.status)):
+        return attrs.evolve(obs, host_killed_by="")  # it has a reason of its own
+    return attrs.evolve(
+        obs, machine=attrs.evolve(machine, intent=attrs.evolve(machine.intent, kill_switch=True))
+    )
+
+
+def _kill_switch_text(facts: Facts) -> str:
+    if other := facts.obs.host_killed_by:
+        return messages.host_killed(other)
+    return messages.switch("spec.killSwitch", on=facts.obs.machine.intent.kill_switch)
+
+
+def _reclaim_decides(facts: Facts) -> bool:
+    machine = facts.obs.machine
+    stored = machine.status.reclaim
+    if facts.requested is not None or reclaim.in_progress(stored):
+        return True
+    return reclaim.held(stored) and not reclaim.is_released(machine, facts.now)
+
+
+def _reclaim_text(facts: Facts) -> str:
+    stored, requested = facts.obs.machine.status.reclaim, facts.requested
+    if stored is not None and reclaim.in_progress(stored):
+        return reclaim_in_progress(stored.reason)
+    if stored is not None and _reclaim_decides(facts) and requested is None:
+        return reclaim_held(stored.reason)
+    return messages.reclaim_requested(requested.reason) if requested is not None else messages.NO_RECLAIM
+
+
+def _cluster_deleting(facts: Facts) -> bool:
+    cluster = value_of(facts.obs.cluster)
+    return cluster is not None and cluster.deleting
+
+
+def _cluster_text(facts: Facts) -> str:
+    cluster = f"Cluster {facts.obs.machine.intent.cluster_name}"
+    return messages.being_deleted(cluster, deleting=_cluster_deleting(facts))
+
+
+def _override(facts: Facts) -> Override | None:
+    """Return the override, unless it has ended."""
+    override = facts.override
+    return override if isinstance(override, Override) and override.applies(facts.now) else None
+
+
+def _override_text(facts: Facts) -> str:
+    override = facts.override
+    if isinstance(override, Override):
+        return messages.override(str(override), ended=not override.applies(facts.now))
+    return str(override) if override is not None else messages.NO_OVERRIDE
+
+
+def _override_is_on(facts: Facts) -> bool:
+    override = _override(facts)
+    return override is not None and override.active
+
+
+_CHAIN: Final = (
+    _Link(
+        Decider.DELETED,
+        lambda facts: facts.obs.machine.metadata.deleting,
+        lambda facts: messages.being_deleted(
+            "the ScheduledMachine", deleting=facts.obs.machine.metadata.deleting
+        ),
+    ),
+    _Link(
+        Decider.KILL_SWITCH,
+        lambda facts: facts.obs.machine.intent.kill_switch,
+        _kill_switch_text,
+    ),
+    _Link(Decider.RECLAIM, _reclaim_decides, _reclaim_text),
+    _Link(
+        Decider.DISABLED,
+        lambda facts: not facts.obs.machine.intent.enabled,
+        lambda facts: messages.switch("spec.enabled", on=facts.obs.machine.intent.enabled),
+    ),
+    _Link(Decider.CLUSTER_DELETING, _cluster_deleting, _cluster_text),
+    _Link(Decider.OVERRIDE, lambda facts: _override(facts) is not None, _override_text, _override_is_on),
+)
+"""The steps, strongest first. If none of them applies, the schedule decides."""
+
+
+def chain(facts: Facts) -> tuple[Step, ...]:
+    """Return all steps with their results, strongest first."""
+    links = tuple(
+        Step(decider=link.decider, decides=link.decides(facts), up=link.up(facts), text=link.text(facts))
+        for link in _CHAIN
+    )
+    schedule = facts.schedule
+    last = Step(decider=schedule.decider, decides=True, up=schedule.active, text=schedule.text)
+    return (*links, last)
+
+
+def target_of(facts: Facts) -> Target:
+    """Return the target from the first step that applies."""
+    for link in _CHAIN:
+        if link.decides(facts):
+            return _target(facts, link.decider, link.text(facts), up=link.up(facts))
+    schedule = facts.schedule
+    return _target(facts, schedule.decider, schedule.text, up=schedule.active)
+
+
+def _target(facts: Facts, decider: Decider, why: str, *, up: bool) -> Target:
+    override = _override(facts) if decider is Decider.OVERRIDE else None
+    # The kill switch and a reclaim make a removal urgent, whichever step decides.
+    machine = facts.obs.machine
+    asked = machine.intent.kill_switch or facts.requested is not None
+    return Target(
+        up=up,
+        decider=decider,
+        manner=Manner.NOW if not up and must_leave_now(machine.status, asked=asked) else Manner.GRACEFUL,
+        why=why,
+        until=override.until if override is not None else None,
+    )

@@ -1,0 +1,303 @@
+"""The answer of a machine's provider, and what counts while that answer cannot be read.
+
+An unreadable answer never creates or removes a machine. Until it can be read, the last answer counts. The
+machine's status holds it, even if `spec.schedule` has changed since (ADR/0003).
+
+An answer is stale if the provider gave it for an older generation of its spec. It counts as unreadable.
+Status reports this after `STALE_GRACE`.
+"""
+
+from collections.abc import Mapping
+from datetime import datetime, timedelta
+from typing import Any, Final
+
+import attrs
+
+from fivespot.core.api import reasons
+from fivespot.core.api.common import in_brief
+from fivespot.core.api.kinds import KINDS
+from fivespot.core.api.machine_spec import ScheduleReference
+from fivespot.core.api.machine_status import Decider, ScheduledMachineStatus, SpotScheduleStatus
+from fivespot.core.decision.knowledge import Absent, Known, Present
+from fivespot.core.decision.observation import ProviderView
+from fivespot.core.decision.want import messages
+from fivespot.core.instant import instant_or_none, later
+
+STALE_GRACE: Final = timedelta(seconds=30)
+"""Each edit of a provider makes its answer stale for a moment. Status reports only a longer time."""
+OVERDUE: Final = timedelta(minutes=5)
+"""If an announced transition is late by this much, the provider's controller may not be running."""
+
+_TOO_MANY: Final = 3
+"""This many unannounced changes within the window make an answer unsteady."""
+_CLOCK_SKEW: Final = timedelta(minutes=1)
+"""An announced change may come too early by this much, because the provider's clock is ahead of ours."""
+
+_DETAIL: Final = 1024
+"""Longest quotation of a provider's condition, in characters."""
+
+
+@attrs.frozen(kw_only=True)
+class Verdict:
+    """The provider's answer.
+
+    Attributes:
+        active: the answer; None if it could not be read.
+        reason: `Resolved`, or why the answer could not be read.
+        message: one sentence for people.
+        next_transition, last_transition: as published; None if absent or unreadable.
+        stale_since: None unless staleness is the only fault.
+        generation: of the provider's spec.
+    """
+
+    active: bool | None
+    reason: str
+    message: str
+    next_transition: datetime | None = None
+    last_transition: datetime | None = None
+    stale_since: datetime | None = None
+    generation: int = 0
+
+    @property
+    def resolved(self) -> bool:
+        """Whether the provider could be read."""
+        return self.active is not None
+
+
+def verdict_of(provider: "Known[ProviderView]", reference: ScheduleReference | None) -> Verdict:
+    """Read a provider's answer by the contract in docs/api.md."""
+    if reference is None:
+        return _no_answer(reasons.PROVIDER_NOT_FOUND, messages.NO_REFERENCE)
+    name = reference.label
+    if isinstance(provider, Present):
+        return _of_status(provider.value, name)
+    if isinstance(provider, Absent):
+        if provider.why == reasons.PROVIDER_CRD_NOT_INSTALLED:
+            return _no_answer(provider.why, messages.provider_not_served(reference.kind))
+        return _no_answer(reasons.PROVIDER_NOT_FOUND, messages.provider_missing(name))
+    return _no_answer(reasons.PROVIDER_UNREADABLE, messages.provider_unreadable(name, provider.why))
+
+
+def _no_answer(reason: str, message: str, stale_since: datetime | None = None) -> Verdict:
+    return Verdict(active=None, reason=reason, message=message, stale_since=stale_since)
+
+
+def _of_status(provider: ProviderView, name: str) -> Verdict:
+    status = provider.status or {}
+    active = status.get("active")
+    if not isinstance(active, bool):
+        return _no_answer(reasons.STATUS_ACTIVE_MISSING, messages.provider_without_answer(name))
+    fault = _not_ready(status)
+    if fault is not None:
+        return _no_answer(reasons.PROVIDER_NOT_READY, messages.provider_not_ready(name, fault))
+    if provider.stale:
+        text = messages.provider_stale(name, status["observedGeneration"], provider.generation)
+        return _no_answer(reasons.PROVIDER_STALE, text, provider.stale_since)
+    return Verdict(
+        active=active,
+        reason=reasons.RESOLVED,
+        message=messages.answer(name, active),
+        next_transition=instant_or_none(status.get("nextTransitionTime")),
+        last_transition=instant_or_none(status.get("lastTransitionTime")),
+        generation=provider.generation,
+    )
+
+
+def _not_ready(status: Mapping[str, Any]) -> str | None:
+    """Return why the provider is not Ready, which may be empty; None if it may be Ready."""
+    conditions = status.get("conditions")
+    if conditions is None:
+        return None
+    if not isinstance(conditions, list):
+        return "its conditions are malformed"
+    for entry in conditions:
+        if isinstance(entry, Mapping) and entry.get("type") == "Ready" and entry.get("status") != "True":
+            detail = " ".join(str(entry[key]) for key in ("reason", "message") if entry.get(key))
+            return in_brief(detail, _DETAIL)
+    return None
+
+
+def overdue_at(verdict: Verdict) -> datetime | None:
+    """Return when the announced transition is overdue; None if none is announced, or it has happened.
+
+    An overdue answer still counts. A condition reports that the provider's controller may not be running.
+    """
+    due = verdict.next_transition
+    if due is None or verdict.active is None:
+        return None
+    if verdict.last_transition is not None and verdict.last_transition >= due:
+        return None
+    return later(due, OVERDUE)
+
+
+def announced_end(verdict: Verdict, status: ScheduledMachineStatus) -> datetime | None:
+    """Return when an active answer ends, as its provider announces, or did when it could last be read."""
+    if verdict.active is None:
+        return status.next_cleanup
+    return verdict.next_transition if verdict.active and overdue_at(verdict) is not None else None
+
+
+def is_punctual(reference: ScheduleReference | None) -> bool:
+    """Whether a provider is of our own kinds, whose answers end as announced. Others may only estimate."""
+    return reference is not None and any(kind.name == reference.kind for kind in KINDS)
+
+
+def stale_until(verdict: Verdict, now: datetime) -> datetime | None:
+    """Return when status will report a stale answer; None if it does so now, or the answer is not stale."""
+    if verdict.reason != reasons.PROVIDER_STALE:
+        return None
+    until = later(verdict.stale_since or now, STALE_GRACE)
+    return until if now < until else None
+
+
+# The held answer
+
+
+def spot_schedule(
+    verdict: Verdict,
+    stored: SpotScheduleStatus | None,
+    reference: ScheduleReference | None,
+    now: datetime,
+    *,
+    begun: bool,
+    due: datetime | None,
+    window: timedelta,
+) -> SpotScheduleStatus:
+    """Return the new `status.spotSchedule`: the last answer that was read, even if another provider gave it.
+
+    `begun` says that a create has begun that status does not record yet, because a create writes no status
+    (ADR/0009). Then the last answer was active, even if the stored one is not.
+
+    `due` is when the provider announced a change. The third unannounced change within `window` makes the
+    answer unsteady.
+    """
+    stored = stored or _NOTHING
+    if verdict.active is not None:
+        name = reference.label if reference is not None else None
+        changes = _changes(verdict, stored, name, now, due)
+        if _is_unsteady(stored, changes, now, window):
+            return _unsteady(verdict, stored, changes, name, window)
+        if (
+            stored.resolved
+            and stored.ignored_answer is None
+            and (stored.active, stored.message, stored.held_from) == (verdict.active, verdict.message, name)
+        ):
+            return stored
+        since = now if stored.active is not verdict.active else stored.last_transition_time
+        return SpotScheduleStatus(
+            resolved=True,
+            active=verdict.active,
+            reason=verdict.reason,
+            message=verdict.message,
+            held_from=name,
+            last_transition_time=since,
+            changed_at=(changes or None) if stored.ignored_answer is None else None,
+            generation=stored.generation if stored.active is verdict.active else verdict.generation,
+        )
+    if begun and stored.active is False:
+        stored = attrs.evolve(stored, active=True)
+    if stale_until(verdict, now) is not None:
+        return stored
+    if stored.active is None:
+        message = messages.never_answered(verdict.message)
+    else:
+        message = messages.last_answer_counts(verdict.message, stored.active, stored.held_from)
+    return attrs.evolve(stored, resolved=False, reason=verdict.reason, message=message)
+
+
+_NOTHING: Final = SpotScheduleStatus()
+
+
+# A provider that changes its answer too often
+
+
+def _changes(
+    verdict: Verdict, stored: SpotScheduleStatus, name: str | None, now: datetime, due: datetime | None
+) -> tuple[datetime, ...]:
+    """Return the last three unannounced changes. An edit or an announced change restarts the count."""
+    edited = stored.generation not in (None, verdict.generation) or stored.held_from not in (None, name)
+    if edited and stored.ignored_answer is not None:
+        return ()
+    before = stored.active if stored.ignored_answer is None else stored.ignored_answer
+    if before is None or before is verdict.active:
+        return stored.changed_at or ()
+    # A provider may leave its `nextTransitionTime` in the past. It announced one change, not all that follow.
+    last = stored.changed_at[-1] if stored.changed_at else stored.last_transition_time
+    announced = due is not None and later(now, _CLOCK_SKEW) >= due and (last is None or last < due)
+    return () if edited or announced else (*(stored.changed_at or ()), now)[-_TOO_MANY:]
+
+
+def _is_unsteady(
+    stored: SpotScheduleStatus, changes: tuple[datetime, ...], now: datetime, window: timedelta
+) -> bool:
+    """Whether the answer is unsteady: from the third change in the window, until a whole window has none."""
+    if not changes or not window:
+        return False
+    if stored.ignored_answer is not None:
+        # If the last change is far in the future, the clock was set back.
+        return abs(now - changes[-1]) < window
+    return (
+        changes != stored.changed_at
+        and len(changes) == _TOO_MANY
+        and changes[-1] <= later(changes[0], window)
+    )
+
+
+def _unsteady(
+    verdict: Verdict,
+    stored: SpotScheduleStatus,
+    changes: tuple[datetime, ...],
+    name: str | None,
+    window: timedelta,
+) -> SpotScheduleStatus:
+    """Return the status of an unsteady answer: it can remove the machine, but not create it (ADR/0034)."""
+    active = stored.active and verdict.active
+    minutes = round(window.total_seconds() / 60)
+    return attrs.evolve(
+        stored,
+        resolved=True,
+        active=active,
+        last_transition_time=stored.last_transition_time if active is stored.active else changes[-1],
+        reason=reasons.PROVIDER_UNSTEADY,
+        message=messages.provider_unsteady(name, minutes),
+        ignored_answer=verdict.active,
+        changed_at=changes,
+    )
+
+
+def steady_at(spot: SpotScheduleStatus, window: timedelta) -> datetime | None:
+    """Return when an ignored answer will count again, if it does not change; None if no answer is ignored."""
+    return None if spot.ignored_answer is None or not spot.changed_at else later(spot.changed_at[-1], window)
+
+
+@attrs.define(kw_only=True)
+class Effective:
+    """What the schedule wants.
+
+    Attributes:
+        active: whether the machine should exist.
+        decider: PROVIDER, HELD (an earlier answer), or NEVER_RESOLVED (no answer was ever read).
+        text: one sentence for people.
+    """
+
+    active: bool
+    decider: Decider
+    text: str
+
+
+def effective(verdict: Verdict, spot: SpotScheduleStatus, *, machine_exists: bool) -> Effective:
+    """Return the provider's answer, else the held answer. Without either, keep the machine if it exists.
+
+    A fleet that is restored from a backup has no status, and perhaps no provider yet: its machines must keep
+    running. An answer that is stale for less than `STALE_GRACE` changes neither `spot` nor the result.
+    """
+    if verdict.active is not None and spot.active is verdict.active:
+        return Effective(active=verdict.active, decider=Decider.PROVIDER, text=verdict.message)
+    if verdict.active is not None:
+        return Effective(active=bool(spot.active), decider=Decider.HELD, text=spot.message or "")
+    text = spot.message or verdict.message
+    if spot.active is not None:
+        return Effective(
+            active=spot.active, decider=Decider.PROVIDER if spot.resolved else Decider.HELD, text=text
+        )
+    return Effective(active=machine_exists, decider=Decider.NEVER_RESOLVED, text=text)

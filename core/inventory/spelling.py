@@ -1,0 +1,40 @@
+"""Recognises placeholders such as `TBD`, and turns the text of a cell into a name or a label."""
+
+import re
+import unicodedata
+from typing import Final
+
+_PLACEHOLDER: Final = re.compile(
+    r"[\W_]+|#[\w/]+[!?]|#n/?[av]|<[^<>]*>|(system|microsoft)\..*(\[\]|collection)"
+    r"|\W*(tb[acd]|to ?do|n[/.]a|none|null|nil|unknown|unassigned|not (set|assigned|available)|x{3,})\W*",
+    re.IGNORECASE,
+)
+"""Marks, errors of formulas, lists that PowerShell did not expand, and the usual words."""
+
+
+def is_placeholder(cell: str) -> bool:
+    """Return whether a cell only says that its value is missing."""
+    return _PLACEHOLDER.fullmatch(cell) is not None
+
+
+def as_label(text: str, marks: str = "._-") -> str:
+    """Return `Buro-2` for `Büro 2`. Only `marks` stay between letters and digits.
+
+    A text that has markup, or would lose a letter or its minus sign, is unchanged: validation refuses it.
+    """
+    letters = unicodedata.normalize("NFKD", text.replace("ß", "ss"))
+    plain = "".join(letter for letter in letters if not unicodedata.combining(letter))
+    if re.search(r"(?![a-zA-Z0-9_])\w|^[-\u2212\u2013][0-9]|</|\x1b", plain):
+        return text
+    words = re.split(f"[^a-zA-Z0-9{marks}]+", plain)
+    return "-".join(filter(None, (word.strip(marks) for word in words))) or text
+
+
+def as_name(text: str) -> str:
+    """Return `desk-9` for `Desk 9` and `DESK_9`."""
+    return as_label(text, ".-").lower()
+
+
+def label_key(column: str) -> str:
+    """Return the key of the label that a column becomes. A prefix such as `example.com/` stays."""
+    return "/".join(map(as_label, column.replace("_", "-").split("/")))

@@ -1,0 +1,35 @@
+"""A desk needs `ownerFirst` or a reservation. If memory runs out, the kernel prefers pods to its owner."""
+
+import re
+from typing import Final
+
+from fivespot.core.api.machine_spec import ScheduledMachineSpec
+
+_MEMORY: Final = re.compile(
+    r"(?:system|kube)-?[rR]eserved[^\w.]+(?:value[^\w.]+)?"
+    r"(?:(?:cpu|ephemeral-storage|pid)[^\w.]+[\w.]+[^\w.]+)*memory[^\w.]+[0.]*[1-9]"
+)
+
+
+def reserves_memory(bootstrap: object) -> bool:
+    """Return whether any field keeps memory from the pods: as a flag of the kubelet, or in its file."""
+    return _MEMORY.search(str(bootstrap).replace("\\n", " ")) is not None
+
+
+def memory_advice(spec: ScheduledMachineSpec) -> str:
+    """Return the note for a machine that has an owner and no protection; empty for all others."""
+    if not spec.accepts_reclaims or (spec.reclaim and spec.reclaim.owner_first):
+        return ""
+    if reserves_memory(spec.bootstrap_spec.spec):
+        return ""
+    flag = "--system-reserved=memory=8Gi"
+    reserve = (
+        f"add --kubelet-extra-args={flag} to spec.bootstrapSpec.spec.args"
+        if spec.bootstrap_spec.kind == "K0sWorkerConfig"
+        else f"start the kubelet with {flag}"
+    )
+    return (
+        "pods may take all memory, and then the kernel kills the owner's open programs; "
+        f"{'set spec.reclaim.ownerFirst, or ' if spec.has_agent else ''}{reserve}, "
+        "with the size that the owner needs"
+    )

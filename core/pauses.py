@@ -1,0 +1,36 @@
+"""The Clusters and Machines of Cluster API, as far as they pause the machines of a fleet."""
+
+import contextlib
+from collections.abc import Mapping
+from typing import Any
+
+import attrs
+
+from fivespot.core.api.codec import decode_metadata
+from fivespot.core.decision.observation import ClusterView
+from fivespot.core.decision.reading import read_cluster
+from fivespot.core.errors import InvalidSpec
+from fivespot.core.names import PAUSED
+
+
+@attrs.define
+class Pauses:
+    """The objects that were read, by namespace and name. Nothing is known about the others.
+
+    Attributes:
+        machines: whether each Machine has the annotation that pauses it.
+    """
+
+    clusters: dict[tuple[str, str], ClusterView] = attrs.field(factory=dict)
+    machines: dict[tuple[str, str], bool] = attrs.field(factory=dict)
+
+    def add(self, kind: str, body: Mapping[str, Any], namespace: str = "") -> None:
+        """Record an object of Cluster API. `namespace` counts if it has none."""
+        # Cluster API judges whether the object is valid.
+        with contextlib.suppress(InvalidSpec):
+            meta = decode_metadata(body.get("metadata"))
+            key = (meta.namespace or namespace, meta.name)
+            if kind == "Cluster":
+                self.clusters[key] = read_cluster(body)
+            elif kind == "Machine":
+                self.machines[key] = PAUSED in meta.annotations

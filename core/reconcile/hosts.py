@@ -1,0 +1,180 @@
+"""Machines of one namespace that have the same host take turns, and share a kill switch (ADR/0042)."""
+
+from bisect import insort
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
+from typing import Generic, TypeVar
+
+from fivespot.core.api.machine_status import Decider
+from fivespot.core.decision import messages
+from fivespot.core.decision.lending import is_lent
+from fivespot.core.decision.observation import MachineView
+from fivespot.core.decision.reclaim.hold_copy import has_copy
+
+T = TypeVar("T", bound=Hashable)
+
+
+def use_of_host(machine: MachineView, host: str, *, created: bool) -> str:
+    """Return why no other machine may have this machine's host now, as a message; empty if one may.
+
+    `created` says that its CAPI Machine exists or is being created, which status records later. The other
+    objects do not count: they leave the host alone, and two interrupted creates would block each other.
+    """
+    meta, status = machine.metadata, machine.status
+    if has_copy(machine) or (status.reclaim is not None and status.reclaim.state is not None):
+        return messages.host_reclaimed(host, meta.name)
+    lent = created or is_lent(status) or status.return_deadline is not None
+    return messages.host_in_use(host, meta.name) if lent else ""
+
+
+def shares_host(one: MachineView, other: MachineView) -> bool:
+    """Whether two machines name one host."""
+    return bool(one.host) and (one.metadata.namespace, one.host) == (other.metadata.namespace, other.host)
+
+
+def killed_by(machine: MachineView, known: Iterable[MachineView] = ()) -> str:
+    """Return `Observation.host_killed_by` for a command. If it knows no other machine, the status tells."""
+    others = [it for it in known if shares_host(machine, it) and it.metadata.name != machine.metadata.name]
+    if others:
+        return next((it.metadata.name for it in others if it.intent.kill_switch), "")
+    status = machine.status
+    current = status.observed_generation == machine.metadata.generation
+    by_other = current and status.decided_by == Decider.KILL_SWITCH.value and not machine.intent.kill_switch
+    return "(see HostUnique)" if by_other else ""
+
+
+class Hosts:
+    """The hosts of all machines. No method awaits, so two workers cannot both get a host.
+
+    Args:
+        views: the machines by their keys.
+        exists: returns whether the cache has the CAPI Machine of a machine.
+        enqueue: requeues machines.
+        installed: returns the host in a machine's infrastructure object; empty without one.
+    """
+
+    def __init__(
+        self,
+        views: Mapping[str, MachineView],
+        exists: Callable[[MachineView], bool],
+        enqueue: Callable[[Iterable[str]], None],
+        installed: Callable[[MachineView], str] = lambda _: "",
+    ) -> None:
+        self._views = views
+        self._exists = exists
+        self._enqueue = enqueue
+        self._installed = installed
+        self._sharing: Sharing[tuple[str, str]] = Sharing()
+        self._killed: Sharing[tuple[str, str]] = Sharing()
+        self._creating: set[str] = set()
+        # For each machine that has a host: the machines that wait for it, and the message that each got.
+        self._waiting: dict[str, dict[str, str]] = {}
+
+    def changed(self, key: str) -> None:
+        """Index a machine that was added, changed or deleted."""
+        # A host that is in use stays the machine's, even if its address is edited.
+        if not self._use(key):
+            self._index(key)
+        # After a restart, only the infrastructure object has the address from before such an edit.
+        view = self._views.get(key)
+        if view is not None and self._exists(view) and (host := self._installed(view)):
+            self._enqueue(self._sharing.put(key, (view.metadata.namespace, host)))
+        if key not in self._views:
+            self._creating.discard(key)
+        self._index_kill_switch(key)
+        self._wake(key)
+
+    def other(self, key: str) -> str:
+        """Return the key of another machine with the same host; empty if there is none."""
+        return self._sharing.other(key)
+
+    def keys_with(self, namespace: str, host: str) -> Sequence[str]:
+        """Return the keys of the machines with this host."""
+        return self._sharing.having((namespace, host))
+
+    def other_with_kill_switch(self, key: str) -> MachineView | None:
+        """Return another machine with the same host whose kill switch is on."""
+        killed = self._killed.having(self._sharing.get(key))
+        return next((self._views.get(other) for other in killed if other != key), None)
+
+    def claim(self, key: str) -> str:
+        """Reserve the host for a create. If it is taken, return why, and requeue this key on a change."""
+        self._index(key)
+        for other in self._sharing.others(key):
+            if use := self._use(other):
+                self._waiting.setdefault(other, {})[key] = use
+                self.release(key)
+                return use
+        self._creating.add(key)
+        return ""
+
+    def release(self, key: str) -> None:
+        """End the reservation of a machine that creates nothing now. A CAPI Machine keeps the host."""
+        self._creating.discard(key)
+        self._wake(key)
+
+    def _index(self, key: str) -> None:
+        view = self._views.get(key)
+        host = (view.metadata.namespace, view.host) if view is not None and view.host else None
+        self._enqueue(self._sharing.put(key, host))
+
+    def _index_kill_switch(self, key: str) -> None:
+        view, before = self._views.get(key), self._killed.get(key)
+        host = self._sharing.get(key) if view is not None and view.intent.kill_switch else None
+        if host != before:
+            self._killed.put(key, host)
+            affected = (*self._sharing.having(before), *self._sharing.having(host))
+            self._enqueue([other for other in affected if other != key])
+
+    def _use(self, key: str) -> str:
+        if (view := self._views.get(key)) is None or (host := self._sharing.get(key)) is None:
+            return ""
+        return use_of_host(view, host[1], created=key in self._creating or self._exists(view))
+
+    def _wake(self, key: str) -> None:
+        if key in self._waiting and set(self._waiting[key].values()) != {self._use(key)}:
+            self._enqueue(self._waiting.pop(key))
+
+
+class Sharing(Generic[T]):
+    """Finds keys that share a thing although each should have its own."""
+
+    def __init__(self) -> None:
+        self._thing: dict[str, T] = {}
+        self._keys: dict[T, list[str]] = {}
+
+    def get(self, key: str) -> T | None:
+        """Return the thing of a key."""
+        return self._thing.get(key)
+
+    def put(self, key: str, thing: T | None) -> tuple[str, ...]:
+        """Set the thing of a key; None removes it. Return the keys for which `other` may have changed."""
+        before = self._thing.pop(key, None)
+        if thing is not None:
+            self._thing[key] = thing
+        changed: list[str] = []
+        for of, add in ((before, False), (thing, True)) if before != thing else ():
+            if of is None:
+                continue
+            keys = self._keys.setdefault(of, [])
+            first = keys[:2]
+            if add:
+                insort(keys, key)
+            else:
+                keys.remove(key)
+            changed += keys if keys[:2] != first else ()
+            if not keys:
+                del self._keys[of]
+        return tuple(changed)
+
+    def having(self, thing: T | None) -> Sequence[str]:
+        """Return the keys with this thing, in order."""
+        return self._keys.get(thing, ()) if thing is not None else ()
+
+    def other(self, key: str) -> str:
+        """Return the first other key with the same thing; empty if there is none."""
+        return next(self.others(key), "")
+
+    def others(self, key: str) -> Iterator[str]:
+        """Yield the other keys with the same thing, in order."""
+        if (thing := self._thing.get(key)) is not None:
+            yield from (other for other in self._keys[thing] if other != key)

@@ -1,0 +1,191 @@
+"""What a controller remembers of a machine between two reconciles. A restart may lose it without harm."""
+
+from datetime import datetime, timedelta
+from typing import Final
+
+import attrs
+
+from fivespot.core.api import reasons
+from fivespot.core.api.common import condition
+from fivespot.core.api.machine_status import ScheduledMachineStatus, SpecCheck
+from fivespot.core.decision.actions import Decision
+from fivespot.core.decision.cluster_api.ownership import is_ours
+from fivespot.core.decision.cluster_api.spec_check import is_news
+from fivespot.core.decision.knowledge import Absent, Known, Present, value_of
+from fivespot.core.decision.node.drain import DrainHistory
+from fivespot.core.decision.node.stop_work import HEAD_START
+from fivespot.core.decision.observation import BlockedEviction, Failure, Observation, PodView
+from fivespot.core.decision.recheck import recheck_at
+from fivespot.core.decision.status.pruned import Pruned
+from fivespot.core.instant import STEERING
+from fivespot.core.reconcile.heartbeat_timer import HeartbeatTimer
+from fivespot.core.reconcile.outcome import Outcome
+
+_FIRST_EVICTION_RETRY: Final = 0.5
+_LONGEST_EVICTION_RETRY: Final = 10.0
+
+
+@attrs.define(kw_only=True)
+class Memory:
+    """The memory of one machine. Floats are readings of the monotonic clock.
+
+    Attributes:
+        evicted: uids of pods that were evicted or deleted, while the cache still lists them.
+        tries: reconciles in a row in which an eviction was refused.
+        stale_since: when the provider's answer was first seen to be about an older spec.
+        provider_id: that of our last CAPI Machine.
+        owner_waits_since: when the kill switch or a reclaim was first seen with a Node.
+        stops_work: whether the head start of the removal is over (`node/stop_work.py`).
+        return_deadline, late_at: those of the last decision.
+        spec_check: the last dry run, until status has it.
+    """
+
+    failure: Failure | None = None
+    blocked: tuple[BlockedEviction, ...] = ()
+    evicted: frozenset[str] = frozenset()
+    tries: int = 0
+    status_written_at: datetime | None = None
+    stale_since: datetime | None = None
+    waiting_since: float | None = None
+    spec_check: SpecCheck | None = None
+    owner_waits_since: float | None = None
+    stops_work: bool = False
+    pods_stopped_at: datetime | None = None
+    return_deadline: datetime | None = None
+    late_at: datetime | None = None
+    pruned: Pruned | None = None
+    pruned_since: datetime | None = None
+    provider_id: str = ""
+    clock_origin: datetime | None = None
+    drain: DrainHistory = DrainHistory()
+    heartbeat: HeartbeatTimer = attrs.Factory(HeartbeatTimer)
+
+    def waits_until(self, patience: float, now: float, *, pending: bool) -> float | None:
+        """Return until when to wait for first answers that are `pending`; None to decide now."""
+        if not pending:
+            self.waiting_since = None
+            return None
+        if self.waiting_since is None:
+            self.waiting_since = now
+        return until if (until := self.waiting_since + patience) > now else None
+
+    def head_start_until(self, now: float, *, owner_waits: bool) -> float | None:
+        """Return until when to leave the pods to the removal; None if there is no wait. Set `stops_work`."""
+        if not owner_waits:
+            self.owner_waits_since, self.stops_work, self.pods_stopped_at = None, False, None
+            return None
+        if self.owner_waits_since is None:
+            # The back-off of a graceful drain must not keep the owner waiting.
+            self.owner_waits_since, self.drain = now, attrs.evolve(self.drain, returning=())
+        self.stops_work = now >= (until := self.owner_waits_since + HEAD_START)
+        return None if self.stops_work else until
+
+    def recall(self, obs: Observation, now: datetime, monotonic: float) -> Observation:
+        """Remember what only this observation may show. Return it together with all that is remembered."""
+        capi = value_of(obs.capi_machine)
+        if capi is not None and is_ours(capi.metadata, obs.machine.metadata, None):
+            self.provider_id = capi.provider_id or self.provider_id
+        if self.spec_check is not None and not is_news(self.spec_check, obs.machine):
+            self.spec_check = None
+        set_by = self._clock_set_by(now, monotonic, removing=obs.machine.status.shutdown is not None)
+        pods = self._with_evictions(obs.pods, now - set_by)
+        return attrs.evolve(
+            obs,
+            pods=pods,
+            heartbeat=self.heartbeat.measure(obs.node, monotonic),
+            pods_stopped_at=self.pods_stopped_at,
+            spec_check=Present(self.spec_check) if self.spec_check is not None else obs.spec_check,
+            former_provider_id=self.provider_id,
+            blocked=self.blocked,
+            returning=self.drain.returning,
+            had_volumes=self.drain.volumes,
+            failure=self.failure,
+            status_written_at=self.status_written_at,
+            clock_set_by=set_by,
+            return_deadline=self.return_deadline,
+            pruned_fields=self.pruned.fields if self.pruned is not None else (),
+        )
+
+    def decided(self, decision: Decision) -> None:
+        """Keep when the host is due back, because the write of the status may fail."""
+        self.return_deadline, self.late_at = decision.status.return_deadline, decision.late_at
+
+    def remember(self, outcome: Outcome, now: datetime) -> bool:
+        """Keep an outcome for the next observation. Return whether it calls for another reconcile at once."""
+        failed, before = outcome.failed, self.failure
+        blocked = tuple(sorted(outcome.blocked, key=lambda entry: entry.uid))
+        changed, self.blocked = blocked != self.blocked, blocked
+        if outcome.evicted:
+            self.evicted |= outcome.evicted
+        self.tries = self.tries + 1 if blocked else 0
+        if failed is not None:
+            since = before.since if before is not None and before.step == failed.step else now
+            self.failure = Failure(
+                step=failed.step, kind=failed.kind, reason=failed.reason, message=failed.message, since=since
+            )
+        elif not outcome.outdated:
+            self.failure = None
+        # The watch of the pods may begin later than the next step.
+        return changed or bool(outcome.evicted) or (before is not None and self.failure is None)
+
+    def must_resend(self, status: ScheduledMachineStatus, now: datetime) -> bool:
+        """Whether to write an unchanged status: only the answer shows if the server stores all of it now."""
+        if self.status_written_at is None:
+            return condition(status.conditions, reasons.STATUS_STORED) is not None
+        return (retry_at := self._status_retry_at()) is not None and retry_at <= now
+
+    def _status_retry_at(self) -> datetime | None:
+        if self.pruned is None or self.status_written_at is None:
+            self.pruned_since = None
+            return None
+        self.pruned_since = self.pruned_since or self.status_written_at
+        return recheck_at(self.pruned_since, self.status_written_at)
+
+    def wake_times(self, decision: Decision, now: datetime, monotonic: float) -> tuple[datetime | float, ...]:
+        """Return when to reconcile again, by the wall clock or the monotonic one."""
+        times: list[datetime | float] = []
+        spot = decision.status.spot_schedule
+        if decision.wake_at is not None:
+            # Setting the wall clock must not prolong a removal, or the wait for a steady answer.
+            measured = decision.status.shutdown is not None or (spot and spot.ignored_answer is not None)
+            times.append(
+                monotonic + (decision.wake_at - now).total_seconds() if measured else decision.wake_at
+            )
+        if (retry_at := self._status_retry_at()) is not None and retry_at > now:
+            times.append(retry_at)
+        if self.blocked:
+            # No event says when a PodDisruptionBudget would allow an eviction.
+            times.append(
+                monotonic + min(_LONGEST_EVICTION_RETRY, _FIRST_EVICTION_RETRY * 2 ** min(self.tries - 1, 10))
+            )
+        return tuple(times)
+
+    def _clock_set_by(self, now: datetime, monotonic: float, *, removing: bool) -> timedelta:
+        """Return how far the wall clock was set during this removal. A time server's steering is 0."""
+        if not removing:
+            self.clock_origin = None
+            return timedelta()
+        # The instant at which the monotonic clock was 0 changes only when the wall clock is set.
+        origin = now - timedelta(seconds=monotonic)
+        self.clock_origin = self.clock_origin or origin
+        moved = origin - self.clock_origin
+        return moved if abs(moved) >= STEERING else timedelta()
+
+    def _with_evictions(self, pods: Known[tuple[PodView, ...]], now: datetime) -> Known[tuple[PodView, ...]]:
+        """Return the pods, and mark those that this process has evicted as being deleted.
+
+        The response to an eviction contains no pod for the cache. The watch reports the deletion later, and
+        much later if it has to be restarted.
+        """
+        if isinstance(pods, Absent):
+            self.drain = DrainHistory()
+        if isinstance(pods, Present):
+            self.drain = self.drain.seen(pods.value, self.evicted, now)
+        if not self.evicted or not isinstance(pods, Present):
+            return pods
+        self.evicted &= {pod.uid for pod in pods.value}
+        return Present(
+            tuple(
+                [attrs.evolve(pod, deleting=True) if pod.uid in self.evicted else pod for pod in pods.value]
+            )
+        )

@@ -1,0 +1,197 @@
+"""One step of one machine: observe, decide, store the status, act. All I/O goes through the ports."""
+
+from collections.abc import Callable, Mapping
+from datetime import datetime
+from typing import Any, Final
+
+import attrs
+
+from fivespot.core.decision.actions import Decision, Part
+from fivespot.core.decision.cluster_api.build_context import context_of
+from fivespot.core.decision.cluster_api.lend import needs_proof, node_to_stop
+from fivespot.core.decision.cluster_api.spec_check import current_check, next_check
+from fivespot.core.decision.decide import decide
+from fivespot.core.decision.knowledge import Known, Unknown, value_of
+from fivespot.core.decision.node.stop_work import HEAD_START, stop_work
+from fivespot.core.decision.observation import MachineView, Observation, Slot
+from fivespot.core.decision.policy import Policy
+from fivespot.core.decision.status.judge import needs_provider
+from fivespot.core.decision.status.metrics import reclaim_times
+from fivespot.core.errors import RequestFailed
+from fivespot.core.ports import Observer, Performer, ReconcileMetrics, SlotAllocator, StatusWriter, TimeSource
+from fivespot.core.reconcile.caps import Stage, begins
+from fivespot.core.reconcile.hosts import Hosts
+from fivespot.core.reconcile.memory import Memory
+from fivespot.core.reconcile.result import Progress, Result
+from fivespot.core.reconcile.urgency import PATIENCE, URGENT_PATIENCE
+
+_CONFIRMATIONS: Final = len(Part)
+_RECOUNT: Final = 60.0
+"""Seconds between reconciles while the provider cannot be read, so that the error counter keeps growing."""
+
+
+def confirmed(obs: Observation, reads: Mapping[Part, Known[Any]]) -> Observation:
+    """Return the observation with the results of live reads."""
+    changes: dict[str, Any] = {part.value: seen for part, seen in reads.items()}
+    return attrs.evolve(
+        obs,
+        last_node_confirmed=obs.last_node_confirmed or Part.LAST_NODE in reads,
+        machine_confirmed=obs.machine_confirmed or Part.MACHINE in reads,
+        pods_cached=obs.pods_cached and Part.PODS not in reads,
+        **changes,
+    )
+
+
+@attrs.frozen(kw_only=True)
+class Reconciler:
+    """Reconciles any machine.
+
+    Attributes:
+        check_later: has `check_spec` called for a key when no other work waits.
+        dirty: returns whether another reconcile of a key follows at once.
+        urgent: whether a person waits for the machines that it gets.
+        decide: a wrapper here sees every observation and decision.
+    """
+
+    observer: Observer
+    performer: Performer
+    writer: StatusWriter
+    hosts: Hosts
+    slots: SlotAllocator
+    clock: TimeSource
+    policy: Policy
+    metrics: ReconcileMetrics | None = None
+    check_later: Callable[[str], None] = lambda _: None
+    dirty: Callable[[str], bool] = lambda _: False
+    urgent: bool = False
+    decide: Callable[[Observation, datetime, Policy], Decision] = decide
+
+    async def reconcile(self, key: str, view: MachineView, memory: Memory) -> Result:
+        """Take the next step of a machine."""
+        pending, patience = self.observer.follow(view, memory), URGENT_PATIENCE if self.urgent else PATIENCE
+        if (until := memory.waits_until(patience, self.clock.monotonic(), pending=pending)) is not None:
+            # The first answer enqueues this machine. If none arrives in time, decide without it.
+            return Result(Progress.WAITING, at=(until,))
+        decided = await self._decide(view, memory)
+        if decided is None:
+            # No slot yet; the slot allocator enqueues this machine.
+            return Result(Progress.WAITING)
+        decision, now, unread = decided
+        memory.decided(decision)
+        recount = self._count_answer(view, decision)
+        if decision.check_spec:
+            self.check_later(key)
+        resend = not decision.groups and memory.must_resend(view.status, now)
+        changed = resend or decision.status != view.status
+        reports_only = changed and not decision.groups and not self.urgent
+        # Another installation may replace each of our statuses.
+        begun = self.clock.monotonic()
+        if reports_only and (due := self.writer.next_report(view, begun)) > begun:
+            return Result(Progress.WAITING, at=(due,))
+        if changed and decision.intent and not await self.writer.write(view, decision, memory):
+            return Result(Progress.OUTDATED)
+        outcome = await self.performer.perform(view, decision.groups)
+        outcome.outdated = outcome.outdated or unread
+        # No watch reports a write that changes nothing, but its answer may have ended a fault.
+        again = memory.remember(outcome, now) or resend
+        at = recount + memory.wake_times(decision, now, self.clock.monotonic())
+        result = Result(Progress.OUTDATED if outcome.outdated else Progress.DONE, again=again, at=at)
+        if outcome.failed is not None:
+            result = result.failed(outcome.failed, outcome.failed.retry_after)
+            if begins(view.status, decision) is Stage.PROVISIONING:
+                self.slots.refused(key)
+        elif self.metrics is not None and (times := reclaim_times(decision, self.clock.now())) is not None:
+            self.metrics.reclaimed(times)
+        # If the next step follows at once, it replaces this report: save the write.
+        if changed and not decision.intent and not result.again and not self.dirty(key):
+            return await self._report(view, decision, memory, result)
+        return result
+
+    async def stop_work(self, view: MachineView, memory: Memory) -> Result:
+        """Stop the work on a host whose owner waits. This runs beside `reconcile`, and needs no status."""
+        context = context_of(self._observe(view, memory), self.clock.now(), self.policy)
+        if needs_proof(context):
+            obs = await self.observer.confirm(context.obs, [Part.MACHINE])
+            context = context_of(obs, self.clock.now(), self.policy)
+        node, followed = node_to_stop(context), memory.stops_work
+        if (
+            until := memory.head_start_until(self.clock.monotonic(), owner_waits=node is not None)
+        ) is not None:
+            return Result(Progress.WAITING, at=(until,))
+        if followed or memory.stops_work:
+            self.observer.follow(view, memory)
+        if node is None:
+            return Result()
+        outcome = await self.performer.perform(view, (stop_work(context, node),))
+        if outcome.evicted:
+            memory.evicted |= outcome.evicted
+            memory.pods_stopped_at = context.removal_time
+        # The pods may be in the cache already, and no event ends the back-off of those that keep coming back.
+        at = (self.clock.monotonic() + HEAD_START,) if context.obs.returning else ()
+        result = Result(Progress.OUTDATED if outcome.outdated else Progress.DONE, again=not followed, at=at)
+        return result if outcome.failed is None else result.failed(outcome.failed)
+
+    async def check_spec(self, view: MachineView, memory: Memory) -> None:
+        """Make the dry run of a machine for its next reconcile, unless a creation has needed it meanwhile."""
+        obs = self._observe(view, memory)
+        now = self.clock.now()
+        if (due := next_check(obs, current_check(obs, None), now)) is not None and due <= now:
+            memory.spec_check = value_of((await self.observer.confirm(obs, [Part.SPEC_CHECK])).spec_check)
+
+    def _count_answer(self, view: MachineView, decision: Decision) -> tuple[float, ...]:
+        """Count the read of the provider's answer. Return when to count again."""
+        spot = decision.status.spot_schedule
+        if self.metrics is None or spot is None or not needs_provider(decision.status.conditions):
+            return ()
+        self.metrics.resolved(view, spot)
+        return () if spot.resolved else (self.clock.monotonic() + _RECOUNT,)
+
+    def _observe(self, view: MachineView, memory: Memory) -> Observation:
+        obs = memory.recall(self.observer.observe(view, memory), self.clock.now(), self.clock.monotonic())
+        other = self.hosts.other_with_kill_switch(view.metadata.key) if obs.same_host else None
+        if other is None:
+            return obs
+        return attrs.evolve(obs, host_killed_by=other.metadata.name, host_killed_at=other.edited_at)
+
+    async def _report(self, view: MachineView, decision: Decision, memory: Memory, result: Result) -> Result:
+        """Write the status after the actions. If that fails, their result keeps its times and its error."""
+        try:
+            stored = await self.writer.write(view, decision, memory)
+        except RequestFailed as error:
+            return result.failed(result.error or error, result.retry_after or error.retry_after)
+        return result if stored or result.error else attrs.evolve(result, progress=Progress.OUTDATED)
+
+    async def _decide(self, view: MachineView, memory: Memory) -> tuple[Decision, datetime, bool] | None:
+        """Return the decision, its instant, and whether a live read failed, so that the caller must retry.
+
+        Return None while the slot allocator has not answered whether the machine may begin.
+        """
+        obs, unread = self._observe(view, memory), False
+        for _ in range(_CONFIRMATIONS):
+            now = self.clock.now()
+            decision = self.decide(obs, now, self.policy)
+            if not decision.confirm:
+                capped = self._capped(view, obs, decision, now)
+                return None if capped is None else (capped, now, unread)
+            obs = await self.observer.confirm(obs, decision.confirm)
+            memory.spec_check = value_of(obs.spec_check) or memory.spec_check
+            unread = unread or any(isinstance(getattr(obs, part.value), Unknown) for part in decision.confirm)
+        message = f"decisions about {view.metadata.key} ask for live reads without end"
+        raise RuntimeError(message)
+
+    def _capped(
+        self, view: MachineView, obs: Observation, decision: Decision, now: datetime
+    ) -> Decision | None:
+        """Return the decision, or one that waits for the host or a slot. None: no answer about the slot."""
+        stage = begins(view.status, decision)
+        if stage is not Stage.PROVISIONING:
+            self.hosts.release(view.metadata.key)
+        elif taken := self.hosts.claim(view.metadata.key):
+            stage, decision = None, self.decide(attrs.evolve(obs, host_taken=taken), now, self.policy)
+        if stage is None:
+            self.slots.settled(view.metadata.key, decision.status)
+            return decision
+        slot = self.slots.ask(stage, view, failed=obs.failure is not None)
+        if slot is Slot.WAITING:
+            return self.decide(attrs.evolve(obs, slot=slot), now, self.policy)
+        return decision if slot is Slot.GRANTED else None

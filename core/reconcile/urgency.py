@@ -1,0 +1,82 @@
+"""The order in which waiting machines are reconciled."""
+
+from enum import IntEnum
+from typing import Final
+
+from fivespot.core.decision.lending import is_lent, must_leave_now
+from fivespot.core.decision.observation import CapiMachineView, MachineView, NodeView, ProviderView
+from fivespot.core.decision.reclaim import request as reclaims
+from fivespot.core.decision.want.override import Override, override_of
+from fivespot.core.names import EXCLUDE_NODE_DRAINING
+
+
+class Urgency(IntEnum):
+    """How urgent a machine is, most urgent first."""
+
+    NOW = 0
+    """The kill switch and reclaims: a person waits for the host."""
+    REMOVAL = 1
+    """Removals that are due or under way: they have deadlines."""
+    CHANGE = 2
+    """Machines with a known change, such as a new answer of their provider."""
+    ROUTINE = 3
+    """Machines without a known change, as after a start, and new ones that only lack their report."""
+
+
+def urgency_of(
+    machine: MachineView,
+    node: NodeView | None = None,
+    *,
+    changed: bool = True,
+    created: bool = False,
+    released: bool = False,
+    provider: ProviderView | None = None,
+) -> Urgency:
+    """Return how urgent a machine is.
+
+    Args:
+        machine: the machine.
+        node: its Node, which may have a reclaim request.
+        changed: whether there is a known change.
+        created: whether its CAPI Machine exists.
+        released: whether Cluster API is freeing the host, so that only the clean-up is left.
+        provider: its provider.
+    """
+    status, intent = machine.status, machine.intent
+    exists = created or is_lent(status) or status.shutdown is not None
+    asked = exists and (intent.kill_switch or reclaims.is_requested(machine, node))
+    if not released and must_leave_now(status, asked=asked):
+        return Urgency.NOW
+    if (
+        status.shutdown is not None
+        or machine.metadata.deleting
+        or (exists and _may_have_to_leave(machine, provider))
+    ):
+        return Urgency.REMOVAL
+    unreported = created and not is_lent(status)
+    return Urgency.CHANGE if changed and not unreported else Urgency.ROUTINE
+
+
+def _may_have_to_leave(machine: MachineView, provider: ProviderView | None) -> bool:
+    """Whether the spec, an override or the provider says no. This estimate only orders the queue."""
+    override = override_of(machine.metadata.annotations)
+    return (
+        not machine.intent.enabled
+        or (isinstance(override, Override) and not override.active)
+        or (provider is not None and (provider.status or {}).get("active") is False)
+    )
+
+
+URGENT_PATIENCE: Final = 3.0
+"""Seconds for which an urgent machine waits for its child cluster. The owner needs the host now."""
+
+
+BORROWERS_PATIENCE: Final = 0.15
+"""Seconds to wait for a write that only borrowers need: the mark of a pod, or the labels of a Node."""
+PATIENCE: Final = 5.0
+"""Seconds to wait for the first answer of a watch or a child cluster, before deciding without it."""
+
+
+def leaves_without_drain(capi: CapiMachineView) -> bool:
+    """Whether Cluster API is freeing the host at once."""
+    return capi.metadata.deleting and EXCLUDE_NODE_DRAINING in capi.metadata.annotations

@@ -1,0 +1,74 @@
+"""What `kubectl apply` sends for a custom resource: a JSON merge patch from a three-way comparison."""
+
+import json
+from collections.abc import Mapping
+from typing import Any, Final
+
+from fivespot.core.api.merge_patch import merged
+from fivespot.core.names import LAST_APPLIED
+
+_OF_THE_SERVER: Final = ("uid", "resourceVersion", "generation", "creationTimestamp", "managedFields")
+
+
+def as_manifest(body: Mapping[str, Any]) -> dict[str, Any]:
+    """Return an object without its status, and without the metadata that the API server sets."""
+    meta = {key: value for key, value in body["metadata"].items() if key not in _OF_THE_SERVER}
+    return {key: value for key, value in body.items() if key != "status"} | {"metadata": meta}
+
+
+def last_applied(stored: Mapping[str, Any]) -> Any:
+    """Return the manifest of the last client-side apply; None after `kubectl create`, Flux or Helm."""
+    try:
+        return json.loads(stored["metadata"]["annotations"][LAST_APPLIED])
+    except (KeyError, TypeError, ValueError, RecursionError):
+        return None
+
+
+def with_last_applied(manifest: Mapping[str, Any]) -> Any:
+    """Return the manifest with the annotation in which kubectl records it."""
+    text = json.dumps(manifest, separators=(",", ":"), default=str)
+    return merged(manifest, {"metadata": {"annotations": {LAST_APPLIED: text}}})
+
+
+def apply_patch(last: Any, manifest: Mapping[str, Any]) -> Any:
+    """Return the manifest, with null for each field that only `last` has."""
+    # kubectl always sends annotations, because it adds one. So it never removes them as a whole.
+    meta = manifest["metadata"]
+    return _with_removals(
+        last, {**manifest, "metadata": {**meta, "annotations": meta.get("annotations") or {}}}
+    )
+
+
+def _with_removals(last: Any, new: Any) -> Any:
+    if not isinstance(last, Mapping) or not isinstance(new, Mapping):
+        return new
+    return dict.fromkeys(last.keys() - new.keys()) | {
+        key: _with_removals(last.get(key), value)
+        for key, value in new.items()
+        # kubectl sends a null only once.
+        if value is not None or last.get(key, True) is not None
+    }
+
+
+def changes(stored: Mapping[str, Any], patch: Mapping[str, Any]) -> bool:
+    """Return whether a patch changes the spec, the labels or the annotations."""
+
+    def parts(body: Mapping[str, Any]) -> tuple[object, ...]:
+        return body.get("spec"), *(body["metadata"].get(key) or {} for key in ("labels", "annotations"))
+
+    return parts(stored) != parts(merged(stored, patch))
+
+
+def after_takeover(answer: Mapping[str, Any], last: Any, manifest: Mapping[str, Any]) -> Any:
+    """Return the result of a server-side dry run, without the fields that only a client-side apply has set.
+
+    kubectl takes these fields over and applies again, which removes them. A dry run lacks this second step.
+    """
+    return merged(answer, _only_removals(apply_patch(last, manifest)))
+
+
+def _only_removals(patch: Mapping[str, Any]) -> dict[str, Any]:
+    below = {key: _only_removals(value) for key, value in patch.items() if isinstance(value, Mapping)}
+    return {key: None for key, value in patch.items() if value is None} | {
+        key: value for key, value in below.items() if value
+    }

@@ -1,0 +1,136 @@
+# Schedules decide which machines join a cluster, so machines may refer to schedules of one API group only. The CRD says the same; this policy
+# also holds where the CRD is another one. Kubernetes 1.30 or later.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: 5spot-schedule-group
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+    - apiGroups: [5spot.finos.org]
+      apiVersions: ["*"]
+      operations: [CREATE, UPDATE]
+      resources: [scheduledmachines]
+  matchConditions:
+  # A machine that has such a schedule already can still be killed, disabled, released and deleted.
+  - name: schedule-changes
+    expression: >-
+      !has(object.metadata.deletionTimestamp)
+        && (oldObject == null || object.spec.?schedule.?apiVersion != oldObject.spec.?schedule.?apiVersion)
+  validations:
+  - expression: >-
+      object.spec.?schedule.?apiVersion.orValue('').startsWith('spotschedules.5spot.finos.org/')
+    messageExpression: >-
+      'spec.schedule.apiVersion ' + object.spec.?schedule.?apiVersion.orValue('(none)')
+        + ' is refused: write spotschedules.5spot.finos.org/v1alpha1'
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: 5spot-schedule-group
+spec:
+  policyName: 5spot-schedule-group
+  validationActions: [Deny]
+---
+# The controller creates a machine's three objects, and reads its kubeconfig, with its own permissions. A user who specifies them needs these, too.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: 5spot-embedded-objects
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+    - apiGroups: [5spot.finos.org]
+      apiVersions: ["*"]
+      operations: [CREATE, UPDATE]
+      resources: [scheduledmachines]
+  matchConditions:
+  # Everybody who may change a machine can still kill, disable, release and delete it.
+  - name: embedded-objects-change
+    expression: >-
+      !has(object.metadata.deletionTimestamp)
+        && (oldObject == null || object.spec.?bootstrapSpec != oldObject.spec.?bootstrapSpec
+          || object.spec.?infrastructureSpec != oldObject.spec.?infrastructureSpec
+          || object.spec.?clusterName != oldObject.spec.?clusterName
+          || object.spec.?kubeconfigSecretRef != oldObject.spec.?kubeconfigSecretRef
+          || object.spec.?machineTemplate != oldObject.spec.?machineTemplate
+          || object.spec.?version != oldObject.spec.?version
+          || object.spec.?failureDomain != oldObject.spec.?failureDomain)
+  variables:
+  - name: embedded
+    expression: >-
+      [object.spec.?bootstrapSpec, object.spec.?infrastructureSpec].filter(found, found.hasValue()).map(found, found.value())
+  # CEL cannot look up the resource of a kind. These are the rules of English, which all providers of Cluster API follow.
+  - name: resources
+    expression: >-
+      variables.embedded.map(found, [found.apiVersion.split('/')[0], found.kind.lowerAscii()]).map(found, [found[0],
+        found[1].matches('[^aeiou]y$') ? found[1].substring(0, size(found[1]) - 1) + 'ies'
+          : found[1].matches('(s|x|ch|sh)$') ? found[1] + 'es' : found[1] + 's'])
+  validations:
+  - expression: >-
+      variables.resources.all(found,
+        authorizer.group(found[0]).resource(found[1]).namespace(request.namespace).check('create').allowed())
+    reason: Forbidden
+    messageExpression: >-
+      request.userInfo.username + ' needs the verb create for ' + variables.resources.map(found, found[1] + '.' + found[0]).join(' and ')
+        + ' in namespace ' + request.namespace + ', because this machine consists of them'
+  # The cost limit of one expression allows only two checks.
+  - expression: >-
+      authorizer.group('cluster.x-k8s.io').resource('machines').namespace(request.namespace).check('create').allowed()
+    reason: Forbidden
+    messageExpression: >-
+      request.userInfo.username + ' needs the verb create for machines.cluster.x-k8s.io in namespace ' + request.namespace
+        + ', because this machine joins a Cluster'
+  - expression: >-
+      !has(object.spec.kubeconfigSecretRef)
+        || (oldObject != null && object.spec.?kubeconfigSecretRef == oldObject.spec.?kubeconfigSecretRef)
+        || authorizer.group('').resource('secrets').namespace(request.namespace).name(object.spec.kubeconfigSecretRef.name).check('get').allowed()
+    reason: Forbidden
+    messageExpression: >-
+      request.userInfo.username + ' needs the verb get for Secret ' + object.spec.kubeconfigSecretRef.name + ' in namespace ' + request.namespace
+        + ', because spec.kubeconfigSecretRef names it'
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: 5spot-embedded-objects
+spec:
+  policyName: 5spot-embedded-objects
+  validationActions: [Deny]
+---
+# When a ScheduledMachine is deleted in the foreground, as Argo CD does, the garbage collector would delete its Machine and the infrastructure
+# object at once: the host would stop with its pods. With this policy the collector retries, while the controller drains the Node (ADR/0037).
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: 5spot-drain-first
+spec:
+  # A fault of this policy must not prevent a reclaim.
+  failurePolicy: Ignore
+  matchConstraints:
+    resourceRules:
+    - apiGroups: [cluster.x-k8s.io]
+      apiVersions: ["*"]
+      operations: [DELETE]
+      resources: [machines]
+  matchConditions:
+  # Not our label: it stays on a Machine after `5spot uninstall`.
+  - name: belongs-to-a-scheduled-machine
+    expression: >-
+      oldObject.metadata.?ownerReferences.orValue([]).exists(owner,
+        owner.kind == 'ScheduledMachine' && owner.apiVersion.startsWith('5spot.finos.org/'))
+  validations:
+  - expression: request.options.?propagationPolicy.orValue('') != 'Foreground'
+    messageExpression: >-
+      'propagationPolicy Foreground would stop the host of Machine ' + oldObject.metadata.name
+        + ' without a drain: use --cascade=background, or delete its ScheduledMachine'
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: 5spot-drain-first
+spec:
+  policyName: 5spot-drain-first
+  validationActions: [Deny]

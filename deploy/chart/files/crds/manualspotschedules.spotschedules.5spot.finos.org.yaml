@@ -1,0 +1,153 @@
+# Made from the models by `5spot crds`; change them (core/api/) and run `make generate`.
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: manualspotschedules.spotschedules.5spot.finos.org
+  labels:
+    clusterctl.cluster.x-k8s.io: ''
+    clusterctl.cluster.x-k8s.io/move-hierarchy: ''
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+spec:
+  group: spotschedules.5spot.finos.org
+  scope: Namespaced
+  names:
+    plural: manualspotschedules
+    singular: manualspotschedule
+    kind: ManualSpotSchedule
+    listKind: ManualSpotScheduleList
+    shortNames:
+    - mss
+    categories:
+    - fivespot
+  versions:
+  - name: v1alpha1
+    served: true
+    storage: true
+    subresources:
+      status: {}
+    additionalPrinterColumns:
+    - name: Active
+      type: boolean
+      jsonPath: .status.active
+    - name: NextTransition
+      type: string
+      jsonPath: .status.nextTransitionTime
+    - name: Age
+      type: date
+      jsonPath: .metadata.creationTimestamp
+    schema:
+      openAPIV3Schema:
+        description: Active or inactive as a person sets it.
+        type: object
+        properties:
+          apiVersion:
+            type: string
+          kind:
+            type: string
+          metadata:
+            type: object
+            properties:
+              name:
+                type: string
+          spec:
+            description: The desired state.
+            type: object
+            properties:
+              active:
+                description: Whether machines should be in their cluster.
+                type: boolean
+              until:
+                description: When `active` ends. Without it, `active` has no end.
+                type: string
+                pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                format: date-time
+                maxLength: 35
+                x-kubernetes-validations:
+                - rule: self < timestamp('9999-12-31T23:59:59.999999999Z')
+                  message: write an instant before the year 10000 in UTC
+              then:
+                description: 'The answer after `until`: Active, Inactive, or none (Abstain).'
+                type: string
+                enum:
+                - Active
+                - Inactive
+                - Abstain
+            required:
+            - active
+            x-kubernetes-validations:
+            - rule: has(self.until) == has(self.then)
+              message: 'write `until` and `then` together: what should hold after that instant?'
+              fieldPath: .then
+          status:
+            description: The observed state.
+            type: object
+            properties:
+              active:
+                description: Whether machines that refer to this provider should be in their cluster now.
+                type: boolean
+              observedGeneration:
+                description: The generation of the spec that this answer is for.
+                type: integer
+              lastTransitionTime:
+                description: When `active` last changed.
+                type: string
+                pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                format: date-time
+                maxLength: 35
+              nextTransitionTime:
+                description: When `active` will change next; null for never, or if unknown.
+                type: string
+                pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                format: date-time
+                maxLength: 35
+              effectiveTimezone:
+                description: The time zone that was used.
+                type: string
+              conditions:
+                description: If Ready is not True, `active` is ignored.
+                type: array
+                items:
+                  description: 'A condition after metav1.Condition: merged by type; the time moves only when `status` does.'
+                  type: object
+                  properties:
+                    type:
+                      description: Type of the condition.
+                      type: string
+                      minLength: 1
+                      maxLength: 316
+                    status:
+                      description: True, False or Unknown.
+                      type: string
+                      enum:
+                      - 'True'
+                      - 'False'
+                      - Unknown
+                    reason:
+                      description: The cause, in one word.
+                      type: string
+                      maxLength: 1024
+                    message:
+                      description: One sentence for people.
+                      type: string
+                      maxLength: 32768
+                    lastTransitionTime:
+                      description: When `status` last changed.
+                      type: string
+                      pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                      format: date-time
+                      maxLength: 35
+                    observedGeneration:
+                      description: The generation of the spec that this condition describes.
+                      type: integer
+                  required:
+                  - type
+                  - status
+                maxItems: 64
+                x-kubernetes-list-type: map
+                x-kubernetes-list-map-keys:
+                - type
+        required:
+        - spec

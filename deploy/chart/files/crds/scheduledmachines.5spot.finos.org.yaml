@@ -1,0 +1,922 @@
+# Made from the models by `5spot crds`; change them (core/api/) and run `make generate`.
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: scheduledmachines.5spot.finos.org
+  labels:
+    clusterctl.cluster.x-k8s.io: ''
+    clusterctl.cluster.x-k8s.io/move-hierarchy: ''
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+spec:
+  group: 5spot.finos.org
+  scope: Namespaced
+  names:
+    plural: scheduledmachines
+    singular: scheduledmachine
+    kind: ScheduledMachine
+    listKind: ScheduledMachineList
+    shortNames:
+    - sm
+    categories:
+    - fivespot
+  versions:
+  - name: v1beta1
+    served: true
+    storage: true
+    subresources:
+      status: {}
+    additionalPrinterColumns:
+    - name: Phase
+      type: string
+      jsonPath: .status.phase
+    - name: Ready
+      type: boolean
+      jsonPath: .status.ready
+    - name: InSchedule
+      type: boolean
+      jsonPath: .status.inSchedule
+    - name: Enabled
+      type: boolean
+      jsonPath: .spec.enabled
+    - name: Schedule
+      type: string
+      jsonPath: .spec.schedule.kind
+    - name: Reason
+      type: string
+      jsonPath: .status.decidedBy
+    - name: Next
+      type: string
+      jsonPath: .status.nextTransition
+    - name: KillSwitch
+      type: boolean
+      jsonPath: .spec.killSwitch
+    - name: Age
+      type: date
+      jsonPath: .metadata.creationTimestamp
+    - name: ScheduleName
+      type: string
+      jsonPath: .spec.schedule.name
+      priority: 1
+    - name: Node
+      type: string
+      jsonPath: .status.nodeRef.name
+      priority: 1
+    schema:
+      openAPIV3Schema:
+        description: A physical machine that joins a cluster while its schedule is active, and leaves it afterwards.
+        type: object
+        properties:
+          apiVersion:
+            type: string
+          kind:
+            type: string
+          metadata:
+            type: object
+            properties:
+              name:
+                type: string
+          spec:
+            description: The desired state.
+            type: object
+            properties:
+              schedule:
+                description: The schedule, or other provider, that says when this machine may join its cluster.
+                type: object
+                properties:
+                  apiVersion:
+                    description: Group and version of the provider.
+                    type: string
+                    pattern: ^spotschedules[.]5spot[.]finos[.]org/v[0-9][a-z0-9]{0,62}$
+                    maxLength: 253
+                    x-kubernetes-validations:
+                    - rule: self.startsWith('spotschedules.5spot.finos.org/')
+                      message: the group must be spotschedules.5spot.finos.org
+                  kind:
+                    description: Kind of the provider.
+                    type: string
+                    pattern: ^[A-Z][A-Za-z0-9]{0,62}$
+                    minLength: 1
+                    maxLength: 63
+                  name:
+                    description: Name of the provider.
+                    type: string
+                    pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$
+                    minLength: 1
+                    maxLength: 253
+                required:
+                - apiVersion
+                - kind
+                - name
+              enabled:
+                description: false takes the machine out of its cluster, whatever its schedule says.
+                type: boolean
+                default: true
+              clusterName:
+                description: Name of the Cluster that the machine joins. It cannot change while a Machine exists.
+                type: string
+                pattern: ^[A-Za-z0-9][A-Za-z0-9._-]*$
+                minLength: 1
+                maxLength: 63
+              bootstrapSpec:
+                description: The bootstrap object to create, such as a K0sWorkerConfig. It turns the host into a Node.
+                type: object
+                properties:
+                  apiVersion:
+                    description: Group and version.
+                    type: string
+                    pattern: ^(bootstrap[.]cluster[.]x-k8s[.]io|k0smotron[.]io)/v[0-9][a-z0-9]{0,62}$
+                    maxLength: 253
+                  kind:
+                    description: Kind of the object.
+                    type: string
+                    pattern: ^[A-Z][A-Za-z0-9]{0,62}$
+                    minLength: 1
+                    maxLength: 63
+                  metadata:
+                    description: Labels and annotations. Name and namespace are those of the ScheduledMachine.
+                    type: object
+                    properties:
+                      labels:
+                        description: Labels.
+                        type: object
+                        additionalProperties:
+                          type: string
+                          pattern: ^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$
+                          maxLength: 63
+                        maxProperties: 64
+                        x-kubernetes-validations:
+                        - rule: self.all(key, key in ['5spot.finos.org/scheduled-by', 'kubernetes.io/description', 'cluster.x-k8s.io/watch-filter', 'cluster.x-k8s.io/skip-remediation'] || !key.matches('^(5spot[.]finos[.]org/.*|kubernetes[.]io/.*|node-role[.]kubernetes[.]io/control-plane|node-role[.]kubernetes[.]io/master|k8s[.]io/.*|cluster[.]x-k8s[.]io/.*|.*[.]hook[.]machine[.]cluster[.]x-k8s[.]io/.*|.*[.]internal[.]cluster[.]x-k8s[.]io/.*|clusterctl[.]cluster[.]x-k8s[.]io/delete-for-move)$'))
+                          message: 'use no reserved key: 5spot.finos.org/*, kubernetes.io/*, node-role.kubernetes.io/control-plane, node-role.kubernetes.io/master, k8s.io/*, cluster.x-k8s.io/*, *.hook.machine.cluster.x-k8s.io/*, *.internal.cluster.x-k8s.io/*, clusterctl.cluster.x-k8s.io/delete-for-move (allowed: 5spot.finos.org/scheduled-by, kubernetes.io/description, cluster.x-k8s.io/watch-filter, cluster.x-k8s.io/skip-remediation)'
+                        - rule: self.all(key, key.indexOf('/') <= 253 && key.matches('^([a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$'))
+                          message: 'every key must be a qualified name: write a qualified name such as example.com/role: an optional DNS prefix, ''/'', and at most 63 letters, digits, ''-'', ''_'' or ''.'', with a letter or digit at both ends'
+                      annotations:
+                        description: Annotations.
+                        type: object
+                        additionalProperties:
+                          type: string
+                          maxLength: 8192
+                        maxProperties: 64
+                        x-kubernetes-validations:
+                        - rule: self.all(key, key in ['5spot.finos.org/scheduled-by', 'kubernetes.io/description', 'cluster.x-k8s.io/watch-filter', 'cluster.x-k8s.io/skip-remediation'] || !key.matches('^(5spot[.]finos[.]org/.*|kubernetes[.]io/.*|node-role[.]kubernetes[.]io/control-plane|node-role[.]kubernetes[.]io/master|k8s[.]io/.*|cluster[.]x-k8s[.]io/.*|.*[.]hook[.]machine[.]cluster[.]x-k8s[.]io/.*|.*[.]internal[.]cluster[.]x-k8s[.]io/.*|clusterctl[.]cluster[.]x-k8s[.]io/delete-for-move)$'))
+                          message: 'use no reserved key: 5spot.finos.org/*, kubernetes.io/*, node-role.kubernetes.io/control-plane, node-role.kubernetes.io/master, k8s.io/*, cluster.x-k8s.io/*, *.hook.machine.cluster.x-k8s.io/*, *.internal.cluster.x-k8s.io/*, clusterctl.cluster.x-k8s.io/delete-for-move (allowed: 5spot.finos.org/scheduled-by, kubernetes.io/description, cluster.x-k8s.io/watch-filter, cluster.x-k8s.io/skip-remediation)'
+                        - rule: self.all(key, key.indexOf('/') <= 253 && key.matches('^([a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$'))
+                          message: 'every key must be a qualified name: write a qualified name such as example.com/role: an optional DNS prefix, ''/'', and at most 63 letters, digits, ''-'', ''_'' or ''.'', with a letter or digit at both ends'
+                      name:
+                        description: Refused.
+                        type: string
+                        maxLength: 253
+                      namespace:
+                        description: Refused.
+                        type: string
+                        maxLength: 253
+                    x-kubernetes-validations:
+                    - rule: '!has(self.name)'
+                      message: 'leave `name` out: it is the machine''s'
+                      fieldPath: .name
+                    - rule: '!has(self.__namespace__)'
+                      message: 'leave `namespace` out: it is the machine''s'
+                      fieldPath: .namespace
+                  spec:
+                    description: Copied unchanged into the created object.
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                required:
+                - apiVersion
+                - kind
+                - spec
+              infrastructureSpec:
+                description: The infrastructure object to create, such as a RemoteMachine. It describes the host.
+                type: object
+                properties:
+                  apiVersion:
+                    description: Group and version.
+                    type: string
+                    pattern: ^(infrastructure[.]cluster[.]x-k8s[.]io|k0smotron[.]io)/v[0-9][a-z0-9]{0,62}$
+                    maxLength: 253
+                  kind:
+                    description: Kind of the object.
+                    type: string
+                    pattern: ^[A-Z][A-Za-z0-9]{0,62}$
+                    minLength: 1
+                    maxLength: 63
+                  metadata:
+                    description: Labels and annotations. Name and namespace are those of the ScheduledMachine.
+                    type: object
+                    properties:
+                      labels:
+                        description: Labels.
+                        type: object
+                        additionalProperties:
+                          type: string
+                          pattern: ^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$
+                          maxLength: 63
+                        maxProperties: 64
+                        x-kubernetes-validations:
+                        - rule: self.all(key, key in ['5spot.finos.org/scheduled-by', 'kubernetes.io/description', 'cluster.x-k8s.io/watch-filter', 'cluster.x-k8s.io/skip-remediation'] || !key.matches('^(5spot[.]finos[.]org/.*|kubernetes[.]io/.*|node-role[.]kubernetes[.]io/control-plane|node-role[.]kubernetes[.]io/master|k8s[.]io/.*|cluster[.]x-k8s[.]io/.*|.*[.]hook[.]machine[.]cluster[.]x-k8s[.]io/.*|.*[.]internal[.]cluster[.]x-k8s[.]io/.*|clusterctl[.]cluster[.]x-k8s[.]io/delete-for-move)$'))
+                          message: 'use no reserved key: 5spot.finos.org/*, kubernetes.io/*, node-role.kubernetes.io/control-plane, node-role.kubernetes.io/master, k8s.io/*, cluster.x-k8s.io/*, *.hook.machine.cluster.x-k8s.io/*, *.internal.cluster.x-k8s.io/*, clusterctl.cluster.x-k8s.io/delete-for-move (allowed: 5spot.finos.org/scheduled-by, kubernetes.io/description, cluster.x-k8s.io/watch-filter, cluster.x-k8s.io/skip-remediation)'
+                        - rule: self.all(key, key.indexOf('/') <= 253 && key.matches('^([a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$'))
+                          message: 'every key must be a qualified name: write a qualified name such as example.com/role: an optional DNS prefix, ''/'', and at most 63 letters, digits, ''-'', ''_'' or ''.'', with a letter or digit at both ends'
+                      annotations:
+                        description: Annotations.
+                        type: object
+                        additionalProperties:
+                          type: string
+                          maxLength: 8192
+                        maxProperties: 64
+                        x-kubernetes-validations:
+                        - rule: self.all(key, key in ['5spot.finos.org/scheduled-by', 'kubernetes.io/description', 'cluster.x-k8s.io/watch-filter', 'cluster.x-k8s.io/skip-remediation'] || !key.matches('^(5spot[.]finos[.]org/.*|kubernetes[.]io/.*|node-role[.]kubernetes[.]io/control-plane|node-role[.]kubernetes[.]io/master|k8s[.]io/.*|cluster[.]x-k8s[.]io/.*|.*[.]hook[.]machine[.]cluster[.]x-k8s[.]io/.*|.*[.]internal[.]cluster[.]x-k8s[.]io/.*|clusterctl[.]cluster[.]x-k8s[.]io/delete-for-move)$'))
+                          message: 'use no reserved key: 5spot.finos.org/*, kubernetes.io/*, node-role.kubernetes.io/control-plane, node-role.kubernetes.io/master, k8s.io/*, cluster.x-k8s.io/*, *.hook.machine.cluster.x-k8s.io/*, *.internal.cluster.x-k8s.io/*, clusterctl.cluster.x-k8s.io/delete-for-move (allowed: 5spot.finos.org/scheduled-by, kubernetes.io/description, cluster.x-k8s.io/watch-filter, cluster.x-k8s.io/skip-remediation)'
+                        - rule: self.all(key, key.indexOf('/') <= 253 && key.matches('^([a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$'))
+                          message: 'every key must be a qualified name: write a qualified name such as example.com/role: an optional DNS prefix, ''/'', and at most 63 letters, digits, ''-'', ''_'' or ''.'', with a letter or digit at both ends'
+                      name:
+                        description: Refused.
+                        type: string
+                        maxLength: 253
+                      namespace:
+                        description: Refused.
+                        type: string
+                        maxLength: 253
+                    x-kubernetes-validations:
+                    - rule: '!has(self.name)'
+                      message: 'leave `name` out: it is the machine''s'
+                      fieldPath: .name
+                    - rule: '!has(self.__namespace__)'
+                      message: 'leave `namespace` out: it is the machine''s'
+                      fieldPath: .namespace
+                  spec:
+                    description: Copied unchanged into the created object.
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                required:
+                - apiVersion
+                - kind
+                - spec
+              machineTemplate:
+                description: Labels and annotations of the CAPI Machine.
+                type: object
+                properties:
+                  labels:
+                    description: Labels.
+                    type: object
+                    additionalProperties:
+                      type: string
+                      pattern: ^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$
+                      maxLength: 63
+                    maxProperties: 64
+                    x-kubernetes-validations:
+                    - rule: self.all(key, key in ['5spot.finos.org/scheduled-by', 'kubernetes.io/description', 'cluster.x-k8s.io/watch-filter', 'cluster.x-k8s.io/skip-remediation'] || !key.matches('^(5spot[.]finos[.]org/.*|kubernetes[.]io/.*|node-role[.]kubernetes[.]io/control-plane|node-role[.]kubernetes[.]io/master|k8s[.]io/.*|cluster[.]x-k8s[.]io/.*|.*[.]hook[.]machine[.]cluster[.]x-k8s[.]io/.*|.*[.]internal[.]cluster[.]x-k8s[.]io/.*|clusterctl[.]cluster[.]x-k8s[.]io/delete-for-move)$'))
+                      message: 'use no reserved key: 5spot.finos.org/*, kubernetes.io/*, node-role.kubernetes.io/control-plane, node-role.kubernetes.io/master, k8s.io/*, cluster.x-k8s.io/*, *.hook.machine.cluster.x-k8s.io/*, *.internal.cluster.x-k8s.io/*, clusterctl.cluster.x-k8s.io/delete-for-move (allowed: 5spot.finos.org/scheduled-by, kubernetes.io/description, cluster.x-k8s.io/watch-filter, cluster.x-k8s.io/skip-remediation)'
+                    - rule: self.all(key, key.indexOf('/') <= 253 && key.matches('^([a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$'))
+                      message: 'every key must be a qualified name: write a qualified name such as example.com/role: an optional DNS prefix, ''/'', and at most 63 letters, digits, ''-'', ''_'' or ''.'', with a letter or digit at both ends'
+                  annotations:
+                    description: Annotations.
+                    type: object
+                    additionalProperties:
+                      type: string
+                      maxLength: 8192
+                    maxProperties: 64
+                    x-kubernetes-validations:
+                    - rule: self.all(key, key in ['5spot.finos.org/scheduled-by', 'kubernetes.io/description', 'cluster.x-k8s.io/watch-filter', 'cluster.x-k8s.io/skip-remediation'] || !key.matches('^(5spot[.]finos[.]org/.*|kubernetes[.]io/.*|node-role[.]kubernetes[.]io/control-plane|node-role[.]kubernetes[.]io/master|k8s[.]io/.*|cluster[.]x-k8s[.]io/.*|.*[.]hook[.]machine[.]cluster[.]x-k8s[.]io/.*|.*[.]internal[.]cluster[.]x-k8s[.]io/.*|clusterctl[.]cluster[.]x-k8s[.]io/delete-for-move)$'))
+                      message: 'use no reserved key: 5spot.finos.org/*, kubernetes.io/*, node-role.kubernetes.io/control-plane, node-role.kubernetes.io/master, k8s.io/*, cluster.x-k8s.io/*, *.hook.machine.cluster.x-k8s.io/*, *.internal.cluster.x-k8s.io/*, clusterctl.cluster.x-k8s.io/delete-for-move (allowed: 5spot.finos.org/scheduled-by, kubernetes.io/description, cluster.x-k8s.io/watch-filter, cluster.x-k8s.io/skip-remediation)'
+                    - rule: self.all(key, key.indexOf('/') <= 253 && key.matches('^([a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$'))
+                      message: 'every key must be a qualified name: write a qualified name such as example.com/role: an optional DNS prefix, ''/'', and at most 63 letters, digits, ''-'', ''_'' or ''.'', with a letter or digit at both ends'
+              version:
+                description: Kubernetes version of the Node, copied to Machine.spec.version.
+                type: string
+                minLength: 1
+                maxLength: 256
+              failureDomain:
+                description: Copied to Machine.spec.failureDomain.
+                type: string
+                minLength: 1
+                maxLength: 256
+              priority:
+                description: If many machines wait to join or to be drained, those with a higher priority go first.
+                type: integer
+                minimum: 0
+                maximum: 255
+                default: 50
+              gracefulShutdownTimeout:
+                description: Longest time of a graceful removal. After that, the Machine is deleted even if its Node could not be drained.
+                type: string
+                pattern: ^[0-9]{1,8}[smh]$
+                maxLength: 9
+                x-kubernetes-validations:
+                - rule: '!self.matches(''^[0-9]{1,8}[smh]$'') || duration(self) <= duration(''24h'')'
+                  message: write a whole number and one of s, m, h, at most 24h, such as 90s, 5m or 2h
+                default: 5m
+              nodeDrainTimeout:
+                description: Longest time of the drain.
+                type: string
+                pattern: ^[0-9]{1,8}[smh]$
+                maxLength: 9
+                x-kubernetes-validations:
+                - rule: '!self.matches(''^[0-9]{1,8}[smh]$'') || duration(self) <= duration(''24h'')'
+                  message: write a whole number and one of s, m, h, at most 24h, such as 90s, 5m or 2h
+                default: 5m
+              onDrainTimeout:
+                description: 'After nodeDrainTimeout, if pods are left: delete the machine anyway (Force), or wait (Hold).'
+                type: string
+                enum:
+                - Force
+                - Hold
+                default: Force
+              killSwitch:
+                description: true deletes the machine at once, without a drain, whatever else is set.
+                type: boolean
+                default: false
+              killIfCommands:
+                description: Programs of the owner. When one of them starts, the machine leaves the cluster at once. An entry is a name, a path or a part of a command line. It may begin with `exact:`, `nocase:` or `except:`.
+                type: array
+                items:
+                  type: string
+                  pattern: '[^\t\n\v\f\r ]'
+                  minLength: 1
+                  maxLength: 256
+                maxItems: 100
+              reclaim:
+                description: If set, `5spot reclaim` works for this machine, even without killIfCommands.
+                type: object
+                properties:
+                  rejoinAfter:
+                    description: How long a reclaimed machine stays out of its cluster. Each repeated reclaim doubles this time, up to 24h. Without this field and `rejoin`, it stays out until a user releases it.
+                    type: string
+                    pattern: ^[0-9]{1,8}[smh]$
+                    maxLength: 9
+                    x-kubernetes-validations:
+                    - rule: '!self.matches(''^[0-9]{1,8}[smh]$'') || duration(self) <= duration(''24h'')'
+                      message: write a whole number and one of s, m, h, at most 24h, such as 90s, 5m or 2h
+                  rejoin:
+                    description: 'NextWindow: a reclaimed machine joins again when its provider turns active after at least an hour of being inactive.'
+                    type: string
+                    enum:
+                    - NextWindow
+                  ownerFirst:
+                    description: 'true: while the host is lent, its own processes get processor time and disk before the pods. Needs killIfCommands or onUnlock.'
+                    type: boolean
+                  requireAgent:
+                    description: 'true: the Node takes no new pods while the condition AgentReady is not True. Needs killIfCommands or onUnlock. The kubelet has to register with the taint 5spot.finos.org/agent-not-ready:NoSchedule.'
+                    type: boolean
+                  onUnlock:
+                    description: 'true: when a person unlocks the screen or logs in at a desktop session, the machine leaves the cluster at once. The host needs logind. Like killIfCommands, this installs the node agent.'
+                    type: boolean
+                x-kubernetes-validations:
+                - rule: '!(has(self.rejoin) && has(self.rejoinAfter))'
+                  message: rejoin and rejoinAfter exclude each other; remove one of them
+                  fieldPath: .rejoin
+              notice:
+                description: This long before its announced end, the Node gets the taint 5spot.finos.org/leaving:NoSchedule. From its join, it has that end in the label 5spot.finos.org/leaves-at.
+                type: string
+                pattern: ^[0-9]{1,8}[smh]$
+                maxLength: 9
+                x-kubernetes-validations:
+                - rule: '!self.matches(''^[0-9]{1,8}[smh]$'') || duration(self) <= duration(''24h'')'
+                  message: write a whole number and one of s, m, h, at most 24h, such as 90s, 5m or 2h
+              nodeTaints:
+                description: Taints that the Node has while the machine is in the cluster.
+                type: array
+                items:
+                  description: A taint of the Node. Key and effect identify it.
+                  type: object
+                  properties:
+                    key:
+                      description: Key of the taint, such as example.com/role.
+                      type: string
+                      pattern: ^([a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$
+                      minLength: 1
+                      maxLength: 317
+                      x-kubernetes-validations:
+                      - rule: self.indexOf('/') <= 253
+                        message: write at most 253 characters before the '/'
+                      - rule: '!self.matches(''^(5spot[.]finos[.]org/.*|kubernetes[.]io/.*|node-role[.]kubernetes[.]io/control-plane|node-role[.]kubernetes[.]io/master|node[.]kubernetes[.]io/.*|node[.]cloudprovider[.]kubernetes[.]io/.*|node[.]cluster[.]x-k8s[.]io/uninitialized|node[.]cluster[.]x-k8s[.]io/outdated-revision)$'')'
+                        message: 'use no reserved key: 5spot.finos.org/*, kubernetes.io/*, node-role.kubernetes.io/control-plane, node-role.kubernetes.io/master, node.kubernetes.io/*, node.cloudprovider.kubernetes.io/*, node.cluster.x-k8s.io/uninitialized, node.cluster.x-k8s.io/outdated-revision'
+                    value:
+                      description: Value of the taint.
+                      type: string
+                      pattern: ^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$
+                      maxLength: 63
+                    effect:
+                      description: NoSchedule, PreferNoSchedule or NoExecute.
+                      type: string
+                      enum:
+                      - NoSchedule
+                      - PreferNoSchedule
+                      - NoExecute
+                  required:
+                  - key
+                  - effect
+                maxItems: 100
+                x-kubernetes-list-type: map
+                x-kubernetes-list-map-keys:
+                - key
+                - effect
+              kubeconfigSecretRef:
+                description: 'The Secret with the kubeconfig of the cluster that the machine joins. Default: key value of Secret <clusterName>-kubeconfig.'
+                type: object
+                properties:
+                  name:
+                    description: Name of the Secret.
+                    type: string
+                    pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$
+                    minLength: 1
+                    maxLength: 253
+                  key:
+                    description: Key in the data of the Secret.
+                    type: string
+                    pattern: ^[-._a-zA-Z0-9]+$
+                    minLength: 1
+                    maxLength: 253
+                    default: value
+                required:
+                - name
+              kata:
+                description: 'Refused: a field of finos/5-spot.'
+                type: object
+                properties:
+                  kind:
+                    description: ConfigMap or Secret.
+                    type: string
+                  name:
+                    description: Its name.
+                    type: string
+                  namespace:
+                    description: Its namespace.
+                    type: string
+                  key:
+                    description: Its key.
+                    type: string
+                  restartService:
+                    description: A unit of systemd.
+                    type: string
+                x-kubernetes-validations:
+                - rule: 'false'
+                  message: 5-Spot does not deliver this file; remove `kata`, and write /etc/k0s/containerd.d/kata.toml with `files` in bootstrapSpec.spec of kind K0sWorkerConfig
+            required:
+            - schedule
+            - clusterName
+            - bootstrapSpec
+            - infrastructureSpec
+            x-kubernetes-validations:
+            - rule: '!(has(self.reclaim) && has(self.reclaim.ownerFirst) && self.reclaim.ownerFirst) || (has(self.killIfCommands) && size(self.killIfCommands) > 0) || (has(self.reclaim.onUnlock) && self.reclaim.onUnlock)'
+              message: ownerFirst needs the node agent; list the owner's programs in spec.killIfCommands, set spec.reclaim.onUnlock, or remove ownerFirst
+              fieldPath: .reclaim.ownerFirst
+            - rule: '!(has(self.reclaim) && has(self.reclaim.requireAgent) && self.reclaim.requireAgent) || (has(self.killIfCommands) && size(self.killIfCommands) > 0) || (has(self.reclaim.onUnlock) && self.reclaim.onUnlock)'
+              message: requireAgent needs the node agent; list the owner's programs in spec.killIfCommands, set spec.reclaim.onUnlock, or remove requireAgent
+              fieldPath: .reclaim.requireAgent
+          status:
+            description: The observed state.
+            type: object
+            properties:
+              phase:
+                description: Pending, Active, ShuttingDown, EmergencyRemove, Inactive, Disabled, Terminated or Error.
+                type: string
+              ready:
+                description: Whether the phase is Active and the Node is Ready.
+                type: boolean
+              inSchedule:
+                description: Whether the schedule wants the machine now.
+                type: boolean
+              message:
+                description: An explanation for people.
+                type: string
+              observedGeneration:
+                description: The generation of the spec that this status describes.
+                type: integer
+              decidedBy:
+                description: The rule that decides whether the machine is wanted, such as Provider, Override or KillSwitch.
+                type: string
+              conditions:
+                description: Conditions.
+                type: array
+                items:
+                  description: 'A condition after metav1.Condition: merged by type; the time moves only when `status` does.'
+                  type: object
+                  properties:
+                    type:
+                      description: Type of the condition.
+                      type: string
+                      minLength: 1
+                      maxLength: 316
+                    status:
+                      description: True, False or Unknown.
+                      type: string
+                      enum:
+                      - 'True'
+                      - 'False'
+                      - Unknown
+                    reason:
+                      description: The cause, in one word.
+                      type: string
+                      maxLength: 1024
+                    message:
+                      description: One sentence for people.
+                      type: string
+                      maxLength: 32768
+                    lastTransitionTime:
+                      description: When `status` last changed.
+                      type: string
+                      pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                      format: date-time
+                      maxLength: 35
+                    observedGeneration:
+                      description: The generation of the spec that this condition describes.
+                      type: integer
+                  required:
+                  - type
+                  - status
+                maxItems: 64
+                x-kubernetes-list-type: map
+                x-kubernetes-list-map-keys:
+                - type
+              machineRef:
+                description: The CAPI Machine.
+                type: object
+                properties:
+                  apiVersion:
+                    description: Group and version.
+                    type: string
+                  kind:
+                    description: Kind.
+                    type: string
+                  name:
+                    description: Name.
+                    type: string
+                  uid:
+                    description: Unique id.
+                    type: string
+              bootstrapRef:
+                description: The bootstrap object.
+                type: object
+                properties:
+                  apiVersion:
+                    description: Group and version.
+                    type: string
+                  kind:
+                    description: Kind.
+                    type: string
+                  name:
+                    description: Name.
+                    type: string
+                  uid:
+                    description: Unique id.
+                    type: string
+              infrastructureRef:
+                description: The infrastructure object.
+                type: object
+                properties:
+                  apiVersion:
+                    description: Group and version.
+                    type: string
+                  kind:
+                    description: Kind.
+                    type: string
+                  name:
+                    description: Name.
+                    type: string
+                  uid:
+                    description: Unique id.
+                    type: string
+              nodeRef:
+                description: The Node.
+                type: object
+                properties:
+                  apiVersion:
+                    description: v1.
+                    type: string
+                  kind:
+                    description: Node.
+                    type: string
+                  name:
+                    description: Name.
+                    type: string
+                  uid:
+                    description: Unique id.
+                    type: string
+                  cluster:
+                    description: The Cluster in which it was found.
+                    type: string
+              lastNode:
+                description: The last Node of the machine. It shows whether a Node without a Machine is left over.
+                type: object
+                properties:
+                  cluster:
+                    description: The Cluster in which it was found.
+                    type: string
+                  name:
+                    description: Name.
+                    type: string
+                  uid:
+                    description: Unique id.
+                    type: string
+                  systemUUID:
+                    description: status.nodeInfo.systemUUID.
+                    type: string
+              providerID:
+                description: The Machine's provider id.
+                type: string
+              appliedNodeTaints:
+                description: Taints that 5-Spot has set on the Node.
+                type: array
+                items:
+                  description: A taint on a Node.
+                  type: object
+                  properties:
+                    key:
+                      description: Key.
+                      type: string
+                    value:
+                      description: Value of the taint.
+                      type: string
+                    effect:
+                      description: Effect.
+                      type: string
+              lastScheduledTime:
+                description: When the CAPI Machine was last created.
+                type: string
+                pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                format: date-time
+                maxLength: 35
+              lastJoin:
+                description: The last time that its host joined.
+                type: object
+                properties:
+                  startedAt:
+                    description: When the CAPI Machine was created.
+                    type: string
+                    pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    format: date-time
+                    maxLength: 35
+                  joinedAt:
+                    description: When its Node was Ready.
+                    type: string
+                    pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    format: date-time
+                    maxLength: 35
+              failedJoins:
+                description: How often the machine was created since then without joining.
+                type: integer
+              nextActivation:
+                description: When the provider becomes active next, as it announces.
+                type: string
+                pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                format: date-time
+                maxLength: 35
+              nextCleanup:
+                description: When the provider becomes inactive next, as it announces.
+                type: string
+                pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                format: date-time
+                maxLength: 35
+              nextTransition:
+                description: 'When the machine will next be created or removed: at the end of an override, or when the provider changes its answer.'
+                type: string
+                pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                format: date-time
+                maxLength: 35
+              returnDeadline:
+                description: From when a host that should be leaving is reported as lent too long.
+                type: string
+                pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                format: date-time
+                maxLength: 35
+              spotSchedule:
+                description: The provider's answer.
+                type: object
+                properties:
+                  resolved:
+                    description: Whether the provider could be read.
+                    type: boolean
+                  active:
+                    description: The last answer that could be read.
+                    type: boolean
+                  reason:
+                    description: Resolved, or why the answer could not be read.
+                    type: string
+                  message:
+                    description: An explanation for people.
+                    type: string
+                  heldFrom:
+                    description: The provider (kind/name) that gave this answer.
+                    type: string
+                  lastTransitionTime:
+                    description: When `active` last changed.
+                    type: string
+                    pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    format: date-time
+                    maxLength: 35
+                  ignoredAnswer:
+                    description: The present answer of a provider that changes it too often. Only true is ignored.
+                    type: boolean
+                  changedAt:
+                    description: When the answer last changed without an announcement or an edit. At most three instants.
+                    type: array
+                    items:
+                      type: string
+                      pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                      format: date-time
+                      maxLength: 35
+                  generation:
+                    description: The provider's `metadata.generation` when the answer changed.
+                    type: integer
+              specCheck:
+                description: The dry run of the spec.
+                type: object
+                properties:
+                  digest:
+                    description: Identifies the parts of the spec that the objects are made of.
+                    type: string
+                  lenient:
+                    description: true if these parts are unchanged since a release without this check. Unknown fields then only cause a warning.
+                    type: boolean
+                  reason:
+                    description: The result, as in the condition SpecAccepted.
+                    type: string
+                  message:
+                    description: What the API server has objected to.
+                    type: string
+                  checkedAt:
+                    description: When a dry run that did not pass was made.
+                    type: string
+                    pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    format: date-time
+                    maxLength: 35
+              shutdown:
+                description: A removal in progress.
+                type: object
+                properties:
+                  startedAt:
+                    description: When the time limits began to run.
+                    type: string
+                    pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    format: date-time
+                    maxLength: 35
+                  cause:
+                    description: The rule that decided on the removal, as in `decidedBy`.
+                    type: string
+                  manner:
+                    description: Graceful or Now.
+                    type: string
+                    enum:
+                    - Graceful
+                    - Now
+                  drainDeadline:
+                    description: When the drain times out.
+                    type: string
+                    pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    format: date-time
+                    maxLength: 35
+                  deadline:
+                    description: When the removal times out.
+                    type: string
+                    pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    format: date-time
+                    maxLength: 35
+                  drainedAt:
+                    description: When the Node was drained.
+                    type: string
+                    pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    format: date-time
+                    maxLength: 35
+                  cordoned:
+                    description: Whether 5-Spot cordoned the Node.
+                    type: boolean
+                  remainingPods:
+                    description: Number of pods that must still leave.
+                    type: integer
+                  blockedBy:
+                    description: Pods that a PodDisruptionBudget protects, with the budget.
+                    type: array
+                    items:
+                      type: string
+              reclaim:
+                description: An emergency reclaim.
+                type: object
+                properties:
+                  state:
+                    description: 'InProgress: the machine is leaving. Held: it is kept out of its cluster.'
+                    type: string
+                    enum:
+                    - InProgress
+                    - Held
+                  reason:
+                    description: The reason in the request.
+                    type: string
+                  requestedAt:
+                    description: The time in the request, by the clock of the host.
+                    type: string
+                  observedAt:
+                    description: When the controller noticed the request.
+                    type: string
+                    pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    format: date-time
+                    maxLength: 35
+                  receivedAt:
+                    description: When the API server stored the request; only if the controller noticed it seconds later.
+                    type: string
+                    pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    format: date-time
+                    maxLength: 35
+                  podsDeletedAt:
+                    description: When the first pods were deleted.
+                    type: string
+                    pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    format: date-time
+                    maxLength: 35
+                  runningPods:
+                    description: 'Pods that end only with the reset of the host: those of DaemonSets, static ones, and those that were terminating already.'
+                    type: array
+                    items:
+                      type: string
+                  node:
+                    description: The Node.
+                    type: object
+                    properties:
+                      name:
+                        description: Name.
+                        type: string
+                      uid:
+                        description: Unique id.
+                        type: string
+                  history:
+                    description: The last ten reclaims.
+                    type: array
+                    items:
+                      description: One reclaim that is over.
+                      type: object
+                      properties:
+                        observedAt:
+                          description: When the controller noticed the request.
+                          type: string
+                          pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                          format: date-time
+                          maxLength: 35
+                        heldAt:
+                          description: When the machine had left its cluster.
+                          type: string
+                          pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                          format: date-time
+                          maxLength: 35
+                        reason:
+                          description: The reason in the request.
+                          type: string
+                        repeats:
+                          description: How often `rejoinAfter` is doubled for this reclaim, because it followed others.
+                          type: integer
+                  holdUntil:
+                    description: When the machine may join again without a release.
+                    type: string
+                    pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    format: date-time
+                    maxLength: 35
+                  inactiveSince:
+                    description: 'For `rejoin: NextWindow`: since when the provider is inactive.'
+                    type: string
+                    pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    format: date-time
+                    maxLength: 35
+                  windowOpenedAt:
+                    description: 'For `rejoin: NextWindow`: when the window opened that ends the hold.'
+                    type: string
+                    pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    format: date-time
+                    maxLength: 35
+                  staleClearedFor:
+                    description: The uid of the CAPI Machine for which an outdated request was removed.
+                    type: string
+              provisioning:
+                description: The creation of the machine, until its Node is Ready.
+                type: object
+                properties:
+                  startedAt:
+                    description: When the CAPI Machine was created.
+                    type: string
+                    pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    format: date-time
+                    maxLength: 35
+                  attempt:
+                    description: How often a failed Machine was replaced.
+                    type: integer
+                  replacing:
+                    description: The uid of the failed Machine that is to be replaced.
+                    type: string
+                  notBefore:
+                    description: When it is replaced.
+                    type: string
+                    pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    format: date-time
+                    maxLength: 35
+        required:
+        - spec
+        x-kubernetes-validations:
+        - rule: size(self.metadata.name) <= 63
+          message: 'choose a name of at most 63 characters: it becomes a label value'
+          fieldPath: .metadata.name
+        - rule: '!(has(oldSelf.status) && has(oldSelf.status.machineRef)) || (has(self.spec.clusterName) == has(oldSelf.spec.clusterName) && (!has(self.spec.clusterName) || self.spec.clusterName == oldSelf.spec.clusterName))'
+          message: 'spec.clusterName: delete the machine first, or wait until no machine exists: this field cannot change while one does'
+          fieldPath: .spec.clusterName
+        - rule: '!(has(oldSelf.status) && has(oldSelf.status.machineRef)) || (has(self.spec.kubeconfigSecretRef) == has(oldSelf.spec.kubeconfigSecretRef) && (!has(self.spec.kubeconfigSecretRef) || self.spec.kubeconfigSecretRef == oldSelf.spec.kubeconfigSecretRef))'
+          message: 'spec.kubeconfigSecretRef: delete the machine first, or wait until no machine exists: this field cannot change while one does'
+          fieldPath: .spec.kubeconfigSecretRef

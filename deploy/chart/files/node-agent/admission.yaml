@@ -1,0 +1,74 @@
+# Whoever sets the reclaim annotations of a Node takes its machine out of the cluster at once. Many accounts may change Nodes; few may do this.
+# Kubernetes 1.30 or later. Everyone whom RBAC allows to change the Node may remove the annotations.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: 5spot-reclaim-annotations
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+    - apiGroups: [""]
+      apiVersions: [v1]
+      operations: [CREATE, UPDATE]
+      # A kubelet can write annotations through the status too.
+      resources: [nodes, nodes/status]
+  variables:
+  - name: keys
+    expression: >-
+      ['5spot.finos.org/reclaim-requested', '5spot.finos.org/reclaim-reason', '5spot.finos.org/reclaim-requested-at']
+  - name: now
+    expression: object.metadata.?annotations.orValue({})
+  - name: was
+    expression: "oldObject == null ? {} : oldObject.metadata.?annotations.orValue({})"
+  - name: heartbeat
+    expression: "'5spot.finos.org/agent-heartbeat'"
+  - name: keysOfAgent
+    expression: variables.keys + [variables.heartbeat]
+  - name: changed
+    expression: >-
+      variables.keysOfAgent.filter(key, key in variables.now
+        && !(key in variables.was && variables.was[key] == variables.now[key]))
+  - name: requests
+    expression: variables.keys.exists(key, key in variables.changed)
+  # The service of deploy/node-agent has the credentials of its kubelet.
+  - name: isKubelet
+    expression: >-
+      request.userInfo.username == 'system:node:' + object.metadata.name && 'system:nodes' in request.userInfo.groups
+  # The pod of deploy/node-agent-pod has a token that the API server binds to the Node of the pod. If you rename its namespace or ServiceAccount,
+  # change them here too: otherwise its requests are refused.
+  - name: isAgent
+    expression: request.userInfo.username == 'system:serviceaccount:5spot-node-agent:5spot-reclaim-agent'
+  - name: isHere
+    expression: >-
+      request.userInfo.?extra['authentication.kubernetes.io/node-name'].orValue([]) == [object.metadata.name]
+  validations:
+  - expression: >-
+      !variables.requests || variables.isKubelet || (variables.isAgent && variables.isHere)
+        || '5spot:reclaimers' in request.userInfo.groups
+    reason: Forbidden
+    messageExpression: >-
+      'only the kubelet and the node agent of Node ' + object.metadata.name
+        + ', and members of the group 5spot:reclaimers, may request this machine back; the user is ' + request.userInfo.username
+  - expression: >-
+      !(variables.heartbeat in variables.changed) || variables.isKubelet || (variables.isAgent && variables.isHere)
+    reason: Forbidden
+    message: only the kubelet and the node agent of a Node may write the heartbeat of its agent
+  - expression: >-
+      !variables.isAgent || (oldObject != null && variables.isHere
+        && variables.now.all(key, key in variables.keysOfAgent || (key in variables.was && variables.was[key] == variables.now[key]))
+        && variables.was.all(key, key in variables.keysOfAgent || key in variables.now)
+        && object.metadata.?labels.orValue({}) == oldObject.metadata.?labels.orValue({})
+        && object.metadata.?finalizers.orValue([]) == oldObject.metadata.?finalizers.orValue([])
+        && object.metadata.?ownerReferences.orValue([]) == oldObject.metadata.?ownerReferences.orValue([])
+        && object.spec == oldObject.spec && object.status == oldObject.status)
+    reason: Forbidden
+    message: the node agent may change nothing but the reclaim annotations and the heartbeat of its own Node
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: 5spot-reclaim-annotations
+spec:
+  policyName: 5spot-reclaim-annotations
+  validationActions: [Deny]

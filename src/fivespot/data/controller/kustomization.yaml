@@ -1,0 +1,10 @@
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources:
+- namespace.yaml
+- rbac.yaml
+- admission.yaml
+- deployment.yaml
+- network.yaml
+components:
+- ../image

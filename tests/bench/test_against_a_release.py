@@ -1,0 +1,82 @@
+"""Reclaims by this checkout and by the commit in $FIVESPOT_BENCH_COMMIT, which take turns."""
+
+import os
+import statistics
+import subprocess
+from contextlib import nullcontext
+from datetime import datetime
+from functools import partial
+
+import pytest
+
+from tests.bench import fleets
+from tests.bench.test_opening import TURNS, plane, reclaim_all, shown, until_deleted, with_crowd  # noqa: F401
+from tests.live.product import IN_CHILD, ROOT
+
+COMMIT = os.environ.get("FIVESPOT_BENCH_COMMIT", "")
+UNMARKED = "16b439c"
+"""A commit that deletes pods without the condition DisruptionTarget, and without Events."""
+PODS = 40
+
+pytestmark = pytest.mark.timeout(1800)
+
+
+def take_turns(plane, folder, commit, name, machines, **story):  # noqa: F811 - the fixture
+    """Let both versions reclaim new machines. Return the namespaces of this checkout, and of the commit."""
+    old = folder / "old"
+    old.mkdir()
+    archive = subprocess.check_output(["git", "archive", commit], cwd=ROOT)
+    subprocess.run(["tar", "-x"], input=archive, cwd=old, check=True)
+    used = {ROOT: [], old: []}
+    for turn in range(TURNS):
+        for number, (checkout, namespaces) in enumerate(used.items()):
+            namespaces.append(f"{name}-{number}-{turn}")
+            with fleets.controller(
+                plane, folder, "--no-leader-elect", PYTHONPATH=str(checkout / "src")
+            ) as running:
+                running.wait(bool)
+                work = partial(reclaim_all, running, worker=nullcontext(), **story)
+                with_crowd(plane, running, namespaces[-1], machines, work)
+    return used.values()
+
+
+@pytest.mark.skipif(not COMMIT, reason="set FIVESPOT_BENCH_COMMIT")
+def test_reclaims_by_two_versions(plane, tmp_path):  # noqa: F811 - the fixture
+    ours, theirs = (
+        shown(took for namespace in namespaces for took in until_deleted(plane, namespace, "nodes"))
+        for namespaces in take_turns(plane, tmp_path, COMMIT, "version", 20, pods=0, soon=True)
+    )
+    print(f"\n20 reclaims soon after the joins: {ours}; by {COMMIT}: {theirs}")
+
+
+def test_reclaim_of_forty_pods_by_two_versions(plane, tmp_path):  # noqa: F811 - the fixture
+    """The pods have no owner, so each gets an Event of its own."""
+    commit = COMMIT or UNMARKED
+    ours, theirs = (
+        [steps_of_reclaim(plane, namespace) for namespace in namespaces]
+        for namespaces in take_turns(plane, tmp_path, commit, "forty", 1, pods=PODS, soon=False)
+    )
+    print(f"\na reclaim with {PODS} pods, medians of {TURNS} turns (target for the Node: 1.1 times)")
+    for step in ours[0]:
+        new, old = ([turn[step] for turn in turns] for turns in (ours, theirs))
+        print(
+            f"  {step}: {statistics.median(new):.3f} s ({min(new):.3f} to {max(new):.3f}); "
+            f"by {commit}: {statistics.median(old):.3f} s ({min(old):.3f} to {max(old):.3f}); "
+            f"{statistics.median(new) / statistics.median(old):.2f} times"
+        )
+
+
+def steps_of_reclaim(plane, namespace):  # noqa: F811 - the fixture
+    """Return the seconds from the request until each deletion is stored, by the audit log."""
+    times = {}
+    for event in plane.audit_events():
+        about = event.get("objectRef", {})
+        ours = about.get("namespace") == namespace or about.get("name") == f"{namespace}-box-0"
+        if ours and event["stage"] == "ResponseComplete" and event["responseStatus"]["code"] < 300:
+            request = (event["user"].get("username"), event["verb"], about["resource"])
+            times.setdefault(request, []).append(datetime.fromisoformat(event["stageTimestamp"]))
+    (asked,) = times["admin", "patch", "nodes"]
+    pods, nodes = (times[IN_CHILD, "delete", resource] for resource in ("pods", "nodes"))
+    assert len(pods) >= PODS
+    steps = {"first pod deleted": min(pods), "last pod deleted": max(pods), "Node deleted": min(nodes)}
+    return {step: (at - asked).total_seconds() for step, at in steps.items()}

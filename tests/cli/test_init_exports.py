@@ -1,0 +1,111 @@
+"""`5spot init`: exports of other programs, cells that are renamed, and what `--like` leaves out."""
+
+import yaml
+
+from tests.cli.running import written
+from tests.cli.test_init import PLAIN, init
+from tests.support import builders
+
+TYPE = "#TYPE Selected.Microsoft.ActiveDirectory.Management.ADComputer"
+HOST = "spec.infrastructureSpec.spec"
+
+
+def machines(done):
+    assert done.status == 0, done.err
+    return [body for body in yaml.safe_load_all(done.out) if body["kind"] == "ScheduledMachine"]
+
+
+def labels(done):
+    return [body["metadata"].get("labels") for body in machines(done)]
+
+
+def test_exports_give_the_same_machine(tmp_path, subtests):
+    for text, encoding, address in (
+        ("Name,Status,Location,IP Address\nWS 01,Active,Büro 2,192.0.2.11/24\n", "utf-8", "192.0.2.11"),
+        (
+            f'{TYPE}\r\n"DNSHostName","Location","Name"\r\n"WS01.corp.invalid","Büro 2","WS 01"\r\n',
+            "utf-16",
+            "ws01.corp.invalid",
+        ),
+        (
+            "DN,cn,location,dNSHostName\n\"CN=WS 01,DC=corp\",WS 01,X'42c3bc726f2032',ws01.corp.invalid\n",
+            "ascii",
+            "ws01.corp.invalid",
+        ),
+        (
+            "Asset Name,Location,Address,Address,IP Address\nWS 01,Büro 2,1 Mill Lane,,2001:db8::b/64\n",
+            "utf-8-sig",
+            "2001:db8::b",
+        ),
+    ):
+        with subtests.test(text):
+            done = init(tmp_path, text, "--column", "floor=Location", encoding=encoding)
+            [machine] = machines(done)
+            assert machine["metadata"] == {"name": "ws-01", "labels": {"floor": "Buro-2"}}
+            assert machine["spec"]["infrastructureSpec"]["spec"]["address"] == address
+            assert "'WS 01' to ws-01" in done.err
+            assert "'Büro 2' to Buro-2" in done.err
+
+
+def test_column_option_wins_over_a_heading(tmp_path):
+    sheet = "Name,Tag,Where\nKim,a-7,192.0.2.1\n"
+    assert "found Name, Tag, Where; name the right one with --column address=" in init(tmp_path, sheet).err
+    [machine] = machines(init(tmp_path, sheet, "--column", "name=Tag", "--column", "address=Where"))
+    assert machine["metadata"] == {"name": "a-7"}
+    assert init(tmp_path, sheet, "--column", "name").status == 2
+
+
+def test_misspelt_column_is_reported_as_a_label(tmp_path):
+    sheet = "name,address,Login,Ssh\na,192.0.2.1,kim,22\n"
+    done = init(tmp_path, sheet, "--column", "ssh_usr=Login", "--column", "port=Ssh")
+    assert labels(done) == [{"ssh-usr": "kim"}]
+    assert "\nthe label ssh_usr is read from the column login" in done.err
+    assert "\nport is read from the column ssh" in done.err
+
+
+def test_doubtful_cells_are_reported(tmp_path):
+    sheet = "name,address,floor\na,a,\nb,b,#N/A\nc,c,TBD\nd,d,East\ne,wifi,east\n"
+    done = init(tmp_path, sheet, "--label", "floor")
+    assert labels(done) == [None, None, {"floor": "TBD"}, {"floor": "East"}, {"floor": "east"}]
+    for words in ("empty cells: line 2", "'#N/A' in line 3", "'TBD' in line 4", "East and east", "'wifi' in"):
+        assert words in done.err
+
+
+def test_different_cells_never_become_one(tmp_path, subtests):
+    for column, first, second in (
+        ("team", "C++", "C#"),
+        ("team", "Floor 2", "Floor-2"),
+        ("team", "2", "-1"),
+        ("namespace", "a b", "a_b"),
+        ("labels", "a=1", "a=1;a=2"),
+        ("programs", "java", "N/A"),
+    ):
+        with subtests.test(second):
+            flags = ("--label", column) if column == "team" else ()
+            done = init(tmp_path, f"name,address,{column}\na,a,{first}\nb,b,{second}\n", *flags)
+            assert (done.status, done.out, "hosts.csv:3: " in done.err) == (1, "", True)
+
+
+def test_like_copies_only_what_all_hosts_share(tmp_path):
+    def desk(name, team, **more):
+        own = {"floor": "1", "team": team, "pool": "night"}
+        fields = {"metadata.name": name, "metadata.labels": own, "spec.machineTemplate": {"labels": own}}
+        return builders.changed(builders.scheduled_machine(), fields | more)
+
+    state = {"spec.killSwitch": True, "spec.enabled": False, f"{HOST}.providerID": "remote://a"}
+    pattern = written(tmp_path, desk("a", "fx", **state), desk("b", "rates"))
+    done = init(tmp_path, PLAIN, "--like", pattern)
+    assert labels(done) == [{"pool": "night"}] * 2
+    assert machines(done)[0]["spec"]["machineTemplate"] == {"labels": {"pool": "night"}}
+    for word in ("killSwitch", "enabled", "providerID", "floor", "team"):
+        assert (word in done.out, word in done.err) == (False, True)
+    done = init(tmp_path, "name,address,Floor\nc,c,2\nd,d,\n", "--like", pattern)
+    assert labels(done) == [{"pool": "night", "floor": "2"}, {"pool": "night"}]
+
+
+def test_like_names_a_floor_in_the_kubelets_arguments(tmp_path):
+    fields = {"metadata.labels": {"floor": "1"}, "spec.bootstrapSpec.spec": {"args": ["--labels=floor=1"]}}
+    pattern = written(tmp_path, builders.changed(builders.scheduled_machine(), fields))
+    done = init(tmp_path, PLAIN, "--like", pattern)
+    assert labels(done) == [None, None]
+    assert "its spec contains floor=1" in done.err

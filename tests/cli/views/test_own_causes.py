@@ -1,0 +1,62 @@
+"""The cause stays visible: for each waiting machine on the page, and for `explain` on a small screen."""
+
+import contextlib
+import io
+from pathlib import Path
+
+import pytest
+
+from fivespot.cli.main import run as run_command
+from fivespot.cli.views.page_data import PageData
+from fivespot.core.fleet import Fleet
+from fivespot.core.simulation.run import simulate
+from fivespot.core.views.overview import of_cluster, of_run
+from tests.cli.running import run, written
+from tests.support.builders import changed
+from tests.support.desks import EVENING, WEEK, desks, nights, reclaimed, stored
+
+
+class Terminal(io.StringIO):
+    def isatty(self) -> bool:
+        return True
+
+
+def test_each_machine_waits_for_its_own_host() -> None:
+    twins = [changed(each, {"metadata.name": f"twin-{n}"}) for n, each in enumerate(desks(2), 1)]
+    fleet = Fleet.from_documents([nights(), *desks(2), *twins])
+    groups = of_run(fleet, simulate(fleet, start=EVENING, end=EVENING + WEEK)).groups
+    causes = {group.names: group.periods[0].cause for group in groups}
+    assert "desk-01 still has it" in causes["twin-1",]
+    assert "desk-02 still has it" in causes["twin-2",]
+    assert ("desk-01", "desk-02") in causes
+
+
+def test_machines_share_a_row_only_with_the_same_message() -> None:
+    schedule, *machines = stored([nights(), *desks(3)])
+    waiting = [
+        changed(each, {"status.phase": "Pending", "status.message": message})
+        for each, message in zip(
+            machines, ("desk-01: no route", "desk-02: no route", "wrong key"), strict=True
+        )
+    ]
+    rows = PageData(of_cluster(Fleet.from_documents([schedule, *waiting]), EVENING), "UTC").as_json()[
+        "groups"
+    ]
+    assert [(row["names"], "wrong key" in row["why"]) for row in rows] == [
+        (("desk-01", "desk-02"), False),
+        (("desk-03",), True),
+    ]
+
+
+@pytest.mark.parametrize(("height", "answers"), [(24, 2), (60, 1)])
+def test_answer_of_explain_is_repeated_if_it_scrolls(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, height: int, answers: int
+) -> None:
+    monkeypatch.setenv("COLUMNS", "80")
+    monkeypatch.setenv("LINES", str(height))
+    command = ["explain", "desk-01", "-f", str(written(tmp_path, nights(), reclaimed(desks(1)[0])))]
+    command += ["--at", EVENING.isoformat()]
+    with contextlib.redirect_stdout(Terminal()) as screen:
+        run_command(command)
+    assert screen.getvalue().count("should be down") == answers
+    assert run(*command).out.count("should be down") == 1

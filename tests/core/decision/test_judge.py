@@ -1,0 +1,168 @@
+"""AsWanted, Events, the gauges, `status` and `doctor` agree on what is wrong with a machine."""
+
+import re
+from datetime import datetime, timedelta
+from typing import Any
+
+import attrs
+import pytest
+
+from fivespot.adapters.telemetry.fleet import FleetGauges
+from fivespot.core.api.codec import encode
+from fivespot.core.api.common import Condition
+from fivespot.core.api.reasons import CONDITION_TYPES, REASONS, Severity
+from fivespot.core.decision.actions import Event
+from fivespot.core.decision.observation import MachineView
+from fivespot.core.decision.reading import read_machine
+from fivespot.core.decision.status.judge import as_wanted, judge
+from fivespot.core.doctor.checks import Grade
+from fivespot.core.doctor.fleet_health import problems
+from fivespot.core.fleet import Fleet
+from fivespot.core.views.attention import needs_attention
+from tests.cli.running import ROOT
+from tests.core.decision.scenarios import Told
+from tests.core.decision.situations import SITUATIONS
+from tests.releases.stored import RELEASES, objects_of
+from tests.support.builders import changed
+from tests.support.desks import EVENING, desks, nights, stored
+
+SCHEDULE, DESK = stored([nights(), *desks(1)])
+LEVELS = {Severity.WARNING: Grade.WARNING, Severity.FAULT: Grade.WARNING, Severity.FAILURE: Grade.FAILED}
+MORNING = EVENING + timedelta(hours=11, minutes=45)
+MINUTE = timedelta(minutes=1)
+NO_FAULT_BUT_LISTED = {"held", "second attempt", "drain blocked", "paused"}
+NOT_JOINING = {"installation failed", "second attempt", "host off", "no Cluster"}
+
+
+@attrs.define
+class Stopped:
+    """A clock that shows one instant."""
+
+    at: datetime
+
+    def now(self) -> datetime:
+        return self.at
+
+
+def gauges(machine: MachineView, now: datetime) -> dict[str, float]:
+    """Return what a standby reports, summed over the labels."""
+    states = FleetGauges({"key": machine}, {}, Stopped(now)).states()
+    return {state.name: sum(sample.value for sample in state.read()) for state in states}
+
+
+def with_condition(of_type: str, reason: str) -> dict[str, Any]:
+    others = [each for each in DESK["status"]["conditions"] if each["type"] != of_type]
+    one = encode(Condition(type=of_type, status="False", reason=reason, message="why"))
+    return changed(DESK, {"status.conditions": [*others, one]})
+
+
+def troubles(document: dict[str, Any], now: datetime) -> list[str]:
+    return [each.reason for each in judge(read_machine(document).status, now)]
+
+
+def test_gauges_follow_the_machines_and_the_clock() -> None:
+    machines, clock = {"key": read_machine(DESK)}, Stopped(EVENING)
+    states = {state.name: state for state in FleetGauges(machines, {}, clock).states()}
+
+    def count(name: str) -> float:
+        return sum(sample.value for sample in states[name].read())
+
+    for clock.at, late in ((EVENING, 0), (EVENING + timedelta(days=1), 1), (EVENING, 0)):
+        assert (count("machines_lent_too_long"), count("machine_faults")) == (late, 0)
+    machines["key"] = read_machine(with_condition("ReturnedOnTime", "LentTooLong"))
+    assert count("machine_faults") == 1
+
+
+def test_all_agree_on_every_reason(subtests: pytest.Subtests) -> None:
+    rows = [(name, "Ready", row.on.get("Ready", row.severity)) for name, row in REASONS.items()]
+    rows += [(name, "SpotScheduleResolved", row.severity) for name, row in REASONS.items()]
+    rows += [(name, *exception) for name, row in REASONS.items() for exception in row.on.items()]
+    for reason, of_type, severity in rows:
+        with subtests.test(f"{reason} on {of_type}"):
+            document, fault = with_condition(of_type, reason), severity >= Severity.FAULT
+            machine = read_machine(document)
+            state = as_wanted("Active", {each.type: each for each in machine.status.conditions})
+            assert (state[:2] == ("False", reason)) is fault
+            assert gauges(machine, EVENING)["machine_faults"] == fault
+            doctor = problems([machine], {}, EVENING)
+            assert [each.level for each in doctor] == ([LEVELS[severity]] if severity else [])
+            assert all(each.fix.startswith(REASONS[reason].remedy.partition("{")[0]) for each in doctor)
+            # `status` finds a hold in status.reclaim.
+            if reason != "EmergencyReclaimDisabledSchedule":
+                assert [*needs_attention(Fleet.from_documents([SCHEDULE, document]), EVENING)] == doctor
+
+
+def test_events_follow_the_severity_with_seven_exceptions() -> None:
+    warns = {name for name in REASONS if Event(reason=name, message="").severity.value == "Warning"}
+    serious = {name for name, row in REASONS.items() if row.severity}
+    assert warns - serious == {"KillSwitchActivated", "EmergencyReclaim", "OverrideRemoved", "PodsDisrupted"}
+    assert serious - warns == {"Paused", "WaitingForPrevious", "HostShared"}
+
+
+def test_every_reason_but_a_routine_one_has_a_remedy() -> None:
+    assert all(bool(row.remedy) is bool(row.severity) for row in REASONS.values())
+    assert all(of_type in CONDITION_TYPES for row in REASONS.values() for of_type in row.on)
+
+
+def test_runbook_has_the_remedies_of_the_table() -> None:
+    rows = re.findall(r"^\| `(\w+)` \| (.*) \|$", (ROOT / "docs/runbook.md").read_text(), re.MULTILINE)
+    assert rows
+    assert rows == [(name, REASONS[name].remedy) for name, _ in rows]
+
+
+@pytest.mark.parametrize("situation", SITUATIONS)
+def test_all_agree_on_every_situation(situation: str) -> None:
+    state, reason, steps = SITUATIONS[situation]
+    told = Told()
+    for step in steps:
+        step(told)
+    machine, now = told.life.fake.machine, told.life.now
+    counted = gauges(machine, now)
+    doctor = {each.subject: each.level for each in problems([machine], {}, now) if each.subject in REASONS}
+    assert bool(counted["machine_faults"]) is (state == "False")
+    assert bool(doctor) is (state == "False" or situation in NO_FAULT_BUT_LISTED)
+    assert "status" not in {each.subject for each in problems([machine], {}, now)}
+    if state == "False":
+        assert doctor[reason] is LEVELS[REASONS[reason].severity]
+    else:
+        assert Grade.FAILED not in doctor.values()
+    assert counted["machines_not_joining"] == (situation in NOT_JOINING)
+    assert counted["machines_drain_blocked"] == (situation == "drain blocked") == ("DrainBlocked" in doctor)
+    assert counted["machines_lent_too_long"] == (situation == "late") == ("LentTooLong" in doctor)
+
+
+def test_announced_end_counts_without_a_controller() -> None:
+    assert troubles(DESK, MORNING + 4 * MINUTE) == []
+    assert troubles(DESK, MORNING + 5 * MINUTE) == ["LentTooLong"]
+    assert gauges(read_machine(DESK), MORNING + 5 * MINUTE)["machines_lent_too_long"] == 1
+
+
+def test_end_that_does_not_apply_is_not_late() -> None:
+    for changes in (
+        {"status.decidedBy": "Override"},
+        {"status.spotSchedule.lastTransitionTime": "2026-03-03T06:30:00Z"},
+        {"status.machineRef": None},
+    ):
+        assert troubles(changed(DESK, changes), MORNING + 60 * MINUTE) == []
+
+
+def test_unknown_reason_is_no_all_clear() -> None:
+    assert troubles(with_condition("Ready", "OfALaterRelease"), EVENING) == ["OfALaterRelease"]
+    assert troubles(with_condition("AsWanted", "OfALaterRelease"), EVENING) == ["OfALaterRelease"]
+
+
+def test_owner_first_of_the_last_release_is_found() -> None:
+    text = "the node agent on Node a watches, but spec.reclaim.ownerFirst is not in force there"
+    agent = {"type": "AgentReady", "status": "True", "reason": "AgentWatching", "message": text}
+    assert troubles(changed(DESK, {"status.conditions": [agent]}), EVENING) == ["OwnerNotFirst"]
+
+
+@pytest.mark.parametrize("release", RELEASES)
+def test_removal_of_a_release_is_late_only_after_its_time(release: str) -> None:
+    machines = [each for each in objects_of(release) if each["kind"] == "ScheduledMachine"]
+    leaving = [each for each in machines if each["status"].get("shutdown", {}).get("deadline")]
+    assert leaving
+    for each in leaving:
+        deadline = datetime.fromisoformat(each["status"]["shutdown"]["deadline"])
+        assert "LentTooLong" not in troubles(each, deadline)
+        assert "LentTooLong" in troubles(each, deadline + 5 * MINUTE)

@@ -1,0 +1,37 @@
+"""Which hosts `5spot uninstall` warns of."""
+
+from typing import Any
+
+import pytest
+
+from fivespot.core.decision.status.messages import host_unreachable
+from fivespot.core.machine_changes import reset_warning
+from tests.support.builders import changed
+from tests.support.desks import desks, nights, stored
+
+_, LENT = stored([nights(), *desks(1)])
+OUT = {"status.phase": "Inactive", "status.machineRef": None}
+
+
+def false(of_type: str, reason: str, message: str = "") -> dict[str, Any]:
+    return {"status.conditions": [{"type": of_type, "status": "False", "reason": reason, "message": message}]}
+
+
+def test_host_that_may_keep_its_kubelet_gets_the_command(subtests: pytest.Subtests) -> None:
+    rows: list[tuple[dict[str, Any], str]] = [
+        (OUT | false("HostReset", "HostUnreachable", host_unreachable("a", "K0sWorkerConfig")), "Node a"),
+        (OUT | false("HostReset", "HostUnreachable", "of an earlier release"), "of an earlier release"),
+        (false("Ready", "NodeNotReady"), "its Node is not Ready"),
+        ({"status.shutdown": {"cause": "Provider"}}, "its removal has not finished"),
+        ({"metadata.deletionTimestamp": "2026-03-02T18:00:00Z"}, "its removal has not finished"),
+        ({"spec.killSwitch": True}, "its removal has not finished"),
+    ]
+    for changes, words in rows:
+        with subtests.test(str(changes)):
+            found = reset_warning(changed(LENT, changes))
+            assert (found.startswith(words), found.count("k0s reset")) == (True, 1)
+
+
+def test_other_hosts_get_no_warning() -> None:
+    for changes in ({}, OUT | {"spec.killSwitch": True}, {"status": None}, {"status.conditions": "broken"}):
+        assert reset_warning(changed(LENT, changes)) == ""

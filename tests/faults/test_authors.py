@@ -1,0 +1,93 @@
+"""The controller sets DisruptionTarget before it deletes a pod, and emits an Event. Neither delays it."""
+
+import pytest
+
+from fivespot.adapters.telemetry.metrics import Metrics
+from tests.crashes.stories import ask_for_the_host, up
+from tests.support.faultyapi.faults import Answer, Delay
+from tests.support.site.lab import Lab, lab
+from tests.support.site.site import DESK, site
+from tests.support.site.virtual_time import VirtualClock, run_virtually
+
+PODS = 40
+
+
+async def _busy_desk(here: Lab) -> None:
+    await here.live()
+    await up(here, reclaim={})
+    for number in range(PODS):
+        here.pod(f"web-{number}", owner="ReplicaSet")
+
+
+def _requests(here: Lab, verb: str, resource: str = "pods") -> list:
+    return [each for each in here.child.writes if (each.asked.verb, each.asked.resource) == (verb, resource)]
+
+
+def _is_mark(asked) -> bool:
+    return asked.subresource == "status" and asked.name.startswith("web-")
+
+
+@pytest.mark.quick(0)
+def test_pods_are_marked_and_their_owner_gets_one_event() -> None:
+    async def story(clock: VirtualClock) -> None:
+        metrics = Metrics()
+        async with site(start=False, metrics=metrics, clock=clock, kind=Lab) as here:
+            await _busy_desk(here)
+            ask_for_the_host(here)
+            await here.until_phase("Disabled")
+            await here.rest()
+            assert (
+                len([each for each in _requests(here, "patch") if _is_mark(each.asked) and each.done]) == PODS
+            )
+            ((_, event),) = here.child.world.store.items("events.events.k8s.io")
+            assert (event["regarding"]["kind"], event["regarding"]["uid"]) == ("ReplicaSet", "u")
+            assert event["note"].endswith("because its owner has reclaimed it")
+            counted = metrics.registry.get_sample_value("fivespot_pods_ended_total", {"cause": "reclaim"})
+            assert counted == PODS
+            await here.end()
+
+    run_virtually(story)
+
+
+@pytest.mark.quick(1)
+@pytest.mark.parametrize(
+    "fault", [Delay(3600), Answer(403), Answer(500)], ids=["hangs", "forbidden", "fails"]
+)
+def test_marks_and_events_delay_no_deletion(fault) -> None:
+    async def story(clock: VirtualClock) -> None:
+        async with lab(clock) as here:
+            await _busy_desk(here)
+            here.child.faults.add(fault, verb="patch", resource="pods", when=_is_mark, times=None)
+            here.child.faults.add(fault, resource="events", times=None)
+            ask_for_the_host(here)
+            await here.rest(0.25)
+            assert len({each.asked.name for each in _requests(here, "delete") if each.done}) == PODS
+            await here.rest(4)
+            assert [
+                each.asked.resource for each in here.management.writes if each.asked.verb == "delete"
+            ] == ["machines"]
+            await here.until_phase("Disabled")
+            assert len(_requests(here, "create", "events")) <= 1
+            await here.end()
+
+    run_virtually(story)
+
+
+@pytest.mark.quick(0)
+def test_hanging_label_delays_no_deletion() -> None:
+    async def story(clock: VirtualClock) -> None:
+        async with lab(clock) as here:
+            await _busy_desk(here)
+            here.child.faults.add(Delay(20), verb="patch", resource="nodes")
+            node = here.node()
+            here.child.world.store.put(
+                "nodes", ("", DESK), {**node, "metadata": {**node["metadata"], "labels": {}}}
+            )
+            await here.rest(0.5)
+            ask_for_the_host(here)
+            await here.rest(0.25)
+            assert len({each.asked.name for each in _requests(here, "delete") if each.done}) == PODS
+            await here.until_phase("Disabled")
+            await here.end()
+
+    run_virtually(story)

@@ -1,0 +1,124 @@
+"""Where today's output differs from a release's on purpose, and why. Every other difference is a break."""
+
+from typing import NamedTuple
+
+
+class Correction(NamedTuple):
+    """A change of the recorded output: `re.sub(old, new, output)`, for command lines that match `command`.
+
+    In the output, columns are two blanks apart. `status` replaces the exit status.
+    """
+
+    reason: str
+    releases: str
+    command: str
+    old: str
+    new: str
+    status: int | None = None
+
+
+_BLOCKED = "A blocked drain keeps a host lent, so it needs attention."
+_DRAIN = "ns/draining: draining Node draining: 1 pod left"
+_POD = "(default/web-1); protected: default/web-1: PodDisruptionBudget web"
+_FIX = (
+    "make room for the pods on other Nodes, or correct the budget; "
+    "see its conditions and Events: kubectl describe sm draining -n ns"
+)
+_ENTRY = f'"subject": "DrainBlocked", "message": "{_DRAIN} {_POD}", "fix": "{_FIX}"'
+
+_UNPROTECTED = (
+    "fleet.yaml:{}: note: ScheduledMachine default/desk-{}: spec.bootstrapSpec: pods may take all memory, "
+    "and then the kernel kills the owner's open programs; set spec.reclaim.ownerFirst, or add "
+    "--kubelet-extra-args=--system-reserved=memory=8Gi to spec.bootstrapSpec.spec.args, "
+    "with the size that the owner needs\n"
+)
+
+CORRECTIONS = (
+    Correction(
+        "These cities are only spelt alike, and Vienna has another clock.",
+        "161a7c0 3cd6df6 16b439c",
+        "lint invalid.yaml",
+        " or Europe/Lisbon or Europe/Vienna",
+        "",
+    ),
+    Correction(
+        "Pods can cost the owners of these desks their open programs. A note changes no exit status.",
+        "161a7c0 3cd6df6 16b439c",
+        "lint fleet.yaml",
+        r"\A\Z",
+        _UNPROTECTED.format(14, 1) + _UNPROTECTED.format(27, 2),
+    ),
+    Correction(
+        "0.2.0 printed a placeholder instead of the name.",
+        "16b439c",
+        r"simulate (fleet|one-host).yaml DAY$",
+        r"(?s)(default/(desk-\d)(?:(?!default/desk).)*?Machine )0(.*?Node )0",
+        r"\1\2\3\2",
+    ),
+    Correction(
+        "0.2.0 changed the word. No text equals both, and a third would also break the programs for 0.2.0.",
+        "3cd6df6",
+        "reclaim status",
+        "  released  ",
+        "  you release it  ",
+    ),
+    Correction(
+        "Since 0.2.0, a line below the provider says why it answers so. The other lines are the same.",
+        "3cd6df6",
+        r"explain \S+ -f fleet.yaml NOON$",
+        r"(?m)^  provider  .*\n",
+        r"\g<0>              closed until 2026-03-02T18:30:00Z\n",
+    ),
+    Correction(
+        "Following this advice removed the machines of the other namespaces from their clusters.",
+        "3cd6df6",
+        "uninstall --yes -n default",
+        r"(?s)To delete the rest.*",
+        "Keep 5-Spot and its CRDs: deleting them removes all remaining machines from their clusters.\n"
+        "6 ScheduledMachines are left in ns: kubectl get sm -A\n",
+    ),
+    Correction(
+        "One host was lent to two machines at once, which no controller does.",
+        "161a7c0 3cd6df6 16b439c",
+        "simulate one-host.yaml",
+        r"(?s)(default/desk-2.*?)12.0 h up, 4(.*?Pending  ).*(2 machines.*)24.0 h up in total, 8",
+        r"\g<1>0.0 h up, 2\g<2>12h  waiting for host 192.0.2.1:22: ScheduledMachine desk-1 still has it\n"
+        r"  2026-03-03T06:30:00Z  Tue 2026-03-03 06:30:00 +00:00  Inactive  5h30m+  "
+        r"its schedule is inactive\n\n\g<3>12.0 h up in total, 6",
+    ),
+    Correction(
+        _BLOCKED,
+        "16b439c",
+        "5spot status -A CLUSTER",
+        "(?=  warn  spec.reclaim.requireAgent)",
+        f"  warn  DrainBlocked: {_DRAIN}\n        {_POD}\n        fix: {_FIX}\n",
+    ),
+    Correction(
+        _BLOCKED,
+        "16b439c",
+        "5spot status -A -o json",
+        '(?="subject": "spec.reclaim.requireAgent")',
+        f'{_ENTRY}}}, {{"level": "warning", ',
+    ),
+    Correction(
+        _BLOCKED,
+        "16b439c",
+        "doctor CLUSTER",
+        "(?s)(  warn  EmergencyReclaim.*)23 checks: 1 failed, 3",
+        rf"  warn  DrainBlocked: {_DRAIN} {_POD}\n        fix: {_FIX}\n\g<1>24 checks: 1 failed, 4",
+    ),
+    Correction(
+        _BLOCKED,
+        "16b439c",
+        "doctor -o json",
+        '(?="subject": "EmergencyReclaim)',
+        f'{_ENTRY}}}, {{"section": "machines", "level": "warning", ',
+    ),
+    Correction(
+        "A hold that ends by itself needs no attention, and the remedy for another is its release.",
+        "16b439c",
+        "doctor",
+        r'(?s) \(also ns/waiting\)(.*?fix"?: "?)',
+        r"\g<1>5spot reclaim release sm/held -n ns; ",
+    ),
+)

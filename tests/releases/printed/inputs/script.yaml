@@ -1,0 +1,2 @@
+- {at: "2026-03-02T22:00:00Z", reclaim: desk-1, reason: java}
+- {at: "2026-03-03T02:00:00Z", release: desk-1}

@@ -1,0 +1,120 @@
+"""Bring machines into the states of README.md, and print the objects of both clusters, one per line."""
+
+import asyncio
+import json
+
+from fivespot.adapters.kube.client.fleet import read_machines
+from fivespot.adapters.kube.client.resources import Object
+from fivespot.adapters.kube.control.provider.controller import ProviderController
+from fivespot.adapters.kube.runtime.manager import no_election
+from fivespot.cli.commands.override import replace_override
+from fivespot.core.agent.config import AgentConfig
+from fivespot.core.agent.heartbeat import heartbeat, list_digest, marked
+from fivespot.core.agent.node import request_patch
+from fivespot.core.decision.want.override import Override
+from fivespot.core.names import AGENT_HEARTBEAT, SYSTEM_NAMESPACE
+from fivespot.core.provider.kinds import PROVIDER_KINDS
+from fivespot.core.selection import Selection
+from tests.support.site.lab import Lab, lab
+from tests.support.site.scenario import NAMESPACE, NOON, gateway_to
+from tests.support.site.site import SCHEDULES
+from tests.support.site.virtual_time import VirtualClock, run_virtually
+
+GROUP = "spotschedules.5spot.finos.org/v1alpha1"
+LEFT_OUT = ("CustomResourceDefinition", "Namespace", "Cluster", "Secret", "Event", "Lease")
+NOONS = {"timezone": "UTC", "windows": [{"days": ["mon-sun"], "start": "11:00", "end": "13:00"}]}
+PROVIDERS = {
+    "open": ("ManualSpotSchedule", {"active": True}),
+    "closing": ("ManualSpotSchedule", {"active": True}),
+    "closed": ("ManualSpotSchedule", {"active": False}),
+    "idle": ("PrometheusSpotSchedule", {"query": "sum(load) < bool 1", "for": "0s"}),
+    "noons": ("TimeBasedSpotSchedule", NOONS),
+}
+TAINT = {"key": "lent", "value": "yes", "effect": "NoSchedule"}
+JAVA = {"killIfCommands": ["java"]}
+MACHINES = {
+    "active": ("open", {"nodeTaints": [TAINT], "machineTemplate": {"labels": {"floor": "2"}}}),
+    "draining": ("closing", {"gracefulShutdownTimeout": "2h", "nodeDrainTimeout": "1h"}),
+    "held": ("open", JAVA),
+    "overridden": ("closed", {}),
+    "queried": ("idle", {}),
+    "noticed": ("noons", {"notice": "2h"}),
+    "watched": ("open", JAVA | {"reclaim": {"requireAgent": True, "ownerFirst": True}}),
+    "waiting": ("noons", {"reclaim": {"rejoin": "NextWindow"}}),
+    "pending": ("open", {}),
+}
+
+
+def _add(here: Lab, name: str) -> None:
+    provider, spec = MACHINES[name]
+    host = {"address": f"192.0.2.{[*MACHINES].index(name) + 1}", "user": "k0s", "sshKeyRef": {"name": "ssh"}}
+    remote = {"apiVersion": "infrastructure.cluster.x-k8s.io/v1beta1", "kind": "RemoteMachine", "spec": host}
+    schedule = {"apiVersion": GROUP, "kind": PROVIDERS[provider][0], "name": provider}
+    here.add_machine(name, schedule=schedule, infrastructureSpec=remote, **spec)
+
+
+async def _use(here: Lab) -> None:
+    """Do what users, owners and agents do in 150 seconds."""
+    for name in [*MACHINES][:-1]:
+        _add(here, name)
+    await here.rest(60)
+    found = await read_machines(here.gateway, Selection(names=(f"{NAMESPACE}/overridden",)))
+    await replace_override(here.gateway, found.machines[0].view, Override(active=True))
+    here.pod("web-1", owner="ReplicaSet")
+    pod = here.child.world.store.get("pods", ("default", "web-1")) or {}
+    pod = {**pod, "spec": {**pod["spec"], "nodeName": "draining"}}
+    here.child.world.store.put("pods", ("default", "web-1"), pod)
+    here.budget("web", 0)
+    label = "manualspotschedules.spotschedules.5spot.finos.org"
+    closing = here.get(label, "closing") or {}
+    closed = {**closing, "metadata": {**closing["metadata"], "generation": 2}, "spec": {"active": False}}
+    here.management.world.store.put(label, (NAMESPACE, "closing"), closed)
+    for name in ("held", "waiting"):
+        request = request_patch(here.node(name)["metadata"]["uid"], "process-match: java", here.clock.now())
+        here.change_node(name, annotations=request["metadata"]["annotations"])
+    await here.rest(60)
+    digest = marked(list_digest(AgentConfig(match_commands=("java",))), owner_first=True)
+    here.change_node("watched", annotations={AGENT_HEARTBEAT: heartbeat(digest, here.clock.now())})
+    here.others.joins = False
+    _add(here, "pending")
+    await here.rest(30)
+
+
+async def _answer_true(_: object) -> bool:
+    return True
+
+
+async def stored(clock: VirtualClock) -> list[Object]:
+    """Run the controller and the providers, and return the objects of both clusters."""
+    async with lab(clock) as here, gateway_to(here.management) as gateway, asyncio.TaskGroup() as group:
+        here.management.world.store.remove(SCHEDULES, (NAMESPACE, "nights"))
+        here.child.create("v1", "namespaces", {"metadata": {"name": SYSTEM_NAMESPACE}})
+        for name, (kind, spec) in PROVIDERS.items():
+            here.management.create(
+                GROUP, f"{kind.lower()}s", {"metadata": {"name": name}, "spec": spec}, NAMESPACE
+            )
+        providers = [
+            ProviderController(gateway, clock, of, clock_trusted_from=NOON, run_query=_answer_true)
+            for of in PROVIDER_KINDS
+        ]
+        tasks = [group.create_task(provider.run(no_election)) for provider in providers]
+        await here.live()
+        await _use(here)
+        await here.end()
+        for task in tasks:
+            task.cancel()
+        stores = (here.management.world.store, here.child.world.store)
+        found = [item for store in stores for items in store._objects.values() for item in items.values()]
+    return [
+        {
+            **item,
+            "metadata": {key: value for key, value in item["metadata"].items() if key != "managedFields"},
+        }
+        for item in sorted(found, key=lambda item: (item["kind"], item["metadata"]["name"]))
+        if item["kind"] not in LEFT_OUT
+    ]
+
+
+if __name__ == "__main__":
+    for entry in run_virtually(stored):
+        print(json.dumps(entry, sort_keys=True, separators=(",", ":")))

@@ -1,0 +1,1 @@
+"""The experiment in which a pod and the owner compete for memory."""

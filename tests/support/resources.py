@@ -1,0 +1,5 @@
+"""Resources that only tests use."""
+
+from fivespot.adapters.kube.client.resources import Resource
+
+NAMESPACES = Resource("", "v1", "namespaces", "Namespace", namespaced=False)
