@@ -55,6 +55,15 @@ RECLAIM_REQUESTED_AT: Final = f"{MACHINE_GROUP}/reclaim-requested-at"
 APPLIED_TAINTS: Final = f"{MACHINE_GROUP}/applied-taints"
 CORDONED_BY: Final = f"{MACHINE_GROUP}/cordoned-by"
 
+# On the Node of a machine with `spec.node`
+CONSENT: Final = "node-restriction.kubernetes.io/5spot-namespace"
+"""A label with the namespace whose machines may lend the Node. NodeRestriction keeps a kubelet from it."""
+CLOSED_TAINT: Final = f"{MACHINE_GROUP}/closed"
+CLAIMED_BY: Final = f"{MACHINE_GROUP}/claimed-by"
+"""An annotation with `namespace/name` of the machine that opens and closes the Node."""
+LENT_SINCE: Final = f"{MACHINE_GROUP}/lent-since"
+"""An annotation from just before the Node opens until it is closed and drained."""
+
 # Annotations on a schedule that was generated from a calendar
 CALENDAR: Final = f"{MACHINE_GROUP}/calendar"
 CALENDAR_SOURCE: Final = f"{MACHINE_GROUP}/calendar-source"
@@ -100,6 +109,11 @@ DRAIN: Final = f"{CAPI_GROUP}/drain"
 
 # Kubernetes' own
 MIRROR_POD: Final = "kubernetes.io/config.mirror"
+EXCLUDE_DISRUPTION: Final = "node.kubernetes.io/exclude-disruption"
+"""Label on a Node: it does not count when Kubernetes takes many silent Nodes for an outage of the network."""
+CONTROL_PLANE_LABELS: Final = tuple(
+    f"node-role.kubernetes.io/{role}" for role in ("control-plane", "master", "controlplane", "etcd")
+)
 
 FINALIZER: Final = f"{MACHINE_GROUP}/scheduledmachine"
 ORPHAN: Final = "orphan"

@@ -1,6 +1,6 @@
 """What the agent reads from its Node, and the request that it writes there."""
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from datetime import datetime
 from typing import Any
 
@@ -11,6 +11,8 @@ from fivespot.core.names import (
     AGENT_HEARTBEAT,
     AGENT_LABEL,
     AGENT_LABEL_VALUE,
+    CLOSED_TAINT,
+    LENT_SINCE,
     RECLAIM_REASON,
     RECLAIM_REQUESTED,
     RECLAIM_REQUESTED_AT,
@@ -62,6 +64,11 @@ class NodeState:
 def is_labelled(labels: Mapping[str, str]) -> bool:
     """Whether these labels of a Node select it for the node agent."""
     return labels.get(AGENT_LABEL) == AGENT_LABEL_VALUE
+
+
+def is_closed(taints: Iterable[tuple[str, str]], annotations: Mapping[str, str]) -> bool:
+    """Whether the Node of `spec.node` is not lent: it is closed and drained. `taints`: keys and effects."""
+    return LENT_SINCE not in annotations and (CLOSED_TAINT, "NoSchedule") in taints
 
 
 def node_state(node: Mapping[str, Any], server_time: datetime | None = None) -> NodeState:

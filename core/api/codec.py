@@ -216,6 +216,10 @@ def _tuple_encoder(hint: Any) -> Callable[[Any], Any]:
     return lambda items: [unstructure(item) for item in items]
 
 
+def _unless_default(field: "attrs.Attribute[Any]") -> Callable[[Any], Any]:
+    return lambda value: None if value == field.default else _CONVERTER.unstructure(value)
+
+
 def _model_encoder(model: type, converter: cattrs.Converter) -> Callable[[Any], Any]:
     """Generate the encoder of a model. It omits `metadata`, which has no schema."""
     wire = {child.attribute: name for name, child in schema_of(model).properties.items()}
@@ -223,6 +227,11 @@ def _model_encoder(model: type, converter: cattrs.Converter) -> Callable[[Any], 
         field.name: override(rename=wire.get(field.name), omit=field.name not in wire)
         for field in attrs.fields(model)
     }
+    # Such a field has an empty default, so that programs can read it without a test for None.
+    demanded = {rule.field for rule in schema_of(model).bounds.rules if rule.requires}
+    for field in attrs.fields(model):
+        if wire.get(field.name) in demanded:
+            names[field.name] = override(rename=wire[field.name], unstruct_hook=_unless_default(field))
     generated: Callable[[Any], Any] = make_dict_unstructure_fn(model, converter, **names)
     if converter is _WITH_NULLS:
         return generated

@@ -120,6 +120,16 @@ class EmbeddedTemplate:
     spec: Mapping[str, Any] = prop("Copied unchanged into the created object.")
 
 
+_NO_TEMPLATE: Final = EmbeddedTemplate(api_version="", kind="", spec={})
+
+
+@attrs.frozen(kw_only=True)
+class StandingNode:
+    """A Node that stays registered in its cluster."""
+
+    name: str = prop("Name of the Node.", bounds=OBJECT_NAME)
+
+
 @attrs.frozen(kw_only=True)
 class NodeTaint:
     """A taint of the Node. Key and effect identify it."""
@@ -204,8 +214,8 @@ class ReclaimPolicy:
         default=None,
     )
     owner_first: bool | None = prop(
-        "true: while the host is lent, its own processes get processor time and disk before the pods. "
-        "Needs killIfCommands or onUnlock.",
+        "true: while the host is lent, its own processes get processor time, disk and memory before the "
+        "pods. Needs killIfCommands or onUnlock.",
         default=None,
     )
     require_agent: bool | None = prop(
@@ -242,7 +252,36 @@ def _needs_agent(field: str) -> Rule:
     )
 
 
-@rules(_needs_agent("ownerFirst"), _needs_agent("requireAgent"))
+def _required_without_node(field: str) -> Rule:
+    return Rule(
+        cel=f"has(self.node) || has(self.{field})",
+        holds=lambda spec: spec.get("node") is not None or spec.get(field) is not None,
+        states="required without `node`",
+        remedy=f"set {field}; only a machine with spec.node has none",
+        field=field,
+        requires=True,
+    )
+
+
+def _refused_with_node(field: str) -> Rule:
+    return Rule(
+        cel=f"!(has(self.node) && has(self.{field}))",
+        holds=lambda spec: spec.get("node") is None or spec.get(field) is None,
+        states="not together with `node`",
+        remedy=f"{field} is for Cluster API, and spec.node lends a Node without it; remove one of them",
+        field=field,
+    )
+
+
+_TO_CREATE: Final = ("clusterName", "bootstrapSpec", "infrastructureSpec")
+
+
+@rules(
+    _needs_agent("ownerFirst"),
+    _needs_agent("requireAgent"),
+    *map(_required_without_node, _TO_CREATE),
+    *map(_refused_with_node, (*_TO_CREATE, "machineTemplate", "version", "failureDomain")),
+)
 @attrs.frozen(kw_only=True)
 class ScheduledMachineSpec:
     """The desired state of a machine."""
@@ -255,15 +294,22 @@ class ScheduledMachineSpec:
         default=True,
         server_default=True,
     )
+    node: StandingNode | None = prop(
+        "Lend a Node that stays registered, without Cluster API: 5-Spot opens and closes it by a taint.",
+        default=None,
+    )
     cluster_name: str = prop(
         "Name of the Cluster that the machine joins. It cannot change while a Machine exists.",
+        default="",
         bounds=_CLUSTER_NAME,
     )
     bootstrap_spec: EmbeddedTemplate = prop(
-        "The bootstrap object to create, such as a K0sWorkerConfig. It turns the host into a Node."
+        "The bootstrap object to create, such as a K0sWorkerConfig. It turns the host into a Node.",
+        default=_NO_TEMPLATE,
     )
     infrastructure_spec: EmbeddedTemplate = prop(
-        "The infrastructure object to create, such as a RemoteMachine. It describes the host."
+        "The infrastructure object to create, such as a RemoteMachine. It describes the host.",
+        default=_NO_TEMPLATE,
     )
     machine_template: EmbeddedMetadata | None = prop(
         "Labels and annotations of the CAPI Machine.", default=None
@@ -326,7 +372,7 @@ class ScheduledMachineSpec:
         default=None,
     )
     node_taints: tuple[NodeTaint, ...] = prop(
-        "Taints that the Node has while the machine is in the cluster.",
+        "Taints that the Node has while the machine is in the cluster; with `node`, all day.",
         default=(),
         bounds=Bounds(
             max_items=100,
@@ -336,7 +382,7 @@ class ScheduledMachineSpec:
     )
     kubeconfig_secret_ref: SecretKeyReference | None = prop(
         "The Secret with the kubeconfig of the cluster that the machine joins. Default: "
-        "key value of Secret <clusterName>-kubeconfig.",
+        "key value of Secret <clusterName>-kubeconfig; with `node`, the controller's own cluster.",
         default=None,
     )
     kata: KataFile | None = prop("Refused: a field of finos/5-spot.", default=None)

@@ -218,12 +218,17 @@ class ScheduledMachineStatus:
     bootstrap_ref: ObjectReference | None = prop("The bootstrap object.", default=None)
     infrastructure_ref: ObjectReference | None = prop("The infrastructure object.", default=None)
     node_ref: NodeReference | None = prop("The Node.", default=None)
+    lent_since: datetime | None = prop(
+        "For `spec.node`: since when the Node is lent. Absent once it is closed and drained.", default=None
+    )
     last_node: LastNode | None = prop(
         "The last Node of the machine. It shows whether a Node without a Machine is left over.", default=None
     )
     provider_id: str | None = prop("The Machine's provider id.", default=None, wire="providerID")
     applied_node_taints: tuple[Taint, ...] = prop("Taints that 5-Spot has set on the Node.", default=())
-    last_scheduled_time: datetime | None = prop("When the CAPI Machine was last created.", default=None)
+    last_scheduled_time: datetime | None = prop(
+        "When the CAPI Machine was last created, or the Node of `spec.node` was last lent.", default=None
+    )
     last_join: LastJoin | None = prop("The last time that its host joined.", default=None)
     failed_joins: int | None = prop(
         "How often the machine was created since then without joining.", default=None

@@ -81,4 +81,6 @@ def _of_rule(rule: Rule) -> dict[str, Any]:
     stated: dict[str, Any] = {"rule": rule.cel, "message": rule.remedy}
     if rule.field:
         stated["fieldPath"] = f".{rule.field}"
+    if rule.requires:
+        stated["reason"] = "FieldValueRequired"
     return stated

@@ -111,6 +111,8 @@ OVERRIDE_VALID: Final = _type("OverrideValid",
     "True while an override has not ended, False while its annotation has an invalid value")
 NODE_REMOVED: Final = _type("NodeRemoved",
     "Unknown while a Node without a Machine is drained; False while nothing proves that it is ours")
+NODE_UNDISTURBED: Final = _type("NodeUndisturbed",
+    "only for `spec.node`, while the closed Node has pods, or the open Node has a cordon of somebody else")
 
 # Reasons of a machine's conditions and Events
 RECONCILE_SUCCEEDED: Final = _reason("ReconcileSucceeded", _ROUTINE,
@@ -160,6 +162,9 @@ PODS_DISRUPTED: Final = _reason("PodsDisrupted", _ROUTINE,
 OVERRIDE_REMOVED: Final = _reason("OverrideRemoved", _ROUTINE,
     "only as an Event: the annotation of an override was removed before its end", event="Warning")
 
+NODE_LEFT_CLOSED: Final = _reason("NodeLeftClosed", _ROUTINE,
+    "a machine with `spec.node` is deleted; the message has the command that opens its Node", event="Warning")
+
 # Waits that may be intended, or end by themselves. Their Events are Normal.
 PAUSED: Final = _reason("Paused", _WARNING,
     "Cluster API is paused for this machine; the message names the paused object",
@@ -203,6 +208,15 @@ HOST_UNREACHABLE: Final = _reason("HostUnreachable", _WARNING,
 NODE_RETURNED: Final = _reason("NodeReturned", _WARNING,
     "a Node came back without its Machine; if it is provably ours, it is cordoned, drained and deleted",
     "if the Node stays and is not in use, delete it")
+PODS_ON_CLOSED_NODE: Final = _reason("PodsOnClosedNode", _WARNING,
+    "pods have arrived on the closed Node of `spec.node`; they are evicted",
+    "remove their toleration or `nodeName`, or label them `cluster.x-k8s.io/drain: skip`")
+PODS_WAIT_FOR_HOST: Final = _reason("PodsWaitForHost", _WARNING,
+    "evicted pods cannot end, because the host of the closed Node is off or asleep",
+    "wake the host; if it stays off, run the command in the message")
+FOREIGN_CORDON: Final = _reason("ForeignCordon", _WARNING,
+    "the Node of `spec.node` is open, but somebody else has cordoned it",
+    "when their work on it is done, run `kubectl uncordon`")
 OWNER_NOT_FIRST: Final = _reason("OwnerNotFirst", _WARNING,
     "`spec.reclaim.ownerFirst` is set, but the pods on the host lack the low weight or the memory limit",
     "if the agent was installed by hand, run `5spot-agent install --owner-first`; see docs/owner-first.md")
@@ -215,7 +229,7 @@ PROVISIONING_TIMED_OUT: Final = _reason("ProvisioningTimedOut", _FAULT,
 NODE_NOT_READY: Final = _reason("NodeNotReady", _FAULT, "the Node is not Ready",
     "check that the host is switched on, and that its kubelet runs")
 NODE_NOT_FOUND: Final = _reason("NodeNotFound", _FAULT,
-    "the CAPI Machine names a Node that is not in the child cluster",
+    "the CAPI Machine or `spec.node` names a Node that is not in the child cluster",
     "was it deleted, or does the kubeconfig belong to another cluster?")
 AGENT_NOT_SEEN: Final = _reason("AgentNotSeen", _FAULT,
     "no heartbeat after four minutes: the node agent does not run, or is too old to send one",
@@ -256,6 +270,12 @@ STALLED: Final = _reason("Stalled", _FAILURE,
 REFERENCES_INVALID: Final = _reason("ReferencesInvalid", _FAILURE,
     "the spec is invalid, or an object that it names is not served or could not be read",
     "correct the spec, or install what it names")
+NO_CONSENT: Final = _reason("NoConsent", _FAILURE,
+    "the Node of `spec.node` lacks the label that names this namespace, so 5-Spot does not touch it",
+    "run the command in the message")
+NODE_REFUSED: Final = _reason("NodeRefused", _FAILURE,
+    "the Node of `spec.node` belongs to the control plane, to Cluster API or to another ScheduledMachine",
+    "delete this machine, and lend another Node")
 NAME_CONFLICT: Final = _reason("NameConflict", _FAILURE,
     "an object of this name exists already, and does not belong to the ScheduledMachine",
     "delete that object, or use another name")

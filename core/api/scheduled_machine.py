@@ -22,25 +22,44 @@ def _unchanged_while_machine(field: str, defaults: Mapping[str, Any] | None = No
 
     `defaults` are those that the server fills into the field.
     """
-
-    def value_of(machine: Mapping[str, Any]) -> Any:
-        value = (machine.get("spec") or {}).get(field)
-        return {**defaults, **_given(value)} if defaults and value is not None else value
-
     return Rule(
-        cel=(
-            f"!(has(oldSelf.status) && has(oldSelf.status.machineRef)) || "
-            f"(has(self.spec.{field}) == has(oldSelf.spec.{field}) && "
-            f"(!has(self.spec.{field}) || self.spec.{field} == oldSelf.spec.{field}))"
-        ),
+        cel=f"!(has(oldSelf.status) && has(oldSelf.status.machineRef)) || {_same_cel(field)}",
         holds=lambda new, old: (
-            (old.get("status") or {}).get("machineRef") is None or value_of(new) == value_of(old)
+            (old.get("status") or {}).get("machineRef") is None
+            or _value(new, field, defaults) == _value(old, field, defaults)
         ),
         remedy=f"spec.{field}: {_IMMUTABLE}",
         field=f"spec.{field}",
         states="cannot change while a Machine exists",
         transition=True,
     )
+
+
+def _unchanged_with_node(field: str, defaults: Mapping[str, Any] | None = None) -> Rule:
+    """Return the rule that `field` of spec never changes for `spec.node`: the old Node would stay open."""
+    return Rule(
+        cel=f"!(has(self.spec.node) || has(oldSelf.spec.node)) || {_same_cel(field)}",
+        holds=lambda new, old: (
+            (_value(new, "node") is None and _value(old, "node") is None)
+            or _value(new, field, defaults) == _value(old, field, defaults)
+        ),
+        remedy=f"spec.{field}: delete the machine and create it again: with spec.node, it cannot change",
+        field=f"spec.{field}",
+        states="cannot change" if field == "node" else "cannot change with `node`",
+        transition=True,
+    )
+
+
+def _same_cel(field: str) -> str:
+    return (
+        f"(has(self.spec.{field}) == has(oldSelf.spec.{field}) && "
+        f"(!has(self.spec.{field}) || self.spec.{field} == oldSelf.spec.{field}))"
+    )
+
+
+def _value(machine: Mapping[str, Any], field: str, defaults: Mapping[str, Any] | None = None) -> Any:
+    value = (machine.get("spec") or {}).get(field)
+    return {**defaults, **_given(value)} if defaults and value is not None else value
 
 
 def _given(value: Mapping[str, Any]) -> dict[str, Any]:
@@ -57,6 +76,8 @@ def _given(value: Mapping[str, Any]) -> dict[str, Any]:
     ),
     _unchanged_while_machine("clusterName"),
     _unchanged_while_machine("kubeconfigSecretRef", {"key": KUBECONFIG_SECRET_KEY}),
+    _unchanged_with_node("node"),
+    _unchanged_with_node("kubeconfigSecretRef", {"key": KUBECONFIG_SECRET_KEY}),
 )
 @attrs.frozen(kw_only=True)
 class ScheduledMachine:

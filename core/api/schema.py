@@ -44,6 +44,7 @@ class Rule:
         states: the rule for the API reference, if it is not the remedy without "write".
         field: path below the value that the message should name, empty for the value itself.
         transition: whether the rule compares with the stored object. Files are not checked against these.
+        requires: whether the rule demands `field`. Its absence is reported like that of a required field.
     """
 
     cel: str
@@ -52,6 +53,7 @@ class Rule:
     states: str = ""
     field: str = ""
     transition: bool = False
+    requires: bool = False
 
 
 @attrs.frozen(kw_only=True)

@@ -68,7 +68,8 @@ def _properties(
     schema: Schema, children: Mapping[str, _Check], value: Mapping[str, Any], path: str
 ) -> list[InvalidSpec]:
     errors = []
-    for name in schema.required:
+    demanded = [rule.field for rule in schema.bounds.rules if rule.requires and not rule.holds(value)]
+    for name in (*schema.required, *demanded):
         # The server fills in defaults before it checks for missing fields.
         if value.get(name) is None and schema.properties[name].default is None:
             remedy = advice.for_missing(schema.properties[name])

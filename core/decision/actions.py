@@ -165,6 +165,33 @@ class SetLabels:
     labels: Mapping[str, str | None] = attrs.field(hash=False)
 
 
+class NodeStep(Enum):
+    """A change to the Node of `spec.node`. The values are the verbs for a message."""
+
+    CLAIM = "claim"
+    LEND = "begin the loan of"
+    OPEN = "open"
+    CLOSE = "close"
+    RETURN = "end the loan of"
+    LEAVE = "give up"
+
+
+@attrs.frozen(kw_only=True)
+class ChangeNode:
+    """Take one step with the Node of `spec.node`, in one patch. None removes a label or an annotation.
+
+    `taints` and `cordoned` are None if they stay as they are.
+    """
+
+    step: NodeStep
+    node: str
+    resource_version: str
+    taints: tuple[FoundTaint, ...] | None = None
+    cordoned: bool | None = None
+    labels: Mapping[str, str | None] = attrs.field(hash=False)
+    annotations: Mapping[str, str | None] = attrs.field(hash=False)
+
+
 @attrs.frozen(kw_only=True)
 class WriteAgentConfig:
     """Create or change the ConfigMap of a Node's agent."""
@@ -278,6 +305,7 @@ Action: TypeAlias = (
     | Uncordon
     | SetTaints
     | SetLabels
+    | ChangeNode
     | WriteAgentConfig
     | DeleteAgentConfig
     | LabelNode

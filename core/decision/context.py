@@ -1,6 +1,7 @@
 """The context of one reconcile: which objects and which Node are the machine's, and whether it is wanted."""
 
 from datetime import datetime
+from typing import Final
 
 import attrs
 
@@ -21,6 +22,8 @@ from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.want import target as targets
 from fivespot.core.decision.want.verdict import Effective, Verdict
 
+_NOTHING: Final = Absent(live=True)
+
 
 @attrs.define(kw_only=True, eq=False)
 class ReconcileContext:
@@ -38,6 +41,7 @@ class ReconcileContext:
         joined: `node`, or a Node that names this machine and has no provider id.
         spec_check, check_at: the new `status.specCheck`, and when the spec needs a dry run.
         adoptions: corrections of the owner references of our objects.
+        lent_since: since when the Node of `spec.node` is lent; as in status if it cannot be read.
     """
 
     obs: Observation
@@ -50,19 +54,20 @@ class ReconcileContext:
     schedule: Effective
     facts: targets.Facts
     target: targets.Target
-    capi: Known[CapiMachineView]
-    bootstrap: Known[DependentView]
-    infrastructure: Known[DependentView]
     node: Known[NodeView]
-    request: reclaims.Request | None
-    stale: reclaims.Request | None
-    foreign: tuple[Role, ...]
-    cluster: ClusterView | None
-    paused_by: str | None
     joined: NodeView | None
-    spec_check: SpecCheck | None
-    check_at: datetime | None
-    adoptions: tuple[AdoptOwner, ...]
+    request: reclaims.Request | None
+    paused_by: str | None
+    capi: Known[CapiMachineView] = _NOTHING
+    bootstrap: Known[DependentView] = _NOTHING
+    infrastructure: Known[DependentView] = _NOTHING
+    stale: reclaims.Request | None = None
+    foreign: tuple[Role, ...] = ()
+    cluster: ClusterView | None = None
+    spec_check: SpecCheck | None = None
+    check_at: datetime | None = None
+    adoptions: tuple[AdoptOwner, ...] = ()
+    lent_since: datetime | None = None
 
     @property
     def removal_time(self) -> datetime:
@@ -97,6 +102,16 @@ class ReconcileContext:
         """Our Machine, if it was read and is not being deleted."""
         capi = self.capi
         return capi.value if isinstance(capi, Present) and not capi.value.metadata.deleting else None
+
+    @property
+    def keeps_host(self) -> bool:
+        """Whether the cluster has the host, and has taken no last step to give it back."""
+        return self.running is not None or self.lent_since is not None
+
+    @property
+    def may_keep_host(self) -> bool:
+        """The same, or unknown."""
+        return self.keeps_host or isinstance(self.capi, Unknown)
 
     @property
     def name_is_free(self) -> bool:

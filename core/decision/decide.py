@@ -7,11 +7,9 @@ from typing import Final
 import attrs
 
 from fivespot.core.api.machine_status import Manner, ScheduledMachineStatus, Shutdown
-from fivespot.core.api.reasons import HOST_UNREACHABLE, LENT_TOO_LONG
+from fivespot.core.api.reasons import HOST_UNREACHABLE, LENT_TOO_LONG, NODE_LEFT_CLOSED
 from fivespot.core.decision.actions import UPKEEP, AddFinalizer, Decision, Event, EventType, Group
-from fivespot.core.decision.cluster_api import build_context, lend
 from fivespot.core.decision.context import ReconcileContext
-from fivespot.core.decision.knowledge import Unknown
 from fivespot.core.decision.observation import Observation
 from fivespot.core.decision.plan import Plan, best_effort, required
 from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
@@ -20,6 +18,7 @@ from fivespot.core.decision.reclaim.request import hold_until
 from fivespot.core.decision.status.report import report
 from fivespot.core.decision.want import verdict as verdicts
 from fivespot.core.decision.want.override import Override
+from fivespot.core.decision.ways import way_of
 from fivespot.core.instant import later, require_aware
 from fivespot.core.names import FINALIZER
 
@@ -47,13 +46,12 @@ def decide(observation: Observation, now: datetime, policy: Policy = DEFAULT_POL
     Raises:
         TypeError: `now` has no time zone.
     """
-    # The one place that chooses the way of lending. A way builds the context, and plans.
-    context_of, plan_for = build_context.context_of, lend.plan_for
-    context = context_of(observation, require_aware(now), policy)
+    way = way_of(observation.machine)
+    context = way.context_of(observation, require_aware(now), policy)
     for step in _BEFORE_THE_PLAN:
         if (decision := step(context)) is not None:
             return decision
-    plan = plan_for(context)
+    plan = way.plan_for(context)
     if isinstance(plan, Decision):
         return plan
     if plan.confirm:
@@ -101,9 +99,10 @@ def _with_hold_copied(context: ReconcileContext, decision: Decision) -> Decision
 
 
 def _copy_must_wait(context: ReconcileContext) -> bool:
-    """Whether the object is deleted, or an urgent removal has yet to delete the Machine: that goes first."""
-    exists = isinstance(context.capi, Unknown) or context.running is not None
-    return context.machine.metadata.deleting or (exists and context.target.manner is Manner.NOW)
+    """Whether the object is deleted, or an urgent removal has yet to free the host: that goes first."""
+    return context.machine.metadata.deleting or (
+        context.may_keep_host and context.target.manner is Manner.NOW
+    )
 
 
 def _to_decision(context: ReconcileContext, plan: Plan) -> Decision:
@@ -112,9 +111,9 @@ def _to_decision(context: ReconcileContext, plan: Plan) -> Decision:
         wake_at = _earliest(context, plan, (verdicts.stale_until(context.verdict, context.now),))
         return Decision(status=context.status, intent=False, groups=plan.groups, wake_at=wake_at)
     made = report(context, plan)
-    # Save a write if the object is about to be deleted, unless it leaves a host behind that needs a reset.
+    # Save a write if the object is about to be deleted, unless it leaves a host behind that needs a person.
     last = plan.clear and context.machine.metadata.deleting and context.obs.failure is None
-    warns = last and any(event.reason == HOST_UNREACHABLE for event in made.events)
+    warns = last and any(event.reason in (HOST_UNREACHABLE, NODE_LEFT_CLOSED) for event in made.events)
     quiet = last and not warns
     status = context.status if quiet else made.status
     # If the last reconcile failed, `_take_ownership` has let the plan pass: retry both.

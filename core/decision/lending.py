@@ -14,8 +14,8 @@ from fivespot.core.decision.reclaim import request as reclaims
 
 
 def is_lent(status: ScheduledMachineStatus) -> bool:
-    """Whether status records that the host is lent: from the creation of its Machine until that is gone."""
-    return status.machine_ref is not None
+    """Whether status records that the host is lent: it has a Machine, or its standing Node is not drained."""
+    return status.machine_ref is not None or status.lent_since is not None
 
 
 def is_switched_off(machine: MachineView) -> bool:

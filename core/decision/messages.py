@@ -6,7 +6,12 @@ joined: `why` is the text that follows a colon. The reasons beside these texts a
 
 from typing import Final
 
+from fivespot.core.names import PAUSED
+
 RUN_DOCTOR: Final = "To find the cause: 5spot doctor"
+PAUSED_ITSELF: Final = f"the annotation {PAUSED} on this object"
+KILLED: Final = "removed by the kill switch; to use the machine again, set spec.killSwitch to false"
+DISABLED: Final = "disabled: spec.enabled is false"
 
 
 def paused(by: str) -> str:
@@ -26,3 +31,24 @@ def host_reclaimed(host: str, other: str) -> str:
         f"waiting for host {host}: its owner has reclaimed it from ScheduledMachine {other}; "
         "release that machine first"
     )
+
+
+def leaving(why: str) -> str:
+    return f"leaving the cluster: {why}"
+
+
+def node_ready(node: str) -> str:
+    return f"Node {node} is Ready"
+
+
+def node_not_ready(node: str) -> str:
+    return f"Node {node} is not Ready"
+
+
+def stuck(command: str) -> str:
+    return f". If this does not end, check the host. To delete this ScheduledMachine anyway: {command}"
+
+
+def remove_finalizers(resource: str, namespace: str, name: str) -> str:
+    patch = '{"metadata":{"finalizers":null}}'
+    return f"kubectl patch {resource} -n {namespace} {name} --type merge -p '{patch}'"

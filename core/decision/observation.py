@@ -6,7 +6,7 @@ A view has only the fields that the core needs, and is the same for all API vers
 from collections.abc import Mapping
 from datetime import datetime, timedelta
 from enum import Enum
-from typing import Any, Final
+from typing import Any, Final, Protocol
 
 import attrs
 
@@ -34,7 +34,7 @@ class Intent:
 
     So a machine with an invalid spec can still be killed, reclaimed, disabled and deleted. Invalid time-outs
     get their defaults. An invalid `kubeconfig_secret_ref` gets an empty name: None means the default Secret,
-    and perhaps another cluster. `Decision.intent` is unrelated.
+    and perhaps another cluster. `node_name` is that of `spec.node`. `Decision.intent` is unrelated.
     """
 
     enabled: bool = True
@@ -48,6 +48,12 @@ class Intent:
     rejoin_after: Duration | None = None
     rejoin: Rejoin | None = None
     kubeconfig_secret_ref: SecretKeyReference | None = None
+    node_name: str = ""
+
+    @property
+    def in_own_cluster(self) -> bool:
+        """Whether the Node is in the controller's own cluster, which needs no kubeconfig."""
+        return bool(self.node_name) and self.kubeconfig_secret_ref is None
 
     @property
     def kubeconfig_secret(self) -> tuple[str, str]:
@@ -62,8 +68,8 @@ class MachineView:
     """The ScheduledMachine. `spec` is None if it is invalid; then `problems` says why.
 
     `made_of` has digests of the fields that a machine is created from, and `host` its address and port
-    (`manifest.py`). `digest` changes when the spec needs a new dry run. `edited_at` is when a user last
-    wrote spec or annotations, by the API server's clock; None if unknown.
+    (`manifest.py`), or its standing Node. `digest` changes when the spec needs a new dry run.
+    `edited_at` is when a user last wrote spec or annotations, by the API server's clock; None if unknown.
     """
 
     metadata: Metadata
@@ -205,6 +211,16 @@ class NodeView:
     kubelet_version: str = ""
     deleting: bool = False
     requested_at: datetime | None = None
+
+
+class Nodes(Protocol):
+    """The Nodes of a cluster at one instant."""
+
+    def named(self, name: str) -> Known[NodeView]:
+        """Return the Node of this name."""
+
+    def matching(self, *tokens: str) -> list[NodeView]:
+        """Return the Nodes with one of these provider ids, or that name one of these machines."""
 
 
 @attrs.frozen(kw_only=True)
@@ -421,7 +437,8 @@ def machine_named_by(node: NodeView) -> str:
         return f"{node.annotations.get(names.NODE_CLUSTER_NAMESPACE, '')}/{name}"
     if name := node.labels.get(names.K0SMOTRON_MACHINE):
         return f"/{name}"
-    return node.annotations.get(names.CORDONED_BY, "")
+    # The Node of `spec.node` is never left over, even if its machine has vanished during a drain.
+    return "" if names.CLAIMED_BY in node.annotations else node.annotations.get(names.CORDONED_BY, "")
 
 
 def names_of(machine: Metadata) -> tuple[str, str]:

@@ -40,6 +40,7 @@ class Plan:
         shutdown, reclaim, provisioning, last_node, node_ref: the new values of these parts of status.
         machine_ready: the MachineReady condition; None for False with this plan's reason and message.
         node_removed: the NodeRemoved condition; None for no condition.
+        disturbed: the NodeUndisturbed condition; None for no condition.
         scheduled: the message of the Scheduled condition; empty for the target's own sentence.
         taints: None keeps the stored taints and their condition.
         replace: whether the Machine has to be removed now, although it is wanted.
@@ -63,6 +64,7 @@ class Plan:
     node_ref: NodeReference | None = None
     machine_ready: ConditionState | None = None
     node_removed: ConditionState | None = None
+    disturbed: ConditionState | None = None
     scheduled: str = ""
     taints: Taints | None = None
     replace: bool = False

@@ -28,6 +28,7 @@ class Policy(DeprecatedPolicyFields):
             joins until it has been the same for as long.
         agent_silent_after: how long the heartbeat of a node agent is valid; None for no limit.
         label_hours: whether Nodes get the label with their hours. A simulation saves these steps.
+        scan_wait: how long the Node of `spec.node` stays closed until its agent has scanned the host.
         force_finalizer_on_timeout: whether to remove the finalizer if a removal cannot finish.
     """
 
@@ -46,6 +47,7 @@ class Policy(DeprecatedPolicyFields):
     agent_silent_after: timedelta | None = timedelta(minutes=3)
     label_hours: bool = True
     unmount_wait: timedelta = timedelta(seconds=30)
+    scan_wait: timedelta = timedelta(seconds=30)
 
 
 DEFAULT_POLICY = Policy()

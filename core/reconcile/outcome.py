@@ -10,7 +10,7 @@ from fivespot.core.errors import FivespotError, Outdated
 from fivespot.core.names import RECLAIM_HOLD
 
 
-def step_of(action: act.Action) -> tuple[StepKind, str]:  # noqa: C901 - a table
+def step_of(action: act.Action) -> tuple[StepKind, str]:  # noqa: C901, PLR0912 - a table
     """Return what an action tries: for decisions, and in words that follow `could not`."""
     match action:
         case act.Create():
@@ -24,6 +24,8 @@ def step_of(action: act.Action) -> tuple[StepKind, str]:  # noqa: C901 - a table
             return StepKind.AGENT, f"{AGENT_STEP} of Node {action.node}"
         case act.SetTaints() | act.SetLabels():
             text = f"{'taint' if isinstance(action, act.SetTaints) else 'label'} node {action.node}"
+        case act.ChangeNode():
+            text = f"{action.step.value} Node {action.node}"
         case act.AddFinalizer() | act.RemoveFinalizer():
             text = f"{'add' if isinstance(action, act.AddFinalizer) else 'remove'} the finalizer"
         case act.DeletePod():

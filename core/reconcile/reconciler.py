@@ -7,8 +7,6 @@ from typing import Any, Final
 import attrs
 
 from fivespot.core.decision.actions import Decision, Part
-from fivespot.core.decision.cluster_api.build_context import context_of
-from fivespot.core.decision.cluster_api.lend import needs_proof, node_to_stop
 from fivespot.core.decision.cluster_api.spec_check import current_check, next_check
 from fivespot.core.decision.decide import decide
 from fivespot.core.decision.knowledge import Known, Unknown, value_of
@@ -17,6 +15,7 @@ from fivespot.core.decision.observation import MachineView, Observation, Slot
 from fivespot.core.decision.policy import Policy
 from fivespot.core.decision.status.judge import needs_provider
 from fivespot.core.decision.status.metrics import reclaim_times
+from fivespot.core.decision.ways import way_of
 from fivespot.core.errors import RequestFailed
 from fivespot.core.ports import Observer, Performer, ReconcileMetrics, SlotAllocator, StatusWriter, TimeSource
 from fivespot.core.reconcile.caps import Stage, begins
@@ -109,11 +108,12 @@ class Reconciler:
 
     async def stop_work(self, view: MachineView, memory: Memory) -> Result:
         """Stop the work on a host whose owner waits. This runs beside `reconcile`, and needs no status."""
-        context = context_of(self._observe(view, memory), self.clock.now(), self.policy)
-        if needs_proof(context):
+        way = way_of(view)
+        context = way.context_of(self._observe(view, memory), self.clock.now(), self.policy)
+        if way.needs_proof(context):
             obs = await self.observer.confirm(context.obs, [Part.MACHINE])
-            context = context_of(obs, self.clock.now(), self.policy)
-        node, followed = node_to_stop(context), memory.stops_work
+            context = way.context_of(obs, self.clock.now(), self.policy)
+        node, followed = way.node_to_stop(context), memory.stops_work
         if (
             until := memory.head_start_until(self.clock.monotonic(), owner_waits=node is not None)
         ) is not None:

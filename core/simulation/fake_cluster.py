@@ -112,6 +112,8 @@ class FakeCluster:
                 self.pods = tuple(pod for pod in self.pods if pod.uid != action.uid)
             case act.AdoptOwner():
                 self._adopt(action)
+            case act.ChangeNode() if self.node is not None:
+                self._change_node(self.node, action)
             case _:
                 self._on_node(action)
         return _objects(self) != before
@@ -208,6 +210,19 @@ class FakeCluster:
                 self.node = attrs.evolve(self.node, annotations=_merged(annotations, act.NO_REQUEST))
             case _:
                 pass
+
+    def _change_node(self, node: NodeView, action: act.ChangeNode) -> None:
+        annotations, config = _merged(node.annotations, action.annotations), self.agent_config
+        if action.step is act.NodeStep.LEND and config is not None:
+            # A healthy agent scans its host at once.
+            annotations[AGENT_HEARTBEAT] = confirmation(config.text, owner_first=bool(config.owner_first))
+        self.node = attrs.evolve(
+            node,
+            taints=node.taints if action.taints is None else action.taints,
+            unschedulable=node.unschedulable if action.cordoned is None else action.cordoned,
+            labels=_merged(node.labels, action.labels),
+            annotations=annotations,
+        )
 
     # What Cluster API and its providers do; `world.py` calls these when they are due
 

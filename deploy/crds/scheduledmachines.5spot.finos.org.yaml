@@ -114,6 +114,18 @@ spec:
                 description: false takes the machine out of its cluster, whatever its schedule says.
                 type: boolean
                 default: true
+              node:
+                description: 'Lend a Node that stays registered, without Cluster API: 5-Spot opens and closes it by a taint.'
+                type: object
+                properties:
+                  name:
+                    description: Name of the Node.
+                    type: string
+                    pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$
+                    minLength: 1
+                    maxLength: 253
+                required:
+                - name
               clusterName:
                 description: Name of the Cluster that the machine joins. It cannot change while a Machine exists.
                 type: string
@@ -355,7 +367,7 @@ spec:
                     enum:
                     - NextWindow
                   ownerFirst:
-                    description: 'true: while the host is lent, its own processes get processor time and disk before the pods. Needs killIfCommands or onUnlock.'
+                    description: 'true: while the host is lent, its own processes get processor time, disk and memory before the pods. Needs killIfCommands or onUnlock.'
                     type: boolean
                   requireAgent:
                     description: 'true: the Node takes no new pods while the condition AgentReady is not True. Needs killIfCommands or onUnlock. The kubelet has to register with the taint 5spot.finos.org/agent-not-ready:NoSchedule.'
@@ -376,7 +388,7 @@ spec:
                 - rule: '!self.matches(''^[0-9]{1,8}[smh]$'') || duration(self) <= duration(''24h'')'
                   message: write a whole number and one of s, m, h, at most 24h, such as 90s, 5m or 2h
               nodeTaints:
-                description: Taints that the Node has while the machine is in the cluster.
+                description: Taints that the Node has while the machine is in the cluster; with `node`, all day.
                 type: array
                 items:
                   description: A taint of the Node. Key and effect identify it.
@@ -414,7 +426,7 @@ spec:
                 - key
                 - effect
               kubeconfigSecretRef:
-                description: 'The Secret with the kubeconfig of the cluster that the machine joins. Default: key value of Secret <clusterName>-kubeconfig.'
+                description: 'The Secret with the kubeconfig of the cluster that the machine joins. Default: key value of Secret <clusterName>-kubeconfig; with `node`, the controller''s own cluster.'
                 type: object
                 properties:
                   name:
@@ -456,9 +468,6 @@ spec:
                   message: 5-Spot does not deliver this file; remove `kata`, and write /etc/k0s/containerd.d/kata.toml with `files` in bootstrapSpec.spec of kind K0sWorkerConfig
             required:
             - schedule
-            - clusterName
-            - bootstrapSpec
-            - infrastructureSpec
             x-kubernetes-validations:
             - rule: '!(has(self.reclaim) && has(self.reclaim.ownerFirst) && self.reclaim.ownerFirst) || (has(self.killIfCommands) && size(self.killIfCommands) > 0) || (has(self.reclaim.onUnlock) && self.reclaim.onUnlock)'
               message: ownerFirst needs the node agent; list the owner's programs in spec.killIfCommands, set spec.reclaim.onUnlock, or remove ownerFirst
@@ -466,6 +475,36 @@ spec:
             - rule: '!(has(self.reclaim) && has(self.reclaim.requireAgent) && self.reclaim.requireAgent) || (has(self.killIfCommands) && size(self.killIfCommands) > 0) || (has(self.reclaim.onUnlock) && self.reclaim.onUnlock)'
               message: requireAgent needs the node agent; list the owner's programs in spec.killIfCommands, set spec.reclaim.onUnlock, or remove requireAgent
               fieldPath: .reclaim.requireAgent
+            - rule: has(self.node) || has(self.clusterName)
+              message: set clusterName; only a machine with spec.node has none
+              fieldPath: .clusterName
+              reason: FieldValueRequired
+            - rule: has(self.node) || has(self.bootstrapSpec)
+              message: set bootstrapSpec; only a machine with spec.node has none
+              fieldPath: .bootstrapSpec
+              reason: FieldValueRequired
+            - rule: has(self.node) || has(self.infrastructureSpec)
+              message: set infrastructureSpec; only a machine with spec.node has none
+              fieldPath: .infrastructureSpec
+              reason: FieldValueRequired
+            - rule: '!(has(self.node) && has(self.clusterName))'
+              message: clusterName is for Cluster API, and spec.node lends a Node without it; remove one of them
+              fieldPath: .clusterName
+            - rule: '!(has(self.node) && has(self.bootstrapSpec))'
+              message: bootstrapSpec is for Cluster API, and spec.node lends a Node without it; remove one of them
+              fieldPath: .bootstrapSpec
+            - rule: '!(has(self.node) && has(self.infrastructureSpec))'
+              message: infrastructureSpec is for Cluster API, and spec.node lends a Node without it; remove one of them
+              fieldPath: .infrastructureSpec
+            - rule: '!(has(self.node) && has(self.machineTemplate))'
+              message: machineTemplate is for Cluster API, and spec.node lends a Node without it; remove one of them
+              fieldPath: .machineTemplate
+            - rule: '!(has(self.node) && has(self.version))'
+              message: version is for Cluster API, and spec.node lends a Node without it; remove one of them
+              fieldPath: .version
+            - rule: '!(has(self.node) && has(self.failureDomain))'
+              message: failureDomain is for Cluster API, and spec.node lends a Node without it; remove one of them
+              fieldPath: .failureDomain
           status:
             description: The observed state.
             type: object
@@ -598,6 +637,12 @@ spec:
                   cluster:
                     description: The Cluster in which it was found.
                     type: string
+              lentSince:
+                description: 'For `spec.node`: since when the Node is lent. Absent once it is closed and drained.'
+                type: string
+                pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                format: date-time
+                maxLength: 35
               lastNode:
                 description: The last Node of the machine. It shows whether a Node without a Machine is left over.
                 type: object
@@ -634,7 +679,7 @@ spec:
                       description: Effect.
                       type: string
               lastScheduledTime:
-                description: When the CAPI Machine was last created.
+                description: When the CAPI Machine was last created, or the Node of `spec.node` was last lent.
                 type: string
                 pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                 format: date-time
@@ -919,4 +964,10 @@ spec:
           fieldPath: .spec.clusterName
         - rule: '!(has(oldSelf.status) && has(oldSelf.status.machineRef)) || (has(self.spec.kubeconfigSecretRef) == has(oldSelf.spec.kubeconfigSecretRef) && (!has(self.spec.kubeconfigSecretRef) || self.spec.kubeconfigSecretRef == oldSelf.spec.kubeconfigSecretRef))'
           message: 'spec.kubeconfigSecretRef: delete the machine first, or wait until no machine exists: this field cannot change while one does'
+          fieldPath: .spec.kubeconfigSecretRef
+        - rule: '!(has(self.spec.node) || has(oldSelf.spec.node)) || (has(self.spec.node) == has(oldSelf.spec.node) && (!has(self.spec.node) || self.spec.node == oldSelf.spec.node))'
+          message: 'spec.node: delete the machine and create it again: with spec.node, it cannot change'
+          fieldPath: .spec.node
+        - rule: '!(has(self.spec.node) || has(oldSelf.spec.node)) || (has(self.spec.kubeconfigSecretRef) == has(oldSelf.spec.kubeconfigSecretRef) && (!has(self.spec.kubeconfigSecretRef) || self.spec.kubeconfigSecretRef == oldSelf.spec.kubeconfigSecretRef))'
+          message: 'spec.kubeconfigSecretRef: delete the machine and create it again: with spec.node, it cannot change'
           fieldPath: .spec.kubeconfigSecretRef

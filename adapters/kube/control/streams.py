@@ -36,6 +36,7 @@ from fivespot.core.decision.observation import (
     PodView,
     ProviderView,
 )
+from fivespot.core.decision.ways import CLUSTER_API, way_of
 from fivespot.core.errors import FivespotError, InvalidSpec
 from fivespot.core.names import AGENT_LABEL, CAPI_GROUP, K0SMOTRON_KIND, MACHINE_LABEL, SYSTEM_NAMESPACE
 
@@ -141,7 +142,7 @@ def dependent_stream(machine: MachineView, role: Role) -> WatchSpec[Known[Depend
     if spec is None:
         return None
     template = spec.bootstrap_spec if role is Role.BOOTSTRAP else spec.infrastructure_spec
-    return _labelled(template.api_version, template.kind)
+    return _labelled(template.api_version, template.kind) if template.kind else None
 
 
 @functools.lru_cache(maxsize=256)
@@ -170,7 +171,11 @@ def _unlabelled(stream: WatchSpec[Known[DependentView]]) -> WatchSpec[Known[Depe
 
 def streams_of(machine: MachineView) -> frozenset[WatchSpec[Any]]:
     """Return every stream of the management cluster that a machine needs."""
+    if way_of(machine) is not CLUSTER_API:
+        return _needed(provider_stream(machine))
     return _needed(
+        CLUSTERS,
+        CAPI_MACHINES,
         provider_stream(machine),
         dependent_stream(machine, Role.BOOTSTRAP),
         dependent_stream(machine, Role.INFRASTRUCTURE),
@@ -179,8 +184,8 @@ def streams_of(machine: MachineView) -> frozenset[WatchSpec[Any]]:
 
 
 @functools.lru_cache(maxsize=256)
-def _needed(*others: WatchSpec[Any] | None) -> frozenset[WatchSpec[Any]]:
-    return frozenset(stream for stream in (CLUSTERS, CAPI_MACHINES, *others) if stream is not None)
+def _needed(*streams: WatchSpec[Any] | None) -> frozenset[WatchSpec[Any]]:
+    return frozenset(stream for stream in streams if stream is not None)
 
 
 AGENT_CONFIGS: Final = WatchSpec[Known[AgentConfigView]](

@@ -12,6 +12,7 @@ from fivespot.core.decision.cluster_api.spec_check import current_check, next_ch
 from fivespot.core.decision.context import ReconcileContext, decided_by_override
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, value_of
 from fivespot.core.decision.lending import is_lent
+from fivespot.core.decision.messages import PAUSED_ITSELF
 from fivespot.core.decision.observation import (
     CapiMachineView,
     ClusterView,
@@ -22,8 +23,6 @@ from fivespot.core.decision.observation import (
 from fivespot.core.decision.policy import Policy
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.want import target as targets
-from fivespot.core.decision.want.override import override_of
-from fivespot.core.decision.want.verdict import effective, spot_schedule, verdict_of
 from fivespot.core.names import PAUSED
 
 
@@ -31,7 +30,7 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> ReconcileCont
     """Return the context of an observation."""
     obs = targets.with_kill_switch_of_host(obs, now)
     machine = obs.machine
-    meta, status, intent = machine.metadata, machine.status, machine.intent
+    meta, status = machine.metadata, machine.status
     foreign: list[Role] = []
     capi = ownership.only_ours(obs.capi_machine, meta, status.machine_ref, Role.MACHINE, foreign)
     if (
@@ -53,27 +52,11 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> ReconcileCont
     request = reclaims.request_on(value_of(joined))
     awaited = request if request is not None and reclaims.is_awaited(machine) else None
     stale = awaited if awaited is not None and reclaims.is_stale(awaited, machine, seen) else None
-    verdict = verdict_of(obs.provider, intent.schedule)
     begun = _begun(status, seen, value_of(bootstrap), value_of(infrastructure))
-    spot = spot_schedule(
-        verdict,
-        status.spot_schedule,
-        intent.schedule,
-        now,
-        begun=begun,
-        due=status.next_activation or status.next_cleanup,
-        window=policy.unsteady_window,
-    )
     # A Machine that could not be read may exist, and must not be removed.
     exists = isinstance(capi, Unknown) or (seen is not None and not seen.metadata.deleting)
-    schedule = effective(verdict, spot, machine_exists=exists)
-    facts = targets.Facts(
-        obs=obs,
-        schedule=schedule,
-        requested=awaited if stale is None else None,
-        override=override_of(meta.annotations),
-        now=now,
-    )
+    requested = awaited if stale is None else None
+    verdict, spot, facts = targets.facts_of(obs, now, policy, requested, begun=begun, lent=exists)
     target = targets.target_of(facts)
     bootstrap = _without_unserved(bootstrap, status.bootstrap_ref, capi, up=target.up)
     infrastructure = _without_unserved(infrastructure, status.infrastructure_ref, capi, up=target.up)
@@ -87,7 +70,7 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> ReconcileCont
         status=status,
         verdict=verdict,
         spot=spot,
-        schedule=schedule,
+        schedule=facts.schedule,
         facts=facts,
         target=target,
         capi=capi,
@@ -126,7 +109,7 @@ def _without_unserved(
 
 def _paused_by(machine: MachineView, capi: CapiMachineView | None, cluster: ClusterView | None) -> str | None:
     if PAUSED in machine.metadata.annotations:
-        return f"the annotation {PAUSED} on this object"
+        return PAUSED_ITSELF
     if capi is not None and PAUSED in capi.metadata.annotations:
         return f"the annotation {PAUSED} on its Machine"
     if cluster is not None and cluster.paused:

@@ -71,7 +71,10 @@ def _digest(value: Any) -> str:
 
 
 def host_of(spec: ScheduledMachineSpec) -> str:
-    """Return the host that a spec names."""
+    """Return the host that a spec names: an address, or a Node and the Secret of its cluster."""
+    if spec.node is not None:
+        secret = spec.kubeconfig_secret_ref
+        return f"node:{spec.node.name}" + (f":{secret.name}:{secret.key}" if secret is not None else "")
     return host_in(spec.infrastructure_spec.spec)
 
 

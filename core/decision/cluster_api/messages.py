@@ -119,14 +119,6 @@ def dry_run_unanswered(error: str) -> str:
 # The Node of the machine
 
 
-def node_ready(node: str) -> str:
-    return f"Node {node} is Ready"
-
-
-def node_not_ready(node: str) -> str:
-    return f"Node {node} is not Ready"
-
-
 def waiting_for_node(machine: str) -> str:
     return f"waiting for the Node of Machine {machine}"
 
@@ -155,8 +147,6 @@ def node_not_in_cluster(machine: str, node: str) -> str:
 NO_MACHINE: Final = "the machine does not exist"
 REMOVED_FOR_DELETION: Final = "the machine was removed; deleting the ScheduledMachine"
 DELETED_WITHOUT_MACHINE: Final = "deleting only the ScheduledMachine; its machine stays in the cluster"
-KILLED: Final = "removed by the kill switch; to use the machine again, set spec.killSwitch to false"
-DISABLED: Final = "disabled: spec.enabled is false"
 
 
 def not_ours_to_kill(namespace: str, name: str) -> str:
@@ -165,10 +155,6 @@ def not_ours_to_kill(namespace: str, name: str) -> str:
         f"the kill switch has stopped nothing: Machine {name} does not belong to this ScheduledMachine. "
         f"To stop its host: {command}"
     )
-
-
-def leaving(why: str) -> str:
-    return f"leaving the cluster: {why}"
 
 
 def deleting_machine(machine: str, why: str) -> str:
@@ -196,10 +182,6 @@ def waiting_for_deletion(what: str) -> str:
 
 def waiting_to_drain(why: str) -> str:
     return f"waiting until the Node can be drained: {why}"
-
-
-def stuck(command: str) -> str:
-    return f". If this does not end, check the host. To delete this ScheduledMachine anyway: {command}"
 
 
 def removing_unrecorded(machine: str) -> str:
@@ -252,8 +234,3 @@ def held_by_finalizers(what: str, finalizers: Sequence[str], ssh_key: str, comma
         f"{what} still has the finalizer {listed(finalizers)}: does its controller run{secret}? "
         f"If you have cleaned the host up yourself: {command}"
     )
-
-
-def remove_finalizers(resource: str, namespace: str, name: str) -> str:
-    patch = '{"metadata":{"finalizers":null}}'
-    return f"kubectl patch {resource} -n {namespace} {name} --type merge -p '{patch}'"

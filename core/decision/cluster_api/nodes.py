@@ -1,28 +1,19 @@
 """Which Node is the machine's."""
 
-from typing import Protocol
-
 from fivespot.core.api import reasons
 from fivespot.core.api.common import Metadata
+from fivespot.core.api.machine_status import Manner
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, value_of
+from fivespot.core.decision.lending import is_lent, is_reclaimed
 from fivespot.core.decision.observation import (
     CapiMachineView,
     MachineView,
+    Nodes,
     NodeView,
     Observation,
     machine_named_by,
     names_of,
 )
-
-
-class Nodes(Protocol):
-    """The Nodes of a cluster at one instant."""
-
-    def named(self, name: str) -> Known[NodeView]:
-        """Return the Node of this name."""
-
-    def matching(self, *tokens: str) -> list[NodeView]:
-        """Return the Nodes whose `tokens_of` has one of these."""
 
 
 def tokens_of(node: NodeView) -> list[str]:
@@ -41,6 +32,13 @@ def tokens_for(machine: MachineView, capi: CapiMachineView | None, former_provid
         status.provider_id or "",
         former_provider_id,
     } - {""}
+
+
+def find_nodes(
+    machine: MachineView, capi: CapiMachineView | None, nodes: Nodes, former_provider_id: str
+) -> tuple[Known[NodeView], Known[NodeView]]:
+    """Return `node` and `last_node` of the observation."""
+    return find_node(machine, capi, nodes), find_last_node(machine, capi, nodes, former_provider_id)
 
 
 def find_node(machine: MachineView, capi: CapiMachineView | None, nodes: Nodes) -> Known[NodeView]:
@@ -127,3 +125,13 @@ def joined_node(obs: Observation, machine: Metadata, node: Known[NodeView]) -> K
     if not isinstance(node, Unknown) or seen is None or seen.provider_id or _is_another(obs, seen):
         return node
     return obs.node if machine_named_by(seen) in names_of(machine) else node
+
+
+def needs_pods(machine: MachineView, node: NodeView) -> bool:
+    """Return whether the Node's pods matter: in a removal or a reclaim, or if the Node is left over."""
+    status, shutdown = machine.status, machine.status.shutdown
+    reclaimed = is_reclaimed(machine, node)
+    if reclaimed or (shutdown is not None and shutdown.manner is Manner.NOW):
+        # The kill switch deletes the Machine first, so it must not wait for the list.
+        return reclaimed and not machine.intent.kill_switch
+    return shutdown is not None or (status.last_node is not None and not is_lent(status))

@@ -81,8 +81,7 @@ def with_startup_taint(recorded: Sequence[Taint], node: NodeView) -> Sequence[Ta
 
 def _is_being_freed(context: ReconcileContext) -> bool:
     """Whether a request of the agent could not free the host any sooner."""
-    deleted = context.running is None and not isinstance(context.capi, Unknown)
-    return deleted or context.target.manner is Manner.NOW
+    return not context.may_keep_host or context.target.manner is Manner.NOW
 
 
 def _by_heartbeat(

@@ -117,7 +117,7 @@ def drain_timed_out(left: str) -> str:
     return f"the drain timed out with {left}"
 
 
-HELD_AFTER_TIMEOUT: Final = ". spec.onDrainTimeout is Hold: to delete the machine anyway, set it to Force"
+HELD_AFTER_TIMEOUT: Final = ". spec.onDrainTimeout is Hold: to end the drain anyway, set it to Force"
 
 
 def draining(

@@ -1,4 +1,4 @@
-"""Keep the Node of a wanted machine up to date: its cordon, taints, labels and agent.
+"""Keep the Node of a wanted machine, or a closed Node, up to date: its cordon, taints, labels and agent.
 
 During a pause, only stale reclaim requests are removed, and the hours that are left are lowered.
 """
@@ -16,7 +16,7 @@ from fivespot.core.decision.node import messages
 from fivespot.core.decision.node.agent_readiness import agent_taints, with_startup_taint
 from fivespot.core.decision.node.agent_setup import set_up_agent
 from fivespot.core.decision.node.cordon import uncordon
-from fivespot.core.decision.node.labels import label_upkeep
+from fivespot.core.decision.node.labels import label_upkeep, withdraw_labels
 from fivespot.core.decision.node.notice import Notice, notice_events, notice_of, notice_taints
 from fivespot.core.decision.node.taints import TaintPlan, applied_taints, plan_taints
 from fivespot.core.decision.observation import NodeView
@@ -35,7 +35,7 @@ class NodeUpkeep:
     wakes: tuple[datetime, ...] = ()
 
 
-def node_upkeep(context: ReconcileContext, machine_uid: str, *, stray: bool) -> NodeUpkeep:
+def node_upkeep(context: ReconcileContext, machine_uid: str = "", *, stray: bool = False) -> NodeUpkeep:
     """Return the differences between the wanted and the observed Node. A `stray` Node has to stay closed."""
     node = context.joined
     if node is None:
@@ -54,7 +54,9 @@ def node_upkeep(context: ReconcileContext, machine_uid: str, *, stray: bool) -> 
         elif not stray:
             # The machine may be wanted again, or adopted.
             actions.extend(uncordon(context, node))
-    labelling, wakes = label_upkeep(context, node, notice)
+    labelling, wakes = (
+        label_upkeep(context, node, notice) if context.keeps_host else (withdraw_labels(node), ())
+    )
     if not stray:
         actions.extend(labelling)
     if context.paused_by is None:

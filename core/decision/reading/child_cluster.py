@@ -18,6 +18,8 @@ _NODE_KEYS = frozenset(
     {names.AGENT_LABEL, names.AGENT_HEARTBEAT, names.APPLIED_TAINTS}
     | {names.LENT, names.LEAVES_AT, names.HOURS_LEFT}
     | {names.K0SMOTRON_MACHINE, names.NODE_MACHINE, names.NODE_CLUSTER_NAMESPACE, names.CORDONED_BY}
+    | {names.CONSENT, names.CLAIMED_BY, names.LENT_SINCE, names.EXCLUDE_DISRUPTION}
+    | {*names.CONTROL_PLANE_LABELS}
     | {names.RECLAIM_REQUESTED, names.RECLAIM_REASON, names.RECLAIM_REQUESTED_AT}
 )
 """The labels and annotations of a Node that decisions use."""

@@ -18,6 +18,7 @@ from fivespot.core.api.machine_spec import (
     ScheduledMachineSpec,
     ScheduleReference,
     SecretKeyReference,
+    StandingNode,
 )
 from fivespot.core.api.machine_status import ScheduledMachineStatus
 from fivespot.core.api.validate import problems_of
@@ -127,6 +128,7 @@ def _intent(spec: ScheduledMachineSpec) -> Intent:
         rejoin=spec.reclaim.rejoin if spec.reclaim is not None else None,
         rejoin_after=spec.reclaim.rejoin_after if spec.reclaim is not None else None,
         kubeconfig_secret_ref=spec.kubeconfig_secret_ref,
+        node_name=spec.node.name if spec.node is not None else "",
     )
 
 
@@ -146,6 +148,7 @@ def _intent_of_invalid(raw: Any) -> Intent:
         enabled=read("enabled", bool, _DEFAULTS.enabled),
         kill_switch=read("killSwitch", bool, _DEFAULTS.kill_switch),
         cluster_name=read("clusterName", str, ""),
+        node_name=read("node", StandingNode, StandingNode(name="")).name,
         schedule=_reference_of_invalid(fields.get("schedule")),
         graceful_shutdown_timeout=read("gracefulShutdownTimeout", Duration, timeout),
         node_drain_timeout=read("nodeDrainTimeout", Duration, timeout),

@@ -116,7 +116,8 @@ def received_at(machine: MachineView, node: NodeView, now: datetime) -> datetime
     """Return since when the request on the Node has waited; None if it is new, or if that is unknown."""
     status, since = machine.status, node.requested_at
     starts = (machine.metadata.created_at, status.last_scheduled_time)
-    if since is None or status.machine_ref is None or since < max(filter(None, starts), default=since):
+    lent = status.machine_ref or status.lent_since
+    if since is None or lent is None or since < max(filter(None, starts), default=since):
         return None
     if machine.metadata.generation != status.observed_generation:
         # The edit may have enabled reclaims.

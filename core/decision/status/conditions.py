@@ -17,6 +17,7 @@ from fivespot.core.decision.context import ReconcileContext, decided_by_override
 from fivespot.core.decision.knowledge import CHILD_OUT_OF_REACH, Absent, Present, Unknown
 from fivespot.core.decision.node.agent_readiness import AGENT_PROBLEMS, Readiness
 from fivespot.core.decision.node.agent_setup import agent_condition
+from fivespot.core.decision.phase import Presence
 from fivespot.core.decision.plan import ConditionState, Plan
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.status import messages
@@ -123,7 +124,7 @@ def _scheduled(sources: Sources) -> ConditionState:
         text = f"{text}; {override}"
     if target.up:
         return ConditionState("True", reasons.SCHEDULE_ACTIVE, text)
-    if target.decider is Decider.RECLAIM and sources.plan.clear:
+    if target.decider is Decider.RECLAIM and sources.plan.state is Presence.GONE:
         return ConditionState("False", reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE, text)
     return ConditionState("False", _NOT_SCHEDULED.get(target.decider, reasons.SCHEDULE_INACTIVE), text)
 
@@ -151,10 +152,11 @@ def _references_valid(sources: Sources) -> ConditionState:
         return ConditionState("False", reasons.REFERENCES_INVALID, str(context.machine.problems[0]))
     if obs.failure is not None and obs.failure.reason == reasons.REFERENCES_INVALID:
         return ConditionState("False", reasons.REFERENCES_INVALID, obs.failure.message)
-    if isinstance(obs.cluster, Absent) and isinstance(context.capi, Present):
+    no_cluster = isinstance(obs.cluster, Absent) and bool(context.machine.intent.cluster_name)
+    if no_cluster and isinstance(context.capi, Present):
         text = messages.cluster_missing_for_machine(context.machine.intent.cluster_name)
         return ConditionState("False", reasons.REFERENCES_INVALID, text)
-    if isinstance(obs.cluster, Absent) and context.may_join:
+    if no_cluster and context.may_join:
         text = cluster_missing(context.machine.intent.cluster_name)
         return ConditionState("False", reasons.REFERENCES_INVALID, text)
     for part in (obs.capi_machine, obs.cluster, obs.infrastructure, obs.bootstrap):
@@ -243,7 +245,7 @@ class _Row(NamedTuple):
     warns: bool = False
 
 
-_ALWAYS_WARN: Final = frozenset({*AGENT_PROBLEMS, reasons.HOST_UNREACHABLE})
+_ALWAYS_WARN: Final = frozenset({*AGENT_PROBLEMS, reasons.HOST_UNREACHABLE, reasons.PODS_WAIT_FOR_HOST})
 """Reasons that get an Event also while their condition is Unknown."""
 _TABLE: Final = (
     _Row(reasons.READY, attrgetter("ready")),
@@ -274,6 +276,7 @@ _TABLE: Final = (
     ),
     _Row(reasons.HOST_RESET, lambda it: reset_condition(it.context, it.plan), warns=True),
     _Row(reasons.NODE_REMOVED, attrgetter("plan.node_removed"), warns=True),
+    _Row(reasons.NODE_UNDISTURBED, attrgetter("plan.disturbed"), warns=True),
     _Row(reasons.RETURNED_ON_TIME, attrgetter("late"), warns=True),
     _Row(reasons.AGENT_READY, attrgetter("agent.condition"), warns=True),
     _Row(

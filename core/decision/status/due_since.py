@@ -11,6 +11,7 @@ from fivespot.core.api.kinds import COMPOSITE
 from fivespot.core.api.machine_status import Manner
 from fivespot.core.decision.context import ReconcileContext, decided_by_override
 from fivespot.core.decision.knowledge import value_of
+from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.want.override import Override
 from fivespot.core.decision.want.verdict import is_punctual
@@ -47,7 +48,8 @@ def _first(context: ReconcileContext, *times: datetime | None) -> datetime | Non
     """Return the earliest time at which the recorded Machine was lent, by the clock of the removal."""
     status, capi = context.status, value_of(context.capi)
     recorded, scheduled = status.machine_ref, condition(status.conditions, reasons.SCHEDULED)
-    if recorded is None or scheduled is None or (capi is not None and capi.metadata.uid != recorded.uid):
+    another = capi is not None and (recorded is None or capi.metadata.uid != recorded.uid)
+    if not is_lent(status) or scheduled is None or another:
         return None
     starts = (context.machine.metadata.created_at, status.last_scheduled_time, scheduled.last_transition_time)
     start = max(filter(None, starts), default=context.now).replace(microsecond=0)

@@ -11,7 +11,7 @@ import attrs
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.api.machine_status import Decider, ScheduledMachineStatus
-from fivespot.core.decision.actions import Decision, Delete, DeleteNode, Event, Role
+from fivespot.core.decision.actions import ChangeNode, Decision, Delete, DeleteNode, Event, NodeStep, Role
 from fivespot.core.decision.reclaim.request import in_progress
 
 DRAINED = "drained"
@@ -60,7 +60,7 @@ def tally(before: ScheduledMachineStatus, after: ScheduledMachineStatus, events:
 
 @attrs.frozen(kw_only=True)
 class ReclaimTimes:
-    """How long a reclaim took until the controller deleted the CAPI Machine.
+    """How long a reclaim took until the controller deleted the CAPI Machine, or ended the Node's loan.
 
     Attributes:
         latency: the time since the API server stored the request, or else since the controller saw it.
@@ -74,14 +74,17 @@ class ReclaimTimes:
 
 
 def reclaim_times(decision: Decision, now: datetime) -> ReclaimTimes | None:
-    """Return the times of a reclaim whose CAPI Machine a decision has deleted by `now`; else None."""
+    """Return the times of a reclaim whose loan a decision has ended by `now`; else None."""
     record = decision.status.reclaim
     actions = [action for group in decision.groups for action in group.actions]
     deletes = any(isinstance(action, Delete) and action.role is Role.MACHINE for action in actions)
-    if not deletes or record is None or not in_progress(record) or record.observed_at is None:
+    returns = any(isinstance(action, ChangeNode) and action.step is NodeStep.RETURN for action in actions)
+    if not (deletes or returns) or record is None or not in_progress(record) or record.observed_at is None:
         return None
     # The Node is deleted together with the Machine only if it has no pod.
-    drained = record.pods_deleted_at is not None or any(isinstance(action, DeleteNode) for action in actions)
+    drained = (
+        record.pods_deleted_at is not None or returns or any(isinstance(it, DeleteNode) for it in actions)
+    )
     since = record.received_at or record.observed_at
     return ReclaimTimes(
         latency=now - since,

@@ -59,7 +59,7 @@ def report(context: ReconcileContext, plan: Plan) -> Report:
     due_back, agent = return_of(context), agent_readiness(context)
     state = ConditionState("True" if ready else "False", plan.reason, message or "")
     conditions, told = conditions_of(Sources(context, plan, state, due_back.condition, agent), phase)
-    created = capi.metadata.created_at if capi is not None else None
+    created = capi.metadata.created_at if capi is not None else context.lent_since
     last_join, failed_joins = _join_history(context, created, ready=ready)
     status = ScheduledMachineStatus(
         phase=phase,
@@ -73,6 +73,7 @@ def report(context: ReconcileContext, plan: Plan) -> Report:
         bootstrap_ref=_reference(plan, value_of(context.bootstrap), stored.bootstrap_ref),
         infrastructure_ref=_reference(plan, value_of(context.infrastructure), stored.infrastructure_ref),
         node_ref=plan.node_ref,
+        lent_since=context.lent_since,
         last_node=plan.last_node,
         provider_id=_provider_id(plan, capi, stored.provider_id),
         applied_node_taints=_taints(plan, stored),
@@ -163,7 +164,7 @@ def _join_history(
 ) -> tuple[LastJoin | None, int | None]:
     """Return when the host last joined, and how often it has failed to join since then.
 
-    `created` is when the CAPI Machine was created, and None without one.
+    `created` is when the CAPI Machine was created or the standing Node was lent, and None without a loan.
     """
     stored = context.status
     failed = stored.failed_joins

@@ -86,9 +86,9 @@ def _late(deadline: datetime, why: str) -> ConditionState:
 
 
 def _has_host(context: ReconcileContext) -> bool:
-    """Whether the Machine or its infrastructure object exists. If they cannot be read, status decides."""
+    """Whether the host is lent, or its infrastructure object exists. If that is unknown, status decides."""
     recorded = is_lent(context.status)
-    return any(
+    return context.keeps_host or any(
         isinstance(part, Present) or (recorded and isinstance(part, Unknown))
         for part in (context.capi, context.infrastructure)
     )

@@ -9,15 +9,16 @@ from typing import Final
 
 import attrs
 
-from fivespot.core.api.machine_status import Decider, Manner
+from fivespot.core.api.machine_status import Decider, Manner, SpotScheduleStatus
 from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.lending import is_lent, must_leave_now
 from fivespot.core.decision.observation import Observation
+from fivespot.core.decision.policy import Policy
 from fivespot.core.decision.reclaim import request as reclaim
 from fivespot.core.decision.reclaim.messages import reclaim_held, reclaim_in_progress
 from fivespot.core.decision.want import messages
-from fivespot.core.decision.want.override import Override
-from fivespot.core.decision.want.verdict import Effective
+from fivespot.core.decision.want.override import Override, override_of
+from fivespot.core.decision.want.verdict import Effective, Verdict, effective, spot_schedule, verdict_of
 from fivespot.core.errors import InvalidSpec
 
 
@@ -83,6 +84,31 @@ def with_kill_switch_of_host(obs: Observation, now: datetime) -> Observation:
     return attrs.evolve(
         obs, machine=attrs.evolve(machine, intent=attrs.evolve(machine.intent, kill_switch=True))
     )
+
+
+def facts_of(
+    obs: Observation,
+    now: datetime,
+    policy: Policy,
+    requested: reclaim.Request | None,
+    *,
+    begun: bool,
+    lent: bool,
+) -> tuple[Verdict, SpotScheduleStatus, Facts]:
+    """Return the provider's answer, the new `status.spotSchedule`, and the input of the steps.
+
+    `begun`: the host is lent, but status does not say so yet. `lent`: it may be; no answer keeps it so.
+    """
+    status, reference = obs.machine.status, obs.machine.intent.schedule
+    verdict, due = verdict_of(obs.provider, reference), status.next_activation or status.next_cleanup
+    spot = spot_schedule(
+        verdict, status.spot_schedule, reference, now, begun=begun, due=due, window=policy.unsteady_window
+    )
+    schedule, override = (
+        effective(verdict, spot, machine_exists=lent),
+        override_of(obs.machine.metadata.annotations),
+    )
+    return verdict, spot, Facts(obs=obs, schedule=schedule, requested=requested, override=override, now=now)
 
 
 def _kill_switch_text(facts: Facts) -> str:

@@ -133,7 +133,7 @@ def reference_rows(kind: str) -> dict[str, str]:
 def test_reference_has_default_and_rule_of_a_field() -> None:
     page = api_reference()
     assert "| `spec.priority` | integer | `50` | 0 to 255 |" in page
-    assert "| `spec.clusterName` | string | *required* |" in page
+    assert "| `spec.schedule.name` | string | *required* |" in page
     assert "| `spec.gracefulShutdownTimeout` | duration | `5m` |" in page
     assert "cannot change while a Machine exists" in page
     assert f"`{names.RECLAIM_REQUESTED}`" in page

@@ -32,9 +32,10 @@ from fivespot.core.decision.observation import (
 from fivespot.core.decision.policy import Policy
 from fivespot.core.decision.status.metrics import ReclaimTimes
 from fivespot.core.decision.status.pruned import pruned_of
+from fivespot.core.decision.ways import way_of
 from fivespot.core.errors import Outdated, RequestFailed
 from fivespot.core.reconcile.memory import Memory
-from fivespot.core.reconcile.needs import needs_agent_config, needs_pods
+from fivespot.core.reconcile.needs import needs_agent_config
 from fivespot.core.reconcile.outcome import Outcome, StepFailed
 from fivespot.core.simulation.fake_cluster import FakeCluster
 from fivespot.core.simulation.fake_ports import FakePorts
@@ -153,7 +154,7 @@ class FaultyPorts(FakePorts):
         last = nodes.find_last_node(machine, capi, self, memory.provider_id)
         found, config, ours = value_of(node) or value_of(last), self.fake.agent_config, self.cached_machine()
         claimed = {effects.CLAIMED, ours.provider_id if ours else ""} - {""}
-        has_pods = found is not None and (memory.stops_work or needs_pods(machine, found))
+        has_pods = found is not None and (memory.stops_work or way_of(machine).needs_pods(machine, found))
         has_config = value_of(node) and needs_agent_config(machine, nodes.recorded_node(machine, self))
         named = self.matching(*names_of(machine.metadata))
         return {

@@ -92,10 +92,16 @@ def test_all_agree_on_every_reason(subtests: pytest.Subtests) -> None:
                 assert [*needs_attention(Fleet.from_documents([SCHEDULE, document]), EVENING)] == doctor
 
 
-def test_events_follow_the_severity_with_seven_exceptions() -> None:
+def test_events_follow_the_severity_with_few_exceptions() -> None:
     warns = {name for name in REASONS if Event(reason=name, message="").severity.value == "Warning"}
     serious = {name for name, row in REASONS.items() if row.severity}
-    assert warns - serious == {"KillSwitchActivated", "EmergencyReclaim", "OverrideRemoved", "PodsDisrupted"}
+    assert warns - serious == {
+        "KillSwitchActivated",
+        "EmergencyReclaim",
+        "OverrideRemoved",
+        "PodsDisrupted",
+        "NodeLeftClosed",
+    }
     assert serious - warns == {"Paused", "WaitingForPrevious", "HostShared"}
 
 

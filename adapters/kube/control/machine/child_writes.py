@@ -61,6 +61,8 @@ class ChildWrites:
             case act.SetLabels():
                 patch = {"metadata": {"uid": action.uid, "labels": dict(action.labels)}}
                 await self._patch_node(action.node, patch, FIELD_MANAGER)
+            case act.ChangeNode():
+                await self._change_node(action)
             case act.EvictPod():
                 await self._evict(action, outcome)
             case act.DeletePod():
@@ -120,6 +122,19 @@ class ChildWrites:
         meta = {"resourceVersion": action.resource_version, "annotations": {APPLIED_TAINTS: annotation}}
         patch = {"spec": {"taints": taints or None}, "metadata": meta}
         await self._patch_node(action.node, patch, TAINT_FIELD_MANAGER)
+
+    async def _change_node(self, action: act.ChangeNode) -> None:
+        spec: dict[str, Any] = {}
+        if action.taints is not None:
+            spec["taints"] = [_taint(taint) for taint in action.taints] or None
+        if action.cordoned is not None:
+            spec["unschedulable"] = action.cordoned or None
+        meta = {
+            "resourceVersion": action.resource_version,
+            "labels": dict(action.labels),
+            "annotations": dict(action.annotations),
+        }
+        await self._patch_node(action.node, {"spec": spec, "metadata": meta}, FIELD_MANAGER)
 
     async def _delete_pod(self, action: act.DeletePod, outcome: Outcome) -> None:
         await self.child.authors.mark(action)

@@ -32,7 +32,7 @@ from fivespot.core.errors import FivespotError
 from fivespot.core.ports import Clock
 from fivespot.core.reconcile.urgency import URGENT_PATIENCE
 
-__all__ = ["Child", "ChildKey", "Children", "child_key", "unreachable"]
+__all__ = ["OWN_CLUSTER", "Child", "ChildKey", "Children", "child_key", "unreachable"]
 
 _LOG: Final = logging.getLogger(__name__)
 _SWAP: Final = 5.0
@@ -41,10 +41,14 @@ _SILENT: Final = 15.0
 """Seconds for which the watch of Nodes may fail before the child cluster counts as unreachable."""
 _LISTEN: Final = 5.0
 """Seconds between checks whether a child cluster is silent. A check sends no request."""
+OWN_CLUSTER: Final = ChildKey(namespace="", secret="", entry="")
+"""The controller's own cluster, as the child cluster of `spec.node`. It uses the controller's client."""
 
 
 def child_key(machine: MachineView) -> ChildKey:
     """Return where the kubeconfig of a machine's cluster is."""
+    if machine.intent.in_own_cluster:
+        return OWN_CLUSTER
     return _shared_key(machine.metadata.namespace, *machine.intent.kubeconfig_secret)
 
 
@@ -56,12 +60,16 @@ def _shared_key(namespace: str, secret: str, entry: str) -> ChildKey:
 
 @attrs.define(eq=False, repr=False)
 class Child:
-    """A child cluster: its client and its streams. `heard` is set once its Nodes have been read."""
+    """A child cluster: its client and its streams. `heard` is set once its Nodes have been read.
+
+    The client of the controller's `own` cluster outlasts it.
+    """
 
     gateway: Gateway
     watches: Watches
     heard: asyncio.Event
     authors: Authors
+    own: bool = False
 
     @property
     def nodes(self) -> Reflector[Known[NodeView]] | None:
@@ -88,7 +96,8 @@ class Child:
         """Stop the streams and close the client."""
         await self.watches.close()
         await self.authors.close()
-        await self.gateway.close()
+        if not self.own:
+            await self.gateway.close()
 
     async def retire(self, written: Callable[[], Awaitable[None]]) -> None:
         """Stop the streams, and close the client when `written` and its requests in flight have ended.
@@ -185,7 +194,8 @@ class Children:
             entry.child.watches.want(user, ())
         if not entry.users:
             del self._entries[key]
-            self._secrets.release(key)
+            if key.secret:
+                self._secrets.release(key)
             self._end(self._stop(key, entry))
 
     async def _stop(self, key: ChildKey, entry: _Entry) -> None:
@@ -223,6 +233,10 @@ class Children:
 
         Raise nothing: no code awaits this task, so an exception would end it unnoticed.
         """
+        if key == OWN_CLUSTER:
+            if entry.child is None:
+                await self._swap(key, entry, self._made(key, entry, self._gateway), "")
+            return
         try:
             text = self._kubeconfig(key)
         except FivespotError as error:
@@ -304,7 +318,9 @@ class Children:
             metrics=self._metrics,
         )
         watches.want("nodes", [NODES])
-        return Child(gateway, watches, heard, Authors(gateway, self._clock, self._metrics))
+        return Child(
+            gateway, watches, heard, Authors(gateway, self._clock, self._metrics), own=key == OWN_CLUSTER
+        )
 
     def _kubeconfig(self, key: ChildKey) -> str | None:
         """Return the kubeconfig from the Secret; None while the Secret is being read.

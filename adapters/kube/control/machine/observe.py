@@ -13,7 +13,6 @@ from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
 from fivespot.core.api import reasons
 from fivespot.core.decision.actions import Part, Role
 from fivespot.core.decision.cluster_api.manifest import V1BETA2
-from fivespot.core.decision.cluster_api.nodes import find_last_node, find_node, recorded_node
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, all_of, value_of
 from fivespot.core.decision.lending import is_reclaimed
 from fivespot.core.decision.observation import (
@@ -27,10 +26,11 @@ from fivespot.core.decision.observation import (
     ProviderView,
     names_of,
 )
+from fivespot.core.decision.ways import CLUSTER_API, way_of
 from fivespot.core.names import AGENT_CONFIG_PREFIX, SYSTEM_NAMESPACE
 from fivespot.core.ports import Clock
 from fivespot.core.reconcile.memory import Memory
-from fivespot.core.reconcile.needs import needs_agent_config, needs_pods
+from fivespot.core.reconcile.needs import needs_agent_config
 from fivespot.core.reconcile.reconciler import confirmed
 
 T = TypeVar("T")
@@ -48,16 +48,16 @@ class CacheObserver:
 
     def follow(self, machine: MachineView, memory: Memory) -> bool:
         """Watch the agent's ConfigMap and the pods while they matter. Return whether an answer is missing."""
-        key, meta = child_key(machine), machine.metadata
+        key, meta, way = child_key(machine), machine.metadata, way_of(machine)
         if isinstance(child := self.children.get(key), Child):
             capi = value_of(self._cached(streams.CAPI_MACHINES, meta.namespace, meta.name))
             own, last = _nodes(machine, capi, _readable(child), memory)
             wanted: list[WatchSpec[Any]] = []
             node = value_of(own) or value_of(last)
-            if node is not None and (memory.stops_work or needs_pods(machine, node)):
+            if node is not None and (memory.stops_work or way.needs_pods(machine, node)):
                 brief = is_reclaimed(machine, node) and not memory.stops_work
                 wanted.append(streams.pods_stream(node.name, brief=brief))
-            if needs_agent_config(machine, recorded_node(machine, child)):
+            if needs_agent_config(machine, way.recorded_node(machine, child)):
                 wanted.append(streams.AGENT_CONFIGS)
             child.watches.want(meta.key, wanted)
             if child.watches.pending_for(meta.key):
@@ -66,10 +66,24 @@ class CacheObserver:
 
     def observe(self, machine: MachineView, memory: Memory) -> Observation:
         """Return all parts as they are in the caches."""
+        child = _readable(self.children.get(child_key(machine)))
+        if way_of(machine) is CLUSTER_API:
+            return self._with_cluster_api(machine, child, memory)
+        node, _ = _nodes(machine, None, child, memory)
+        return Observation(
+            machine=machine,
+            provider=self._provider(machine, memory),
+            node=node,
+            pods=_pods(machine, child, value_of(node), memory),
+            pods_cached=True,
+            agent_config=_agent_config(machine, child, value_of(node)),
+            same_host=self.same_host(machine.metadata.key) or "",
+        )
+
+    def _with_cluster_api(self, machine: MachineView, child: Child | Unknown, memory: Memory) -> Observation:
         namespace, name = machine.metadata.namespace, machine.metadata.name
         capi = self._cached(streams.CAPI_MACHINES, namespace, name)
         host = self._cached(streams.dependent_stream(machine, Role.INFRASTRUCTURE), namespace, name)
-        child = _readable(self.children.get(child_key(machine)))
         node, last_node = _nodes(machine, value_of(capi), child, memory)
         machines = self.watches.reflector(streams.CAPI_MACHINES)
         named = child.matching(*names_of(machine.metadata)) if isinstance(child, Child) else ()
@@ -161,7 +175,7 @@ def _nodes(
 ) -> tuple[Known[NodeView], Known[NodeView]]:
     if isinstance(child, Unknown):
         return child, child
-    return find_node(machine, capi, child), find_last_node(machine, capi, child, memory.provider_id)
+    return way_of(machine).find_nodes(machine, capi, child, memory.provider_id)
 
 
 def _pods(
@@ -169,7 +183,7 @@ def _pods(
 ) -> Known[tuple[PodView, ...]]:
     if isinstance(child, Unknown):
         return child
-    if node is None or not (memory.stops_work or needs_pods(machine, node)):
+    if node is None or not (memory.stops_work or way_of(machine).needs_pods(machine, node)):
         return Absent()
     cache = _cache(child, streams.pods_stream(node.name), "its pods are being listed")
     return cache if isinstance(cache, Unknown) else all_of(cache.items())
@@ -181,7 +195,7 @@ def _agent_config(
     if (
         node is None
         or isinstance(child, Unknown)
-        or not needs_agent_config(machine, recorded_node(machine, child))
+        or not needs_agent_config(machine, way_of(machine).recorded_node(machine, child))
     ):
         return Absent()
     cache = _cache(child, streams.AGENT_CONFIGS, "the ConfigMaps of node agents are being read")

@@ -25,9 +25,10 @@ from fivespot.adapters.kube.runtime.watch_state import Key
 from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
 from fivespot.adapters.telemetry.metrics import Metrics
 from fivespot.core.decision.actions import Role
-from fivespot.core.decision.cluster_api.nodes import find_node, recorded_node, tokens_for, tokens_of
+from fivespot.core.decision.cluster_api.nodes import find_node, tokens_of
 from fivespot.core.decision.knowledge import Known, Present, value_of
 from fivespot.core.decision.observation import DependentView, MachineView, NodeView, ProviderView
+from fivespot.core.decision.ways import CLUSTER_API, way_of
 from fivespot.core.names import AGENT_CONFIG_PREFIX
 from fivespot.core.ports import Clock
 from fivespot.core.reconcile.hosts import Hosts
@@ -112,7 +113,8 @@ class Triggers:
         child, machines = self.children.get(child_key(view)), self.watches.reflector(CAPI_MACHINES)
         if not isinstance(child, Child):
             return None
-        if (node := recorded_node(view, child)) is not None or machines is None:
+        way = way_of(view)
+        if (node := way.recorded_node(view, child)) is not None or machines is None or way is not CLUSTER_API:
             return node
         capi = value_of(machines.get(view.metadata.namespace, view.metadata.name))
         return value_of(find_node(view, capi, child))
@@ -193,14 +195,16 @@ class Triggers:
         self._index_node(key, view)
         self.hosts.changed(key)
         self.watches.want(key, streams_of(view))
-        self.children.want(key, child_key(view) if view.intent.cluster_name else None)
+        self.children.want(
+            key, child_key(view) if view.intent.cluster_name or view.intent.node_name else None
+        )
 
     def _index_node(self, key: str, view: MachineView) -> None:
         """Index the machine by the Nodes that it has, had, or will have: by their names and provider ids."""
         reflector = self.watches.reflector(CAPI_MACHINES)
         found = reflector.get(view.metadata.namespace, view.metadata.name) if reflector is not None else None
         capi, memory = value_of(found), self._memory.get(key)
-        tokens = tokens_for(view, capi, memory.provider_id if memory is not None else "")
+        tokens = way_of(view).tokens_for(view, capi, memory.provider_id if memory is not None else "")
         child = child_key(view)
         self._by_node.put(key, [(child, token) for token in tokens])
 

@@ -6,9 +6,10 @@ import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.api.machine_status import Manner, Shutdown
+from fivespot.core.decision import messages as shared
 from fivespot.core.decision.actions import AnnotateMachine, Delete, Group, Role
 from fivespot.core.decision.cluster_api import messages
-from fivespot.core.decision.cluster_api.down.finalize import drop_finalizer, finish
+from fivespot.core.decision.cluster_api.down.finalize import finish
 from fivespot.core.decision.cluster_api.leftovers.orphaned_dependents import remains
 from fivespot.core.decision.cluster_api.leftovers.stuck_deletion import await_deletion
 from fivespot.core.decision.cluster_api.machine_annotations import MARKS_OF_REMOVAL, unpause
@@ -20,6 +21,7 @@ from fivespot.core.decision.observation import CapiMachineView, StepKind
 from fivespot.core.decision.phase import RESTING_VALUES
 from fivespot.core.decision.plan import Plan, ask, best_effort, required
 from fivespot.core.decision.reclaim.messages import running_until_reset
+from fivespot.core.decision.returned import drop_finalizer
 from fivespot.core.instant import later
 from fivespot.core.names import EXCLUDE_NODE_DRAINING, EXCLUDE_VOLUME_DETACH, FIELD_MANAGER
 
@@ -151,5 +153,5 @@ def overdue(
         # First, because the API server may refuse the other actions again.
         return attrs.evolve(plan, groups=(drop, *plan.groups))
     meta = context.machine.metadata
-    command = messages.remove_finalizers("sm", meta.namespace, meta.name)
-    return attrs.evolve(plan, remedy=messages.stuck(command) + plan.remedy)
+    command = shared.remove_finalizers("sm", meta.namespace, meta.name)
+    return attrs.evolve(plan, remedy=shared.stuck(command) + plan.remedy)

@@ -8,6 +8,7 @@ import attrs
 from fivespot.core.api import reasons
 from fivespot.core.api.common import ObjectReference
 from fivespot.core.api.machine_status import Reclaim, Shutdown
+from fivespot.core.decision import messages as shared
 from fivespot.core.decision.actions import Delete, DeleteNode, Group, Part, Role
 from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.cluster_api.down.common import (
@@ -52,7 +53,7 @@ def _reclaim(context: ReconcileContext, shutdown: Shutdown, record: Reclaim) -> 
     if step.state is StopState.UNCONFIRMED:
         return ask(Part.PODS)
     if step.state is StopState.STOPPING:
-        text, stop = messages.leaving(reclaim_in_progress(record.reason)), stop_work(context, node)
+        text, stop = shared.leaving(reclaim_in_progress(record.reason)), stop_work(context, node)
         return leaving(context, step.shutdown, "", text, stop, wakes=(step.until,), reclaim=step.record)
     why = messages.NO_PODS_TO_STOP if step.state is StopState.NOTHING_TO_STOP else messages.OWNER_WANTS_HOST
     if step.empty and not node.volumes_attached:

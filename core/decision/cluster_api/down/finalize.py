@@ -3,23 +3,9 @@
 Live reads must confirm this before references are cleared, a hold begins, or the finalizer is removed.
 """
 
-from datetime import timedelta
-
-import attrs
-
 from fivespot.core.api import reasons
-from fivespot.core.api.common import condition
-from fivespot.core.api.machine_status import Decider, Manner, Reclaim
-from fivespot.core.decision.actions import (
-    Action,
-    AnnotateMachine,
-    ClearReclaimRequest,
-    Event,
-    Group,
-    Part,
-    RemoveFinalizer,
-    Role,
-)
+from fivespot.core.api.machine_status import Decider, Manner
+from fivespot.core.decision.actions import Action, AnnotateMachine, ClearReclaimRequest, Group, Part, Role
 from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.cluster_api.leftovers.orphaned_node import Settlement, is_left_behind, settle
 from fivespot.core.decision.cluster_api.machine_annotations import marks_of_removal
@@ -33,9 +19,8 @@ from fivespot.core.decision.observation import owned_by
 from fivespot.core.decision.phase import Phase, Presence
 from fivespot.core.decision.plan import ConditionState, Plan, ask, best_effort, groups_of, required
 from fivespot.core.decision.reclaim import request as reclaims
-from fivespot.core.decision.reclaim.messages import reclaim_held
-from fivespot.core.decision.records import reclaim_record
-from fivespot.core.names import FINALIZER, ORPHAN
+from fivespot.core.decision.returned import awaits_finalizer, drop_finalizer, hold_after_reclaim, why_not_lent
+from fivespot.core.names import ORPHAN
 
 
 def finish(context: ReconcileContext) -> Plan:
@@ -44,8 +29,12 @@ def finish(context: ReconcileContext) -> Plan:
     confirm = (*_unconfirmed(context), *settled.confirm)
     if confirm:
         return ask(*confirm)
-    record, events = _hold_after_reclaim(context)
-    reason, message = _why_gone(context)
+    record, events = hold_after_reclaim(context)
+    reason, message = (
+        (reasons.MACHINE_DELETED, messages.REMOVED_FOR_DELETION)
+        if context.target.decider is Decider.DELETED
+        else why_not_lent(context)
+    )
     until = record.hold_until if record is not None else None
     doubt = f"; {settled.doubt}" if settled.doubt else ""
     state = None if context.target.decider is Decider.DELETED else Presence.GONE
@@ -102,7 +91,7 @@ def machine_stays(context: ReconcileContext) -> bool:
     an owner shows it. The kill switch and a reclaim have precedence, and a Machine that is being deleted
     cannot stay.
     """
-    if not _awaits_finalizer(context) or context.target.manner is Manner.NOW:
+    if not awaits_finalizer(context) or context.target.manner is Manner.NOW:
         return False
     meta, capi = context.machine.metadata, value_of(context.capi)
     if capi is not None and capi.metadata.deleting:
@@ -124,29 +113,11 @@ def _unconfirmed(context: ReconcileContext) -> tuple[Part, ...]:
     """Return the parts that a live read has yet to show as gone."""
     status = context.status
     recorded = status.machine_ref or status.bootstrap_ref or status.infrastructure_ref or status.shutdown
-    if not recorded and not reclaims.in_progress(status.reclaim) and not _awaits_finalizer(context):
+    if not recorded and not reclaims.in_progress(status.reclaim) and not awaits_finalizer(context):
         # The cache lacks a Machine that a user has taken over.
         unproven = context.machine.intent.kill_switch and status.phase != Phase.TERMINATED.value
         return (Part.MACHINE,) if unproven and not gone(context.capi) else ()
     return tuple(part for part, seen in context.parts if not gone(seen))
-
-
-def _hold_after_reclaim(context: ReconcileContext) -> tuple[Reclaim | None, tuple[Event, ...]]:
-    """Return the new `status.reclaim` and its Events: a reclaim becomes a hold, which may be released."""
-    record = reclaim_record(context)
-    if record is None:
-        return None, ()
-    if reclaims.held(record):
-        until = reclaims.hold_until(context.machine)
-        return record if until == record.hold_until else attrs.evolve(record, hold_until=until), ()
-    if not reclaims.in_progress(record):
-        return record, ()
-    if condition(context.status.conditions, reasons.HOST_RESET) is None:
-        record = attrs.evolve(record, running_pods=None)
-    after = context.machine.intent.rejoin_after
-    held = reclaims.hold(record, context.now, timedelta(seconds=after.seconds) if after else None)
-    text = reclaim_held(record.reason, reclaims.kubectl_release(context.machine))
-    return held, (Event(reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE, text),)
 
 
 def _clear_request(context: ReconcileContext) -> Group | None:
@@ -154,38 +125,9 @@ def _clear_request(context: ReconcileContext) -> Group | None:
     record = context.status.reclaim
     if record is None or record.node is None:
         return None
-    if not reclaims.held(record) and not (reclaims.in_progress(record) and _awaits_finalizer(context)):
+    if not reclaims.held(record) and not (reclaims.in_progress(record) and awaits_finalizer(context)):
         return None
     node = value_of(context.obs.last_node)
     if node is None or not is_left_behind(context, node) or not reclaims.has_request_of(record, node):
         return None
     return best_effort(ClearReclaimRequest(node=record.node, requested_at=record.requested_at))
-
-
-def _awaits_finalizer(context: ReconcileContext) -> bool:
-    meta = context.machine.metadata
-    return meta.deleting and FINALIZER in meta.finalizers
-
-
-def drop_finalizer(context: ReconcileContext) -> Group | None:
-    """Remove our finalizer if the object is being deleted."""
-    version = context.machine.metadata.resource_version
-    return required(RemoveFinalizer(resource_version=version)) if _awaits_finalizer(context) else None
-
-
-def _why_gone(context: ReconcileContext) -> tuple[str, str]:
-    """Return reason and message of a machine without any object."""
-    intent, record = context.machine.intent, context.status.reclaim
-    if context.target.decider is Decider.DELETED:
-        return reasons.MACHINE_DELETED, messages.REMOVED_FOR_DELETION
-    if intent.kill_switch:
-        text = context.target.why if context.obs.host_killed_by else messages.KILLED
-        return reasons.KILL_SWITCH_ACTIVATED, text
-    if context.target.decider is Decider.RECLAIM and record is not None:
-        text = reclaim_held(record.reason, reclaims.kubectl_release(context.machine))
-        return reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE, text
-    if not intent.enabled:
-        return reasons.SCHEDULE_DISABLED, messages.DISABLED
-    if context.target.decider is Decider.NEVER_RESOLVED:
-        return reasons.AWAITING_SCHEDULE, context.target.why
-    return reasons.SCHEDULE_INACTIVE, context.target.why

@@ -12,6 +12,7 @@ import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.api.machine_status import Decider, Manner, Shutdown
+from fivespot.core.decision import messages as shared
 from fivespot.core.decision.actions import Event
 from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.cluster_api.down.common import overdue, without_drain
@@ -107,7 +108,7 @@ def _store_reclaim(context: ReconcileContext, shutdown: Shutdown) -> Plan | None
         node = None if isinstance(context.obs.pods, Unknown) else value_of(context.node)
         marks = without_drain(context, context.running)
         group = best_effort(*(marks.actions if marks else ()), *(cordon(context, node) if node else ()))
-    plan = leaving(context, shutdown, "", messages.leaving(why), group, events=_adoption_events(context))
+    plan = leaving(context, shutdown, "", shared.leaving(why), group, events=_adoption_events(context))
     plan = _with_reclaim(context, plan)
     return attrs.evolve(plan, scheduled=why) if context.target.decider is Decider.RECLAIM else plan
 
@@ -118,7 +119,7 @@ def _store_removal(context: ReconcileContext, shutdown: Shutdown) -> Plan | None
     if shutdown.started_at is None and shutdown.manner is Manner.GRACEFUL:
         plan = not_begun(context, shutdown)
     else:
-        plan = leaving(context, shutdown, reasons.GRACE_PERIOD_ACTIVE, messages.leaving(context.target.why))
+        plan = leaving(context, shutdown, reasons.GRACE_PERIOD_ACTIVE, shared.leaving(context.target.why))
     return attrs.evolve(plan, events=_adoption_events(context))
 
 

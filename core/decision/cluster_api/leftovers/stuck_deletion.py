@@ -10,6 +10,7 @@ from typing import Final
 
 import attrs
 
+from fivespot.core.decision import messages as shared
 from fivespot.core.decision.actions import Part, UnblockDeletion
 from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.cluster_api.ownership import has_capi_owner, reference
@@ -102,6 +103,6 @@ def _advice(context: ReconcileContext) -> str:
             meta, kind = view.metadata, reference(view).kind
             resource = f"{kind.lower()}.{group_of(view.api_version)}"
             key = view.access.ssh_key if isinstance(view, DependentView) and view.access else ""
-            command = messages.remove_finalizers(resource, meta.namespace, meta.name)
+            command = shared.remove_finalizers(resource, meta.namespace, meta.name)
             return messages.held_by_finalizers(f"{kind} {meta.name}", meta.finalizers, key, command)
     return RUN_DOCTOR

@@ -5,6 +5,7 @@ from typing import Final
 import attrs
 
 from fivespot.core.api import reasons
+from fivespot.core.decision import messages as shared
 from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.cluster_api.provider_errors import failure_of, with_provider_error
 from fivespot.core.decision.cluster_api.up import replacement
@@ -31,7 +32,7 @@ def _active(context: ReconcileContext, capi: CapiMachineView) -> Plan | None:
     if node is None or not node.ready:
         return None
     return keep_machine(
-        context, capi, node, Presence.JOINED, reasons.RECONCILE_SUCCEEDED, messages.node_ready(node.name)
+        context, capi, node, Presence.JOINED, reasons.RECONCILE_SUCCEEDED, shared.node_ready(node.name)
     )
 
 
@@ -54,7 +55,7 @@ def _node_unknown(context: ReconcileContext, capi: CapiMachineView) -> Plan | No
 def _provisioning(context: ReconcileContext, capi: CapiMachineView) -> Plan:
     node, name = value_of(context.node), capi.metadata.name
     if was_ready(context) and node is not None:
-        message = messages.node_not_ready(node.name)
+        message = shared.node_not_ready(node.name)
         return keep_machine(context, capi, node, Presence.JOINED, reasons.NODE_NOT_READY, message)
     if was_ready(context):
         return _node_not_found(context, capi, Presence.JOINED)

@@ -1,0 +1,63 @@
+"""What follows when a host is back with its owner, in any way of lending: a hold, or the finalizer's end."""
+
+from datetime import timedelta
+
+import attrs
+
+from fivespot.core.api import reasons
+from fivespot.core.api.common import condition
+from fivespot.core.api.machine_status import Decider, Reclaim
+from fivespot.core.decision import messages
+from fivespot.core.decision.actions import Event, Group, RemoveFinalizer
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.plan import required
+from fivespot.core.decision.reclaim import request as reclaims
+from fivespot.core.decision.reclaim.messages import reclaim_held
+from fivespot.core.decision.records import reclaim_record
+from fivespot.core.names import FINALIZER
+
+
+def hold_after_reclaim(context: ReconcileContext) -> tuple[Reclaim | None, tuple[Event, ...]]:
+    """Return the new `status.reclaim` and its Events: a reclaim becomes a hold, which may be released."""
+    record = reclaim_record(context)
+    if record is None:
+        return None, ()
+    if reclaims.held(record):
+        until = reclaims.hold_until(context.machine)
+        return record if until == record.hold_until else attrs.evolve(record, hold_until=until), ()
+    if not reclaims.in_progress(record):
+        return record, ()
+    if condition(context.status.conditions, reasons.HOST_RESET) is None:
+        record = attrs.evolve(record, running_pods=None)
+    after = context.machine.intent.rejoin_after
+    held = reclaims.hold(record, context.now, timedelta(seconds=after.seconds) if after else None)
+    text = reclaim_held(record.reason, reclaims.kubectl_release(context.machine))
+    return held, (Event(reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE, text),)
+
+
+def why_not_lent(context: ReconcileContext) -> tuple[str, str]:
+    """Return reason and message of a machine that is neither wanted nor deleted."""
+    intent, record = context.machine.intent, context.status.reclaim
+    if intent.kill_switch:
+        text = context.target.why if context.obs.host_killed_by else messages.KILLED
+        return reasons.KILL_SWITCH_ACTIVATED, text
+    if context.target.decider is Decider.RECLAIM and record is not None:
+        text = reclaim_held(record.reason, reclaims.kubectl_release(context.machine))
+        return reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE, text
+    if not intent.enabled:
+        return reasons.SCHEDULE_DISABLED, messages.DISABLED
+    if context.target.decider is Decider.NEVER_RESOLVED:
+        return reasons.AWAITING_SCHEDULE, context.target.why
+    return reasons.SCHEDULE_INACTIVE, context.target.why
+
+
+def awaits_finalizer(context: ReconcileContext) -> bool:
+    """Whether the object is being deleted, and still has our finalizer."""
+    meta = context.machine.metadata
+    return meta.deleting and FINALIZER in meta.finalizers
+
+
+def drop_finalizer(context: ReconcileContext) -> Group | None:
+    """Remove our finalizer if the object is being deleted."""
+    version = context.machine.metadata.resource_version
+    return required(RemoveFinalizer(resource_version=version)) if awaits_finalizer(context) else None

@@ -1,0 +1,11 @@
+"""Lend the Node of `spec.node`, which stays registered: open it, close it, and never delete it (ADR/0058).
+
+The state is on the Node, so it outlasts a lost status. `steps.py` has the patches between the states.
+
+| state            | taint `closed` | annotation `lent-since` | the agent     | plan         |
+| ---------------- | -------------- | ----------------------- | ------------- | ------------ |
+| closed           | yes            |                         | rests         | `closed.py`  |
+| about to open    | yes            | yes                     | scans         | `opening.py` |
+| open             |                | yes                     | watches       | `opening.py` |
+| being drained    | yes            | yes                     | still watches | `closing.py` |
+"""

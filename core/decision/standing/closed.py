@@ -1,0 +1,73 @@
+"""Plan for a Node that stays closed. A taint keeps out no pod that tolerates it, or that names the Node."""
+
+from datetime import datetime
+
+import attrs
+
+from fivespot.core.api import reasons
+from fivespot.core.api.common import condition
+from fivespot.core.api.machine_spec import DrainTimeout
+from fivespot.core.decision.actions import DeletePod, EvictPod
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.knowledge import value_of
+from fivespot.core.decision.lending import is_due_back_now
+from fivespot.core.decision.node.deadlines import drain_limit
+from fivespot.core.decision.node.drain import Drain, drain_of, has_to_go
+from fivespot.core.decision.node.drain_step import after_timeout, evictions
+from fivespot.core.decision.node.stop_work import pod_deletions
+from fivespot.core.decision.node.upkeep import node_upkeep
+from fivespot.core.decision.observation import NodeView, PodView
+from fivespot.core.decision.phase import Presence
+from fivespot.core.decision.plan import ConditionState, Plan, best_effort, groups_of
+from fivespot.core.decision.standing import messages
+from fivespot.core.decision.standing.keeping import keep
+from fivespot.core.instant import later
+
+
+def keep_closed(
+    context: ReconcileContext, node: NodeView, state: Presence, reason: str, message: str
+) -> Plan:
+    """Return the plan. It ends the pods that have arrived, and reports them."""
+    plan = keep(context, node, state, reason, message, node_upkeep(context))
+    pods = [pod for pod in value_of(context.obs.pods) or () if has_to_go(pod) and not pod.skips_drain]
+    deadline = _deadline(context)
+    drain = drain_of(node, pods, (), deadline=deadline, now=context.now, returning=context.obs.returning)
+    ending = best_effort(*_ends(context, node, drain, deadline))
+    return attrs.evolve(
+        plan,
+        groups=groups_of(*plan.groups, ending),
+        disturbed=_disturbed(node, pods, drain),
+        wakes=(*plan.wakes, deadline) if deadline is not None and drain.remaining else plan.wakes,
+    )
+
+
+def _deadline(context: ReconcileContext) -> datetime | None:
+    """Return when a disruption budget stops to protect them. The time runs from their first report."""
+    if context.machine.intent.on_drain_timeout is DrainTimeout.HOLD:
+        return None
+    before = condition(context.status.conditions, reasons.NODE_UNDISTURBED)
+    reported = before is not None and before.reason == reasons.PODS_ON_CLOSED_NODE
+    since = before.last_transition_time if before is not None and reported else None
+    return later(since or context.now.replace(microsecond=0), drain_limit(context.machine.intent))
+
+
+def _ends(
+    context: ReconcileContext, node: NodeView, drain: Drain, deadline: datetime | None
+) -> list[EvictPod] | list[DeletePod]:
+    due = {eviction.uid for eviction in drain.evictions}
+    if is_due_back_now(context.target.manner, context.target.decider):
+        return [each for each in pod_deletions(context, node) if each.uid in due]
+    if context.paused_by is not None:
+        return []
+    if deadline is not None and context.now >= deadline:
+        return [each for each in after_timeout(drain, node) if each.uid in due]
+    return evictions(context, drain, node)
+
+
+def _disturbed(node: NodeView, pods: list[PodView], drain: Drain) -> ConditionState | None:
+    running = [pod for pod in drain.remaining if not (pod.deleting and pod.forced)]
+    if running:
+        return ConditionState("False", reasons.PODS_ON_CLOSED_NODE, messages.pods_arrived(node.name, running))
+    if pods and not node.reachable:
+        return ConditionState("Unknown", reasons.PODS_WAIT_FOR_HOST, messages.pods_wait(node.name, pods))
+    return None

@@ -1,0 +1,70 @@
+"""The two ways of lending a host, and the one place that chooses between them (ADR/0058)."""
+
+from collections.abc import Callable
+from datetime import datetime
+from typing import Final
+
+import attrs
+
+from fivespot.core.decision.actions import Decision
+from fivespot.core.decision.cluster_api import build_context, lend, nodes
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.knowledge import Known
+from fivespot.core.decision.observation import CapiMachineView, MachineView, Nodes, NodeView, Observation
+from fivespot.core.decision.plan import Plan
+from fivespot.core.decision.policy import Policy
+from fivespot.core.decision.standing import build_context as standing_context
+from fivespot.core.decision.standing import lend as standing_lend
+
+
+@attrs.frozen(kw_only=True)
+class Way:
+    """All that a reconcile asks of a way of lending.
+
+    Attributes:
+        tokens_for: the names and tokens of the Nodes whose changes concern a machine.
+        find_nodes: `node` and `last_node` of the observation.
+        recorded_node: the Node of a machine, as far as it is known without Cluster API's objects.
+        needs_pods: whether the pods of that Node matter now.
+        plan_for: the plan; a decision if something has to be stored before anything else happens.
+        node_to_stop: the Node on which no work may run any more.
+        needs_proof: whether `node_to_stop` depends on a live read of the Machine.
+    """
+
+    tokens_for: Callable[[MachineView, CapiMachineView | None, str], set[str]]
+    find_nodes: Callable[
+        [MachineView, CapiMachineView | None, Nodes, str], tuple[Known[NodeView], Known[NodeView]]
+    ]
+    recorded_node: Callable[[MachineView, Nodes], NodeView | None]
+    needs_pods: Callable[[MachineView, NodeView], bool]
+    context_of: Callable[[Observation, datetime, Policy], ReconcileContext]
+    plan_for: Callable[[ReconcileContext], Plan | Decision]
+    node_to_stop: Callable[[ReconcileContext], NodeView | None]
+    needs_proof: Callable[[ReconcileContext], bool]
+
+
+CLUSTER_API: Final = Way(
+    tokens_for=nodes.tokens_for,
+    find_nodes=nodes.find_nodes,
+    recorded_node=nodes.recorded_node,
+    needs_pods=nodes.needs_pods,
+    context_of=build_context.context_of,
+    plan_for=lend.plan_for,
+    node_to_stop=lend.node_to_stop,
+    needs_proof=lend.needs_proof,
+)
+STANDING: Final = Way(
+    tokens_for=lambda machine, _capi, _provider_id: {machine.intent.node_name},
+    find_nodes=lambda machine, _capi, known, _provider_id: standing_context.find_nodes(machine, known),
+    recorded_node=standing_context.recorded_node,
+    needs_pods=standing_context.needs_pods,
+    context_of=standing_context.context_of,
+    plan_for=standing_lend.plan_for,
+    node_to_stop=standing_lend.node_to_stop,
+    needs_proof=lambda _: False,
+)
+
+
+def way_of(machine: MachineView) -> Way:
+    """Return how a machine lends its host."""
+    return STANDING if machine.intent.node_name else CLUSTER_API
