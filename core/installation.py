@@ -1,9 +1,25 @@
 """Apply an operator's settings to 5-Spot's own manifests, as the Helm chart does. A test compares the two."""
 
 import copy
-from typing import Any
+from collections.abc import Iterable
+from typing import Any, Final
 
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
+
+_OF_A_TRIAL: Final = (
+    "CustomResourceDefinition",
+    "Namespace",
+    "ValidatingAdmissionPolicy",
+    "ValidatingAdmissionPolicyBinding",
+)
+
+
+def for_trial(manifests: Iterable[dict[str, Any]]) -> list[dict[str, Any]]:
+    """Return the objects for a controller in a terminal, which has no pod and acts as its user.
+
+    The policies stay: without them, each author of a machine could use that user's permissions.
+    """
+    return [manifest for manifest in manifests if manifest["kind"] in _OF_A_TRIAL]
 
 
 def configured(manifest: dict[str, Any], image: str, allowed: AllowedGroups) -> dict[str, Any]:

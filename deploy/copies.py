@@ -7,9 +7,10 @@ import shutil
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[1]
+_INSTALLED = ("controller", "node-agent", "node-agent-pod", "own-cluster", "providers")
 COPIES = {
-    "src/fivespot/data": ("controller", "examples", "node-agent", "node-agent-pod", "providers"),
-    "deploy/chart/files": ("controller", "crds", "monitoring", "node-agent", "node-agent-pod", "providers"),
+    "src/fivespot/data": (*_INSTALLED, "examples"),
+    "deploy/chart/files": (*_INSTALLED, "crds", "monitoring"),
 }
 """Each folder of copies, and the folders of deploy/ whose YAML and JSON files it holds."""
 

@@ -10,7 +10,7 @@ from fivespot.cli.options.groups import group_options
 from fivespot.cli.output import echo_json_list, output_option
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.api.kinds import crd, kinds
-from fivespot.core.installation import configured
+from fivespot.core.installation import configured, for_trial
 
 _AGENT_FOLDERS = {"service": "node-agent", "pod": "node-agent-pod"}
 _IMAGE = re.compile(
@@ -25,9 +25,19 @@ _IMAGE = re.compile(
 @click.command("manifests")
 @click.option(
     "--image",
-    required=True,
     metavar="IMAGE",
-    help="The image of 5-Spot in your registry, with a tag or a digest.",
+    help="The image of 5-Spot in your registry, with a tag or a digest.  [required without --trial]",
+)
+@click.option(
+    "--trial",
+    is_flag=True,
+    help="Print only the CRDs, the namespace and the admission policies, for a controller in your terminal.",
+)
+@click.option(
+    "--lend-nodes",
+    is_flag=True,
+    help="Add the permissions for machines with spec.node. "
+    "The controller can then change every Node and delete every pod of its own cluster.",
 )
 @click.option(
     "--node-agent",
@@ -37,20 +47,37 @@ _IMAGE = re.compile(
 )
 @output_option("yaml", "json")
 @group_options
-def command(image: str, node_agent: str | None, output: str, allowed: AllowedGroups) -> None:
+def command(
+    *,
+    image: str | None,
+    trial: bool,
+    lend_nodes: bool,
+    node_agent: str | None,
+    output: str,
+    allowed: AllowedGroups,
+) -> None:
     """Print the manifests that install 5-Spot, as YAML for `kubectl apply -f -`.
 
     They are for the management cluster: the CRDs, the controller and the providers, with their permissions
     and policies. The command needs no cluster, no Helm and no copy of the repository.
     """
-    if not _IMAGE.fullmatch(image):
+    if trial and (image is not None or lend_nodes or node_agent):
+        message = "--trial prints no pods and no permissions: remove --image, --lend-nodes and --node-agent"
+        raise click.UsageError(message)
+    if lend_nodes and node_agent:
+        raise click.UsageError("--lend-nodes is for the controller: run the command again for --node-agent")
+    if image is None and not trial:
+        raise click.MissingParameter(param_hint="'--image'", param_type="option")
+    if image is not None and not _IMAGE.fullmatch(image):
         message = f"{image!r} is not the name of an image: write REGISTRY/NAME:TAG, with NAME in lower case"
         raise click.BadParameter(message, param_hint="'--image'")
     if node_agent:
         objects = shipped_objects(_AGENT_FOLDERS[node_agent])
     else:
         objects = [*map(crd, kinds(allowed)), *shipped_objects("controller"), *shipped_objects("providers")]
-    documents = (configured(found, image, allowed) for found in objects)
+    if lend_nodes:
+        objects += shipped_objects("own-cluster")
+    documents = for_trial(objects) if image is None else [configured(it, image, allowed) for it in objects]
     if output == "json":
         echo_json_list(documents)
     else:

@@ -34,6 +34,7 @@ spec:
   validationActions: [Deny]
 ---
 # The controller creates a machine's three objects, and reads its kubeconfig, with its own permissions. A user who specifies them needs these, too.
+# A machine with spec.node has no such objects. The consent label of its Node decides which namespace may lend it.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -78,7 +79,8 @@ spec:
         + ' in namespace ' + request.namespace + ', because this machine consists of them'
   # The cost limit of one expression allows only two checks.
   - expression: >-
-      authorizer.group('cluster.x-k8s.io').resource('machines').namespace(request.namespace).check('create').allowed()
+      has(object.spec.node)
+        || authorizer.group('cluster.x-k8s.io').resource('machines').namespace(request.namespace).check('create').allowed()
     reason: Forbidden
     messageExpression: >-
       request.userInfo.username + ' needs the verb create for machines.cluster.x-k8s.io in namespace ' + request.namespace
