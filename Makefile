@@ -6,12 +6,15 @@ VENV := .venv
 comma := ,
 BIN := $(VENV)/bin
 PYTEST := $(BIN)/python -m pytest -p no:cacheprovider --durations=10 --ignore=tests/bench
-# Tests on real servers mostly wait. Each worker starts its own control plane: 500 MB.
+# Tests on real servers mostly wait. Each worker starts its own control plane: 700 MB.
 LIVE_WORKERS ?= 4
 # The tests start hundreds of commands. Without stored byte code, each of them compiles the sources again.
 export PYTHONDONTWRITEBYTECODE :=
 
-.PHONY: demo test test-fast test-all test-packaging test-oldest test-memory lint bench format generate install agent image release tools clean
+# With this, Go's compiler and the API servers need a third less processor time, and a third more memory.
+test-all test-long test-oldest: export GOGC ?= 400
+
+.PHONY: demo test test-fast test-all test-long test-packaging test-oldest test-memory lint bench format generate install agent image release tools clean
 .DELETE_ON_ERROR:
 
 demo: $(VENV)/.installed ## a day of the examples, on a cluster in this process; on a terminal, a live table
@@ -27,6 +30,9 @@ test-all: export FIVESPOT_SIZE := full
 test-all: test ## the same in full sizes; then what takes a real Kubernetes, Cluster API, node or Prometheus, or minutes
 	$(BIN)/python -m tests.support.gobuild
 	$(PYTEST) -n $(LIVE_WORKERS) --dist loadgroup --timeout 1200 -m slow
+
+test-long: $(VENV)/.installed ## thirty nights and a hundred reclaims; `test-all` runs them shortened
+	FIVESPOT_SIZE=long $(PYTEST) -n 2 --dist loadgroup -m long tests/live
 
 test-packaging: $(VENV)/.installed ## of the slow tests, only those of wheel, chart, image, agent and release
 	$(PYTEST) -n $(LIVE_WORKERS) --dist loadgroup --timeout 2400 tests/packaging

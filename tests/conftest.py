@@ -27,8 +27,8 @@ pytest_plugins = [
 pytest.register_assert_rewrite("tests.live.k0smotron.cases")
 
 SLOW_FOLDERS = {"crashes", "live", "packaging", "models"}
-FIRST_GROUPS = ("test_thirty_nights", "node", "test_cases", "contract", "test_objects", "test_reclaim")
-"""These long groups start first. `test_objects` is short: xdist queues it behind the thirty nights."""
+FIRST_GROUPS = ("node", "test_cases", "test_thirty_nights", "contract", "test_objects")
+"""These long groups start first. `test_objects` is short: xdist queues it behind the real nodes."""
 
 # A shell makes its background jobs ignore SIGINT. Child processes inherit that, and tests interrupt them.
 signal.signal(signal.SIGINT, signal.default_int_handler)

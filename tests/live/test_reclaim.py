@@ -18,6 +18,7 @@ from tests.live import managed, product
 from tests.live.product import World, machine
 from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.controlplane.waiting import wait_until
+from tests.support.sizes import LONG
 
 NAMESPACE = "owned"
 
@@ -79,12 +80,12 @@ def test_request_during_an_outage_has_the_server_time(world: World) -> None:
     assert before <= parse_instant(record["receivedAt"]) <= after < parse_instant(record["observedAt"])
 
 
+@pytest.mark.long
 @pytest.mark.timeout(1800)
-def test_hundred_reclaims_do_not_delay_other_machines(world: World) -> None:
-    """Each of the hundred Nodes runs ten pods. Ten other machines join at the same time."""
-    owned, others = (
-        [f"{kind}-{number}" for number in range(count)] for kind, count in (("owned", 100), ("other", 10))
-    )
+def test_many_reclaims_do_not_delay_other_machines(world: World) -> None:
+    """Each of the Nodes runs ten pods. Ten other machines join at the same time."""
+    owned = [f"owned-{number}" for number in range(100 if LONG else 20)]
+    others = [f"other-{number}" for number in range(10)]
     world.apply(*(machine(NAMESPACE, name, reclaim={}) for name in owned))
     world.wait_for_phases(NAMESPACE, dict.fromkeys(owned, "Active"), seconds=900)
 

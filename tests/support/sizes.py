@@ -13,7 +13,10 @@ from hypothesis.internal.conjecture import providers
 
 T = TypeVar("T")
 
-FULL = {"quick": False, "full": True}[os.environ.get("FIVESPOT_SIZE") or "quick"]
+FULL, LONG = {"quick": (False, False), "full": (True, False), "long": (True, True)}[
+    os.environ.get("FIVESPOT_SIZE") or "quick"
+]
+"""LONG is for `make test-long`: the tests with the marker `long`, at a length that CI has no time for."""
 SEED = int(os.environ.get("FIVESPOT_SEED") or 0)
 
 

@@ -1,6 +1,7 @@
 """Ten workstations are lent for thirty nights, and something goes wrong in most of them.
 
-A night lasts until its hosts have joined, and the test ends it by an edit of the schedule.
+A night lasts until its hosts have joined, and the test ends it by an edit of the schedule. CI has time
+for the first five nights, with four hosts.
 """
 
 import os
@@ -18,17 +19,19 @@ from tests.support.clusterapi.pytest_plugin import MakeClusterApi
 from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.k0smotron.hosts import Ssh
 from tests.support.k0smotron.releases import V2
+from tests.support.sizes import LONG
 from tests.support.standins.kubelets import JOIN
 
-NIGHTS, HOSTS = 30, 10
+NIGHTS, HOSTS = (30, 10) if LONG else (5, 4)
 SEED = int(os.environ.get("FIVESPOT_NIGHTS_SEED", "1"))
 
 Ongoing = dict[Workstation, tuple[Time, Course]]
 """The mishaps that have not ended, and the time that each waits for."""
 
 
+@pytest.mark.long
 @pytest.mark.timeout(3600)
-def test_ten_hosts_are_lent_and_returned_for_thirty_nights(
+def test_hosts_are_lent_and_returned_night_after_night(
     start_control_plane: StartControlPlane, make_cluster_api: MakeClusterApi, tmp_path: Path
 ) -> None:
     random = Random(SEED)
@@ -54,11 +57,11 @@ def test_ten_hosts_are_lent_and_returned_for_thirty_nights(
 
 
 def _mishaps(random: Random) -> list[Mishap | None]:
-    """Return the mishap of each night. Each occurs twice. The last night has none, so that all end."""
+    """Return the mishap of each night. In thirty, each occurs twice. The last has none, so that all end."""
     drawn: list[Mishap | None] = [*MISHAPS, *MISHAPS]
     drawn += [None] * (NIGHTS - 1 - len(drawn))
     random.shuffle(drawn)
-    return [*drawn, None]
+    return [*drawn[: NIGHTS - 1], None]
 
 
 def _live_one_day(fleet: list[Workstation], ongoing: Ongoing) -> None:
