@@ -16,7 +16,9 @@ _INTERRUPTED = 130
 
 COMMANDS = {
     "sandbox": Lazy("fivespot.cli.commands.sandbox:command", "Run 5-Spot on a cluster in this process."),
-    "init": Lazy("fivespot.cli.commands.init:command", "Print manifests for a spreadsheet of hosts."),
+    "init": Lazy(
+        "fivespot.cli.commands.init:command", "Print manifests for a spreadsheet of hosts, or for Nodes."
+    ),
     "simulate": Lazy("fivespot.cli.commands.simulate:command", "Simulate machines and schedules."),
     "explain": Lazy("fivespot.cli.commands.explain:command", "Explain why a machine is up or down."),
     "status": Lazy("fivespot.cli.commands.status:command", "Show the fleet, and what needs attention."),

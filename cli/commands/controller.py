@@ -1,5 +1,6 @@
 """`5spot controller`: the machine controller."""
 
+import asyncio
 import logging
 import os
 from collections.abc import Callable
@@ -9,6 +10,7 @@ from typing import TYPE_CHECKING
 import click
 
 from fivespot.adapters.options import F, setting
+from fivespot.cli.commands import provider
 from fivespot.cli.options.cluster import local_child_option
 from fivespot.cli.options.election import election_options
 from fivespot.cli.options.groups import group_options
@@ -41,6 +43,12 @@ def command() -> None:
 
 
 @command.command("run", short_help="Create and delete machines, as their schedules say.")
+@click.option(
+    "--with-providers",
+    is_flag=True,
+    help="Also do the work of `5spot provider run`, with its Lease and without Prometheus: "
+    "for a trial from a terminal.  [default: no]",
+)
 @process_options
 @local_child_option
 @group_options
@@ -89,6 +97,7 @@ def command() -> None:
 @cap_option("--max-draining-per-cluster", "How many machines of one cluster may be drained at the same time.")
 @election_options(LEADER_LEASE)
 def run(
+    with_providers: bool,
     process: ProcessOptions,
     allow_local_child: bool,
     allowed: "AllowedGroups",
@@ -152,6 +161,9 @@ def run(
             },
             metrics=running.metrics,
         )
-        await lead(running, [controller], election=election, default_name=LEADER_LEASE)
+        async with asyncio.TaskGroup() as group:
+            group.create_task(lead(running, [controller], election=election, default_name=LEADER_LEASE))
+            if with_providers:
+                group.create_task(provider.run_beside(running, process.cluster, election))
 
     serve(drive, process)

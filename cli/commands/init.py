@@ -1,4 +1,4 @@
-"""`5spot init`: the manifests of a fleet, from a spreadsheet."""
+"""`5spot init`: the manifests of a fleet, from a spreadsheet or from the Nodes of a cluster."""
 
 import os
 import re
@@ -7,11 +7,15 @@ from typing import BinaryIO, Final
 
 import attrs
 import click
+from click.core import ParameterSource
 
+from fivespot.cli.commands.init_nodes import print_machines
 from fivespot.cli.fleets import PATH, kustomize_option, load_documents, require_no_problems, require_sound
+from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
 from fivespot.cli.options.groups import group_options
 from fivespot.cli.options.instants import ZONE
 from fivespot.cli.options.objects import NAMESPACE, OBJECT
+from fivespot.cli.options.selection import checked_selector
 from fivespot.cli.output import echo_manifests, output_option
 from fivespot.cli.terminal import progress
 from fivespot.core import zones
@@ -37,6 +41,18 @@ from fivespot.core.linting.reservation import reserves_memory
 from fivespot.core.text import counted, listed
 
 _K0S_VERSION: Final = re.compile(r"v[0-9]+\.[0-9]+\.[0-9]+(-[a-z]+\.[0-9]+)?\+k0s\.[0-9]+")
+_ONLY_WITH_SHEET: Final = {
+    "cluster_name": "--context chooses the cluster of the Nodes",
+    **dict.fromkeys(("label_columns", "mapped"), "Nodes have no columns"),
+    **dict.fromkeys(
+        ("k0s_version", "reserve_memory", "reserve_disk"),
+        "5-Spot does not install the kubelet of such a Node",
+    ),
+}
+_ONLY_WITH_NODES: Final = {
+    "programs": "a sheet has the column programs",
+    **dict.fromkeys(("kubeconfig", "context", "acting_as", "as_group"), "a sheet is read without a cluster"),
+}
 
 
 def _size(_context: click.Context, _option: click.Parameter, text: str | None) -> str | None:
@@ -57,17 +73,32 @@ def _mapping(_context: click.Context, _option: click.Parameter, texts: Sequence[
 
 
 @click.command("init")
-@click.argument("sheet", type=click.File("rb"), metavar="SHEET")
+@click.argument("sheet", type=click.File("rb"), metavar="[SHEET]", required=False)
+@click.option(
+    "--nodes",
+    metavar="SELECTOR",
+    help="Instead of SHEET: the Nodes with these labels, such as role=desk.  [default: none]",
+)
+@click.option(
+    "--program",
+    "programs",
+    multiple=True,
+    metavar="NAME",
+    help="With --nodes: a program that gives the host back. May be repeated.  "
+    "[default: those of --like; else none]",
+)
 @click.option(
     "--cluster",
+    "cluster_name",
     type=OBJECT,
-    help="The Cluster that the hosts join.  [default: that of --like; else required]",
+    help="The Cluster that the hosts join.  [default: that of --like; else required with SHEET]",
 )
 @click.option(
     "--namespace",
     "-n",
     type=NAMESPACE,
-    help="The namespace of that Cluster.  [default: that of --like; else none]",
+    help="The namespace of the machines, and of that Cluster.  "
+    "[default: that of --like; else none, or with --nodes that of the context]",
 )
 @click.option(
     "--like",
@@ -121,9 +152,12 @@ def _mapping(_context: click.Context, _option: click.Parameter, texts: Sequence[
 @group_options
 @output_option("yaml", "json")
 @kustomize_option
+@cluster_and_user_options
 def command(
-    sheet: BinaryIO,
-    cluster: str | None,
+    sheet: BinaryIO | None,
+    nodes: str | None,
+    programs: tuple[str, ...],
+    cluster_name: str | None,
     namespace: str | None,
     like: str | None,
     timezone: str | None,
@@ -135,8 +169,9 @@ def command(
     reserve_disk: str | None,
     allowed: AllowedGroups,
     output: str,
+    cluster: ClusterAccess,
 ) -> None:
-    """Print a schedule, and a machine for each row of a sheet.
+    """Print a schedule, and a machine for each row of a sheet, or for each Node of --nodes.
 
     SHEET is a CSV file, or - for standard input. It needs the columns name and address, or their
     headings in an export of NetBox, Active Directory or Snipe-IT. These are optional:
@@ -150,28 +185,46 @@ def command(
       ssh_user    root; another user needs sudo without a password
       ssh_secret  the Secret with the private key; CLUSTER-ssh
 
-    Exit status: 1 if a row is wrong; then nothing is printed.
+    With --nodes, the hosts are Nodes that stay registered, and need no Cluster API. The command only
+    reads them. On standard error, it prints the command by which they consent to be lent.
+
+    \b
+      5spot init --nodes role=desk --program steam | kubectl apply -f -
+
+    Exit status: 1 if a row is wrong, or if no Node can be lent; then nothing is printed.
     """  # noqa: D301 - \b is click's mark for a block
+    _require_one_source(sheet, nodes)
     if like is not None and (timezone or k0s_version):
         raise click.UsageError(
             "--like takes the schedule and the version from its file; remove --timezone and --k0s-version"
         )
-    pattern, notes = _default(cluster, timezone, k0s_version) if like is None else _like(like, allowed)
-    if cluster is not None:
-        pattern = for_cluster(pattern, cluster)
+    if like is not None:
+        pattern, notes = _like(like, allowed, for_nodes=sheet is None)
+    elif sheet is not None and cluster_name is None:
+        raise click.UsageError("--cluster is missing: 5spot init hosts.csv --cluster NAME")
+    else:
+        pattern, notes = _default(cluster_name, timezone, k0s_version)
+    if cluster_name is not None:
+        pattern = for_cluster(pattern, cluster_name)
     if namespace is not None:
         pattern = attrs.evolve(pattern, machine=with_value(pattern.machine, "metadata.namespace", namespace))
     if taint:
         pattern = attrs.evolve(pattern, machine=with_taint(pattern.machine))
     if sizes := {name: size for name, size in ((MEMORY, reserve_memory), (DISK, reserve_disk)) if size}:
         pattern = attrs.evolve(pattern, machine=with_reservation(pattern.machine, sizes))
-    notes += _taint_notes(pattern) + _memory_notes(pattern)
+    notes += _taint_notes(pattern)
+    if sheet is None:
+        pattern, label_notes = without_own_labels(pattern, (), ())
+        notes += label_notes
+        print_machines(str(nodes), cluster, pattern, notes, programs=programs, allowed=allowed, output=output)
+        return
+    notes += _memory_notes(pattern)
     labels = [*dict.fromkeys([*map(column_name, label_columns), *(it for it in mapped if it not in COLUMNS)])]
     inherited = [column_name(key) for key in pattern.machine["metadata"].get("labels", {})]
     read = read_sheet(sheet.read(MAX_BYTES + 1), sheet.name, mapped, [*COLUMNS, *labels, *inherited])
     rows = read.rows
     labels += [name for name in inherited_columns(pattern, rows) if name not in labels]
-    _require_labels(read, labels)
+    _require_labels(read, labels, mapped)
     if like is not None:
         pattern, label_notes = without_own_labels(pattern, rows, labels)
         notes += label_notes + _copy_notes(pattern)
@@ -188,15 +241,29 @@ def command(
     click.echo(f"{counted(len(rows), 'machine')} " + "\n".join(notes), err=True)
 
 
+def _require_one_source(sheet: BinaryIO | None, nodes: str | None) -> None:
+    """Refuse SHEET with --nodes, neither of them, and the options of the one that is not given."""
+    if (sheet is None) == (nodes is None):
+        raise click.UsageError(f"give SHEET or --nodes SELECTOR{'' if sheet is None else ', but not both'}")
+    if nodes is not None:
+        checked_selector(nodes, "--nodes")
+    refused, source = (_ONLY_WITH_NODES, "SHEET") if nodes is None else (_ONLY_WITH_SHEET, "--nodes")
+    context = click.get_current_context()
+    for option in context.command.params:
+        name = option.name or ""
+        if name in refused and context.get_parameter_source(name) is ParameterSource.COMMANDLINE:
+            raise click.UsageError(f"{option.opts[0]} does not work with {source}: {refused[name]}")
+
+
 def _default(
     cluster: str | None, timezone: str | None, version: str | None
 ) -> tuple[FleetPattern, list[str]]:
     """Return the default pattern, and what the user must know about it."""
-    if cluster is None:
-        raise click.UsageError("--cluster is missing: 5spot init hosts.csv --cluster NAME")
     timezone = zones.canonical(timezone or _local_zone()).replace("Etc/UTC", "UTC")
     pattern = default_pattern(cluster, timezone)
     notes = [f"for nights and weekends in {timezone}; see their week with `5spot simulate FILE`"]
+    if cluster is None:
+        return pattern, notes
     if version is None:
         notes.append("each join installs the newest k0s; set --k0s-version to that of the cluster")
         return pattern, notes
@@ -214,11 +281,12 @@ def _local_zone() -> str:
     return name if name in zones.names() else zones.DEFAULT
 
 
-def _like(path: str, allowed: AllowedGroups) -> tuple[FleetPattern, list[str]]:
+def _like(path: str, allowed: AllowedGroups, *, for_nodes: bool) -> tuple[FleetPattern, list[str]]:
     documents, problems = load_documents([path])
     fleet = Fleet.from_documents(documents, problems, allowed)
     require_sound(fleet, [path], "printed")
-    pattern, state = without_state(pattern_in([one.body for one in documents], fleet, path))
+    bodies = [one.body for one in documents]
+    pattern, state = without_state(pattern_in(bodies, fleet, path, for_nodes=for_nodes))
     name, spec = pattern.machine["metadata"]["name"], pattern.machine["spec"]
     notes = [f"like {name}"]
     if not pattern.providers:
@@ -246,7 +314,8 @@ def _taint_notes(pattern: FleetPattern) -> list[str]:
         f"pods must tolerate {TAINT}; see docs/borrowers.md",
         "CoreDNS does not tolerate it, so keep one worker without taints in the cluster",
     ]
-    if not is_registered(pattern.machine):
+    # A Node that stays registered gets its taints before it opens.
+    if not is_registered(pattern.machine) and not pattern.machine["spec"].get("node"):
         kind = pattern.machine["spec"]["bootstrapSpec"]["kind"]
         notes.append(
             f"the {kind} lacks the taint, so a pod may come first; "
@@ -262,16 +331,19 @@ def _memory_notes(pattern: FleetPattern) -> list[str]:
     return ["pods may take all memory of a host; --reserve-memory keeps some for its owner"]
 
 
-def _require_labels(sheet: Sheet, labels: Sequence[str]) -> None:
+def _require_labels(sheet: Sheet, labels: Sequence[str], mapped: Mapping[str, str]) -> None:
     filled = filled_columns(sheet.rows)
     keys: dict[str, str] = {}
     for name in labels:
+        option = "'--column'" if name in mapped else "'--label'"
         if name not in filled:
-            message = f"{name!r}: no such column has a value; there are {listed(filled, 20)}"
-            raise click.BadParameter(message, param_hint="'--label'")
+            message = (
+                f"{mapped.get(name, name)!r}: no such column has a value; there are {listed(filled, 20)}"
+            )
+            raise click.BadParameter(message, param_hint=option)
         if (first := keys.setdefault(label_key(name), name)) != name:
             message = f"{first!r} and {name!r} become one label; rename one with --column KEY=HEADING"
-            raise click.BadParameter(message, param_hint="'--label'")
+            raise click.BadParameter(message, param_hint=option)
 
 
 def _column_notes(sheet: Sheet, labels: Sequence[str]) -> list[str]:

@@ -1,14 +1,17 @@
 """`5spot provider`: the controllers of the schedule kinds."""
 
 import re
+from collections.abc import Sequence
 from contextlib import nullcontext
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+import attrs
 import click
 
 from fivespot.adapters.options import setting
 from fivespot.cli.deprecated.flags import allow_local_prometheus_option
+from fivespot.cli.options.cluster import ClusterAccess
 from fivespot.cli.options.election import election_options
 from fivespot.cli.options.process import ProcessOptions, process_options
 from fivespot.cli.process import serve
@@ -16,7 +19,9 @@ from fivespot.core.provider.kinds import PROVIDER_KINDS
 from fivespot.core.text import is_one_word
 
 if TYPE_CHECKING:
-    from fivespot.adapters.kube.runtime.manager import Election
+    from fivespot.adapters.kube.control.provider.query_poller import RunQuery
+    from fivespot.adapters.kube.runtime.manager import Election, Process
+    from fivespot.adapters.telemetry.metrics import Metrics
 
 _NAMES = tuple(entry.name for entry in PROVIDER_KINDS)
 _LEASE = "5spot-provider"
@@ -115,15 +120,9 @@ def run(
         raise click.UsageError(message)
     if prometheus_tenant and not prometheus_url:
         raise click.UsageError("--prometheus-tenant needs --prometheus-url")
-    from fivespot._version import BUILT  # noqa: PLC0415 - only when it runs
-    from fivespot.adapters.clock import SystemClock  # noqa: PLC0415
-    from fivespot.adapters.kube.control.provider.controller import ProviderController  # noqa: PLC0415
-    from fivespot.adapters.kube.runtime.manager import Process, lead  # noqa: PLC0415
-    from fivespot.adapters.prometheus.client import Prometheus  # noqa: PLC0415
+    from fivespot.adapters.prometheus.client import Prometheus  # noqa: PLC0415 - only when it runs
 
-    chosen = [entry for entry in PROVIDER_KINDS if entry.name in (names or _NAMES)]
-
-    async def drive(running: Process) -> None:
+    async def drive(running: "Process") -> None:
         client = (
             Prometheus(
                 prometheus_url,
@@ -135,19 +134,46 @@ def run(
             else nullcontext()
         )
         async with client as prometheus:
-            controllers = [
-                ProviderController(
-                    running.gateway,
-                    SystemClock(),
-                    of,
-                    clock_trusted_from=BUILT,
-                    run_query=prometheus.run if prometheus else None,
-                    metrics=running.metrics,
-                )
-                for of in chosen
-            ]
-            all_of_them = len(chosen) == len(PROVIDER_KINDS)
-            lease = _LEASE if all_of_them else "-".join([_LEASE, *(of.name for of in chosen)])
-            await lead(running, controllers, election=election, default_name=lease, component="provider")
+            await _publish(running, election, names, running.metrics, prometheus.run if prometheus else None)
 
     serve(drive, process)
+
+
+async def run_beside(controller: "Process", cluster: ClusterAccess, election: "Election") -> None:
+    """Run all providers in the process of the machine controller, until it stops.
+
+    They compete for their usual Lease, so they never publish together with installed providers. A client is
+    fenced by one Lease, so they need their own.
+    """
+    from fivespot.adapters.telemetry.metrics import Metrics  # noqa: PLC0415 - only when it runs
+
+    async with await cluster.connect() as gateway:
+        gateway.answered = controller.metrics.answered
+        # The metrics of an election, such as is_leader, exist once: those of the controller are served.
+        running = attrs.evolve(controller, gateway=gateway, metrics=Metrics())
+        await _publish(running, attrs.evolve(election, name=None), (), controller.metrics, None)
+
+
+async def _publish(
+    running: "Process",
+    election: "Election",
+    names: Sequence[str],
+    metrics: "Metrics",
+    run_query: "RunQuery | None",
+) -> None:
+    """Run the providers of these names, or all, while this process holds their Lease."""
+    from fivespot._version import BUILT  # noqa: PLC0415 - only when it runs
+    from fivespot.adapters.clock import SystemClock  # noqa: PLC0415
+    from fivespot.adapters.kube.control.provider.controller import ProviderController  # noqa: PLC0415
+    from fivespot.adapters.kube.runtime.manager import lead  # noqa: PLC0415
+
+    chosen = [entry for entry in PROVIDER_KINDS if entry.name in (names or _NAMES)]
+    controllers = [
+        ProviderController(
+            running.gateway, SystemClock(), of, clock_trusted_from=BUILT, run_query=run_query, metrics=metrics
+        )
+        for of in chosen
+    ]
+    all_of_them = len(chosen) == len(PROVIDER_KINDS)
+    lease = _LEASE if all_of_them else "-".join([_LEASE, *(of.name for of in chosen)])
+    await lead(running, controllers, election=election, default_name=lease, component="provider")

@@ -52,7 +52,7 @@ def selection_options(
             **others: Any,
         ) -> Any:
             names = (machines,) if isinstance(machines, str) else machines
-            joined = ",".join(map(_checked, selector)) or None
+            joined = ",".join(map(checked_selector, selector)) or None
             selection = Selection(
                 names=names, namespace=namespace, all_namespaces=all_namespaces, selector=joined
             )
@@ -77,10 +77,11 @@ def _check(selection: Selection) -> None:
             raise click.UsageError(f"{key} is not in namespace {scope}; leave out -n")
 
 
-def _checked(selector: str) -> str:
+def checked_selector(selector: str, option: str = "--selector") -> str:
+    """Return a valid label selector, or fail with a usage error about `option`."""
     try:
         # An empty selector is refused, too: an unset variable of a script must not select all machines.
         parse_selector(selector)
     except InvalidSpec as error:
-        raise click.BadParameter(f"{error.value!r}: {error.remedy}", param_hint="'--selector'") from error
+        raise click.BadParameter(f"{error.value!r}: {error.remedy}", param_hint=repr(option)) from error
     return selector

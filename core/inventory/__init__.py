@@ -1,1 +1,1 @@
-"""From a spreadsheet of hosts to the manifests of a fleet."""
+"""From a spreadsheet of hosts, or from the Nodes of a cluster, to the manifests of a fleet."""

@@ -71,11 +71,8 @@ def without_own_labels(
                 own.add(f"{key}={value}")
                 if key not in of_sheet or place != _PLACES[0]:
                     dropped.add(f"{key}={value}" + ("" if place == _PLACES[0] else f" in {place}"))
-    notes = (
-        [f"not copied: {listed(dropped, 20)}; set labels with --label or the column labels"]
-        if dropped
-        else []
-    )
+    remedy = "; set labels with --label or the column labels" if rows else ""
+    notes = [f"not copied: {listed(dropped, 20)}{remedy}"] if dropped else []
     spec = str(machine["spec"])
     if left := [pair for pair in own if re.search(rf"\b{re.escape(pair)}(?![\w.-])", spec)]:
         notes.append(f"its spec contains {listed(left)}, and so do the copies; remove that from the pattern")

@@ -28,8 +28,10 @@ class FleetPattern:
 
     @property
     def identity(self) -> tuple[str, str]:
-        """The name and the address of the machine."""
-        return self.machine["metadata"]["name"], str(value_at(self.machine, *HOST.split("."), "address"))
+        """The name of the machine, and its address or the name of its Node."""
+        host = value_at(self.machine, "spec", "node", "name")
+        host = host or value_at(self.machine, *HOST.split("."), "address")
+        return self.machine["metadata"]["name"], str(host)
 
     @property
     def repeated(self) -> list[str]:
@@ -43,12 +45,13 @@ class FleetPattern:
 
     @property
     def unshared(self) -> list[str]:
-        """The fields of the spec, but for the address, in which another machine of the file differs."""
-        paths = [("spec", key) for key in self.machine["spec"] if key != "infrastructureSpec"]
+        """The fields of the spec, but for the host, in which another machine of the file differs."""
+        paths = [("spec", key) for key in self.machine["spec"] if key not in ("infrastructureSpec", "node")]
         host = tuple(HOST.split("."))
+        paths += [(*host, key) for key in value_at(self.machine, *host) or () if key != "address"]
         return [
             ".".join(path)
-            for path in (*paths, *((*host, key) for key in value_at(self.machine, *host) if key != "address"))
+            for path in paths
             if any(not _contains(value_at(one, *path), value_at(self.machine, *path)) for one in self.others)
         ]
 
@@ -59,16 +62,20 @@ def _contains(whole: Any, part: Any) -> bool:
     return bool(whole == part)
 
 
-def default_pattern(cluster: str, timezone: str) -> FleetPattern:
-    """Return a host of k0smotron that is lent from 19:00 to 07:00, and at weekends."""
+def default_pattern(cluster: str | None, timezone: str) -> FleetPattern:
+    """Return a host that is lent from 19:00 to 07:00, and at weekends.
+
+    It joins `cluster` through k0smotron. Without a cluster, it is a Node that stays registered.
+    """
     of_schedule = {"apiVersion": TIME_BASED.api_version, "kind": TIME_BASED.name}
     windows = [
         {"days": ["mon-fri"], "start": "19:00", "end": "07:00"},
         {"days": ["sat-sun"], "start": "07:00", "end": "07:00"},
     ]
-    spec = {
+    schedule = {**of_schedule, "name": _SCHEDULE}
+    joining = {
         "clusterName": cluster,
-        "schedule": {**of_schedule, "name": _SCHEDULE},
+        "schedule": schedule,
         "bootstrapSpec": {
             "apiVersion": "bootstrap.cluster.x-k8s.io/v1beta2",
             "kind": "K0sWorkerConfig",
@@ -84,8 +91,8 @@ def default_pattern(cluster: str, timezone: str) -> FleetPattern:
         {
             "apiVersion": SCHEDULED_MACHINE.api_version,
             "kind": SCHEDULED_MACHINE.name,
-            "metadata": {"name": ""},
-            "spec": spec,
+            "metadata": {"name": "desk"},
+            "spec": joining if cluster is not None else {"node": {"name": "desk"}, "schedule": schedule},
         },
         (
             {
@@ -97,17 +104,26 @@ def default_pattern(cluster: str, timezone: str) -> FleetPattern:
     )
 
 
-def pattern_in(documents: Sequence[Mapping[str, Any]], fleet: Fleet, file: str) -> FleetPattern:
+def pattern_in(
+    documents: Sequence[Mapping[str, Any]], fleet: Fleet, file: str, *, for_nodes: bool = False
+) -> FleetPattern:
     """Return the first machine of valid documents, with those of its providers that they contain.
 
     Raises:
-        FivespotError: there is no machine, or it has no address that a row could replace.
+        FivespotError: there is no machine, or it lacks what the copies replace: its Node, or its address.
     """
     machines = [body for body in documents if body["kind"] == SCHEDULED_MACHINE.name]
     if not machines:
         raise FivespotError(f"{file} has no ScheduledMachine; --like needs one as the pattern")
     machine, *others = machines
-    if "address" not in machine["spec"]["infrastructureSpec"]["spec"]:
+    if bool(machine["spec"].get("node")) != for_nodes:
+        remedy = (
+            "has no spec.node; with --nodes, --like needs a machine that has it"
+            if for_nodes
+            else "has spec.node, so its copies need Nodes; replace the sheet with --nodes SELECTOR"
+        )
+        raise FivespotError(f"{file}: {machine['metadata']['name']} {remedy}")
+    if not for_nodes and "address" not in machine["spec"]["infrastructureSpec"]["spec"]:
         raise FivespotError(
             f"{file}: {machine['metadata']['name']} has no spec.infrastructureSpec.spec.address; "
             "--like needs a machine that names its host there"

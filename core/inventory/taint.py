@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from typing import Any, Final
 
 from fivespot.core.errors import FivespotError
-from fivespot.core.inventory.pattern import list_at, with_value
+from fivespot.core.inventory.pattern import list_at, value_at, with_value
 from fivespot.core.linting.startup_taint import KUBELET_TAINTS, has_taint
 from fivespot.core.names import LENT, LENT_VALUE
 
@@ -22,7 +22,7 @@ def is_tainted(machine: Mapping[str, Any]) -> bool:
 
 def is_registered(machine: Mapping[str, Any]) -> bool:
     """Return whether the kubelet of a valid manifest registers with the taint."""
-    return has_taint(machine["spec"]["bootstrapSpec"], LENT, LENT_VALUE)
+    return has_taint(machine["spec"].get("bootstrapSpec"), LENT, LENT_VALUE)
 
 
 def with_taint(machine: Mapping[str, Any]) -> Mapping[str, Any]:
@@ -40,7 +40,7 @@ def with_taint(machine: Mapping[str, Any]) -> Mapping[str, Any]:
             )
     if not is_tainted(machine):
         machine = with_value(machine, "spec.nodeTaints", [*(spec.get("nodeTaints") or []), dict(_OBJECT)])
-    kind = spec["bootstrapSpec"]["kind"]
+    kind = value_at(spec, "bootstrapSpec", "kind")
     if kind not in KUBELET_TAINTS or is_registered(machine):
         return machine
     path = f"{_BOOTSTRAP}.{KUBELET_TAINTS[kind]}"

@@ -20,8 +20,8 @@ class Floors:
     """In `tokyo` and `delhi`: desk-1 and desk-2 (label row=a) are lent, desk-3 (row=b) is reclaimed."""
 
     def __init__(self, server: FakeApi, folder: Path) -> None:
-        self.server, self._kubeconfig = server, folder / "kubeconfig"
-        self._kubeconfig.write_text(server.kubeconfig())
+        self.server, self.kubeconfig = server, folder / "kubeconfig"
+        self.kubeconfig.write_text(server.kubeconfig())
         server.install([crd(kind) for kind in KINDS])
         for floor, zone in (("tokyo", "Asia/Tokyo"), ("delhi", "Asia/Kolkata")):
             server.create("v1", "namespaces", {"metadata": {"name": floor}})
@@ -49,7 +49,7 @@ class Floors:
 
     def run(self, line: str, *more: str) -> Ended:
         """Run a command against the cluster."""
-        return run(*line.split(), *more, "--kubeconfig", self._kubeconfig)
+        return run(*line.split(), *more, "--kubeconfig", self.kubeconfig)
 
     def annotated(self, key: str, resource: str = _MACHINES) -> dict[str, str]:
         """Return the value of an annotation for each object that has it."""

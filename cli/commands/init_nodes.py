@@ -1,0 +1,55 @@
+"""`5spot init --nodes`: the machines for Nodes that stay registered."""
+
+import asyncio
+from collections.abc import Sequence
+
+import attrs
+import click
+
+from fivespot.cli.options.cluster import ClusterAccess
+from fivespot.cli.output import echo_manifests
+from fivespot.cli.terminal import progress
+from fivespot.core.api.allowed import AllowedGroups
+from fivespot.core.decision.observation import NodeView
+from fivespot.core.decision.reading.child_cluster import read_node
+from fivespot.core.errors import shown
+from fivespot.core.inventory.nodes import consent_notes, lendable, node_manifests, program_mistake
+from fivespot.core.inventory.pattern import FleetPattern, with_value
+from fivespot.core.text import counted
+
+
+def print_machines(
+    selector: str,
+    cluster: ClusterAccess,
+    pattern: FleetPattern,
+    notes: Sequence[str],
+    *,
+    programs: Sequence[str],
+    allowed: AllowedGroups,
+    output: str,
+) -> None:
+    """Print the manifests for the Nodes of a selector, and on standard error what to do next."""
+    if programs:
+        machine = with_value(pattern.machine, "spec.killIfCommands", [*dict.fromkeys(programs)])
+        if (mistake := program_mistake(machine, allowed)) is not None:
+            raise click.BadParameter(f"{shown(mistake.value)}: {mistake.text}", param_hint="'--program'")
+        pattern = attrs.evolve(pattern, machine=machine)
+        notes = [*notes, "programs give a host back only if it runs the node agent; see docs/agent.md"]
+    if secret := pattern.machine["spec"].get("kubeconfigSecretRef"):
+        notes = [*notes, f"the Nodes must be those of the cluster in Secret {secret['name']}"]
+    found, of_context = asyncio.run(_read(cluster, selector))
+    nodes, left_out = lendable(found, selector)
+    namespace = pattern.machine["metadata"].get("namespace") or of_context
+    echo_manifests(node_manifests(nodes, pattern, namespace), output)
+    lines = "\n".join([*notes, *left_out, *consent_notes(nodes, namespace)])
+    click.echo(f"{counted(len(nodes), 'machine')} in namespace {namespace} {lines}", err=True)
+
+
+async def _read(cluster: ClusterAccess, selector: str) -> tuple[list[NodeView], str]:
+    """Return the Nodes, and the namespace of the context."""
+    from fivespot.adapters.kube.client.resources import NODES  # noqa: PLC0415 - not for --help
+
+    async with await cluster.connect() as gateway:
+        with progress("reading Nodes"):
+            listed = await gateway.list(NODES, label_selector=selector)
+        return [read_node(each) for each in listed.each()], gateway.namespace

@@ -1,0 +1,121 @@
+"""`5spot init --nodes` writes machines for the Nodes of a selector, and says how they consent."""
+
+import json
+from pathlib import Path
+from typing import Any
+
+import pytest
+import yaml
+
+from fivespot.core.inventory.nodes import machine_name
+from fivespot.core.names import CLAIMED_BY, CLOSED_TAINT, CONSENT, LENT, NODE_MACHINE
+from tests.cli.floors import Floors, on_floors
+from tests.cli.running import Ended, lines, one_line, run, written
+from tests.support import builders
+
+DESKS = "init --nodes role=desk --timezone UTC"
+LONG = f"{'a' * 53}.floor-2.example.com"
+
+
+def add_node(floors: Floors, name: str, *labels: tuple[str, str], **metadata: Any) -> None:
+    body = {"name": name, "labels": {"role": "desk", **dict(labels)}, **metadata}
+    floors.server.create("v1", "nodes", {"metadata": body})
+
+
+def printed(ended: Ended) -> list[dict[str, Any]]:
+    assert ended.status == 0, ended.err
+    return list(yaml.safe_load_all(ended.out))
+
+
+@on_floors
+def test_each_lendable_node_gets_a_machine(floors: Floors) -> None:
+    add_node(floors, "desk-7")
+    add_node(floors, LONG)
+    add_node(floors, "server", ("role", "server"))
+    add_node(floors, "master", ("node-role.kubernetes.io/control-plane", ""))
+    add_node(floors, "joined", annotations={NODE_MACHINE: "m-1"})
+    ended = floors.run(f"{DESKS} --program steam --program java --taint")
+    schedule, *machines = printed(ended)
+    assert [one["spec"]["node"]["name"] for one in machines] == [LONG, "desk-7"]
+    assert machines[1]["metadata"] == {"name": "desk-7", "namespace": "default"}
+    assert machines[1]["spec"]["killIfCommands"] == ["steam", "java"]
+    assert machines[1]["spec"]["nodeTaints"][0]["key"] == LENT
+    for body in (schedule, *machines):
+        floors.add(body["metadata"]["namespace"], body)
+    assert ended.err.endswith(f"\n  kubectl label node {LONG} desk-7 --overwrite {CONSENT}=default\n")
+    assert [line.split()[3] for line in lines(ended.err, "left out")] == ["joined", "master"]
+    assert CLOSED_TAINT in one_line(ended.err, "--register-with-taints")
+    assert not [word for word in ("k0s", "SSH", "--reserve") if word in ended.err]
+
+
+@on_floors
+def test_consent_names_the_namespace_of_the_machines(floors: Floors) -> None:
+    add_node(floors, "desk-7", (CONSENT, "tokyo"), annotations={CLAIMED_BY: "tokyo/older"})
+    consented = floors.run(f"{DESKS} -n tokyo -o json")
+    assert {one["metadata"]["namespace"] for one in json.loads(consented.out)["items"]} == {"tokyo"}
+    assert "kubectl label" not in consented.err
+    assert "tokyo/older lends Node desk-7 already" in consented.err
+    config = yaml.safe_load(floors.server.kubeconfig())
+    config["contexts"][0]["context"]["namespace"] = "delhi"
+    floors.kubeconfig.write_text(yaml.safe_dump(config))
+    ended = floors.run(DESKS)
+    assert {one["metadata"]["namespace"] for one in printed(ended)} == {"delhi"}
+    assert ended.err.endswith(f"{CONSENT}=delhi\n")
+    assert "from another namespace: desk-7 (tokyo)" in ended.err
+
+
+@on_floors
+def test_selector_without_a_lendable_node_is_an_error(floors: Floors) -> None:
+    nothing = floors.run(DESKS)
+    assert (nothing.status, nothing.out, "no Node has the labels role=desk" in nothing.err) == (1, "", True)
+    add_node(floors, "master", ("node-role.kubernetes.io/etcd", "true"))
+    refused = floors.run(DESKS)
+    assert (refused.status, refused.out, "control plane" in refused.err) == (1, "", True)
+
+
+@on_floors
+def test_like_copies_all_but_the_node_and_its_state(floors: Floors) -> None:
+    add_node(floors, "desk-7")
+    folder = floors.kubeconfig.parent
+    schedule, machine = printed(floors.run(f"{DESKS} -n tokyo --program steam"))
+    machine["metadata"]["labels"] = {"room": "12", "team": "rates"}
+    like = written(folder, schedule, {**machine, "spec": {**machine["spec"], "killSwitch": True}})
+    add_node(floors, "desk-8", ("row", "b"))
+    _, copy = printed(floors.run("init --nodes row=b --like", str(like)))
+    assert copy["metadata"] == {"name": "desk-8", "namespace": "tokyo", "labels": {"team": "rates"}}
+    assert copy["spec"] == {**machine["spec"], "node": {"name": "desk-8"}}
+    assert "replace the sheet with --nodes" in run("init", like, "--like", like).err
+    joining = written(folder, builders.scheduled_machine("desk-1"))
+    assert "desk-1 has no spec.node" in floors.run("init --nodes row=b --like", str(joining)).err
+
+
+def test_options_of_the_other_source_are_refused(tmp_path: Path, subtests: pytest.Subtests) -> None:
+    sheet = tmp_path / "hosts.csv"
+    sheet.write_text("name,address,room\ndesk-1,10.0.0.1,\n")
+    for line, said in {
+        "": "give SHEET or --nodes",
+        "SHEET --nodes a=b": "not both",
+        "--nodes=": "'--nodes'",
+        "--nodes a=(": "'--nodes'",
+        "--nodes a=b --program=": "'--program'",
+        "--nodes a=b --cluster c": "--cluster does not work with --nodes",
+        "--nodes a=b --column a=b": "--column does not work with --nodes",
+        "--nodes a=b --label a": "--label does not work with --nodes",
+        "--nodes a=b --k0s-version v1": "--k0s-version does not work with --nodes",
+        "--nodes a=b --reserve-memory 1Gi": "--reserve-memory does not work with --nodes",
+        "--nodes a=b --reserve-disk 1Gi": "--reserve-disk does not work with --nodes",
+        "SHEET --cluster c --program steam": "--program does not work with SHEET",
+        "SHEET --cluster c --context c": "--context does not work with SHEET",
+        "SHEET --cluster c --column place=room": "'--column': 'room': no such column has a value",
+        "SHEET --cluster c --label room": "'--label': 'room': no such column has a value",
+    }.items():
+        with subtests.test(line):
+            ended = run("init", *(sheet if word == "SHEET" else word for word in line.split()))
+            assert (ended.status, ended.out) == (2, "")
+            assert said in ended.err
+
+
+def test_long_node_names_get_distinct_machine_names() -> None:
+    names = {machine_name(f"{'a' * 63}.{last}") for last in "bc"}
+    assert [len(name) for name in names] == [63, 63]
+    assert machine_name("a" * 63) == "a" * 63
