@@ -97,7 +97,7 @@ def _request(reporter: Reporter, procfs: Procfs, caller: Caller, group: str) -> 
 def _loan(reporter: Reporter, procfs: Procfs) -> Loan:
     """Return the loan's state. Pods can lack a Node: a failed reset, a wrong --node-name or --kubeconfig."""
     loan = reporter.loan(_PATIENCE)
-    return attrs.evolve(loan, runs_kubernetes=loan.node is None and procfs.runs_kubernetes())
+    return attrs.evolve(loan, runs_kubernetes=loan.node is None and bool(procfs.kubernetes_process()))
 
 
 def _ask(path: Path, question: bytes) -> None:
@@ -105,7 +105,7 @@ def _ask(path: Path, question: bytes) -> None:
         ok, lines = json.loads(local_socket.ask(path, question))
     except (OSError, ValueError):
         ok, lines = False, [f"No agent answers at {path}, so your programs may not give this machine back."]
-        if Procfs().runs_kubernetes():
+        if Procfs().kubernetes_process():
             lines += ["It is probably lent: Kubernetes runs on it.", LAST_RESORT]
         else:
             lines += ["It is probably not lent: Kubernetes was not found among its programs."]

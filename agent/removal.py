@@ -6,10 +6,9 @@ import time
 from pathlib import Path
 from typing import Final
 
-from fivespot.adapters.node.procfs import Procfs
+from fivespot.adapters.node.procfs import NamedProcess, Procfs
 from fivespot.agent.reporter import Reporter
 from fivespot.agent.status import Status
-from fivespot.core.agent.process import ProcessFacts, is_of_kubernetes
 
 _GONE: Final = 10
 """Seconds after which a missing file counts as deleted. Before that, it may be about to be replaced."""
@@ -24,7 +23,7 @@ def end_when_removed(file: Path | None, reporter: Reporter | None, status: Statu
     outlive both. A Node that registers again has no label yet, which does not turn the agent off.
     """
     procfs, missing, node_was_gone = Procfs(), 0, False
-    awaited: ProcessFacts | None = None
+    awaited: NamedProcess | None = None
     while True:
         missing = 0 if file is None or file.exists() else missing + 1
         if reporter is None or reporter.labelled:
@@ -35,7 +34,7 @@ def end_when_removed(file: Path | None, reporter: Reporter | None, status: Statu
             status.log("info", "the Node has lost the label of the agent; the agent ends")
             break
         why = "the Node was deleted" if node_was_gone else f"{file} is gone" if missing > _GONE else ""
-        before, awaited = awaited, _kubernetes_process(procfs, awaited) if why else None
+        before, awaited = awaited, procfs.kubernetes_process(awaited) if why else None
         if why and awaited is None:
             status.log("info", f"{why}, and no kubelet or pod runs; the agent ends")
             break
@@ -46,9 +45,3 @@ def end_when_removed(file: Path | None, reporter: Reporter | None, status: Statu
             status.log("info", "the host is in its cluster again; the agent stays installed")
         time.sleep(_RECHECK if awaited else 1)
     os.kill(os.getpid(), signal.SIGUSR1)
-
-
-def _kubernetes_process(procfs: Procfs, last: ProcessFacts | None) -> ProcessFacts | None:
-    """Return a kubelet or a process of a pod. While `last` runs, no other process is read."""
-    found = filter(None, map(procfs.read, [last.pid, *procfs.pids()] if last else procfs.pids()))
-    return next((it for it in found if is_of_kubernetes(it.comm, it.state, it.cgroup or b"")), None)

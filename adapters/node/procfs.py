@@ -9,6 +9,7 @@ import contextlib
 import errno
 import os
 from collections.abc import Iterator
+from typing import NamedTuple
 
 import attrs
 
@@ -39,6 +40,13 @@ _YOUNGER = 32
 
 _EXHAUSTED = frozenset({errno.EMFILE, errno.ENFILE, errno.ENOMEM})
 """Errors of the agent itself. If they counted as processes that have ended, the agent would match nothing."""
+
+
+class NamedProcess(NamedTuple):
+    """A process, and the name that the kernel has for it."""
+
+    pid: int
+    comm: bytes
 
 
 class Procfs:
@@ -117,13 +125,16 @@ class Procfs:
             return ""
         return f"{self.root} hides the processes of other users (hidepid); run as root, or add CAP_SYS_PTRACE"
 
-    def runs_kubernetes(self) -> bool:
-        """Whether a kubelet or a pod runs. This reads no command line, because such a read can hang."""
-        return any(
-            is_of_kubernetes(stat.comm, stat.state, self._file(f"{pid}/cgroup") or b"")
-            for pid in self.pids()
-            if (stat := self._stat(pid)) is not None
-        )
+    def kubernetes_process(self, last: NamedProcess | None = None) -> NamedProcess | None:
+        """Return a kubelet or a process of a pod. While `last` runs, no other process is read.
+
+        This reads no command line, because such a read can hang.
+        """
+        for pid in [last.pid, *self.pids()] if last else self.pids():
+            stat = self._stat(pid)
+            if stat and is_of_kubernetes(stat.comm, stat.state, self._file(f"{pid}/cgroup") or b""):
+                return NamedProcess(pid, stat.comm)
+        return None
 
     def cmdline(self, pid: int) -> bytes | None:
         """Return the start of a command line, to see whether it changes; None if the process has ended."""

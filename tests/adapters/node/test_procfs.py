@@ -341,3 +341,19 @@ def test_unread_program_counts_by_what_it_leaves(tmp_path: Path, subtests: pytes
             fake_process(root, 7, comm=b"idea", state=b"Z", exiting=True, ppid=5, group=7, session=5)
             fake_process(root, 8, **{"comm": b"java", "argv": [b"java"], "group": 7, "session": 5, **other})
             assert isinstance(settled(Procfs(str(root)), 7, matcher, announced=True), Hit) == counts
+
+
+def test_kubernetes_is_found_without_a_command_line(tmp_path: Path) -> None:
+    procfs = Procfs(str(tmp_path))
+    fake_process(tmp_path, 1, comm=b"init")
+    fake_process(tmp_path, 2, comm=b"kubelet", state=b"Z")
+    assert procfs.kubernetes_process() is None
+    fake_process(tmp_path, 8, comm=b"pause", cgroup=SYSTEMD_POD)
+    # A pipe without a writer blocks its reader.
+    (tmp_path / "8/cmdline").unlink()
+    os.mkfifo(tmp_path / "8/cmdline")
+    pod = procfs.kubernetes_process()
+    fake_process(tmp_path, 7, comm=b"kubelet")
+    assert procfs.kubernetes_process(pod) == pod == (8, b"pause")
+    shutil.rmtree(tmp_path / "8")
+    assert procfs.kubernetes_process(pod) == (7, b"kubelet")
