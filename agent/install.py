@@ -4,7 +4,7 @@ import functools
 import os
 import subprocess
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, Final
@@ -12,16 +12,17 @@ from typing import Any, Final
 import click
 
 from fivespot.adapters.node import service
-from fivespot.adapters.node.files import file_stamp
+from fivespot.adapters.node.files import file_stamp, read_file
 from fivespot.adapters.node.weights import STATE
 from fivespot.adapters.options import setting
 from fivespot.agent import run
 from fivespot.agent.access import KUBELET_KUBECONFIGS, find_access
 from fivespot.agent.cluster_config import host_setups
 from fivespot.agent.options import config_option, while_labelled
-from fivespot.agent.settings import parse_armed, read
+from fivespot.agent.settings import UnusableConfig, parse_armed, read
 from fivespot.agent.status import Status
-from fivespot.core.agent.config import parse
+from fivespot.core.agent.commands import Destination, config_from, installed_file, is_installed_file, origins
+from fivespot.core.agent.config import AgentConfig, parse
 from fivespot.core.agent.units import agent_unit, is_by_hand, proxy_file
 from fivespot.core.errors import FivespotError
 
@@ -48,6 +49,19 @@ _SERVICE_OPTIONS: Final = [option for option in run.command.params if option.nam
 @click.command("install", params=[*_SERVICE_OPTIONS])
 @_host_root
 @config_option
+@click.option(
+    "--program",
+    "programs",
+    multiple=True,
+    metavar="NAME",
+    help="A program that takes the machine back, as in killIfCommands; may be repeated. "
+    f"Writes {service.CONFIG}.",
+)
+@click.option(
+    "--on-unlock",
+    is_flag=True,
+    help=f"An unlock or a login takes the machine back, as with reclaim.onUnlock. Writes {service.CONFIG}.",
+)
 @click.option(
     "--kubeconfig",
     type=click.Path(readable=False),
@@ -78,6 +92,8 @@ def install_command(
     kubeconfig: str | None,
     node_name: str | None,
     *,
+    programs: Sequence[str],
+    on_unlock: bool,
     from_cluster: bool,
     owner_first: bool,
     while_labelled: bool,
@@ -92,6 +108,7 @@ def install_command(
     if passed_on["detector"] == "pyroute2":
         raise click.UsageError("--detector is pyroute2, which the single-file agent lacks; write netlink")
     flags = _service_flags(passed_on)
+    written = _file_for(programs, on_unlock=on_unlock, from_cluster=from_cluster)
     if not getattr(sys, "frozen", False):
         raise FivespotError(
             "only the single-file agent can be installed as a service; build it with `make agent`, "
@@ -108,12 +125,17 @@ def install_command(
             )
         _manage(host_root, kubeconfig, node_name, flags)
         return
-    text = read(config)
+    text = written or read(config)
     parse_armed(text, config)
     program = Path(_ITSELF).read_bytes()
     # The proxy of an administrator's shell is not meant for the service.
     proxy = proxy_file(os.environ) if while_labelled else ""
     with _on_host(host_root):
+        if written and (present := read_file(service.CONFIG)) and not is_installed_file(present):
+            raise FivespotError(
+                f"{service.CONFIG} was edited, or not written by --program, so nothing was changed; "
+                "delete it, or edit it and run `install` without --program and --on-unlock"
+            )
         kubeconfigs = (kubeconfig,) if kubeconfig else KUBELET_KUBECONFIGS
         found = next((path for path in kubeconfigs if Path(path).exists()), "")
         missing = f"this host has no kubeconfig at {' or '.join(kubeconfigs)}"
@@ -147,6 +169,27 @@ def uninstall_command(host_root: str) -> None:
         click.echo(
             f"some settings were not restored: {STATE} has their values; a reboot restores them", err=True
         )
+
+
+def _file_for(programs: Sequence[str], *, on_unlock: bool, from_cluster: bool) -> bytes:
+    """Return the configuration that --program and --on-unlock describe; empty without them."""
+    if not (programs or on_unlock):
+        return b""
+    flag = "--program" if programs else "--on-unlock"
+    source = click.get_current_context().get_parameter_source("config")
+    if from_cluster or source is click.core.ParameterSource.COMMANDLINE:
+        other = "--from-cluster" if from_cluster else "--config"
+        raise click.UsageError(f"{flag} and {other} both say what the agent looks for; give only one")
+    entries = origins(programs)
+    for each in entries:
+        if each.destination is Destination.NOWHERE:
+            raise click.UsageError(f"--program {each.entry!r} {each.reason}")
+    text = installed_file(config_from(entries, AgentConfig(on_unlock=on_unlock)))
+    try:
+        parse_armed(text, flag)
+    except UnusableConfig as error:
+        raise click.UsageError(str(error)) from None
+    return text
 
 
 def _service_flags(values: dict[str, Any]) -> list[str]:

@@ -1,6 +1,7 @@
 """Convert `spec.killIfCommands` to the pattern lists of `reclaim.toml`, and write the text of that file."""
 
 import enum
+import zlib
 from collections.abc import Iterable, Iterator, Sequence
 from datetime import timedelta
 
@@ -78,6 +79,22 @@ def render(config: AgentConfig, entries: Sequence[EntryPattern] = ()) -> str:
     if config.on_unlock:
         out.append(ON_UNLOCK)
     return "\n".join(out) + "\n"
+
+
+def installed_file(config: AgentConfig) -> bytes:
+    """Return the `reclaim.toml` of `5spot-agent install --program`."""
+    body = render(config).encode(errors="surrogateescape")
+    return _header(body) + body
+
+
+def is_installed_file(text: bytes) -> bool:
+    """Whether this is a result of `installed_file`, and has not been edited."""
+    return text.startswith(_header(text.partition(b"\n")[2]))
+
+
+def _header(body: bytes) -> bytes:
+    checksum = zlib.crc32(body)
+    return b"# Written by `5spot-agent install`, which replaces it unless it was edited (%08x).\n" % checksum
 
 
 def _origin(entry: str) -> EntryPattern:

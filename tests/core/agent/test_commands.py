@@ -6,8 +6,16 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from fivespot.core.agent.commands import Destination, config_from, origins, render
+from fivespot.core.agent.commands import (
+    Destination,
+    config_from,
+    installed_file,
+    is_installed_file,
+    origins,
+    render,
+)
 from fivespot.core.agent.config import AgentConfig, Scope, parse
+from fivespot.core.agent.heartbeat import file_digest, list_digest
 
 
 @pytest.mark.parametrize(
@@ -90,3 +98,16 @@ def test_list_without_usable_entries_is_not_armed() -> None:
     assert not config_from(origins(["-x", "argv:"])).armed
     assert not config_from(origins([])).armed
     assert parse(render(config_from(()), ()).encode()) == AgentConfig()
+
+
+def test_installed_file_has_the_digest_of_the_same_entries() -> None:
+    entries = origins(["steam", " java", "argv:intellij", "exact:code", "/opt/idea", "steam"])
+    config = config_from(entries)
+    assert list_digest(parse(installed_file(config))) == file_digest(render(config, entries))
+
+
+def test_only_an_unedited_installed_file_is_recognized() -> None:
+    text = installed_file(config_from(origins(["steam"])))
+    assert is_installed_file(text)
+    for other in (text.replace(b"steam", b"java"), text + b"# mine\n", text.partition(b"\n")[2], b"\n"):
+        assert not is_installed_file(other)
