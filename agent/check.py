@@ -2,6 +2,7 @@
 
 import sys
 from collections.abc import Iterator
+from contextlib import closing
 from datetime import UTC, datetime
 
 import click
@@ -61,13 +62,24 @@ def _processes(options: Options) -> Iterator[str]:
         raise FivespotError(problem)
     surveyed = survey(_usable_config(options), options.procfs)
     yield f"{counted(surveyed.processes, 'process', 'processes')} can be read"
+    closed = any(isinstance(each.answer, Hit) for each in surveyed.found) and _is_closed(options)
+    when = "when a loan begins" if closed else "at once"
     for each in surveyed.found:
         if isinstance(each.answer, Hit):
             by = f" of {each.details.user}" if each.details else ""
             yield (
                 f"{each.answer.pattern} runs now (process {each.facts.pid}{by}): "
-                "`run` would request the machine back at once"
+                f"`run` would request the machine back {when}"
             )
+
+
+def _is_closed(options: Options) -> bool:
+    """Return False if the Node cannot be read: the test of the Node reports that."""
+    try:
+        with closing(options.client()) as client:
+            return client.read().closed
+    except FivespotError:
+        return False
 
 
 def _detector(options: Options) -> Iterator[str]:
@@ -95,5 +107,7 @@ def _node(options: Options) -> Iterator[str]:
         if problem := identity_problem(client.name, host, node.identity):
             raise FivespotError(problem)
         yield "it is the Node of this host"
+    if node.closed:
+        yield "it is closed, so this machine is not lent; the kubelet and the DaemonSets keep running"
     client.patch(request_patch(node.uid, "check", datetime.now(UTC)), dry_run=True)
     yield "the API server would accept a reclaim request"

@@ -144,8 +144,10 @@ class NodeClient(ApiClient):
         return self.patch(request_patch(node.uid, reason, at, node.resource_version))
 
     def renew_heartbeat(self, node: NodeState, digest: str, at: datetime) -> NodeState:
-        """Write the heartbeat, and return the Node with it."""
-        return self.patch(heartbeat_patch(node.uid, digest, at))
+        """Write the heartbeat, and return the Node with it. Raise Conflict if another loan may have begun."""
+        # A Node that stays registered keeps its uid, and a late heartbeat would open it without a new scan.
+        version = node.resource_version if node.lent_since else ""
+        return self.patch(heartbeat_patch(node.uid, digest, at, version))
 
     def patch(self, patch: Mapping[str, Any], *, dry_run: bool = False) -> NodeState:
         """Apply a merge patch, and return the Node after it.

@@ -29,6 +29,8 @@ _REFRESH: Final = 10.0
 _RETRY: Final = Backoff(first=0.1, most=URGENT.most)
 _PAUSE: Final = 0.1
 """Seconds after a match that led to no request. A build may start a hundred matching programs a second."""
+_CLOSED_PAUSE: Final = 1.0
+"""The same on a closed Node, whose owner works all day. Only a read shows that no loan has begun."""
 _SCAN_COUNTS: Final = 30.0
 """Seconds for which a scan shows that the watcher works. A read in /proc can hang."""
 _PART: Final = "node"
@@ -41,8 +43,8 @@ def _uptime() -> float:
 class Reporter:
     """Writes the reclaim request, as soon as there is a match and the API server accepts it.
 
-    It is armed while its Node exists, is the Node of this host, and has no request. That may have changed
-    since the last read, so it drops a match only after another read.
+    It is armed while its Node exists, is the Node of this host, is not closed, and has no request. That may
+    have changed since the last read, so it drops a match only after another read.
 
     Args:
         client: for the Node.
@@ -62,13 +64,13 @@ class Reporter:
         self._host = host
         self._status = status
         self._uptime = uptime
-        self._uid: str | None = None
+        self._loan_id: str | None = None
         self._node: NodeState | None = None
         self._armed = False
         self._problem = f"Node {client.name} has not been read yet"
         self._absence = ""
         self._waiting: tuple[Match, ...] = ()
-        """The first match and the latest. The first may be older than the Node."""
+        """The first match and the latest. The first may be older than the loan."""
         self._file: WaitingFile | None = None
         self._sent: Match | None = None
         """The match of a patch that has had no answer."""
@@ -112,7 +114,11 @@ class Reporter:
     def submit(self, reason: str, executable: str = "") -> bool:
         """Take a match, and wake the reporter. Return False if by the last read no request can be made."""
         match = Match(
-            reason=reason, executable=executable, at=datetime.now(UTC), uptime=self._uptime(), uid=self._uid
+            reason=reason,
+            executable=executable,
+            at=datetime.now(UTC),
+            uptime=self._uptime(),
+            uid=self._loan_id,
         )
         expected = self._armed or match.uid is None
         with self._changed:
@@ -123,8 +129,11 @@ class Reporter:
         return expected
 
     def scanned(self, digest: str) -> None:
-        """Record that all processes were compared with the list of this digest."""
-        self._scan = (marked(digest, owner_first=in_force()), self._uptime())
+        """Record that all processes were compared with the list of this digest, unless a new scan is due."""
+        scan = (marked(digest, owner_first=in_force()), self._uptime())
+        with self._changed:
+            if not self.newly_armed.is_set():
+                self._scan = scan
         if self._due_heartbeat():
             self._wake.set()
 
@@ -153,7 +162,7 @@ class Reporter:
             matched, requests = bool(self._waiting), self._status.requests
             failures = 0 if self.look() or not self._waiting else failures + 1
             if matched and requests == self._status.requests:
-                time.sleep(_PAUSE)
+                time.sleep(_CLOSED_PAUSE if self._node is not None and self._node.closed else _PAUSE)
             if not self._waiting:
                 when_idle()
             self._wake.wait(_RETRY.delay(failures, random) if failures else _REFRESH)
@@ -213,12 +222,14 @@ class Reporter:
 
     def _remember(self, node: NodeState) -> None:
         self._problem = self._identity_problem(node)
-        armed = not (self._problem or node.requested)
-        newly = armed and not (self._armed and self._uid == node.uid)
-        self._node, self._uid, self._armed, self.labelled = node, node.uid, armed, node.labelled
+        armed = not (self._problem or node.requested or node.closed)
+        newly = armed and not (self._armed and self._loan_id == node.loan_id)
+        self._node, self._loan_id, self._armed, self.labelled = node, node.loan_id, armed, node.labelled
         if newly:
-            self.newly_armed.set()
-            self._scan = None
+            # The lock keeps `scanned` from recording a scan that began before this loan.
+            with self._changed:
+                self.newly_armed.set()
+                self._scan = None
         self._status.problem(_PART, self._problem)
         sent, self._sent = self._sent, None
         if sent is not None and node.requested and node.reason == sent.reason:
@@ -229,7 +240,7 @@ class Reporter:
 
     def _forget_node(self, why: str, level: str) -> None:
         self._absence = why
-        self._node, self._uid, self._armed, self._problem = None, "", False, ""
+        self._node, self._loan_id, self._armed, self._problem = None, "", False, ""
         self._status.problem(_PART, why, level=level)
 
     def _identity_problem(self, node: NodeState) -> str:
@@ -255,6 +266,10 @@ class Reporter:
             return
         try:
             self._remember(self._client.renew_heartbeat(self._node, digest, datetime.now(UTC)))
+        except Conflict:
+            # The Node stays closed until it has the heartbeat, so do not wait for the next regular read.
+            time.sleep(_PAUSE)
+            self._wake.set()
         except (ApiError, NoAccess) as error:
             self._status.problem("heartbeat", f"the heartbeat was not written: {error}", level="warning")
         else:

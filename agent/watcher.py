@@ -111,7 +111,7 @@ class Watcher:
             self._reported &= self._found
             # A heartbeat that says nothing about logind would look like that of an older agent.
             connecting = self._config.on_unlock and self._logind is None
-            if not (connecting or self._newly_armed.is_set() or self._procfs.hidden_problem()):
+            if not (connecting or self._procfs.hidden_problem()):
                 self._scanned(with_logind(list_digest(self._config), reached=self._logind))
 
     def _step(self) -> None:

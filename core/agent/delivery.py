@@ -1,4 +1,4 @@
-"""Which matches request a Node back: those from a time at which the Node existed (ADR/0048)."""
+"""Which matches request a Node back: those from a time at which it was lent (ADR/0048)."""
 
 from datetime import datetime
 from typing import Final
@@ -11,6 +11,9 @@ _ROUNDING: Final = 1.0
 """The API server's times are whole seconds, so a Node may be this much younger than it seems."""
 _AT_ONCE: Final = 0.25
 """Seconds for the read that a match causes. A Node that this read finds counts as there at the match."""
+_IN_DOUBT: Final = 3.0
+"""Seconds from a match to the next read of a closed Node. A loan that this read finds counts as begun at the
+match, because the clock of the controller may be ahead of the API server's."""
 _KUBELET_START: Final = 600.0
 """Seconds that a match waits for the kubelet after a boot. Without it, the Node is left over and not lent."""
 
@@ -24,7 +27,8 @@ class Match:
         executable: for the owner; empty for a request by hand.
         at: by the host's wall clock.
         uptime: seconds since the boot, including those of a suspend.
-        uid: of the Node at the last read before the match; empty without a Node, None without a read.
+        uid: the Node's `loan_id` at the last read before the match; empty without a Node, None without a
+            read. Agents of other releases read this name in the waiting file.
     """
 
     reason: str
@@ -35,8 +39,18 @@ class Match:
 
 
 def was_lent(match: Match, node: NodeState, uptime: float) -> bool:
-    """Whether the Node existed at the match. This compares two durations, so our clock may be wrong."""
+    """Whether the present loan had begun at the match. This compares durations, so our clock may be wrong.
+
+    A Node of Cluster API is lent from its creation, and a Node that stays registered from `lent_since`.
+    """
     waited = uptime - match.uptime
+    if node.closed:
+        return False
+    if node.lent_since:
+        # Without a usable time, the owner gets the machine. A bare uid: the Node was open before its claim.
+        if node.lent_for is None or node.lent_for < 0 or match.uid in {node.loan_id, node.uid}:
+            return True
+        return waited <= max(_IN_DOUBT, node.lent_for + _ROUNDING)
     if match.uid:
         return match.uid == node.uid or waited <= node.age - _ROUNDING
     return waited <= max(_AT_ONCE, node.age if match.uid is None else node.age - _ROUNDING)
@@ -51,4 +65,4 @@ def awaits_kubelet(
     """
     after_report = attrs.evolve(node.identity, boot_id=host.boot_id)
     waited = uptime - max(match.uptime, online_since)
-    return not identity_problem("", host, after_report) and waited < _KUBELET_START
+    return not (node.closed or identity_problem("", host, after_report)) and waited < _KUBELET_START

@@ -76,6 +76,10 @@ def is_owner_first(value: str) -> bool:
     return _OWNER_FIRST in value.split()
 
 
-def heartbeat_patch(uid: str, digest: str, at: datetime) -> dict[str, Any]:
-    """Return the merge patch that renews the heartbeat. The server refuses it for a Node with another uid."""
-    return {"metadata": {"uid": uid, "annotations": {AGENT_HEARTBEAT: heartbeat(digest, at)}}}
+def heartbeat_patch(uid: str, digest: str, at: datetime, resource_version: str = "") -> dict[str, Any]:
+    """Return the merge patch that renews the heartbeat.
+
+    The server refuses it for a Node with another uid; with a `resource_version`, also after any change.
+    """
+    version = {"resourceVersion": resource_version} if resource_version else {}
+    return {"metadata": {"uid": uid, "annotations": {AGENT_HEARTBEAT: heartbeat(digest, at)}, **version}}

@@ -48,6 +48,9 @@ class NodeState:
         cordoned: whether it takes no new pods.
         heartbeat: the value of the agent's annotation.
         age: whole seconds since its creation, by the API server's clock; 0 if unknown.
+        closed: whether it stays registered, and is not lent now.
+        lent_since: the value of the annotation; empty unless the Node stays registered, and is lent.
+        lent_for: whole seconds from `lent_since` to the API server's time; None if unknown.
     """
 
     uid: str
@@ -59,6 +62,14 @@ class NodeState:
     cordoned: bool = False
     heartbeat: str = ""
     age: float = 0.0
+    closed: bool = False
+    lent_since: str = ""
+    lent_for: float | None = None
+
+    @property
+    def loan_id(self) -> str:
+        """A text that differs for each loan of the host; empty while the Node is closed."""
+        return "" if self.closed else f"{self.uid} {self.lent_since}".rstrip()
 
 
 def is_labelled(labels: Mapping[str, str]) -> bool:
@@ -76,6 +87,7 @@ def node_state(node: Mapping[str, Any], server_time: datetime | None = None) -> 
     metadata = node["metadata"]
     annotations, created = metadata.get("annotations") or {}, metadata.get("creationTimestamp")
     info = node.get("status", {}).get("nodeInfo", {})
+    taints = [(taint["key"], taint["effect"]) for taint in node.get("spec", {}).get("taints") or ()]
     return NodeState(
         uid=metadata["uid"],
         resource_version=metadata["resourceVersion"],
@@ -84,13 +96,23 @@ def node_state(node: Mapping[str, Any], server_time: datetime | None = None) -> 
         reason=annotations.get(RECLAIM_REASON, ""),
         cordoned=node.get("spec", {}).get("unschedulable") is True,
         heartbeat=annotations.get(AGENT_HEARTBEAT, ""),
-        age=(server_time - parse_instant(created)).total_seconds() if server_time and created else 0.0,
+        age=_seconds_since(created or "", server_time) or 0.0,
+        closed=is_closed(taints, annotations),
+        lent_since=annotations.get(LENT_SINCE, ""),
+        lent_for=_seconds_since(annotations.get(LENT_SINCE, ""), server_time),
         identity=HostIdentity(
             machine_id=info.get("machineID", ""),
             system_uuid=info.get("systemUUID", ""),
             boot_id=info.get("bootID", ""),
         ),
     )
+
+
+def _seconds_since(instant: str, now: datetime | None) -> float | None:
+    try:
+        return (now - parse_instant(instant)).total_seconds() if now else None
+    except ValueError:
+        return None
 
 
 def request_patch(uid: str, reason: str, at: datetime, resource_version: str = "") -> dict[str, Any]:

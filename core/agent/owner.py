@@ -41,9 +41,16 @@ class Loan:
     runs_kubernetes: bool = False
 
     @property
+    def is_closed(self) -> bool:
+        """Whether the Node stays registered, and was not lent at the last read."""
+        return self.node is not None and self.node.closed
+
+    @property
     def is_settled(self) -> bool:
         """Whether the cluster has a request, or the machine is not lent."""
-        return not (self.problem or self.runs_kubernetes) and (self.node is None or self.node.requested)
+        return not (self.problem or self.runs_kubernetes) and (
+            self.node is None or self.node.closed or self.node.requested
+        )
 
 
 def status_lines(
@@ -82,7 +89,7 @@ def request_lines(loan: Loan) -> list[str]:
     """Return the lines of `5spot-agent request`."""
     if loan.problem or loan.runs_kubernetes:
         return [_lent(loan), *_request(loan)]
-    if loan.node is None:
+    if loan.node is None or loan.is_closed:
         return [_lent(loan)]
     if not loan.node.requested:
         return list(_request(loan))
@@ -110,17 +117,22 @@ def _lent(loan: Loan) -> str:
     if loan.problem:
         state = (
             "It is not known whether this machine is lent"
-            if loan.node is None
+            if loan.node is None or loan.is_closed
             else "This machine is probably lent"
         )
         return f"{state}. The agent cannot check it now: {one_line(loan.problem)}."
     if loan.node is None:
         return "This machine is not lent. It is yours alone."
+    if loan.is_closed:
+        return (
+            f"This machine is not lent. It stays in its cluster as {loan.name}, "
+            "so the kubelet and the cluster's DaemonSets keep running."
+        )
     return f"This machine is lent to a cluster, as {loan.name}."
 
 
 def _request(loan: Loan) -> Iterator[str]:
-    if loan.node is not None and loan.node.requested:
+    if loan.node is not None and loan.node.requested and not loan.is_closed:
         asked = f"The request to give it back ({one_line(loan.node.reason, 100) or 'no reason'})"
         if loan.node.cordoned:
             yield (
@@ -130,7 +142,7 @@ def _request(loan: Loan) -> Iterator[str]:
         else:
             yield f"{asked} is unanswered. An answer should take only seconds."
         yield LAST_RESORT
-    elif loan.undelivered:
+    elif loan.undelivered and (loan.problem or not loan.is_closed):
         yield (
             "The request to give it back is unanswered: it has not reached the cluster. "
             "The agent keeps trying."

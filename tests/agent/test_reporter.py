@@ -247,6 +247,7 @@ def test_heartbeat_needs_a_recent_scan_without_a_match(tmp_path: Path) -> None:
             before = scene.patches()
             scene.clock.advance(seconds)
             if digest:
+                scene.reporter.newly_armed.clear()
                 scene.reporter.scanned(digest)
             await scene.look()
             return scene.patches() > before
@@ -269,6 +270,7 @@ def test_refused_heartbeat_does_not_stop_a_request(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
         scene.change(labels={AGENT_LABEL: "enabled"})
         await scene.look()
+        scene.reporter.newly_armed.clear()
         scene.reporter.scanned("a")
         scene.api.faults.add(Answer(403), verb="patch")
         await scene.look()

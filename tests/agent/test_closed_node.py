@@ -1,0 +1,207 @@
+"""The agent of a Node that stays registered: it rests while the Node is closed, and scans before it opens."""
+
+import asyncio
+import os
+import time
+from collections.abc import Callable
+from contextlib import suppress
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
+from threading import Event
+from typing import Any
+
+import pytest
+
+from fivespot.core.agent.node import HostIdentity
+from fivespot.core.agent.units import REMOVED
+from fivespot.core.instant import format_instant
+from fivespot.core.names import (
+    AGENT_HEARTBEAT,
+    AGENT_LABEL,
+    CLOSED_TAINT,
+    LENT_SINCE,
+    RECLAIM_REASON,
+    RECLAIM_REQUESTED,
+)
+from tests.adapters.node.started import fake_process
+from tests.agent.nodes import Scene, run
+from tests.agent.running import RunningAgent
+from tests.agent.test_owner_commands import ask
+from tests.support.controlplane.waiting import wait_until
+from tests.support.faultyapi.faults import Answer
+
+
+def close(scene: Scene, **annotations: str) -> None:
+    """Let the Node be old, have the taint and the agent's label, and only these annotations."""
+    stored = scene.api.world.store.get("nodes", ("", "desk-7"))
+    assert isinstance(stored, dict)
+    stored["spec"] = {"taints": [{"key": CLOSED_TAINT, "effect": "NoSchedule"}]}
+    scene.set_age(10**6, labels={AGENT_LABEL: "enabled"}, annotations=annotations)
+
+
+def lend(scene: Scene, ago: float = 0) -> None:
+    """Begin a loan. Before the opening and during a drain, the Node looks like this."""
+    close(scene, **{LENT_SINCE: format_instant(datetime.now(UTC) - timedelta(seconds=ago))})
+
+
+def scan(scene: Scene) -> None:
+    """Do what the watcher does for a scan without a match."""
+    scene.reporter.newly_armed.clear()
+    scene.reporter.scanned("a")
+
+
+async def until(condition: Callable[[], Any]) -> None:
+    await asyncio.to_thread(wait_until, condition, seconds=240, what="the agent's answer")
+
+
+def test_closed_node_gets_no_request_and_no_heartbeat(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        close(scene)
+        scene.reporter.submit("before the first read")
+        await scene.look()
+        assert not scene.reporter.submit("process-match: java")
+        await scene.look()
+        scan(scene)
+        await scene.look()
+        assert (scene.patches(), scene.status.readiness()[0]) == (0, 200)
+        lend(scene)
+        await scene.look()
+        assert scene.patches() == 0, "the matches and the scan were before the loan"
+        scan(scene)
+        await scene.look()
+        assert set(scene.annotations()) == {LENT_SINCE, AGENT_HEARTBEAT}
+
+    run(story, tmp_path)
+
+
+def test_request_counts_in_a_drain_but_not_after_it(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        for drained in (False, True):
+            lend(scene, ago=3600)
+            await scene.look()
+            if drained:
+                close(scene)
+            scene.reporter.submit("process-match: java")
+            await scene.look()
+            assert (RECLAIM_REQUESTED in scene.annotations()) is not drained
+
+    run(story, tmp_path)
+
+
+def test_scan_of_another_loan_gives_no_heartbeat(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        lend(scene, ago=3600)
+        await scene.look()
+        scan(scene)
+        lend(scene)
+        await scene.look()
+        scene.reporter.scanned("a")  # this scan was under way at the read
+        await scene.look()
+        assert scene.patches() == 0
+
+    run(story, tmp_path)
+
+
+def test_late_heartbeat_does_not_open_the_next_loan(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        lend(scene, ago=3600)
+        await scene.look()
+        scan(scene)
+        # The host sleeps between the read and the patch.
+        lend(scene)
+        await asyncio.to_thread(scene.reporter._renew_heartbeat)
+        assert (scene.patches(), AGENT_HEARTBEAT in scene.annotations()) == (1, False)
+        assert scene.status.readiness()[0] == 200
+
+    run(story, tmp_path)
+
+
+@pytest.mark.quick(3)
+@pytest.mark.parametrize("known", ["nothing", "closed", "the previous loan"])
+@pytest.mark.parametrize(("ago", "reason"), [(5000, "early"), (3000, "late"), (1000, None)])
+def test_match_in_an_outage_counts_if_the_loan_is_older(
+    tmp_path: Path, known: str, ago: int, reason: str | None
+) -> None:
+    async def story(scene: Scene) -> None:
+        close(scene)
+        if known == "the previous loan":
+            lend(scene, ago=10**5)
+        if known != "nothing":
+            await scene.look()
+        for name in ("early", "late"):
+            scene.reporter.submit(name)
+            scene.api.faults.add(Answer(503))
+            await scene.look()
+            scene.clock.advance(2000)
+        lend(scene, ago)
+        assert await scene.look()
+        assert scene.annotations().get(RECLAIM_REASON) == reason
+
+    run(story, tmp_path)
+
+
+def test_match_of_the_day_does_not_wait_for_the_kubelet(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        close(scene)
+        scene.reporter.submit("process-match: java")
+        assert await scene.look()
+
+    run(story, tmp_path, host=HostIdentity(machine_id="m1", boot_id="b2"))
+
+
+@pytest.mark.quick(0)
+def test_build_on_a_closed_node_causes_few_reads(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        built = Event()
+
+        def stop_after_build() -> None:
+            if built.is_set():
+                raise InterruptedError
+
+        close(scene)
+        await scene.look()
+        begun = time.monotonic()
+        reporting = asyncio.create_task(asyncio.to_thread(scene.reporter.run, stop_after_build))
+        for _ in range(200):
+            scene.reporter.submit("process-match: cc")
+            await asyncio.sleep(0.005)
+        built.set()
+        scene.reporter.submit("process-match: ld")
+        with suppress(InterruptedError):
+            await reporting
+        # A read without a match has no pause after it. On a lent Node, there would be ten a second.
+        assert len(scene.api.audit) <= 4 + 3 * (time.monotonic() - begun)
+
+    run(story, tmp_path)
+
+
+async def says(watching: RunningAgent, question: str, text: str) -> None:
+    await until(lambda: (said := ask(question, watching.socket))[0] == 0 and text in said[1])
+
+
+@pytest.mark.quick(0)
+def test_day_and_evenings_of_a_whole_agent(tmp_path: Path) -> None:
+    proc = tmp_path / "proc"
+    for pid, name in ((1, b"init"), (7, b"kubelet"), (8, b"steam")):
+        fake_process(proc, pid, comm=name)
+
+    async def story(scene: Scene) -> None:
+        close(scene)
+        config = f'match_commands = ["steam"]\nrequest_group = "{os.getgid()}"'
+        with scene.agent(config, "--poll", f"--proc-root={proc}", "--while-labelled") as watching:
+            await asyncio.to_thread(watching.expect, "node: ok")
+            for question in ("request", "status"):
+                await says(watching, question, "This machine is not lent. It stays in its cluster as desk-7")
+            assert not scene.annotations()
+
+            lend(scene)
+            await says(watching, "status", "(process-match: steam) is unanswered")
+            assert AGENT_HEARTBEAT not in scene.annotations()
+
+            close(scene)
+            await says(watching, "status", "is not lent")
+            scene.change(labels={})
+            await asyncio.to_thread(ask, "status", watching.socket)
+            assert await asyncio.to_thread(watching.process.wait, 240) == REMOVED, "although a kubelet runs"
+
+    run(story, tmp_path)
