@@ -17,6 +17,7 @@ from fivespot.core.decision.cluster_api.spec_check import blocks_creation
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.fleet import Machine
 from fivespot.core.names import CAPI_GROUP, MACHINE_GROUP
+from fivespot.core.simulation.history import reason_of
 from fivespot.core.simulation.script.effects import edited_hosts
 from fivespot.core.simulation.script.events import ScriptEvent, Verb
 
@@ -50,11 +51,13 @@ class Member:
     Attributes:
         words: its text for each placeholder but MESSAGE.
         message: its stored message, with placeholders.
+        reason: of its stored condition Ready. The representative has no conditions.
     """
 
     machine: Machine
     words: Mapping[str, str] = attrs.field(factory=dict)
     message: str = ""
+    reason: str = ""
 
 
 @attrs.frozen(kw_only=True)
@@ -160,7 +163,7 @@ def _member(machine: Machine, words: Mapping[str, str]) -> Member:
         words = {_NODE: status.node_ref.name, **words}
     placeholders = {word: placeholder for placeholder, word in words.items() if word}
     message = " ".join([placeholders.get(word, word) for word in (status.message or "").split(" ")])
-    return Member(machine=machine, words=words, message=message)
+    return Member(machine=machine, words=words, message=message, reason=reason_of(status))
 
 
 def _has_own_future(view: MachineView) -> bool:

@@ -29,6 +29,7 @@ class Change:
         decided_by: `decidedBy` of the status.
         verdict: what the provider said: Active, Inactive or Unresolved(reason).
         summary: the cause without what the phase says already; empty if all of it matters.
+        reason: of the condition Ready, such as `HostShared`; empty if there is none.
     """
 
     at: datetime
@@ -39,6 +40,7 @@ class Change:
     decided_by: str
     verdict: str
     summary: str = ""
+    reason: str = ""
 
 
 @attrs.frozen(kw_only=True)
@@ -58,12 +60,19 @@ class Transition(NamedTuple):
     decided_by: str
     verdict: str
     summary: str = ""
+    reason: str = ""
+
+
+def reason_of(status: ScheduledMachineStatus) -> str:
+    """Return the reason of the condition Ready; empty without one."""
+    ready = condition(status.conditions, reasons.READY)
+    return ready.reason if ready is not None else ""
 
 
 def cause_of(status: ScheduledMachineStatus) -> tuple[str, str]:
     """Return `cause` and `summary` for the change to this status."""
-    ready, scheduled = (condition(status.conditions, each) for each in (reasons.READY, reasons.SCHEDULED))
-    reason, summary = ready.reason if ready else "", status.message or ""
+    scheduled = condition(status.conditions, reasons.SCHEDULED)
+    reason, summary = reason_of(status), status.message or ""
     if reason == reasons.GRACE_PERIOD_ACTIVE and scheduled is not None:
         summary = scheduled.message
     return f"{reason}: {status.message}", "" if status.phase == Phase.ERROR.value else summary

@@ -12,7 +12,7 @@ from fivespot.core.errors import FivespotError
 from fivespot.core.names import LEAVES_AT, OVERRIDE
 from fivespot.core.reconcile.memory import Memory
 from fivespot.core.simulation.fake_cluster import FakeCluster
-from fivespot.core.simulation.history import GivenNotice, History, Transition, cause_of
+from fivespot.core.simulation.history import GivenNotice, History, Transition, cause_of, reason_of
 from fivespot.core.simulation.schedules import ProviderKey, SimulatedProvider
 
 
@@ -67,7 +67,8 @@ class Place:
         if check and new is not None and not may_follow(old, new):
             message = f"{self.key}: phase {before} must never become {after}"
             raise InvariantBroken(message)
-        self.history.add(now, Transition(old, new, cause, decided_by or "", self._verdict_text(), summary))
+        verdict, reason = self._verdict_text(), reason_of(self.fake.machine.status) if new else ""
+        self.history.add(now, Transition(old, new, cause, decided_by or "", verdict, summary, reason))
 
     def repeats(self, now: datetime, answering: SimulatedProvider, *, scripted: bool) -> bool:
         """Return whether the machine reacts to this answer as before, so that it needs no reconcile.

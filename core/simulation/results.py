@@ -74,6 +74,7 @@ class MachineStory:
                 decided_by=step.decided_by,
                 verdict=step.verdict,
                 summary=filled(step.summary, words),
+                reason=self._member.reason if step.cause == MESSAGE else step.reason,
             )
             for at, step in self._steps(self._history)
         )
@@ -121,7 +122,7 @@ class MachineStory:
 
     def _group_key(self) -> Hashable:
         return (
-            (id(self._history), self._member.message, self._shift)
+            (id(self._history), self._member.message, self._member.reason, self._shift)
             if self._member
             else (self.namespace, self.name)
         )

@@ -7,6 +7,7 @@ from typing import Final, NamedTuple
 
 import attrs
 
+from fivespot.core.api import reasons
 from fivespot.core.calendar.intervals import Interval, clipped, hours_of, merged
 from fivespot.core.decision.phase import Phase
 from fivespot.core.simulation.history import Change
@@ -122,7 +123,7 @@ def _course(story: MachineStory) -> Hashable:
 
 
 def _waits_for_host(change: Change) -> bool:
-    return change.after is Phase.PENDING and "waiting for host " in change.cause
+    return change.after is Phase.PENDING and change.reason == reasons.HOST_SHARED
 
 
 def _periods(story: MachineStory) -> Iterator[Period]:

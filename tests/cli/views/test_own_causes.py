@@ -31,6 +31,18 @@ def test_each_machine_waits_for_its_own_host() -> None:
     assert ("desk-01", "desk-02") in causes
 
 
+def test_reason_and_not_message_marks_a_stored_wait() -> None:
+    twins = [changed(each, {"metadata.name": f"twin-{n}"}) for n, each in enumerate(desks(3), 1)]
+    *others, one, two, three = stored([nights(), *desks(3), *twins])
+    for twin in (one, two, three):
+        twin["status"]["message"] = "in other words"
+    three["status"]["conditions"] = []
+    fleet = Fleet.from_documents([*others, one, two, three])
+    groups = of_run(fleet, simulate(fleet, start=EVENING, end=EVENING + WEEK)).groups
+    causes = {name: group.periods[0].cause for group in groups for name in group.names}
+    assert [causes[f"twin-{n}"] for n in (1, 2, 3)] == ["in other words", "in other words", ""]
+
+
 def test_machines_share_a_row_only_with_the_same_message() -> None:
     schedule, *machines = stored([nights(), *desks(3)])
     waiting = [
