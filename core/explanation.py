@@ -13,8 +13,7 @@ from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.api.machine_spec import Rejoin, ScheduleReference
 from fivespot.core.api.machine_status import Decider, ScheduledMachineStatus
-from fivespot.core.decision.actions import Create, Decision
-from fivespot.core.decision.cluster_api.build_context import context_of
+from fivespot.core.decision.actions import ChangeNode, Create, Decision, NodeStep
 from fivespot.core.decision.decide import decide
 from fivespot.core.decision.knowledge import Present
 from fivespot.core.decision.node.notice import Notice, notice_of
@@ -22,8 +21,10 @@ from fivespot.core.decision.observation import MachineView, Observation
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.policy import DEFAULT_POLICY
 from fivespot.core.decision.reclaim.request import held, release
+from fivespot.core.decision.standing.messages import opening
 from fivespot.core.decision.want.target import Step, Target, chain
 from fivespot.core.decision.want.verdict import Verdict, verdict_of
+from fivespot.core.decision.ways import way_of
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.fleet import Fleet, Machine
 from fivespot.core.instant import require_aware
@@ -32,6 +33,7 @@ from fivespot.core.provider_tree import Branch, provider_tree
 from fivespot.core.reconcile.hosts import killed_by
 from fivespot.core.simulation.periods import next_window
 from fivespot.core.simulation.schedules import ProviderKey
+from fivespot.core.simulation.standing_nodes import is_left_alone
 from fivespot.core.simulation.world import World
 
 STORED: Final = "Status"
@@ -64,6 +66,7 @@ class Explanation:
         rejoin: `spec.reclaim.rejoin`.
         rejoins_at: when the window opens that ends the hold; None if none does, or if it is unknown.
         tree: the provider and its members, down to the cause of the answer. Only `explain` sets it.
+        node: `spec.node.name`; empty for a machine of Cluster API.
     """
 
     machine: str
@@ -87,6 +90,7 @@ class Explanation:
     rejoin: Rejoin | None = None
     rejoins_at: datetime | None = None
     tree: Branch | None = None
+    node: str = ""
 
     @property
     def until(self) -> datetime | None:
@@ -138,16 +142,18 @@ class Answer:
 def explain_observation(obs: Observation, now: datetime) -> Explanation:
     """Explain one machine from everything that was read about it; TypeError when `now` is naive."""
     now = require_aware(now)
-    context = context_of(obs, now, DEFAULT_POLICY)
+    context = way_of(obs.machine).context_of(obs, now, DEFAULT_POLICY)
     status, meta, schedule = obs.machine.status, obs.machine.metadata, obs.machine.intent.schedule
-    spot = status.spot_schedule
+    spot, node = status.spot_schedule, obs.machine.intent.node_name
     return Explanation(
         machine=meta.key,
         at=now,
         provider=schedule.label if schedule is not None else "",
         verdict=context.verdict,
         since=context.verdict.last_transition,
-        steps=chain(context.facts),
+        steps=tuple(
+            it for it in chain(context.facts) if not node or it.decider is not Decider.CLUSTER_DELETING
+        ),
         target=context.target,
         held=spot.active if spot is not None else None,
         held_from=spot.held_from if spot is not None else None,
@@ -159,6 +165,7 @@ def explain_observation(obs: Observation, now: datetime) -> Explanation:
         rejoin=obs.machine.intent.rejoin,
         programs=origins(obs.machine.spec.kill_if_commands or () if obs.machine.spec is not None else ()),
         on_unlock=obs.machine.spec is not None and obs.machine.spec.reclaims_on_unlock,
+        node=node,
     )
 
 
@@ -172,13 +179,12 @@ def _adopted(obs: Observation) -> Observation:
 
 
 def _waiting(decision: Decision) -> str:
-    """Return what the controller does next. Creates are read from the actions, as they set no message."""
-    created = [
-        f"{action.manifest['kind']} {action.name}"
-        for group in decision.groups
-        for action in group.actions
-        if isinstance(action, Create)
-    ]
+    """Return what the controller does next. The actions that begin a loan set no message."""
+    actions = [action for group in decision.groups for action in group.actions]
+    for action in actions:
+        if isinstance(action, ChangeNode) and action.step is NodeStep.LEND:
+            return opening(action.node)
+    created = [f"{it.manifest['kind']} {it.name}" for it in actions if isinstance(it, Create)]
     return f"to be created: {', '.join(created)}" if created else decision.status.message or ""
 
 
@@ -197,7 +203,7 @@ def explain(fleet: Fleet, machine: str, at: datetime, *, stored: bool = False) -
         TypeError: `at` is naive.
     """
     found = find(fleet, machine)
-    world = _world(attrs.evolve(fleet, machines=(found,)), require_aware(at), stored=stored)
+    world = _world(attrs.evolve(fleet, machines=fleet.sharing_host(found)), require_aware(at), stored=stored)
     killer = killed_by(found.view, [each.view for each in fleet.machines])
     explanation, schedule = _placed(world, found.key, killer, stored=stored), found.view.intent.schedule
     if schedule is None or found.provider_key not in world.providers:
@@ -279,7 +285,7 @@ def _placed(world: World, key: str, killer: str, *, stored: bool) -> Explanation
     found = explain_observation(obs, world.now)
     found = attrs.evolve(found, rejoins_at=rejoins_at)
     said = place.fake.machine.status.message
-    if stored and said:
+    if said and (stored or is_left_alone(place.fake.machine)):
         # The documents have no pods or Nodes. The controller saw them when it wrote this message.
         found = attrs.evolve(found, waiting=said)
     answering = world.providers.get(place.provider) if place.provider is not None else None

@@ -130,6 +130,8 @@ class Machine:
 
     @cluster.default
     def _reported_cluster(self) -> ClusterView | None:
+        if self.view.intent.node_name:
+            return None
         if self.view.status.decided_by == Decider.CLUSTER_DELETING.value:
             return ClusterView(deleting=True)
         return ClusterView(paused=True) if self._reports_pause() else None
@@ -173,6 +175,11 @@ class Machine:
     def key(self) -> str:
         """`namespace/name`."""
         return self.view.metadata.key
+
+    @property
+    def host_key(self) -> tuple[str, str]:
+        """Namespace and host. All namespaces share the Nodes of the controller's own cluster."""
+        return "" if self.view.intent.in_own_cluster else self.view.metadata.namespace, self.view.host
 
     @property
     def provider_key(self) -> tuple[str, str, str] | None:
@@ -241,6 +248,11 @@ class Fleet:
     def called(self, name: str) -> tuple[Machine, ...]:
         """Return the machines with this name: NAME in any namespace, or NAMESPACE/NAME."""
         return tuple(m for m in self.machines if name in (m.key, m.view.metadata.name))
+
+    def sharing_host(self, machine: Machine) -> tuple[Machine, ...]:
+        """Return a machine of this fleet, and the others that name its host."""
+        host = machine.host_key
+        return tuple(m for m in self.machines if m.host_key == host) if machine.view.host else (machine,)
 
     def suggest_names(self, name: str) -> str:
         """Return the remedy for a name that no machine has."""

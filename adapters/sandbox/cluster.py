@@ -102,9 +102,11 @@ async def cluster(clock: Clock) -> AsyncIterator[Cluster]:
         await server.stop()
 
 
-async def run_stand_ins(gateway: Gateway, clock: Clock, delays: Delays) -> None:
-    """Act as Cluster API, its providers and the hosts, until cancelled."""
+async def run_stand_ins(gateway: Gateway, clock: Clock, delays: Delays, nodes: Iterable[str] = ()) -> None:
+    """Act as Cluster API, its providers and the hosts, until cancelled. `nodes` stay registered."""
     kubelets = Kubelets(gateway, clock, join=delays.join.total_seconds())
+    for name in nodes:
+        kubelets.keep_on(name)
     machines = ClusterApi(
         gateway,
         gateway,

@@ -46,6 +46,10 @@ class Kubelets(Worker):
         with contextlib.suppress(AlreadyExists):
             await self._child.create(NODES, None, node)
 
+    def keep_on(self, name: str) -> None:
+        """Run the kubelet of a Node that stays registered. Call this before `run`."""
+        self._ready_at[name] = self._clock.monotonic()
+
     async def switch_off(self, name: str) -> None:
         """Stop a host's kubelet. Its Node stays, and the condition Ready becomes Unknown."""
         if self._ready_at.pop(name, None) is not None:

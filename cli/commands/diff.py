@@ -277,9 +277,9 @@ def _selected(old: Fleet, new: Fleet, selection: Selection) -> tuple[Fleet, Flee
                 "no ScheduledMachine matches, so nothing was compared; check -n and -l"
             )
         click.echo("warning: no ScheduledMachine was compared; check -n and -l", err=True)
-    # A machine cannot join while another one of its namespace has the host.
-    hosts = {(it.view.metadata.namespace, it.view.host) for it in found.machines if it.view.host}
-    sharing = (it for it in _joined(old, new).machines if (it.view.metadata.namespace, it.view.host) in hosts)
+    # A machine cannot join while another one has the host.
+    hosts = {it.host_key for it in found.machines if it.view.host}
+    sharing = (it for it in _joined(old, new).machines if it.host_key in hosts)
     machines, providers = {it.key for it in (*found.machines, *sharing)}, {it.key for it in found.providers}
     old, new = (
         Fleet(

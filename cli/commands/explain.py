@@ -22,7 +22,7 @@ from fivespot.cli.terminal import progress
 from fivespot.cli.trees import tree_as_lines
 from fivespot.cli.views.words import warn_unchecked
 from fivespot.core.api.codec import encode
-from fivespot.core.api.machine_status import Decider, Reclaim, ReclaimState, Shutdown
+from fivespot.core.api.machine_status import Decider, ReclaimState, Shutdown
 from fivespot.core.decision.node.notice import Notice
 from fivespot.core.decision.reclaim.manual import release_command
 from fivespot.core.decision.reclaim.request import repeats_of
@@ -30,7 +30,6 @@ from fivespot.core.explanation import Explanation, explain
 from fivespot.core.fleet import Fleet
 from fivespot.core.instant import format_instant
 from fivespot.core.names import LEADER_LEASE, OVERRIDE
-from fivespot.core.reconcile.hosts import shares_host
 from fivespot.core.selection import Selection, UnknownMachine, one_called
 from fivespot.core.text import counted, one_line
 from fivespot.core.typed_time import TypedTime
@@ -89,7 +88,7 @@ def command(
         machine = one_called(fleet, selection.full_names()[0])
     except UnknownMachine as error:
         raise click.BadParameter(str(error), param_hint="'MACHINE'") from error
-    neighbours = [it for it in fleet.machines if it is not machine and shares_host(machine.view, it.view)]
+    neighbours = [it for it in fleet.sharing_host(machine) if it is not machine]
     fleet = attrs.evolve(fleet, machines=(machine,))
     when = instant_of(at, "--at", fleet, display_tz=display_tz) if at is not None else present()
     explained = explain(
@@ -154,6 +153,7 @@ def _as_lines(explained: Explanation, timezone: str, warnings: Sequence[str]) ->
             "phase",
             "unknown: it has no status" if phase is None else f"{phase.value}, according to its status",
         ),
+        ("node", explained.node),
         ("provider", _provider(explained)),
         ("", tree.why if tree and explained.verdict.resolved and not tree.members else ""),
         ("", f"since {instant(explained.since)}" if explained.since is not None else ""),
@@ -163,7 +163,7 @@ def _as_lines(explained: Explanation, timezone: str, warnings: Sequence[str]) ->
         *(("warning", text) for text in warnings),
         *_notice(explained.notice, instant),
         *_removal(explained.stored.shutdown, instant),
-        *_reclaim(explained.stored.reclaim, instant),
+        *_reclaim(explained, instant),
         *(
             ("" if number else "node agent", f'"{program.entry}" {program.reason}')
             for number, program in enumerate(explained.programs)
@@ -253,10 +253,11 @@ def _removal(shutdown: Shutdown | None, instant: Callable[[datetime], str]) -> I
         yield "", f"protected: {protected}"
 
 
-def _reclaim(reclaim: Reclaim | None, instant: Callable[[datetime], str]) -> Iterator[tuple[str, str]]:
+def _reclaim(explained: Explanation, instant: Callable[[datetime], str]) -> Iterator[tuple[str, str]]:
+    reclaim, kept = explained.stored.reclaim, "kept closed" if explained.node else "kept out of the cluster"
     if reclaim is None or reclaim.state is None:
         return
-    state = "in progress" if reclaim.state is ReclaimState.IN_PROGRESS else "kept out of the cluster"
+    state = "in progress" if reclaim.state is ReclaimState.IN_PROGRESS else kept
     yield "reclaim", f"{state}: {reclaim.reason or 'no reason given'}"
     if reclaim.observed_at is not None:
         yield "", f"noticed {instant(reclaim.observed_at)}"
@@ -299,4 +300,5 @@ def _as_json(explained: Explanation) -> dict[str, object]:
             for program in explained.programs
         ],
         **({"onUnlock": True} if explained.on_unlock else {}),
+        **({"node": explained.node} if explained.node else {}),
     }

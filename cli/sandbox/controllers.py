@@ -93,7 +93,7 @@ async def sandbox(
                 await Gateway.connect(kubeconfig=file) as gateway,
                 await Gateway.connect(kubeconfig=file) as others,
             ):
-                working = asyncio.ensure_future(_work(gateway, others, clock, manifests.allowed, delays))
+                working = asyncio.ensure_future(_work(gateway, others, clock, manifests, delays))
                 try:
                     yield Sandbox(
                         cluster=here,
@@ -109,13 +109,13 @@ async def sandbox(
 
 
 async def _work(
-    gateway: Gateway, others: Gateway, clock: VirtualClock, allowed: AllowedGroups, delays: Delays
+    gateway: Gateway, others: Gateway, clock: VirtualClock, manifests: Manifests, delays: Delays
 ) -> None:
     """Run the stand-ins and the controllers of `5spot controller run` and `provider run` until cancelled."""
     # No resync: a virtual week would spend most of its time on a thousand of them.
     controllers: list[Controller] = [
         MachineController(
-            gateway, clock, policy=_POLICY, allowed=allowed, allow_local_child=True, resync=None
+            gateway, clock, policy=_POLICY, allowed=manifests.allowed, allow_local_child=True, resync=None
         ),
         # The user chooses the time, so every time is right.
         *(
@@ -123,10 +123,11 @@ async def _work(
             for of in PROVIDER_KINDS
         ),
     ]
+    nodes = filter(None, (machine.view.intent.node_name for machine in manifests.fleet.machines))
     async with asyncio.TaskGroup() as group:
         for controller in controllers:
             group.create_task(controller.run(no_election))
-        group.create_task(run_stand_ins(others, clock, delays))
+        group.create_task(run_stand_ins(others, clock, delays, nodes))
 
 
 @contextlib.contextmanager

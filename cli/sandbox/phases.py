@@ -15,12 +15,13 @@ MACHINES: Final = f"{SCHEDULED_MACHINE.plural}.{SCHEDULED_MACHINE.group}"
 
 @attrs.frozen
 class PhaseChange:
-    """A machine, `namespace/name`, changed its phase. `message` is that of its status."""
+    """A machine, `namespace/name`, changed its phase. `message` is from its status, `node` from its spec."""
 
     at: datetime
     machine: str
     phase: Phase
     message: str
+    node: str = ""
 
 
 @attrs.define
@@ -53,4 +54,5 @@ class Phases:
             return
         machine, phase = "/".join(change.key), Phase(status["phase"])
         self.seen.setdefault(machine, []).append((self._now(), phase))
-        self._report(PhaseChange(self._now(), machine, phase, status.get("message") or ""))
+        node = (change.new["spec"].get("node") or {}).get("name", "")
+        self._report(PhaseChange(self._now(), machine, phase, status.get("message") or "", node))

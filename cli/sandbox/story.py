@@ -31,6 +31,15 @@ def names_by_kind(documents: Iterable[Mapping[str, Any]]) -> str:
     return "; ".join(f"{kind} {listed(set(names))}" for kind, names in kinds.items())
 
 
+def _without_names(change: PhaseChange) -> str:
+    """Return the message as the machines of one line share it. A refused Node has a command of its own."""
+    if change.node:
+        named = f"Node {change.node}"
+        return change.message if change.phase is Phase.ERROR else change.message.replace(named, "Node")
+    name = change.machine.partition("/")[2]
+    return change.message.replace(waiting_for_node(name), "waiting for the Node").replace(f" {name}", "")
+
+
 @attrs.define
 class Story:
     """Prints changes of phases. Machines that change together for the same reason share a line.
@@ -71,12 +80,8 @@ class Story:
     def _print(self) -> None:
         groups: dict[tuple[str, Phase, str], list[PhaseChange]] = {}
         for change in self._together:
-            name = change.machine.partition("/")[2]
-            why = change.message.replace(waiting_for_node(name), "waiting for the Node").replace(
-                f" {name}", ""
-            )
             timezone = self.timezones.get(change.machine, "UTC")
-            groups.setdefault((timezone, change.phase, why), []).append(change)
+            groups.setdefault((timezone, change.phase, _without_names(change)), []).append(change)
         self._together.clear()
         width = max(map(len, self.timezones.values()), default=0)
         for (timezone, phase, why), changes in groups.items():

@@ -80,7 +80,10 @@ class PageData:
     def _explanation(self, group: Timeline, found: Explanation | None) -> dict[str, Any]:
         if found is None:
             return {"why": "No machine follows this schedule.", "steps": []}
-        lines = [f"{group.names[0]} should be {'in' if found.target.up else 'out of'} the cluster."]
+        wanted = f"{'in' if found.target.up else 'out of'} the cluster"
+        if found.node:
+            wanted = f"{'lent' if found.target.up else 'closed'} (Node {found.node})"
+        lines = [f"{group.names[0]} should be {wanted}."]
         status, live = found.stored, self._overview.live
         if live and status.phase:
             lines.append(f"The cluster reports {status.phase}: {found.waiting}")

@@ -1,16 +1,19 @@
 """Group the machines that have the same future, so that one representative is simulated for each group.
 
-A representative has placeholders for all that tells the members apart in a message: names, host and stored
-message. Machines with one host take turns, so hosts are compared, each with all its machines.
+A representative has placeholders for all that tells the members apart in a message: names, host, Node and
+stored message. Machines with one host take turns, so hosts are compared, each with all its machines.
 """
 
 import re
 from collections.abc import Hashable, Iterator, Mapping, Sequence
+from datetime import UTC, datetime
 from operator import attrgetter
 from typing import Any, Final
 
 import attrs
 
+from fivespot.core.api import reasons
+from fivespot.core.api.common import Condition
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
 from fivespot.core.api.machine_status import ScheduledMachineStatus, Shutdown
 from fivespot.core.decision.cluster_api.spec_check import blocks_creation
@@ -20,6 +23,7 @@ from fivespot.core.names import CAPI_GROUP, MACHINE_GROUP
 from fivespot.core.simulation.history import reason_of
 from fivespot.core.simulation.script.effects import edited_hosts
 from fivespot.core.simulation.script.events import ScriptEvent, Verb
+from fivespot.core.simulation.standing_nodes import is_left_alone
 
 MESSAGE: Final = "{MESSAGE#}"
 _NODE: Final = "{NODE#}"
@@ -28,7 +32,7 @@ _PLAIN: Final = re.compile(r"[\w.:-]*", re.ASCII)
 _FOR_CLUSTER_API: Final = ("bootstrap_spec", "infrastructure_spec", "machine_template")
 """Addresses, versions and labels. Decisions depend only on the kinds of the embedded objects."""
 _DECIDING: Final = attrgetter(
-    *(field.name for field in attrs.fields(ScheduledMachineSpec) if field.name not in _FOR_CLUSTER_API),
+    *(name for name in attrs.fields_dict(ScheduledMachineSpec) if name not in (*_FOR_CLUSTER_API, "node")),
     *(f"{embedded}.{field}" for embedded in _FOR_CLUSTER_API[:2] for field in ("api_version", "kind")),
 )
 _OF_THE_PAST: Final = (
@@ -37,6 +41,7 @@ _OF_THE_PAST: Final = (
 )  # fmt: skip
 """Fields of status that differ from machine to machine, but change no phase of a simulated one."""
 _REFERENCES: Final = ("machine_ref", "bootstrap_ref", "infrastructure_ref", "node_ref")
+_LONG_AGO: Final = datetime(2000, 1, 1, tzinfo=UTC)
 
 Script = Mapping[str, Sequence[ScriptEvent]]
 """The events of each machine, by `namespace/name`."""
@@ -51,7 +56,7 @@ class Member:
     Attributes:
         words: its text for each placeholder but MESSAGE.
         message: its stored message, with placeholders.
-        reason: of its stored condition Ready. The representative has no conditions.
+        reason: of its stored condition Ready. The representative may lack it.
     """
 
     machine: Machine
@@ -116,7 +121,7 @@ def group_machines(machines: Sequence[Machine], script: Script) -> list[MachineG
 
 
 def _host(machine: Machine, host: str) -> Hashable:
-    return (machine.view.metadata.namespace, host) if host else machine.key
+    return (machine.host_key[0], host) if host else machine.key
 
 
 def _rows(sharing: Sequence[Machine], script: Script) -> tuple[Hashable, _Rows]:
@@ -148,7 +153,8 @@ def _represented(hosts: Sequence[_Rows], index: int) -> Iterator[tuple[Machine, 
         first = rows[0][0].view
         status = attrs.evolve(_status_as(first, name), message=MESSAGE)
         metadata = attrs.evolve(first.metadata, name=name, uid=f"uid-{name}")
-        view = attrs.evolve(first, metadata=metadata, status=status, host=first.host and host)
+        intent = attrs.evolve(first.intent, node_name=first.intent.node_name and _NODE)
+        view = attrs.evolve(first, metadata=metadata, intent=intent, status=status, host=first.host and host)
         members = [
             _member(machine, {**of_host, name: machine.view.metadata.name})
             for row, of_host in zip(rows, words, strict=True)
@@ -159,8 +165,9 @@ def _represented(hosts: Sequence[_Rows], index: int) -> Iterator[tuple[Machine, 
 
 def _member(machine: Machine, words: Mapping[str, str]) -> Member:
     status = machine.view.status
-    if status.node_ref is not None and _PLAIN.fullmatch(status.node_ref.name):
-        words = {_NODE: status.node_ref.name, **words}
+    node = machine.view.intent.node_name or (status.node_ref.name if status.node_ref is not None else "")
+    if node and _PLAIN.fullmatch(node):
+        words = {_NODE: node, **words}
     placeholders = {word: placeholder for placeholder, word in words.items() if word}
     message = " ".join([placeholders.get(word, word) for word in (status.message or "").split(" ")])
     return Member(machine=machine, words=words, message=message, reason=reason_of(status))
@@ -212,4 +219,8 @@ def _status_as(view: MachineView, name: str, **changes: Any) -> ScheduledMachine
     if status.shutdown is not None:
         # A simulated Node has no pods, so no drain comes near its deadline.
         changes["shutdown"] = Shutdown(cause=status.shutdown.cause, manner=status.shutdown.manner)
-    return attrs.evolve(status, conditions=(), message=None, **changes)
+    if status.lent_since is not None:
+        changes["lent_since"] = _LONG_AGO
+    # Only a refusal is read from the conditions.
+    ready = (Condition(type=reasons.READY, status="False", reason=reason_of(status)),)
+    return attrs.evolve(status, conditions=ready if is_left_alone(view) else (), message=None, **changes)

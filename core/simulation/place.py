@@ -27,6 +27,7 @@ class Place:
     Attributes:
         under_way: the number of pending events of Cluster API for it.
         shares_host: whether its phases depend on another machine's.
+        same_node: the keys of the machines that name its Node in `spec.node`.
         ignored: for each event of the script so far, why it had no effect; empty if it had one.
     """
 
@@ -37,6 +38,7 @@ class Place:
     wake: datetime | None = None
     under_way: int = 0
     shares_host: bool = False
+    same_node: tuple[str, ...] = ()
     ignored: list[str] = attrs.field(factory=list)
     memory: Memory = attrs.field(factory=Memory)
 

@@ -1,10 +1,12 @@
-"""What a fleet needs in a cluster besides its manifests: Namespaces, and Clusters with their kubeconfigs."""
+"""What a fleet needs in a cluster besides its manifests: Namespaces, Clusters, kubeconfigs and Nodes."""
 
 from collections.abc import Iterable, Mapping
 from typing import Any, Final
 
+from fivespot.core.decision.observation import NodeView
 from fivespot.core.fleet import DEFAULT_NAMESPACE, Fleet
 from fivespot.core.names import CAPI_GROUP
+from fivespot.core.simulation.standing_nodes import by_node, node_of
 
 CLUSTER_VERSION: Final = "v1beta2"
 
@@ -26,11 +28,23 @@ def missing_objects(
     wanted = {home: _object("v1", "Namespace", "", home) for home in sorted(homes - {DEFAULT_NAMESPACE})}
     for machine in fleet.machines:
         home, intent = machine.view.metadata.namespace, machine.view.intent
-        cluster = _object(f"{CAPI_GROUP}/{CLUSTER_VERSION}", "Cluster", home, intent.cluster_name)
-        named, key = intent.kubeconfig_secret
-        secret = _object("v1", "Secret", home, named) | {"stringData": {key: kubeconfig}}
-        wanted |= {f"{home}/{intent.cluster_name}": {**cluster, "spec": {}}, f"{home}//{named}": secret}
-    return [document for document in wanted.values() if _identity(document) not in there]
+        if not intent.node_name:
+            cluster = _object(f"{CAPI_GROUP}/{CLUSTER_VERSION}", "Cluster", home, intent.cluster_name)
+            wanted[f"{home}/{intent.cluster_name}"] = {**cluster, "spec": {}}
+        if not intent.in_own_cluster:
+            named, key = intent.kubeconfig_secret
+            secret = _object("v1", "Secret", home, named) | {"stringData": {key: kubeconfig}}
+            wanted[f"{home}//{named}"] = secret
+    nodes = [_node(node) for first, *_ in by_node(fleet.machines) if (node := node_of(first.view))]
+    return [document for document in (*wanted.values(), *nodes) if _identity(document) not in there]
+
+
+def _node(node: NodeView) -> dict[str, Any]:
+    labels = {"kubernetes.io/hostname": node.name, **node.labels}
+    return _object("v1", "Node", "", node.name) | {
+        "metadata": {"name": node.name, "labels": labels, "annotations": dict(node.annotations)},
+        "spec": {"taints": [{"key": taint.key, "effect": taint.effect} for taint in node.taints]},
+    }
 
 
 def _object(api_version: str, kind: str, namespace: str, name: str) -> dict[str, Any]:
@@ -41,5 +55,5 @@ def _object(api_version: str, kind: str, namespace: str, name: str) -> dict[str,
 def _identity(document: Mapping[str, Any]) -> tuple[str, str, str]:
     metadata = document.get("metadata") or {}
     kind = str(document.get("kind"))
-    home = "" if kind == "Namespace" else metadata.get("namespace") or DEFAULT_NAMESPACE
+    home = "" if kind in {"Namespace", "Node"} else metadata.get("namespace") or DEFAULT_NAMESPACE
     return kind, home, str(metadata.get("name"))

@@ -29,6 +29,7 @@ from fivespot.core.simulation.place import InvariantBroken, Place
 from fivespot.core.simulation.schedules import ProviderKey, Providers
 from fivespot.core.simulation.script.effects import change_machine, change_provider
 from fivespot.core.simulation.script.events import ScriptEvent, Verb
+from fivespot.core.simulation.standing_nodes import by_node, node_of
 
 _AT_ONCE: Final = Delays(provision=timedelta(), join=timedelta(), remove=timedelta())
 _PASSES: Final = 64
@@ -84,6 +85,10 @@ class World:
             )
             if key is not None:
                 references.setdefault(key, []).append(machine.key)
+        for sharing in by_node(fleet.machines):
+            node, keys = node_of(sharing[0].view), tuple(it.key for it in sharing)
+            for each in keys:
+                places[each].fake.node, places[each].same_node = node, keys
         return cls(
             start=start,
             now=start,
@@ -137,7 +142,8 @@ class World:
         ):
             return False
         since = self.providers.since(place.provider, self.now)
-        return since is None or since <= settled
+        # A Node that stays registered needs no time for a join.
+        return since is None or since <= settled or bool(place.same_node)
 
     def seen_by(self, place_key: str) -> Known[ProviderView]:
         """Return what the provider of a machine publishes now."""
@@ -251,6 +257,8 @@ class World:
             place.stored(self.now, before.status, decision)
         for action in ports.performed:
             self._follow(place, action)
+        if ports.performed:
+            self._share_node(place)
         if fake.gone:
             status = fake.machine.status
             text = "nothing is left"
@@ -260,6 +268,13 @@ class World:
             return True
         self._wake(place, min(map(ports.instant, result.at), default=None))
         return False
+
+    def _share_node(self, place: Place) -> None:
+        """Show a changed Node to the other machines that name it."""
+        for other in map(self.places.__getitem__, place.same_node):
+            if other.fake.node != place.fake.node:
+                other.fake.node, other.fake.agent_config = place.fake.node, place.fake.agent_config
+                self._enqueue([other.key])
 
     def _follow(self, place: Place, action: object) -> None:
         """Schedule what Cluster API does after an action."""

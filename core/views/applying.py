@@ -78,7 +78,7 @@ def applied(
     all_providers = (*kept.providers, *(_provider(each, providers.get(each.label)) for each in new.providers))
     return attrs.evolve(
         new,
-        problems=(*new.problems, *_refused_edits(new, machines)),
+        problems=(*new.problems, *_refused_edits(new, old)),
         machines=tuple({each.key: each for each in all_machines}.values()),
         providers=tuple({each.key: each for each in all_providers}.values()),
     )
@@ -109,10 +109,14 @@ def provider_spec(provider: Provider) -> object:
         return spec
 
 
-def _refused_edits(new: Fleet, stored: Mapping[str, Machine]) -> Iterator[Problem]:
+def _refused_edits(new: Fleet, old_fleet: Fleet) -> Iterator[Problem]:
+    machines = {each.key: each for each in old_fleet.machines}
     for machine in new.machines:
-        old = stored.get(_label(machine))
-        if old is not None and old.view.spec not in (None, machine.view.spec):
+        old = machines.get(machine.key)
+        if old is None or old.view.spec in (None, machine.view.spec):
+            continue
+        # The rules of `spec.node` need no status, so they hold for two manifests, too.
+        if old.view.metadata.uid or old.view.intent.node_name or machine.view.intent.node_name:
             before = {**_manifest(old), "status": encode(old.view.status)}
             for error in problems_of_update(SCHEDULED_MACHINE, _manifest(machine), before):
                 yield machine.origin.problem(_label(machine), error)

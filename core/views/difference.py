@@ -105,13 +105,18 @@ def compare(
     found = attrs.evolve(found, possible=_possible(old, new, found), relabelled=dict(_relabelled(old, new)))
     machines = {each.key: each for each in (*old.machines, *new.machines)}
     paused = {key: each.paused_by for key, each in sorted(machines.items()) if each.paused_by}
+    # A pause does not keep the kill switch from closing a Node that stays registered.
+    intents = {key: machines[key].view.intent for key in paused}
+    paused = {
+        key: by for key, by in paused.items() if not (intents[key].node_name and intents[key].kill_switch)
+    }
     if not paused:
         return found
     later = _compare(_unpaused(old), _unpaused(new), start, end, timezone)
     changed = {*later.leaving, *later.joining, *(key for shift in later.shifts for key in shift.machines)}
     leaves = {key: why for key, why in found.leaving.items() if key not in paused}
     for key in found.leaving.keys() & paused.keys():
-        if machines[key].view.intent.kill_switch:
+        if intents[key].kill_switch:
             leaves[key] = f"{found.leaving[key]}; its pods stop, but its Node stays until the pause ends"
     return attrs.evolve(
         found,
@@ -122,17 +127,22 @@ def compare(
 
 def shared_hosts(machines: Iterable[Machine], compared: Collection[str]) -> Iterator[str]:
     """Yield a warning for each host that a compared machine and another one name."""
-    by_host: dict[str, set[str]] = {}
+    by_host: dict[tuple[str, str], set[str]] = {}
     for machine in machines:
-        by_host.setdefault(machine.view.host, set()).add(machine.key)
-    for host, keys in sorted(by_host.items()):
-        if host and len(keys) > 1 and any(key in compared for key in keys):
+        by_host.setdefault((machine.view.host, machine.view.intent.node_name), set()).add(machine.key)
+    for (host, node), keys in sorted(by_host.items()):
+        if not host or len(keys) == 1 or not any(key in compared for key in keys):
+            continue
+        if node:
+            shared, effect = f"Node {node}", "one lends it, and the others are refused"
+        else:
+            shared = f"host {host}"
             effect = (
                 "one waits while another has it"
                 if len({key.partition("/")[0] for key in keys}) == 1
                 else "machines of different namespaces do not take turns, so both may install it at once"
             )
-            yield f"{listed(sorted(keys))} name the same host {host}: {effect}; correct or delete one"
+        yield f"{listed(sorted(keys))} name the same {shared}: {effect}; correct or delete one"
 
 
 def _possible(old: Fleet, new: Fleet, found: Difference) -> dict[str, str]:

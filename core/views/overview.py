@@ -103,11 +103,14 @@ def of_run(fleet: Fleet, run: Run) -> Overview:
 
 
 def _reported_causes(fleet: Fleet) -> Iterator[tuple[str, tuple[str, ...]]]:
-    """Yield why each machine waits, without its own name. A machine that is at rest has no entry."""
+    """Yield why each machine waits, without its own names. A machine that is at rest has no entry."""
     for machine in fleet.machines:
         status = machine.view.status
         if machine.paused_by or activity_of(status.phase, status.decided_by) not in _AT_REST:
-            message = (status.message or "").replace(machine.view.metadata.name, "")
+            message = status.message or ""
+            # One name may be a part of the other.
+            for name in sorted((machine.view.metadata.name, machine.view.intent.node_name), key=len)[::-1]:
+                message = message.replace(name, "")
             yield machine.key, (status.phase or "", message, machine.paused_by)
 
 

@@ -58,6 +58,8 @@ def _request(fake: FakeCluster, event: ScriptEvent) -> str:
         return "the machine is reclaimed already"
     if not fake.machine.intent.reclaim_enabled:
         return "the machine ignores requests; give it spec.reclaim or spec.killIfCommands"
+    if fake.machine.intent.node_name and fake.machine.status.lent_since is None:
+        return "its Node is not lent at this time"
     if fake.node is None:
         return "the machine is not in its cluster at this time"
     request = {
@@ -70,9 +72,9 @@ def _request(fake: FakeCluster, event: ScriptEvent) -> str:
 
 
 def edited_hosts(machine: MachineView, events: Iterable[ScriptEvent]) -> Iterator[str]:
-    """Yield the host of a machine before and after each edit of an embedded object."""
+    """Yield the host of a machine before and after each edit of an embedded object, or of `spec.node`."""
     for event in events:
-        if any(field.endswith("Spec") for field in map(str, event.spec)):
+        if any(field.endswith("Spec") or field == "node" for field in map(str, event.spec)):
             yield machine.host
             with contextlib.suppress(InvalidSpec):  # the run reports it
                 machine = _edited(machine, event)
@@ -81,7 +83,7 @@ def edited_hosts(machine: MachineView, events: Iterable[ScriptEvent]) -> Iterato
 
 def _edited(machine: MachineView, event: ScriptEvent) -> MachineView:
     spec, meta, allowed = machine.spec, machine.metadata, DEFAULT_GROUPS
-    if spec is not None:
+    if spec is not None and spec.node is None:
         # The cluster has accepted the present groups.
         allowed = AllowedGroups(
             bootstrap=tuple(sorted({*allowed.bootstrap, group_of(spec.bootstrap_spec.api_version)})),
@@ -102,9 +104,10 @@ def _edited(machine: MachineView, event: ScriptEvent) -> MachineView:
         raise problems[0]
     metadata = attrs.evolve(meta, generation=meta.generation + 1)
     view = read_machine(new, kind=kind)
-    # The host of a representative is a placeholder.
+    # Host and Node of a representative are placeholders.
+    intent = attrs.evolve(view.intent, node_name=machine.intent.node_name)
     host = machine.host if spec is not None and view.host == host_of(spec) else view.host
-    return attrs.evolve(view, metadata=metadata, status=machine.status, host=host)
+    return attrs.evolve(view, metadata=metadata, intent=intent, status=machine.status, host=host)
 
 
 def _patched(document: Mapping[str, Any], event: ScriptEvent, allowed: AllowedGroups) -> Any:
