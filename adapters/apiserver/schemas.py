@@ -1,6 +1,6 @@
 """Apply the schema of a custom kind: remove unknown fields, set defaults, refuse invalid values.
 
-Rules in CEL (`x-kubernetes-validations`) and formats are not checked: only the real server can do that.
+Formats are not checked, and only some rules in CEL are (`rules.py`).
 """
 
 import re
@@ -9,6 +9,7 @@ from typing import Any, TypeAlias
 
 from fivespot.adapters.apiserver.errors import Cause, Object, invalid
 from fivespot.adapters.apiserver.kinds import ApiKind
+from fivespot.adapters.apiserver.rules import broken_rules
 
 _TYPES: dict[str, tuple[type, ...]] = {
     "string": (str,),
@@ -68,8 +69,16 @@ def _unknown(schema: Object, value: Any, at: str) -> Iterator[str]:
             yield f"{at}.{name}".lstrip(".")
 
 
-def check(kind: ApiKind, version: str, item: Object, more: Callable[[Object], Sequence[Cause]]) -> None:
+def check(
+    kind: ApiKind,
+    version: str,
+    item: Object,
+    more: Callable[[Object], Sequence[Cause]],
+    old: Object | None = None,
+) -> None:
     """Refuse an object that its schema does not allow. `more` returns causes if the schema has none.
+
+    `old` is the object that it replaces.
 
     Raises:
         Refused: the object is invalid; the Status lists every cause.
@@ -77,7 +86,11 @@ def check(kind: ApiKind, version: str, item: Object, more: Callable[[Object], Se
     if (schema := kind.schemas.get(version)) is None:
         return
     body = {key: value for key, value in item.items() if key not in _SYSTEM}
-    if causes := list(_wrong(schema, body, "")) or more(item):
+    causes: Sequence[Cause] = list(_wrong(schema, body, ""))
+    # A status is written much more often than a spec, and no further rule is about it.
+    if not causes and (old is None or old.get("spec") != item.get("spec")):
+        causes = more(item) or list(broken_rules(schema, item, old))
+    if causes:
         raise invalid(kind.group, kind.kind, item["metadata"].get("name", ""), *causes)
 
 

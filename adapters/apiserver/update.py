@@ -98,9 +98,7 @@ def _check_change(world: ApiWorld, target: ApiTarget, old: Object, new: Object, 
     if target.kind.plural == "events":
         validation.check_event_change(target.kind, old, new)
     validation.check(target.kind, new)
-    # A status is written much more often than a spec, and no such rule is about it.
-    same = old.get("spec") == new.get("spec")
-    schemas.check(target.kind, target.version, new, (lambda _: ()) if same else world.validate)
+    schemas.check(target.kind, target.version, new, world.validate, old)
 
 
 def _same(old: Object, new: Object) -> bool:

@@ -1,0 +1,28 @@
+"""The rules in CEL that relate the fields of a ScheduledMachine. Their copies in Python stand in for CEL."""
+
+from collections.abc import Iterator
+from typing import Final
+
+from fivespot.adapters.apiserver.errors import Cause, Object
+from fivespot.core.api.scheduled_machine import ScheduledMachine
+from fivespot.core.api.schema import schema_of
+
+_MACHINE: Final = schema_of(ScheduledMachine)
+_BY_CEL: Final = {
+    rule.cel: rule for schema in (_MACHINE, _MACHINE.properties["spec"]) for rule in schema.bounds.rules
+}
+
+
+def broken_rules(schema: Object, item: Object, old: Object | None) -> Iterator[Cause]:
+    """Yield a cause for each of these rules that the installed schema has, and that the object breaks."""
+    of_spec = (schema.get("properties") or {}).get("spec") or {}
+    for at, part, value in (("", schema, item), ("spec.", of_spec, item.get("spec") or {})):
+        for stated in part.get("x-kubernetes-validations") or ():
+            if (rule := _BY_CEL.get(stated["rule"])) is None:
+                continue
+            if (old is None or rule.holds(value, old)) if rule.transition else rule.holds(value):
+                continue
+            if rule.requires:
+                yield "FieldValueRequired", at + rule.field, f"Required value: {rule.remedy}"
+            else:
+                yield "FieldValueInvalid", at + rule.field, f"Invalid value: {rule.remedy}"
