@@ -17,6 +17,7 @@ from tests.support.site.scenario import NAMESPACE
 DEPLOY = Path(__file__).parents[2] / "deploy"
 MANAGEMENT = DEPLOY / "controller" / "rbac.yaml"
 CHILD = DEPLOY / "child-cluster" / "rbac.yaml"
+OWN = DEPLOY / "own-cluster" / "rbac.yaml"
 KUBECONFIGS = [(NAMESPACE, "grid-kubeconfig"), (NAMESPACE, "calm-kubeconfig")]
 
 
@@ -25,7 +26,7 @@ class Right:
     """One verb of one RBAC rule.
 
     Attributes:
-        cluster: `management` or `child`, for the manifest that contains the rule.
+        cluster: `management`, `child` or `own`, for the manifest that contains the rule.
         place: the role, and the number of the rule in it.
         namespace: the namespace of a Role; empty for a ClusterRole.
     """
@@ -57,10 +58,11 @@ class Right:
 
 
 @functools.cache
-def rights() -> tuple[Right, ...]:
+def rights(clusters: tuple[str, ...] = ("management", "child")) -> tuple[Right, ...]:
     """Return all granted rights: from the manifests, and from the Roles of `5spot doctor --print-roles`."""
     found = []
-    for cluster, path in (("management", MANAGEMENT), ("child", CHILD)):
+    for cluster in clusters:
+        path = {"management": MANAGEMENT, "child": CHILD, "own": OWN}[cluster]
         documents = list(yaml.safe_load_all(path.read_text()))
         if cluster == "management":
             documents += kubeconfig_roles(KUBECONFIGS, {})
@@ -85,5 +87,5 @@ def _of_rule(cluster: str, role: dict[str, Any], number: int, rule: dict[str, An
 
 def authorizer(cluster: str, without: Right | None = None) -> Callable[[str, RequestInfo], bool]:
     """Return an authorizer with our controller's rights in a cluster. Every user may use discovery."""
-    granted = [right for right in rights() if right.cluster == cluster and right != without]
+    granted = [right for right in rights((cluster,)) if right != without]
     return lambda _, asked: asked.is_document or any(right.allows(asked) for right in granted)

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import asyncio
+import functools
+import inspect
 import re
 from collections import Counter
-from collections.abc import AsyncIterator, Callable, Iterator
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass, field
 from datetime import datetime
@@ -29,7 +31,7 @@ from tests.support.faultyapi.server import WRITES
 from tests.support.site.scenario import DESK, NAMESPACE, gateway_to
 from tests.support.site.site import CAPI, CLUSTER, MACHINES, Site, site
 from tests.support.site.standins import CLUSTERS, MADE, Others
-from tests.support.site.virtual_time import VirtualClock
+from tests.support.site.virtual_time import VirtualClock, run_virtually
 
 LEASE = "5spot-leader"
 DOWN_FOR = 2.0
@@ -461,6 +463,26 @@ async def lab(clock: VirtualClock, *, active: bool = True) -> AsyncIterator[Lab]
         here._stack = stack
         stack.callback(here.others.close)
         yield here
+
+
+def story_of_a_lab(story: Callable[..., Awaitable[None]]) -> Callable[..., None]:
+    """Make a test of a story whose first argument is a lab. End its controller, and check the invariants."""
+
+    @functools.wraps(story)
+    def test(**arguments: Any) -> None:
+        async def whole(clock: VirtualClock) -> None:
+            async with lab(clock) as here:
+                await story(here, **arguments)
+                if here.lives:
+                    await here.end()
+                here.look_back()
+
+        run_virtually(whole)
+
+    # pytest must not take the lab for a fixture.
+    signature = inspect.signature(story)
+    test.__signature__ = signature.replace(parameters=[*signature.parameters.values()][1:])
+    return test
 
 
 def deaths(calls: list[Call], begins: int) -> Iterator[Death]:

@@ -41,6 +41,9 @@ _SILENT: Final = 15.0
 """Seconds for which the watch of Nodes may fail before the child cluster counts as unreachable."""
 _LISTEN: Final = 5.0
 """Seconds between checks whether a child cluster is silent. A check sends no request."""
+_GRANT_OWN_CLUSTER: Final = (
+    "for spec.node, set the chart value lendNodes, or run: 5spot manifests --lend-nodes | kubectl apply -f -"
+)
 OWN_CLUSTER: Final = ChildKey(namespace="", secret="", entry="")
 """The controller's own cluster, as the child cluster of `spec.node`. It uses the controller's client."""
 
@@ -91,6 +94,17 @@ class Child:
         """Return the error that has lasted so long that the cache is not reliable; None without one."""
         nodes = self.nodes
         return nodes.failing if nodes is not None and nodes.failing_for > _SILENT else None
+
+    def unreadable(self, fault: FivespotError | None, otherwise: str) -> Unknown:
+        """Return Unknown, with the reason why a part of this cluster cannot be read, and the remedy."""
+        found = unreachable(fault, otherwise)
+        return attrs.evolve(found, why=found.why + self.remedy(fault))
+
+    def remedy(self, fault: FivespotError | None) -> str:
+        """Return the end of a fault's message: how to grant the permissions for the own cluster."""
+        # RBAC's message always has these words. Any other 403 comes from an admission plugin.
+        denied = isinstance(fault, Forbidden) and f'cannot {fault.asked.verb} resource "' in fault.message
+        return f"; {_GRANT_OWN_CLUSTER}" if self.own and denied else ""
 
     async def close(self) -> None:
         """Stop the streams and close the client."""

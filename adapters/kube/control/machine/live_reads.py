@@ -9,7 +9,7 @@ from fivespot.adapters.kube.client import resources
 from fivespot.adapters.kube.client.errors import ApiError, KindNotServed, unless_gone
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.operations import Operations
-from fivespot.adapters.kube.control.machine.children import Children, child_key, unreachable
+from fivespot.adapters.kube.control.machine.children import Child, Children, child_key
 from fivespot.adapters.kube.control.machine.dry_run import dry_run
 from fivespot.adapters.kube.control.streams import CLUSTERS, NODES, pods_stream, role_stream, unreadable
 from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
@@ -41,13 +41,12 @@ class LiveReads:
         if part is Part.NODE:
             # The server cannot search by provider id, so the cache has to do.
             return Absent(live=True) if isinstance(obs.node, Absent) else obs.node
-        in_child = part in (Part.PODS, Part.VOLUMES, Part.LAST_NODE)
+        if part in (Part.PODS, Part.VOLUMES, Part.LAST_NODE):
+            return await self._in_child(obs, part)
         try:
-            return await (self._in_child if in_child else self._in_management)(obs, part)
+            return await self._in_management(obs, part)
         except (ApiError, KindNotServed) as error:
-            return (unreachable if in_child else unreadable)(error, "")
-        except TimeoutError:
-            return unreachable(None, f"its pods were not listed within {URGENT_PATIENCE:g} s")
+            return unreadable(error, "")
 
     async def _in_management(self, obs: Observation, part: Part) -> Known[Any]:
         machine, meta = obs.machine, obs.machine.metadata
@@ -68,6 +67,14 @@ class LiveReads:
         child = self._children.get(child_key(obs.machine))
         if isinstance(child, Unknown):
             return child
+        try:
+            return await self._from(child, obs, part)
+        except (ApiError, KindNotServed) as error:
+            return child.unreadable(error, "")
+        except TimeoutError:
+            return child.unreadable(None, f"its pods were not listed within {URGENT_PATIENCE:g} s")
+
+    async def _from(self, child: Child, obs: Observation, part: Part) -> Known[Any]:
         client = child.gateway.operations(urgent=self._urgent)
         if part is Part.LAST_NODE:
             seen = value_of(obs.last_node)

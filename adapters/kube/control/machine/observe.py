@@ -6,7 +6,7 @@ from typing import Any, TypeVar
 import attrs
 
 from fivespot.adapters.kube.control import streams
-from fivespot.adapters.kube.control.machine.children import Child, Children, child_key, unreachable
+from fivespot.adapters.kube.control.machine.children import Child, Children, child_key
 from fivespot.adapters.kube.control.machine.live_reads import LiveReads
 from fivespot.adapters.kube.runtime.reflector import Reflector
 from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
@@ -26,6 +26,7 @@ from fivespot.core.decision.observation import (
     ProviderView,
     names_of,
 )
+from fivespot.core.decision.standing.steps import has_taint, is_closed
 from fivespot.core.decision.ways import CLUSTER_API, way_of
 from fivespot.core.names import AGENT_CONFIG_PREFIX, SYSTEM_NAMESPACE
 from fivespot.core.ports import Clock
@@ -54,9 +55,8 @@ class CacheObserver:
             own, last = _nodes(machine, capi, _readable(child), memory)
             wanted: list[WatchSpec[Any]] = []
             node = value_of(own) or value_of(last)
-            if node is not None and (memory.stops_work or way.needs_pods(machine, node)):
-                brief = is_reclaimed(machine, node) and not memory.stops_work
-                wanted.append(streams.pods_stream(node.name, brief=brief))
+            if (pods := _pods_stream(machine, node, memory)) is not None:
+                wanted.append(pods)
             if needs_agent_config(machine, way.recorded_node(machine, child)):
                 wanted.append(streams.AGENT_CONFIGS)
             child.watches.want(meta.key, wanted)
@@ -166,8 +166,8 @@ def _readable(child: Child | Unknown) -> Child | Unknown:
     if isinstance(child, Unknown):
         return child
     if child.nodes is None or not child.nodes.synced.is_set():
-        return unreachable(child.watches.fault(streams.NODES), "its Nodes are being read")
-    return child if child.silence is None else unreachable(child.silence, "")
+        return child.unreadable(child.watches.fault(streams.NODES), "its Nodes are being read")
+    return child if child.silence is None else child.unreadable(child.silence, "")
 
 
 def _nodes(
@@ -183,10 +183,24 @@ def _pods(
 ) -> Known[tuple[PodView, ...]]:
     if isinstance(child, Unknown):
         return child
-    if node is None or not (memory.stops_work or way_of(machine).needs_pods(machine, node)):
+    if (stream := _pods_stream(machine, node, memory)) is None:
         return Absent()
-    cache = _cache(child, streams.pods_stream(node.name), "its pods are being listed")
+    cache = _cache(child, stream, "its pods are being listed")
     return cache if isinstance(cache, Unknown) else all_of(cache.items())
+
+
+def _pods_stream(
+    machine: MachineView, node: NodeView | None, memory: Memory
+) -> WatchSpec[Known[PodView]] | None:
+    """Return the stream of the Node's pods; None while they do not matter."""
+    way = way_of(machine)
+    if node is None or not (memory.stops_work or way.needs_pods(machine, node)):
+        return None
+    # A drain begins with a cordon. A Node that is about to open keeps its stream, which saves a list.
+    idle = is_closed(node) or (has_taint(node) and not node.unschedulable)
+    if way is not CLUSTER_API and idle and machine.status.shutdown is None:
+        return streams.closed_pods_stream(node.name)
+    return streams.pods_stream(node.name, brief=is_reclaimed(machine, node) and not memory.stops_work)
 
 
 def _agent_config(
@@ -206,5 +220,5 @@ def _agent_config(
 def _cache(child: Child, stream: WatchSpec[T], not_yet: str) -> Reflector[T] | Unknown:
     reflector, denied = child.watches.reflector(stream), child.watches.denied(stream)
     if reflector is None or not reflector.synced.is_set() or denied is not None:
-        return unreachable(denied or child.watches.fault(stream), not_yet)
+        return child.unreadable(denied or child.watches.fault(stream), not_yet)
     return reflector

@@ -12,7 +12,7 @@ from fivespot.adapters.kube.client.errors import ApiError, Conflict, KindNotServ
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Resource
 from fivespot.adapters.kube.control.machine.child_writes import ChildWrites
-from fivespot.adapters.kube.control.machine.children import Children, child_key
+from fivespot.adapters.kube.control.machine.children import Child, Children, child_key
 from fivespot.adapters.kube.control.machine.management_writes import ManagementWrites
 from fivespot.adapters.kube.runtime.watches import Watches
 from fivespot.adapters.telemetry.metrics import Metrics
@@ -50,6 +50,7 @@ class KubePerformer:
         return outcome
 
     async def _one(self, machine: MachineView, action: act.Action, outcome: Outcome) -> None:
+        child = None
         try:
             if isinstance(action, act.ManagementAction):
                 client = self._gateway.operations(urgent=self._urgent)
@@ -76,7 +77,8 @@ class KubePerformer:
         except (ApiError, KindNotServed) as error:
             reason = error.reason if isinstance(error, ApiError) else "NotServed"
             after = error.retry_after if isinstance(error, ApiError) else None
-            raise StepFailed(action, reason or type(error).__name__, str(error), after) from error
+            message = f"{error}{child.remedy(error) if isinstance(child, Child) else ''}"
+            raise StepFailed(action, reason or type(error).__name__, message, after) from error
 
     async def _label(
         self, machine: MachineView, action: act.SetLabels, writes: ChildWrites, outcome: Outcome

@@ -132,7 +132,8 @@ class Triggers:
     def _capi_machine(self, view: MachineView) -> tuple[bool, bool]:
         """Return whether the CAPI Machine exists, and whether it is gone or leaves without a drain."""
         machines, meta = self.watches.reflector(CAPI_MACHINES), view.metadata
-        if machines is None:
+        # An earlier machine of this name may have had one.
+        if machines is None or way_of(view) is not CLUSTER_API:
             return False, False
         capi = value_of(machines.get(meta.namespace, meta.name))
         if capi is None:
@@ -227,7 +228,7 @@ class Triggers:
         if stream == AGENT_CONFIGS:
             names = {of[1].removeprefix(AGENT_CONFIG_PREFIX)}
         elif stream != NODES:
-            # The stream has the pods of one Node, which its field selector names.
+            # The stream has the pods of one Node, which its field selector names last.
             names = {(stream.fields or "").rpartition("=")[2]}
         else:
             views = [found.value for found in (old, new) if isinstance(found, Present)]
