@@ -37,6 +37,12 @@ def desks(count: int, stem: str = "desk", **spec: Any) -> list[Manifest]:
     return [builders.scheduled_machine(f"{stem}-{number:02}", **spec) for number in range(1, count + 1)]
 
 
+def plain_desk(name: str, node: str = "", **spec: Any) -> Manifest:
+    """A machine with `spec.node`. By default, desk-7 lends the Node pc-7."""
+    named = {"node": {"name": node or name.replace("desk", "pc")}, "schedule": builders.reference()}
+    return builders.scheduled_machine(name) | {"spec": named | spec}
+
+
 def all_different(count: int) -> list[Manifest]:
     """Machines that each have a schedule of their own."""
     return [
