@@ -145,7 +145,13 @@ def subject(machine: MachineView) -> str:
     return f"sm/{machine.metadata.name} in namespace {machine.metadata.namespace}"
 
 
+def worded(machine: MachineView, joining: str, plain: str) -> str:
+    """Return the words for a machine that joins and leaves its cluster, or those for one with `spec.node`."""
+    return plain if machine.intent.node_name else joining
+
+
 def stronger_rule(machine: MachineView) -> str:
     """Return a sentence with the rule that keeps a machine out despite its override and provider, or ""."""
     why = why_overruled(machine, present())
-    return "" if why is None else f". Another rule keeps it out of the cluster now: {why}"
+    out = worded(machine, "out of the cluster", "closed")
+    return "" if why is None else f". Another rule keeps it {out} now: {why}"

@@ -3,20 +3,27 @@
 For `uninstall`, a machine is the stored object: one that cannot be decoded must be deleted, too.
 """
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from datetime import datetime
-from typing import Any, Literal
+from typing import Any, Final, Literal
 
 from fivespot.core.api import reasons
 from fivespot.core.api.codec import encode
+from fivespot.core.api.common import condition
 from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.decision.lending import is_lent
-from fivespot.core.decision.observation import MachineView
+from fivespot.core.decision.observation import MachineView, NodeView
 from fivespot.core.decision.reading.fields import condition_in, part, text_of
-from fivespot.core.decision.reclaim.manual import reclaimed
+from fivespot.core.decision.reclaim.manual import node_to_ask, reclaimed
+from fivespot.core.decision.standing.messages import open_command
+from fivespot.core.decision.standing.steps import is_closed
 from fivespot.core.decision.status import messages
 from fivespot.core.decision.want.override import Override, override_of
-from fivespot.core.names import FINALIZER, ORPHAN, OVERRIDE
+from fivespot.core.errors import FivespotError
+from fivespot.core.names import CLAIMED_BY, CLOSED_TAINT, FINALIZER, ORPHAN, OVERRIDE
+
+_LEFT_ALONE: Final = (reasons.NO_CONSENT, reasons.NODE_REFUSED, reasons.NODE_NOT_FOUND)
+"""The reasons of a machine that does not touch the Node of its `spec.node`."""
 
 
 def override_patch(
@@ -52,17 +59,88 @@ def needs_request(machine: MachineView) -> bool:
     return reclaimed(machine) is None and bool(machine.status.node_ref or is_lent(machine.status))
 
 
+def node_for_request(machine: MachineView) -> tuple[str, str]:
+    """Return name and uid of the Node for a reclaim request, or raise FivespotError if it had no effect."""
+    meta, node = machine.metadata, machine.intent.node_name
+    ready = condition(machine.status.conditions, reasons.READY)
+    if not node:
+        return node_to_ask(machine)
+    if (reclaim := reclaimed(machine)) is not None:
+        problem = f"is reclaimed already: {reclaim.reason}"
+    elif ready is not None and ready.reason in _LEFT_ALONE:
+        problem = f"cannot close its Node: {ready.message}"
+    elif machine.status.node_ref is None:
+        keep = f"5spot override {meta.key} off"
+        problem = f"is not lent, so there is nothing to take back; to keep Node {node} closed: {keep}"
+    else:
+        return node_to_ask(machine)
+    raise FivespotError(f"sm/{meta.name} in namespace {meta.namespace} {problem}")
+
+
+def plain_node(machine: Mapping[str, Any]) -> str:
+    """Return `spec.node.name`; empty for a machine of Cluster API."""
+    return text_of(part(part(machine, "spec"), "node"), "name")
+
+
+def secret_of(machine: Mapping[str, Any]) -> str:
+    """Return `namespace/name` of `spec.kubeconfigSecretRef`; empty without it."""
+    name = text_of(part(part(machine, "spec"), "kubeconfigSecretRef"), "name")
+    return name and f"{machine['metadata']['namespace']}/{name}"
+
+
+def closed_node_notes(
+    machines: Sequence[Mapping[str, Any]], seen: Mapping[str, NodeView] | None
+) -> list[str]:
+    """Return how to open the Nodes that deleted machines leave closed, and which Nodes are open instead.
+
+    `seen` has the Nodes of the controller's cluster after the deletion. Without it, the status counts.
+    """
+    closed: dict[str, set[str]] = {}
+    opened: set[str] = set()
+    keys = {f"{each['metadata']['namespace']}/{each['metadata']['name']}" for each in machines}
+    for machine in filter(plain_node, machines):
+        name, secret = plain_node(machine), secret_of(machine)
+        if seen is None or secret:
+            if _closes(machine):
+                closed.setdefault(secret, set()).add(name)
+        # A Node that another machine lends is none of our business.
+        elif name in seen and seen[name].annotations.get(CLAIMED_BY) in {None, *keys}:
+            (closed.setdefault("", set()) if is_closed(seen[name]) else opened).add(name)
+    notes = [
+        f"5-Spot leaves these Nodes{f' of the cluster in Secret {secret}' if secret else ''} closed. "
+        f"To open them for good:\n  {open_command(sorted(names))}"
+        for secret, names in sorted(closed.items())
+    ]
+    if opened:
+        nodes = " ".join(sorted(opened))
+        notes.append(
+            "These Nodes are NOT closed: they had no consent, or no controller has seen their machines. "
+            "Their pods keep running. To keep new pods off:\n"
+            f"  kubectl taint node {nodes} --overwrite {CLOSED_TAINT}:NoSchedule"
+        )
+    return notes
+
+
+def _closes(machine: Mapping[str, Any]) -> bool:
+    """Whether the controller closes the Node of a machine with `spec.node` before it lets the machine go."""
+    reason = condition_in(part(machine, "status"), reasons.READY).get("reason")
+    return FINALIZER in (machine["metadata"].get("finalizers") or ()) and reason not in _LEFT_ALONE
+
+
 def propagation(machine: Mapping[str, Any]) -> Literal["Background", "Orphan"]:
     """Return the policy of the deletion. It replaces an earlier one, and a leaving machine must not stay."""
     meta = machine["metadata"]
     leaving = meta.get("deletionTimestamp") and ORPHAN not in meta.get("finalizers", ())
-    return "Background" if leaving else "Orphan"
+    return "Background" if leaving or plain_node(machine) else "Orphan"
 
 
 def finalizer_patch(machine: Mapping[str, Any]) -> dict[str, Any] | None:
-    """Return the merge patch that removes our finalizer; None if the machine does not have it."""
+    """Return the merge patch that removes our finalizer; None if the machine does not have it.
+
+    A machine with `spec.node` keeps it: without the finalizer, its Node would be lent for ever.
+    """
     meta = machine["metadata"]
-    if FINALIZER not in (meta.get("finalizers") or ()):
+    if FINALIZER not in (meta.get("finalizers") or ()) or plain_node(machine):
         return None
     # Kubernetes' own finalizer stays until no dependent names the object as its owner.
     kept = [entry for entry in meta["finalizers"] if entry != FINALIZER]
@@ -89,6 +167,8 @@ def reset_warning(machine: Mapping[str, Any]) -> str:
 
 def what_stays(machine: Mapping[str, Any]) -> str:
     """Return which objects of a machine stay when its ScheduledMachine is deleted."""
+    if name := plain_node(machine):
+        return f"Node {name}, " + ("drained and closed" if _closes(machine) else "as it is, and maybe open")
     status = machine.get("status") or {}
     capi, node = status.get("machineRef"), status.get("nodeRef")
     if machine["metadata"].get("deletionTimestamp"):

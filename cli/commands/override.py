@@ -20,6 +20,7 @@ from fivespot.cli.machines import (
     require_one_way,
     stronger_rule,
     subject,
+    worded,
 )
 from fivespot.cli.options.cluster import ClusterAccess
 from fivespot.cli.options.instants import TIME, instant_of, present
@@ -97,6 +98,8 @@ def command(
     MACHINE is desk-7, sm/desk-7 or NAMESPACE/desk-7. The command sets the annotation 5spot.finos.org/override
     on each machine, and names the override that it replaces. An `off` with several names, -l or --all never
     shortens an `off`.
+
+    With spec.node, on opens the Node and off closes it.
 
     `killSwitch`, `enabled: false`, a reclaim and a deletion have precedence over the override.
     """  # noqa: D301 - click keeps the lines after a backspace
@@ -199,5 +202,6 @@ def _told(
     if override is None:
         return f"{subject(machine)} {'would have' if dry_run else 'has'} no override: {decides}"
     end = format_instant(override.until) if override.until else "the override is removed (--clear)"
-    kept = f"{'would be' if dry_run else 'is'} kept {'in' if override.active else 'out of'} the cluster"
+    place = ("in the cluster", "open") if override.active else ("out of the cluster", "closed")
+    kept = f"{'would be' if dry_run else 'is'} kept {worded(machine, *place)}"
     return f"{subject(machine)} {kept} until {end}; then {decides}"

@@ -17,6 +17,7 @@ from fivespot.cli.machines import (
     require_one_way,
     stronger_rule,
     subject,
+    worded,
 )
 from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
 from fivespot.cli.options.instants import present
@@ -26,14 +27,14 @@ from fivespot.cli.terminal import progress
 from fivespot.core.agent.node import request_patch
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reclaim import messages
-from fivespot.core.decision.reclaim.manual import ReclaimedMachine, node_to_ask, reclaimed, release_command
+from fivespot.core.decision.reclaim.manual import ReclaimedMachine, reclaimed, release_command
 from fivespot.core.errors import FivespotError
 from fivespot.core.fleet import Fleet
 from fivespot.core.instant import format_instant
-from fivespot.core.machine_changes import current_override, needs_request
+from fivespot.core.machine_changes import current_override, needs_request, node_for_request
 from fivespot.core.names import RECLAIM_FIELD_MANAGER, RECLAIM_RELEASE
 from fivespot.core.selection import Selection
-from fivespot.core.text import one_line
+from fivespot.core.text import listed, one_line
 
 if TYPE_CHECKING:
     from fivespot.adapters.kube.client.gateway import Gateway
@@ -94,6 +95,9 @@ def request(
     The controller deletes the pods without their grace period, and ignores PodDisruptionBudgets. The machine
     stays out until it is released.
 
+    With spec.node, the Node stays in its cluster and is closed. It needs --child-context only with a
+    kubeconfigSecretRef.
+
     If deploy/node-agent is installed, you must be in the group 5spot:reclaimers of the child cluster. --as
     and --as-group apply to both clusters.
     """  # noqa: D301 - click keeps the lines after a backspace
@@ -110,11 +114,13 @@ def request(
             if joined != cluster:
                 child = await stack.enter_async_context(await joined.connect())
                 click.echo(f"For the Nodes, using {child.label}", err=True)
+
+            async def ask(machine: MachineView) -> MachineResult:
+                gateway = management if machine.intent.in_own_cluster else child
+                return await _request(gateway, machine, reason, many=many, dry_run=dry_run or unconfirmed)
+
             with progress("requesting machines back"):
-                fleet = await chosen_machines(management, selection)
-                return await change_each(
-                    fleet, lambda one: _request(child, one, reason, many=many, dry_run=dry_run or unconfirmed)
-                )
+                return await change_each(await chosen_machines(management, selection), ask)
 
     outcomes = asyncio.run(run())
     report(outcomes, selection, output, dry_run=dry_run or unconfirmed)
@@ -133,18 +139,24 @@ async def _request(
 
     key, shown = machine.metadata.key, subject(machine)
     if many and not needs_request(machine):
-        return MachineResult(key, "unchanged", f"{shown} is out of its cluster already, or is leaving it")
-    name, uid = node_to_ask(machine)
+        out = worded(
+            machine, "is out of its cluster already, or is leaving it", "is not lent, or is reclaimed"
+        )
+        return MachineResult(key, "unchanged", f"{shown} {out}")
+    name, uid = node_for_request(machine)
     if not dry_run:
         patch = request_patch(uid, reason, present())
         try:
             await child.merge_patch(NODES, None, name, patch, field_manager=RECLAIM_FIELD_MANAGER)
         except (NotFound, Invalid) as error:
-            raise FivespotError(
-                f"this cluster does not have the Node {name} of {key}; "
-                "name the cluster that the machine has joined with --child-context or --child-kubeconfig"
-            ) from error
-    told = f"{shown} {'would' if dry_run else 'will'} leave its cluster: {reason}"
+            remedy = (
+                f"it was deleted, or has registered anew; see `5spot explain {key}`"
+                if machine.intent.in_own_cluster
+                else "name the cluster that the machine has joined with --child-context or --child-kubeconfig"
+            )
+            raise FivespotError(f"this cluster does not have the Node {name} of {key}; {remedy}") from error
+    leave = worded(machine, "leave its cluster", "close its Node")
+    told = f"{shown} {'would' if dry_run else 'will'} {leave}: {reason}"
     old = current_override(machine, present())
     note = f"{shown} has the override '{old}'; a reclaim has precedence over it" if old and old.active else ""
     return MachineResult(key, "changed", told, {"node": name}, note)
@@ -188,9 +200,11 @@ async def _release(gateway: "Gateway", machine: MachineView, *, dry_run: bool) -
     patch = {"metadata": {"annotations": {RECLAIM_RELEASE: out.release}}}
     machine = await patch_machine(gateway, machine, patch, RECLAIM_FIELD_MANAGER)
     if out.leaving:
-        told = "is still leaving its cluster; the release takes effect after that"
+        leaving = worded(machine, "leaving its cluster", "closing its Node")
+        told = f"is still {leaving}; the release takes effect after that"
     else:
-        told = f"is released: it joins its cluster when its schedule is active{stronger_rule(machine)}"
+        joins = worded(machine, "it joins its cluster", "its Node opens")
+        told = f"is released: {joins} when its schedule is active{stronger_rule(machine)}"
     return MachineResult(key, "changed", f"{shown} {told}", note=f"{shown} was reclaimed: {out.reason}")
 
 
@@ -205,14 +219,14 @@ def status(selection: Selection, output: str, cluster: ClusterAccess) -> None:
     """
     wanted = attrs.evolve(selection, all_namespaces=not selection.scope())
 
-    async def listed() -> Fleet:
+    async def read() -> Fleet:
         from fivespot.adapters.kube.client.fleet import read_machines  # noqa: PLC0415 - not for --help
 
         async with await cluster.connect() as gateway:
             with progress("reading machines"):
                 return await read_machines(gateway, wanted)
 
-    fleet = asyncio.run(listed())
+    fleet = asyncio.run(read())
     for problem in fleet.problems:
         click.echo(f"Warning: {problem}", err=True)
     found = [out for machine in fleet.machines if (out := reclaimed(machine.view)) is not None]
@@ -220,6 +234,8 @@ def status(selection: Selection, output: str, cluster: ClusterAccess) -> None:
         echo_json({"machines": [_as_json(out) for out in found]})
     else:
         _print_table(found)
+        for machine in fleet.machines:
+            _print_running_pods(machine.view)
 
 
 def _as_json(out: ReclaimedMachine) -> dict[str, object]:
@@ -248,7 +264,10 @@ def _print_table(found: list[ReclaimedMachine]) -> None:
     ]
     head = ("MACHINE", "STATE", "REASON", "SINCE", "UNTIL", "RELEASE WITH")
     click.echo("\n".join(columns([head, *rows])) if rows else "No machine is reclaimed.")
-    for out in found:
-        if out.running_pods:
-            running = one_line(messages.running_until_reset(out.running_pods))
-            click.echo(f"{out.namespace}/{out.name}: {running}", err=True)
+
+
+def _print_running_pods(machine: MachineView) -> None:
+    if (out := reclaimed(machine)) is not None and (pods := out.running_pods):
+        staying = f"these pods may still run on the closed Node: {listed(pods, 10)}"
+        running = worded(machine, messages.running_until_reset(pods), staying)
+        click.echo(f"{machine.metadata.key}: {one_line(running)}", err=True)

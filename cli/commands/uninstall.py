@@ -1,16 +1,30 @@
-"""`5spot uninstall`: let every machine go, and leave it in its cluster."""
+"""`5spot uninstall`: let every machine go. A Machine stays in its cluster, and a plain Node closed."""
 
 import asyncio
+import itertools
+from collections.abc import Sequence
+from datetime import timedelta
 from typing import TYPE_CHECKING
 
 import click
 
 from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
+from fivespot.cli.options.instants import SPAN
 from fivespot.cli.options.selection import require_one_scope, selection_options
 from fivespot.cli.output import columns, echo_json, output_option
 from fivespot.cli.terminal import progress
 from fivespot.core.api.kinds import SCHEDULED_MACHINE
-from fivespot.core.machine_changes import finalizer_patch, propagation, reset_warning, what_stays
+from fivespot.core.decision.reading.child_cluster import read_node
+from fivespot.core.decision.standing.messages import open_command
+from fivespot.core.machine_changes import (
+    closed_node_notes,
+    finalizer_patch,
+    plain_node,
+    propagation,
+    reset_warning,
+    secret_of,
+    what_stays,
+)
 from fivespot.core.selection import Selection
 from fivespot.core.text import counted, listed, one_line
 
@@ -25,16 +39,25 @@ _LEFT = """\
 To delete the rest of 5-Spot, with all schedules:
   kubectl delete -k deploy/    # after Helm, see docs/uninstalling.md"""
 _KEEP = "Keep 5-Spot and its CRDs: deleting them removes all remaining machines from their clusters."
+_START = "if none runs, start one: 5spot controller run"
 
 
 @click.command("uninstall")
 @click.option(
     "--yes", is_flag=True, help="Delete the ScheduledMachines.  [default: only show what would happen]"
 )
+@click.option(
+    "--timeout",
+    type=SPAN,
+    metavar="DURATION",
+    default="10m",
+    show_default=True,
+    help="How long to wait until the Nodes of machines with spec.node are drained and closed.",
+)
 @selection_options("all namespaces", labels=False)
 @output_option("table", "json")
 @cluster_and_user_options
-def command(yes: bool, selection: Selection, output: str, cluster: ClusterAccess) -> None:
+def command(yes: bool, timeout: timedelta, selection: Selection, output: str, cluster: ClusterAccess) -> None:
     """Delete all ScheduledMachines, but leave their machines in the clusters, as `kubectl delete
     --cascade=orphan` does.
 
@@ -43,6 +66,9 @@ def command(yes: bool, selection: Selection, output: str, cluster: ClusterAccess
 
     The command also removes the finalizers, so it works without a running controller. It warns of each
     host that has missed its reset, or may miss it.
+
+    Machines with spec.node are different: they need a running controller, which drains and closes their
+    Nodes. The command waits for that, and prints the command that opens the Nodes.
     """
     require_one_scope(selection)
 
@@ -58,12 +84,16 @@ def command(yes: bool, selection: Selection, output: str, cluster: ClusterAccess
                     click.echo(f"warning: {_name(machine)}: {one_line(warning)}", err=True)
             if not yes:
                 summary = f"Nothing was changed. --yes deletes {count}; what stays is in the last column."
-                return machines, summary
+                return machines, "\n".join([summary, *closed_node_notes(machines, None)])
             with progress(f"deleting {count}"):
                 for machine in machines:
                     await _release(gateway, resource, machine)
-                await _wait(gateway, resource, namespace, {each["metadata"]["uid"] for each in machines})
-            return machines, f"{count} deleted\n{await _next_step(gateway, resource)}"
+                others = [each for each in machines if not plain_node(each)]
+                await _wait_for_collector(gateway, resource, namespace, others)
+            notes = await _wait_for_nodes(
+                gateway, resource, namespace, [*filter(plain_node, machines)], timeout
+            )
+            return machines, "\n".join([f"{count} deleted", *notes, await _next_step(gateway, resource)])
 
     machines, summary = asyncio.run(uninstall())
     rows = [(_name(machine), _phase(machine), what_stays(machine)) for machine in machines]
@@ -110,18 +140,70 @@ async def _release(gateway: "Gateway", resource: "Resource", machine: "Object") 
             raise
 
 
-async def _wait(gateway: "Gateway", resource: "Resource", namespace: str | None, uids: set[str]) -> None:
+async def _remaining(
+    gateway: "Gateway",
+    resource: "Resource",
+    namespace: str | None,
+    machines: "Sequence[Object]",
+    seconds: float,
+) -> "list[Object]":
+    """Wait until the objects are gone, and return those that still exist after this time."""
+    uids = {each["metadata"]["uid"] for each in machines}
+    for waited in itertools.count():
+        found = await gateway.list(resource, namespace)
+        left = [each for each in found.each() if each["metadata"]["uid"] in uids]
+        if not left or waited >= seconds:
+            break
+        await asyncio.sleep(1)
+    return left
+
+
+async def _wait_for_nodes(
+    gateway: "Gateway",
+    resource: "Resource",
+    namespace: str | None,
+    machines: "Sequence[Object]",
+    patience: timedelta,
+) -> list[str]:
+    """Wait until the controller has let these machines with `spec.node` go. Return notes on their Nodes.
+
+    Raises:
+        click.ClickException: some still exist after this time.
+    """
+    from fivespot.adapters.kube.client.errors import ApiError  # noqa: PLC0415 - not for --help
+    from fivespot.adapters.kube.client.resources import NODES  # noqa: PLC0415
+
+    if not machines:
+        return []
+    click.echo(f"Waiting for the controller to close {counted(len(machines), 'Node')}; {_START}", err=True)
+    with progress("draining Nodes"):
+        left = await _remaining(gateway, resource, namespace, machines, patience.total_seconds())
+    if left:
+        # The next run does not see the machines that are gone by then.
+        raise click.ClickException(
+            f"these Nodes may still be open: {listed(sorted(map(plain_node, left)), 20)}\n"
+            f"Only the controller closes them; {_START}. Otherwise see `5spot explain {_name(left[0])}`.\n"
+            "Do not delete the CRDs; run this command again. To open the Nodes for good after that:\n"
+            f"  {open_command(sorted(set(map(plain_node, machines))))}"
+        )
+    # The controller also lets a machine go whose Node it may not touch, so only the Node proves its state.
+    try:
+        found = () if all(map(secret_of, machines)) else (await gateway.list(NODES)).each()
+        return closed_node_notes(machines, {node.name: node for node in map(read_node, found)})
+    except ApiError as error:
+        return [f"The Nodes could not be checked: {error.message}", *closed_node_notes(machines, None)]
+
+
+async def _wait_for_collector(
+    gateway: "Gateway", resource: "Resource", namespace: str | None, machines: "Sequence[Object]"
+) -> None:
     """Return when the objects are gone. Before that, deleting the CRD would remove their machines.
 
     Raises:
         click.ClickException: some still exist after a minute.
     """
-    for _ in range(_PATIENCE):
-        found = await gateway.list(resource, namespace)
-        left = [each for each in found.each() if each["metadata"]["uid"] in uids]
-        if not left:
-            return
-        await asyncio.sleep(1)
+    if not (left := await _remaining(gateway, resource, namespace, machines, _PATIENCE)):
+        return
     count = counted(len(left), "ScheduledMachine still exists", "ScheduledMachines still exist")
     raise click.ClickException(
         f"{count}, such as {_name(left[0])}: Kubernetes' garbage collector has not released their machines. "

@@ -27,7 +27,7 @@ from fivespot.core.linting.composites import composite_pitfalls
 from fivespot.core.linting.embedded import pitfalls
 from fivespot.core.linting.queries import query_advice
 from fivespot.core.linting.reservation import memory_advice
-from fivespot.core.linting.startup_taint import startup_taint_pitfalls
+from fivespot.core.linting.startup_taint import closed_taint_advice, startup_taint_pitfalls
 from fivespot.core.linting.timing import timing_pitfalls
 from fivespot.core.provider.kinds import BY_KIND
 from fivespot.core.schedule import lint_schedule
@@ -199,13 +199,20 @@ def _references(fleet: Fleet) -> Iterator[Finding]:
 
 def _hosts(fleet: Fleet) -> Iterator[Finding]:
     """Find machines that share a host."""
-    users: dict[str, list[Machine]] = {}
+    users: dict[tuple[str, str], list[Machine]] = {}
     for machine in fleet.machines:
-        if machine.view.host:
-            users.setdefault(machine.view.host, []).append(machine)
-    for host, machines in users.items():
+        view = machine.view
+        # Secrets of one name in two namespaces may lead to two clusters.
+        scope = view.metadata.namespace if view.intent.node_name and not view.intent.in_own_cluster else ""
+        if view.host:
+            users.setdefault((view.host, scope), []).append(machine)
+    for (host, _), machines in users.items():
         for machine in machines if len(machines) > 1 else ():
             other = next(each for each in machines if each is not machine)
+            if node := machine.view.intent.node_name:
+                text = f"{other.key} names the same Node, and only one machine can lend it; remove one"
+                yield _advice(machine, "spec.node.name", node, text)
+                continue
             text = (
                 f"{other.key} has the same host; only machines of one namespace take turns on a host, "
                 "so correct the address unless you want that"
@@ -216,12 +223,15 @@ def _hosts(fleet: Fleet) -> Iterator[Finding]:
 
 def _embedded(fleet: Fleet) -> Iterator[Finding]:
     for machine in fleet.machines:
-        spec = machine.view.spec
-        for found in (*pitfalls(spec), *startup_taint_pitfalls(spec)) if spec is not None else ():
+        if (spec := machine.view.spec) is None:
+            continue
+        for found in (*pitfalls(spec), *startup_taint_pitfalls(spec)) if spec.node is None else ():
             text = f"{found.effect}; {found.remedy}"
             yield _advice(machine, found.field, found.value, text)
-        if spec is not None and (text := memory_advice(spec)):
-            yield _advice(machine, "spec.bootstrapSpec", None, text, Level.NOTE)
+        if text := closed_taint_advice(spec):
+            yield _advice(machine, "spec.reclaim.requireAgent", None, text, Level.NOTE)
+        if text := memory_advice(spec):
+            yield _advice(machine, "spec.node" if spec.node else "spec.bootstrapSpec", None, text, Level.NOTE)
 
 
 def _timing(fleet: Fleet, providers: Providers, at: datetime | None) -> Iterator[Finding]:

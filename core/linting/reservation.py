@@ -28,8 +28,10 @@ def memory_advice(spec: ScheduledMachineSpec) -> str:
         if spec.bootstrap_spec.kind == "K0sWorkerConfig"
         else f"start the kubelet with {flag}"
     )
+    # No manifest shows the flags of a kubelet that 5-Spot does not install.
+    unless = "unless the kubelet reserves some, " if spec.node is not None else ""
     return (
-        "pods may take all memory, and then the kernel kills the owner's open programs; "
+        f"{unless}pods may take all memory, and then the kernel kills the owner's open programs; "
         f"{'set spec.reclaim.ownerFirst, or ' if spec.has_agent else ''}{reserve}, "
         "with the size that the owner needs"
     )

@@ -6,7 +6,7 @@ from typing import Any, Final
 
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
 from fivespot.core.linting.embedded import Pitfall
-from fivespot.core.names import AGENT_TAINT
+from fivespot.core.names import AGENT_TAINT, CLOSED_TAINT
 
 KUBELET_TAINTS: Final = {
     "K0sWorkerConfig": "args",
@@ -35,6 +35,16 @@ def startup_taint_pitfalls(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
             if kind in KUBELET_TAINTS
             else f"start the kubelet with --register-with-taints={_TAINT}",
         )
+
+
+def closed_taint_advice(spec: ScheduledMachineSpec) -> str:
+    """Return the note for a plain Node that requires its agent. The controller taints it before it opens."""
+    if spec.node is None or spec.reclaim is None or not spec.reclaim.require_agent:
+        return ""
+    return (
+        "if the Node registers anew, pods may start before the node agent, "
+        f"unless its kubelet has --register-with-taints={CLOSED_TAINT}:NoSchedule"
+    )
 
 
 def has_taint(spec: object, key: str, value: str | None = None) -> bool:
