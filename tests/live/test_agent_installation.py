@@ -19,6 +19,7 @@ import pytest
 
 from fivespot.adapters.node.host import host_identity
 from fivespot.adapters.node.service import CONFIG, OWNER_FIRST_UNIT, PROGRAM, PROXY, UNIT, UNIT_NAME
+from fivespot.core.agent.config import parse
 from fivespot.core.names import AGENT_LABEL, RECLAIM_REASON, SYSTEM_NAMESPACE
 from tests.adapters.node.started import SLEEP, running, unique
 from tests.adapters.node.started import program as copy_of_sleep
@@ -113,6 +114,22 @@ def test_service_is_installed_updated_and_removed(installer: Installer) -> None:
     assert installer.uninstall() == 0
     assert installer.host.left_of_agent() == []
     assert installer.uninstall() == 0
+
+
+def test_program_replaces_only_its_own_file(installer: Installer) -> None:
+    config = installer.host.root / CONFIG.relative_to("/")
+    try:
+        assert installer("install", "--program=java").returncode == 0
+        assert installer("install", "--program=steam", "--program=argv:idea", "--on-unlock").returncode == 0
+        installer.is_armed("steam")
+        written = parse(config.read_bytes())
+        assert (written.looks_for, written.on_unlock) == (("steam", "idea"), True)
+        config.write_text(edited := config.read_text().replace("steam", "blender"))
+        done = installer("install", "--program=steam")
+        assert (done.returncode, config.read_text()) == (1, edited)
+        assert f"{CONFIG} was edited" in done.stderr
+    finally:
+        assert installer.uninstall() == 0
 
 
 def test_flags_and_proxy_reach_the_service(installer: Installer) -> None:
