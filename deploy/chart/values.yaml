@@ -20,6 +20,9 @@ commonAnnotations: {}
 # The namespaces must exist. Without its kubeconfig, the controller neither drains a cluster's Nodes nor sees their reclaims.
 kubeconfigSecrets: {}
 
+# For machines with spec.node. The controller may then change every Node and delete every pod of its own cluster.
+lendNodes: false
+
 # The API groups whose kinds machines may use. They go into the CRD, the ClusterRole and the flags of the controller.
 apiGroups:
   bootstrap: [bootstrap.cluster.x-k8s.io, k0smotron.io]
@@ -62,6 +65,7 @@ controller:
   podAnnotations: {}
   nodeSelector: {}
   tolerations: []
+  # Whatever you set, the pods avoid the Nodes that consent to be lent.
   affinity: {}
   # Empty: over hosts. An entry needs only its key, such as {topologyKey: topology.kubernetes.io/zone}.
   topologySpreadConstraints: []
@@ -85,6 +89,7 @@ providers:
   podAnnotations: {}
   nodeSelector: {}
   tolerations: []
+  # Whatever you set, the pods avoid the Nodes that consent to be lent.
   affinity: {}
   # Empty: over hosts. An entry needs only its key, such as {topologyKey: topology.kubernetes.io/zone}.
   topologySpreadConstraints: []

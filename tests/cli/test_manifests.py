@@ -1,5 +1,7 @@
 """`5spot manifests`. tests/packaging/test_chart.py compares its output with kustomize and Helm."""
 
+import json
+
 import pytest
 
 from tests.cli.running import run
@@ -17,3 +19,25 @@ def test_invalid_image_is_refused(name: str) -> None:
     done = run("manifests", "--image", name)
     assert (done.status, done.out) == (2, "")
     assert f"{name!r} is not the name of an image" in done.err
+
+
+def test_trial_has_no_pod_and_no_permission() -> None:
+    kinds = {each["kind"] for each in json.loads(run("manifests", "--trial", "-o", "json").out)["items"]}
+    policy = "ValidatingAdmissionPolicy"
+    assert kinds == {"CustomResourceDefinition", "Namespace", policy, f"{policy}Binding"}
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        "",
+        "--lend-nodes",
+        "--trial --image a",
+        "--trial --lend-nodes",
+        "--trial --node-agent pod",
+        "--image a --lend-nodes --node-agent pod",
+    ],
+)
+def test_options_that_do_not_fit_print_nothing(options: str) -> None:
+    done = run("manifests", *options.split())
+    assert (done.status, done.out) == (2, "")

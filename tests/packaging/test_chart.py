@@ -14,6 +14,7 @@ from fivespot._version import VERSION
 from fivespot.agent.install import install_command
 from fivespot.cli.commands import controller, provider
 from fivespot.core.api.allowed import _GUARDED
+from fivespot.core.names import CONSENT
 from tests.cli.running import ROOT, run
 from tests.docs.sections import blocks
 from tests.support.prometheus.shipped import ALERTS
@@ -87,6 +88,28 @@ def test_all_parts_fit_into_one_release(helm: Render, kustomize: Render) -> None
     assert helm(nodeAgent=ON, monitoring=ON) == kustomize(".") | kustomize("node-agent") | kustomize(
         "monitoring"
     )
+
+
+def test_nodes_are_lent_only_on_request(helm: Render, kustomize: Render) -> None:
+    usual, more = kustomize("."), kustomize("own-cluster")
+    assert "'nodes'" not in str([each.get("rules") for each in usual.values()])
+    assert helm(lendNodes=True) == usual | more
+    assert objects(run("manifests", "--image", IMAGE, "--lend-nodes").out) == usual | more
+    assert not more.keys() & helm(lendNodes=True, controller=OFF, nodeAgent=ON).keys()
+
+
+def test_no_affinity_lets_our_pods_onto_a_lent_node(helm: Render) -> None:
+    required = "requiredDuringSchedulingIgnoredDuringExecution"
+    ours, zone = {"key": CONSENT, "operator": "DoesNotExist"}, {"key": "zone", "operator": "Exists"}
+    named = {"matchFields": [{"key": "metadata.name", "operator": "In", "values": ["a"]}]}
+    terms = {"nodeAffinity": {required: {"nodeSelectorTerms": [{"matchExpressions": [zone]}, named]}}}
+    apart = {"podAntiAffinity": {required: [{"topologyKey": "zone"}]}}
+    found = helm(controller={"affinity": terms}, providers={"affinity": apart})
+    both = [{"matchExpressions": [zone, ours]}, named | {"matchExpressions": [ours]}]
+    assert [found[name]["spec"]["template"]["spec"]["affinity"] for name in (CONTROLLER, PROVIDER)] == [
+        {"nodeAffinity": {required: {"nodeSelectorTerms": both}}},
+        apart | {"nodeAffinity": {required: {"nodeSelectorTerms": [{"matchExpressions": [ours]}]}}},
+    ]
 
 
 def test_groups_reach_crd_role_and_flags(helm: Render) -> None:

@@ -63,8 +63,19 @@
   {{- include "5spot.mark" (list .root $template.metadata) -}}
   {{- with .values.podLabels }}{{ $_ := mergeOverwrite $template.metadata (dict "labels" .) }}{{ end -}}
   {{- with .values.podAnnotations }}{{ $_ := mergeOverwrite $template.metadata (dict "annotations" .) }}{{ end -}}
-  {{- range $field, $value := pick .values "nodeSelector" "tolerations" "affinity" "priorityClassName" -}}
+  {{- range $field, $value := pick .values "nodeSelector" "tolerations" "priorityClassName" -}}
     {{- if $value }}{{ $_ := set $template.spec $field $value }}{{ end -}}
+  {{- end -}}
+  {{- with .values.affinity -}}
+    {{- /* A Node has to match only one term, so each term of the user gets our requirement. */ -}}
+    {{- $required := "requiredDuringSchedulingIgnoredDuringExecution" -}}
+    {{- $ours := first (get $template.spec.affinity.nodeAffinity $required).nodeSelectorTerms -}}
+    {{- $affinity := deepCopy . -}}
+    {{- $ofNodes := $affinity.nodeAffinity | default dict -}}
+    {{- $terms := (get $ofNodes $required | default dict).nodeSelectorTerms | default (list dict) -}}
+    {{- range $terms }}{{ include "5spot.append" (list . "matchExpressions" $ours.matchExpressions) }}{{ end -}}
+    {{- $_ := set $affinity "nodeAffinity" (set $ofNodes $required (dict "nodeSelectorTerms" $terms)) -}}
+    {{- $_ := set $template.spec "affinity" $affinity -}}
   {{- end -}}
   {{- if hasKey .values "replicas" }}{{ $_ := set .object.spec "replicas" .values.replicas }}{{ end -}}
 {{- end -}}

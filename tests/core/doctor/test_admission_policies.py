@@ -29,7 +29,10 @@ def warnings(objects: dict[tuple[str, str], Any]) -> list[str]:
 def test_every_shipped_policy_is_checked() -> None:
     files = [path for path in (ROOT / "deploy").glob("*/*.yaml") if f"kind: {POLICY}\n" in path.read_text()]
     assert {path.resolve() for path in files} == {(ROOT / each.file).resolve() for each in SHIPPED}
-    assert set(OBJECTS) == {(kind, each.name) for each in SHIPPED for kind in (POLICY, BINDING)}
+    warns = "5spot-node-stays-closed"
+    assert OBJECTS[BINDING, warns]["spec"]["validationActions"] == ["Warn"]
+    names = (warns, *(each.name for each in SHIPPED))
+    assert set(OBJECTS) == {(kind, name) for name in names for kind in (POLICY, BINDING)}
     assert warnings(OBJECTS) == []
 
 

@@ -27,6 +27,14 @@ spec:
         runAsNonRoot: true
         seccompProfile:
           type: RuntimeDefault
+      # Never on a Node that consents to be lent. A lent Node is closed and drained every day.
+      affinity:
+        nodeAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            nodeSelectorTerms:
+            - matchExpressions:
+              - key: node-restriction.kubernetes.io/5spot-namespace
+                operator: DoesNotExist
       topologySpreadConstraints:
       - topologyKey: kubernetes.io/hostname
         maxSkew: 1

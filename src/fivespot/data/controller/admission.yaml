@@ -136,3 +136,31 @@ metadata:
 spec:
   policyName: 5spot-drain-first
   validationActions: [Deny]
+---
+# Lets `kubectl delete sm` print the command that opens the Node. This policy refuses nothing.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: 5spot-node-stays-closed
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    resourceRules:
+    - apiGroups: [5spot.finos.org]
+      apiVersions: ["*"]
+      operations: [DELETE]
+      resources: [scheduledmachines]
+  validations:
+  # Without lastNode, the controller has never touched the Node.
+  - expression: "!has(oldObject.spec.node) || !oldObject.?status.?lastNode.hasValue()"
+    messageExpression: >-
+      'Node ' + oldObject.spec.node.name + ' stays closed; to open it for good: kubectl taint node ' + oldObject.spec.node.name
+        + ' 5spot.finos.org/closed:NoSchedule-'
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: 5spot-node-stays-closed
+spec:
+  policyName: 5spot-node-stays-closed
+  validationActions: [Warn]

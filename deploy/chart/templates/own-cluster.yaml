@@ -1,0 +1,5 @@
+{{- if and .Values.controller.enabled .Values.lendNodes -}}
+  {{- range include "5spot.folder" (list . "own-cluster") | fromJsonArray -}}
+    {{- include "5spot.print" (list $ .) -}}
+  {{- end -}}
+{{- end -}}
