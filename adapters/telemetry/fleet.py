@@ -21,6 +21,7 @@ from fivespot.core.ports import Clock
 from fivespot.core.reconcile.memory import Memory
 
 _BLOCKED: Final = frozenset({reasons.DRAIN_BLOCKED, reasons.NODE_DRAIN_FAILED, reasons.NODE_DRAIN_TIMED_OUT})
+_LEFT_ALONE: Final = frozenset({reasons.NO_CONSENT, reasons.NODE_REFUSED})
 
 
 class _Judged(NamedTuple):
@@ -60,7 +61,7 @@ class FleetGauges:
                   ("namespace",), lambda: self._by_namespace(self._troubled_by(_fails_to_join))),
             State("machines_drain_blocked", "Number of machines whose pods do not leave.",
                   ("namespace",), lambda: self._by_namespace(self._troubled_by(_is_blocked))),
-            State("machines_out_of_reach", "Number of lent hosts whose child cluster is out of reach.",
+            State("machines_out_of_reach", "Number of lent hosts whose Node is out of reach.",
                   ("namespace",), lambda: self._by_namespace(self._having(_is_out_of_reach))),
             State("machine_faults", "Number of machines with a condition that makes AsWanted False.",
                   ("namespace", "condition", "reason"), self._faults),
@@ -111,7 +112,7 @@ class FleetGauges:
             (view.metadata.namespace, each.condition, each.reason)
             for view, troubles, _ in self._troubled()
             for each in troubles
-            if each.condition and each.severity >= Severity.FAULT
+            if each.condition and each.severity >= Severity.FAULT and not _sleeps_closed(view, each)
         )
         return [Sample(labels, count) for labels, count in counted.items()]
 
@@ -129,6 +130,12 @@ def _fails_to_join(machine: _Judged) -> bool:
     return is_joining(machine.view.status) and any(
         it.severity >= Severity.FAULT or it.reason == reasons.JOIN_RETRIED for it in machine.troubles
     )
+
+
+def _sleeps_closed(machine: MachineView, found: Trouble) -> bool:
+    """Whether a wanted Node sleeps. It counts only as not joining: a site can turn that one alert off."""
+    closed = bool(machine.intent.node_name) and not is_lent(machine.status)
+    return closed and found.reason == reasons.NODE_NOT_READY
 
 
 def _is_blocked(machine: _Judged) -> bool:
@@ -149,7 +156,9 @@ def _is_ready(status: ScheduledMachineStatus) -> bool:
 
 def _is_out_of_reach(status: ScheduledMachineStatus) -> bool:
     reachable = condition(status.conditions, reasons.CHILD_CLUSTER_REACHABLE)
-    return is_lent(status) and reachable is not None and reachable.status != "True"
+    ready = condition(status.conditions, reasons.READY)
+    forbidden = ready is not None and ready.reason in _LEFT_ALONE
+    return is_lent(status) and (forbidden or (reachable is not None and reachable.status != "True"))
 
 
 def _is_held(machine: MachineView) -> bool:

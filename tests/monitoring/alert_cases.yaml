@@ -202,3 +202,43 @@ tests:
       exp_annotations:
         summary: "The calendar of CapitalMarketsSchedule risk/nyse ends within 30 days, or has ended."
         runbook: docs/runbook.md#fivespotcalendarends
+- name: a closed desk sleeps, wakes up and opens; a server is down, and another closed desk is awake
+  interval: 1m
+  input_series:
+  - series: kube_node_spec_taint{node="desk-7", key="5spot.finos.org/closed", effect="NoSchedule"}
+    values: 1x19 stale
+  - series: kube_node_status_condition{node="desk-7", condition="Ready", status="true"}
+    values: 0x19 1x10
+  - series: kube_node_spec_taint{node="desk-8", key="5spot.finos.org/closed", effect="NoSchedule"}
+    values: 1x30
+  - series: kube_node_status_condition{node="desk-8", condition="Ready", status="true"}
+    values: 1x30
+  - series: kube_node_status_condition{node="desk-8", condition="Ready", status="false"}
+    values: 0x30
+  - series: kube_node_spec_taint{node="server", key="node.kubernetes.io/unreachable", effect="NoSchedule"}
+    values: 1x30
+  - series: kube_node_status_condition{node="server", condition="Ready", status="true"}
+    values: 0x30
+  alert_rule_test:
+  - alertname: FiveSpotClosedNodeSleeps
+    eval_time: 1m
+    exp_alerts: &asleep
+    - exp_labels: {severity: none, namespace: 5spot-system, node: desk-7}
+      exp_annotations:
+        summary: "Node desk-7 is closed, and off or asleep. That needs no action."
+        runbook: docs/runbook.md#fivespotclosednodesleeps
+  - {alertname: FiveSpotClosedNodeSleeps, eval_time: 22m, exp_alerts: *asleep}
+  - {alertname: FiveSpotClosedNodeSleeps, eval_time: 26m, exp_alerts: []}
+- name: a Node has lost its consent during the day
+  interval: 1m
+  input_series:
+  - series: fivespot_machine_faults{namespace="lab", condition="Ready", reason="NoConsent"}
+    values: 1x20
+  alert_rule_test:
+  - alertname: FiveSpotMachineFault
+    eval_time: 15m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: lab, reason: NoConsent}
+      exp_annotations:
+        summary: "Machines in lab report NoConsent."
+        runbook: docs/runbook.md#fivespotmachinefault

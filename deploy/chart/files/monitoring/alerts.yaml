@@ -108,7 +108,7 @@ spec:
       expr: |
         max by (namespace, reason) (
           fivespot_machine_faults{condition!~"ReturnedOnTime|SpotScheduleResolved|AgentReady|Ready"}
-            or fivespot_machine_faults{condition="Ready", reason=~"NodeNotReady|PatchFailed|PermissionDenied"}
+            or fivespot_machine_faults{condition="Ready", reason=~"NodeNotReady|NoConsent|NodeRefused|PatchFailed|PermissionDenied"}
         ) > 0
       for: 15m
       labels:
@@ -116,3 +116,14 @@ spec:
       annotations:
         summary: "Machines in {{ $labels.namespace }} report {{ $labels.reason }}."
         runbook: docs/runbook.md#fivespotmachinefault
+    - alert: FiveSpotClosedNodeSleeps
+      # For the inhibit rule in alertmanager.yaml. It lasts 5 minutes longer than the alerts that it silences.
+      expr: |
+        max by (cluster, node) (max_over_time(kube_node_spec_taint{key="5spot.finos.org/closed"}[5m]))
+          and on (cluster, node) min_over_time(kube_node_status_condition{condition="Ready", status="true"}[5m]) == 0
+      labels:
+        namespace: 5spot-system
+        severity: none
+      annotations:
+        summary: "Node {{ $labels.node }} is closed, and off or asleep. That needs no action."
+        runbook: docs/runbook.md#fivespotclosednodesleeps
