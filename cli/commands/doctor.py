@@ -52,6 +52,8 @@ def command(
     Secret. A strict dry run of each machine's objects finds typos in their specs. The command changes
     nothing.
 
+    Machines with spec.node need no Cluster API. For them, it also checks the DaemonSets on their Nodes.
+
     Run it as an administrator. It checks the permissions of the account in the controller's Deployment. If
     there is no Deployment, it checks yours. With --as, it checks those of that user.
 
@@ -98,7 +100,8 @@ def command(
             click.echo("---")
             echo_yaml(role)
         if not roles:
-            click.echo("there are no machines yet; create machines, then print the Roles", err=True)
+            text = "there are no machines with a kubeconfig yet; create machines, then print the Roles"
+            click.echo(text, err=True)
         return
     if output == "json":
         echo_json([_entry(section, finding) for section in found for finding in section.findings])

@@ -216,6 +216,14 @@ def _cluster(subject: str, count: int, known: Known[ClusterView] | None) -> Diag
     return None
 
 
+def cluster_api_missing(why: str, *, needed: bool) -> Diagnosis:
+    """Report that Cluster API is not installed. Before the first machine, it may not be `needed`."""
+    fix = "install Cluster API: clusterctl init"
+    if needed:
+        return failed("Cluster API", why, fix)
+    return warning("Cluster API", why, f"none, if every machine will have spec.node; else {fix}")
+
+
 def cluster_api_acts(machines: Sequence[CapiMachineView], now: datetime) -> Diagnosis:
     """Check whether the manager of Cluster API runs. It sets a phase on every Machine."""
     waiting = [

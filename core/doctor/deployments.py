@@ -8,7 +8,8 @@ import attrs
 from fivespot.core.doctor.checks import Diagnosis, failed, ok, warning
 
 _CONTROLLER: Final = "5spot-controller"
-_PROVIDER: Final = "5spot-provider"
+APPS: Final = (_CONTROLLER, "5spot-provider")
+"""The label `app` of our Deployments and their pods."""
 
 
 @attrs.frozen(kw_only=True)
@@ -52,7 +53,7 @@ def controller_account(found: Sequence[Deployment]) -> str | None:
 
 def replicas(found: Sequence[Deployment], namespace: str, *, has_leader: bool) -> Iterator[Diagnosis]:
     """Check our Deployments. With a leader, a missing one is no failure: 5-Spot may run elsewhere."""
-    for app in (_CONTROLLER, _PROVIDER):
+    for app in APPS:
         matching = [each for each in found if each.app == app]
         yield from (_available(each, namespace) for each in matching)
         if not matching:

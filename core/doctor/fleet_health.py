@@ -9,7 +9,6 @@ import attrs
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.api.machine_status import Decider, SpecCheck
-from fivespot.core.decision.cluster_api.build_context import context_of
 from fivespot.core.decision.cluster_api.spec_check import blocks_creation, current_check, spec_condition
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Present, Unknown
@@ -22,6 +21,7 @@ from fivespot.core.decision.status import messages
 from fivespot.core.decision.status.judge import Trouble, judge, trouble
 from fivespot.core.decision.status.return_deadline import return_of
 from fivespot.core.decision.want.verdict import OVERDUE
+from fivespot.core.decision.ways import way_of
 from fivespot.core.doctor.checks import Diagnosis, Grade, Providers, failed, level_of, warning
 from fivespot.core.fleet import Machine
 from fivespot.core.instant import later
@@ -111,9 +111,10 @@ def _context(placed: Machine, providers: Providers, now: datetime) -> ReconcileC
         provider=provider,
         cluster=cluster,
         capi_machine=_NOT_READ,
+        node=_NOT_READ,
         host_killed_by=killed_by(machine),
     )
-    return context_of(seen, now, DEFAULT_POLICY)
+    return way_of(machine).context_of(seen, now, DEFAULT_POLICY)
 
 
 def _unhandled_change(context: ReconcileContext) -> str:

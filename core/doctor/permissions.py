@@ -1,19 +1,25 @@
 """Every RBAC permission that the machine controller uses.
 
-deploy/controller/rbac.yaml and deploy/child-cluster/rbac.yaml grant exactly these, and a test compares them.
+deploy/controller, deploy/child-cluster and deploy/own-cluster grant exactly these, and a test compares them.
 Secrets are granted by name, so their Roles are generated for each site.
 """
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Final
 
 import attrs
 
 from fivespot.core.api.allowed import AllowedGroups
+from fivespot.core.decision.observation import MachineView
 from fivespot.core.names import CAPI_GROUP, LEADER_LEASE, MACHINE_GROUP, PROVIDER_GROUP, SYSTEM_NAMESPACE
 
 PRINT_ROLES: Final = "5spot doctor --print-roles | kubectl apply -f -"
 """The command that grants the Secrets with kubeconfigs."""
+LEND_NODES: Final = (
+    "kubectl apply -k deploy/own-cluster, or install with the chart's lendNodes=true or "
+    "`5spot manifests --lend-nodes`; in a terminal, run the controller as an administrator"
+)
+"""How to grant the rights in the controller's own cluster."""
 EVERY_KIND: Final = "*"
 """Stands for all resources of a group, since its kinds depend on the installed providers."""
 _RBAC: Final = "rbac.authorization.k8s.io"
@@ -99,10 +105,19 @@ IN_CHILD: Final = (
     *_rights("events.k8s.io", "events", "create", loss="authors get no Event about their ended pods"),
 )
 """Rights in every child cluster, for the user of its kubeconfig."""
+FOR_PLAIN_NODES: Final = tuple(right for right in IN_CHILD if right != Right("", "nodes", "delete"))
+"""Rights in a cluster whose machines all have `spec.node`, such as the controller's own."""
 AGENT_IN_CHILD: Final = tuple(
     Right("", "configmaps", verb, SYSTEM_NAMESPACE) for verb in ("list", "watch", "create", "patch", "delete")
 )
 """Further rights in a child cluster where a machine has a node agent."""
+
+
+def on_nodes(machines: Sequence[MachineView]) -> tuple[Right, ...]:
+    """Return the rights in the cluster that has the Nodes of these machines."""
+    rights = FOR_PLAIN_NODES if all(machine.intent.node_name for machine in machines) else IN_CHILD
+    has_agent = any(machine.spec and machine.spec.has_agent for machine in machines)
+    return rights + AGENT_IN_CHILD if has_agent else rights
 
 
 def kubeconfig_roles(secrets: Iterable[tuple[str, str]], subject: Mapping[str, str]) -> list[dict[str, Any]]:

@@ -1,10 +1,12 @@
 """`5spot doctor` on real clusters: it finds nothing on a healthy site, and names each problem and its fix."""
 
 import base64
+import contextlib
 import json
 import subprocess
 import sys
 from collections.abc import Iterator
+from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
@@ -12,6 +14,13 @@ import pytest
 import yaml
 
 from fivespot.adapters.sandbox.crds import CLUSTER_API
+from fivespot.core.api.common import condition
+from fivespot.core.decision.observation import MachineView
+from fivespot.core.decision.reading import read_machine
+from fivespot.core.decision.standing.messages import left_closed
+from fivespot.core.names import CLOSED_TAINT, CONSENT
+from tests.cli.running import run
+from tests.core.decision.test_judge import gauges
 from tests.live import product
 from tests.live.product import ADMINS, IN_CHILD, ROOT, World, machine
 from tests.support import provider_crds
@@ -407,3 +416,128 @@ def test_dry_run_finds_a_typo_without_a_controller(bare: ControlPlane) -> None:
     assert "spec.infrastructureSpec.spec.usesudo" in found["message"]
     (found,) = dry_runs(bare.kubeconfig("test:reader"))
     assert (found["level"], found["subject"]) == ("warning", "dry run")
+
+
+# Plain Nodes, in a cluster without Cluster API
+
+DESK = {
+    "apiVersion": "v1",
+    "kind": "Node",
+    "metadata": {"name": "desk-7", "labels": {CONSENT: "default"}},
+    "status": {"conditions": [{"type": "Ready", "status": "Unknown"}]},
+}
+NETWORK = {
+    "apiVersion": "apps/v1",
+    "kind": "DaemonSet",
+    "metadata": {"name": "network"},
+    "spec": {
+        "selector": {"matchLabels": {"app": "network"}},
+        "template": {
+            "metadata": {"labels": {"app": "network"}},
+            "spec": {"containers": [{"name": "network", "image": "network"}]},
+        },
+    },
+}
+
+
+def test_plain_node_from_trial_to_installation(
+    start_control_plane: StartControlPlane, control_plane_programs: Path, tmp_path: Path
+) -> None:
+    def apply(*documents: Any, kubeconfig: Path | None = None) -> None:
+        plane.kubectl("apply", "-f", "-", input=yaml.safe_dump_all(documents), kubeconfig=kubeconfig)
+
+    def install(*options: str) -> None:
+        plane.kubectl("apply", "-f", "-", input=run("manifests", *options).out)
+        plane.wait_for_definitions()
+
+    def examined(*options: str) -> tuple[int, list[Finding]]:
+        done = run("doctor", "--kubeconfig", admin, "-o", "json", *options)
+        return done.status, json.loads(done.out)
+
+    def wait_for(reason: str) -> set[str]:
+        """Wait for a reason of the condition Ready, and return the gauges that then count the machine."""
+
+        def stored() -> MachineView | None:
+            view = read_machine(json.loads(plane.kubectl("get", "sm", "desk-7", "-o", "json")))
+            ready = condition(view.status.conditions, "Ready")
+            return view if ready is not None and ready.reason == reason else None
+
+        view = wait_until(stored, seconds=120, what=f"desk-7 has the reason {reason}")
+        counts = gauges(view, datetime.now(UTC))
+        return {name for name, count in counts.items() if count} - {"machines_by_phase"}
+
+    @contextlib.contextmanager
+    def controller(kubeconfig: Path, *options: str) -> Iterator[None]:
+        line = [sys.executable, "-m", "fivespot", "controller", "run", "--kubeconfig", str(kubeconfig)]
+        process = product.Process([*line, *options], tmp_path / "controller.log")
+        process.start()
+        try:
+            yield
+        finally:
+            process.stop()
+
+    # Without the controller of Nodes, which would find that no kubelet runs.
+    with start_control_plane(controllers=["daemonset-controller"]) as plane:
+        admin = plane.kubeconfig("test:admin", ADMINS)
+        install("--trial")
+        assert [each["level"] for each in examined()[1] if each["section"] == "Cluster API"] == ["warning"]
+
+        # An author needs no permission on Cluster API or on the Node.
+        plane.kubectl("create", "role", "author", "--verb=get,create", "--resource=scheduledmachines")
+        plane.kubectl("create", "rolebinding", "author", "--role=author", "--user=author")
+        product.wait_until_allowed(plane, "author", "create", "scheduledmachines")
+        author, joining = plane.kubeconfig("author"), machine("default", "desk-7")
+        wait_until(
+            lambda: (
+                not plane.kubectl(
+                    *("create", "--dry-run=server", "-f", "-"),
+                    input=json.dumps(joining),
+                    kubeconfig=author,
+                    check=False,
+                )
+            ),
+            seconds=30,
+            what="the policy refuses a machine of Cluster API",
+        )
+        spec = {"schedule": joining["spec"]["schedule"], "node": {"name": "desk-7"}}
+        apply({**joining, "spec": spec | {"killIfCommands": ["steam"]}}, kubeconfig=author)
+        apply(DESK, NETWORK, product.closed_now("default"))
+
+        with controller(admin, "--with-providers"):
+            assert wait_for("ScheduleInactive") == set()
+            wait_until(lambda: examined()[0] == 0, seconds=60, what="doctor passes")
+            found = troubles(examined()[1])
+        assert found.pop("DaemonSets").endswith("misscheduled: default/network")
+        assert "5spot-reclaim-annotations does not exist" in found.pop("admission policies")
+        assert found == {
+            f"Deployment 5spot-system/5spot-{it}": "does not exist" for it in ("controller", "provider")
+        }
+        assert run("doctor", "--kubeconfig", admin, "--print-roles").out == ""
+
+        install("--image", "5spot")
+        plane.kubectl("apply", "-f", str(ROOT / "deploy" / "node-agent" / "admission.yaml"))
+        denied = {each["message"]: each["fix"] for each in examined()[1] if each["subject"] == "permissions"}
+        assert "deploy/own-cluster" in denied[f"{ACCOUNT} may not get, list, watch, patch nodes"]
+        install("--image", "5spot", "--lend-nodes")
+        wait_until(lambda: "permissions" not in troubles(examined()[1]), seconds=60, what="all is granted")
+        unread = troubles(examined("--as", ACCOUNT)[1])
+        assert unread["DaemonSets"].startswith("could not be checked")
+
+        with controller(plane.kubeconfig(ACCOUNT)):
+            assert run("override", "sm/desk-7", "on", "--until", "1h", "--kubeconfig", admin).status == 0
+            assert wait_for("NodeNotReady") == {"machines_not_joining"}
+            # The Node would wait for the scan of an agent.
+            plane.kubectl("patch", "sm", "desk-7", "--type=merge", "-p", '{"spec":{"killIfCommands":null}}')
+            awake = json.dumps({"status": {"conditions": [{"type": "Ready", "status": "True"}]}})
+            plane.kubectl("patch", "node", "desk-7", "--subresource=status", "-p", awake)
+            assert wait_for("ReconcileSucceeded") == {"machines_active"}
+            plane.kubectl("label", "node", "desk-7", f"{CONSENT}-")
+            assert "machines_out_of_reach" in wait_for("NoConsent")
+            plane.kubectl("label", "node", "desk-7", f"{CONSENT}=default")
+            wait_for("ReconcileSucceeded")
+            kubectl = (control_plane_programs / "kubectl", f"--kubeconfig={admin}", f"--cache-dir={tmp_path}")
+            done = subprocess.run(
+                [*kubectl, "delete", "sm", "desk-7"], capture_output=True, text=True, check=True, timeout=120
+            )
+        assert left_closed("desk-7") in done.stderr
+        assert CLOSED_TAINT in plane.kubectl("get", "node", "desk-7", "-o", "jsonpath={.spec.taints}")

@@ -102,12 +102,17 @@ def user_of(namespace: str, name: str) -> str:
 
 
 async def permissions(
-    gateway: Gateway, rights: Iterable[Right], subject: str, account: tuple[str, str] | None = None
+    gateway: Gateway,
+    rights: Iterable[Right],
+    subject: str,
+    account: tuple[str, str] | None = None,
+    remedy: str = "",
 ) -> list[Diagnosis]:
     """Ask for each right. Return a finding for each resource with a missing one, or one that all are granted.
 
     A missing right is a failure, or a warning if it is optional.
     `account` is the namespace and name of the ServiceAccount to check; None for the user of the gateway.
+    `remedy` grants all of these rights; without it, each finding has the rule to grant.
     """
     asked = list(dict.fromkeys(rights))
     try:
@@ -122,7 +127,7 @@ async def permissions(
     if not denied:
         return [ok(subject, f"all {len(asked)} are granted to {user}")]
     return [
-        found(subject, f"{user} {missing}" if other else missing, fix)
+        found(subject, f"{user} {missing}" if other else missing, remedy or fix)
         for found, optional in ((failed, False), (warning, True))
         for missing, fix in denials(right for right in denied if bool(right.loss) is optional)
     ]

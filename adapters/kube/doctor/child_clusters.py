@@ -1,8 +1,6 @@
 """Connect to the child clusters with the kubeconfigs in their Secrets, as the controller does."""
 
 import asyncio
-from collections import Counter
-from collections.abc import Iterable
 from typing import Final
 
 import attrs
@@ -14,11 +12,12 @@ from fivespot.adapters.kube.control.machine.children import ChildKey, child_key,
 from fivespot.adapters.kube.control.machine.secrets import SecretMissing, text_in
 from fivespot.adapters.kube.control.streams import secret_stream
 from fivespot.adapters.kube.doctor.access import connection, permissions, unread
+from fivespot.adapters.kube.doctor.plain_nodes import daemon_sets
 from fivespot.adapters.kube.doctor.policies import admission_policies
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.doctor import admission
 from fivespot.core.doctor.checks import Diagnosis, Grade, failed
-from fivespot.core.doctor.permissions import AGENT_IN_CHILD, IN_CHILD, Right
+from fivespot.core.doctor.permissions import on_nodes
 from fivespot.core.errors import FivespotError
 from fivespot.core.text import counted
 
@@ -30,17 +29,15 @@ async def child_clusters(
     management: Gateway, machines: list[MachineView], *, allow_local: bool
 ) -> list[Diagnosis]:
     """Check the Secret, the connection and the permissions of each cluster that machines join."""
-    users = Counter(child_key(machine) for machine in machines if machine.intent.cluster_name)
-    with_agents = {child_key(machine) for machine in machines if machine.spec and machine.spec.has_agent}
-    with_reclaims = {child_key(machine) for machine in machines if machine.intent.reclaim_enabled}
+    users: dict[ChildKey, list[MachineView]] = {}
+    for machine in machines:
+        if machine.intent.cluster_name or (machine.intent.node_name and not machine.intent.in_own_cluster):
+            users.setdefault(child_key(machine), []).append(machine)
     slots = asyncio.Semaphore(_AT_ONCE)
 
     async def one(key: ChildKey) -> list[Diagnosis]:
         async with slots:
-            rights = IN_CHILD + AGENT_IN_CHILD if key in with_agents else IN_CHILD
-            return await _child(
-                management, key, users[key], rights, allow_local=allow_local, reclaims=key in with_reclaims
-            )
+            return await _child(management, key, users[key], allow_local=allow_local)
 
     keys = sorted(users, key=lambda key: (key.namespace, key.secret, key.entry))
     results = await asyncio.gather(*map(one, keys))
@@ -48,13 +45,7 @@ async def child_clusters(
 
 
 async def _child(
-    management: Gateway,
-    key: ChildKey,
-    count: int,
-    rights: Iterable[Right],
-    *,
-    allow_local: bool,
-    reclaims: bool,
+    management: Gateway, key: ChildKey, machines: list[MachineView], *, allow_local: bool
 ) -> list[Diagnosis]:
     subject = f"Secret {key.namespace}/{key.secret}"
     try:
@@ -66,16 +57,17 @@ async def _child(
         known = error if isinstance(error, FivespotError) else None
         why = unreachable(known, str(error) or type(error).__name__)
         fix = "put a kubeconfig with inline credentials there, as Cluster API does"
-        users = counted(count, "machine needs", "machines need")
+        users = counted(len(machines), "machine needs", "machines need")
         return [failed(subject, f"{why.reason}: {why.why}; {users} it", fix)]
     async with gateway:
         reached = attrs.evolve(await connection(gateway), subject=subject)
         if reached.level is Grade.FAILED:
             return [reached]
-        found = await permissions(gateway, rights, f"permissions by {subject}")
-        if reclaims:
+        found = await permissions(gateway, on_nodes(machines), f"permissions by {subject}")
+        if any(machine.intent.reclaim_enabled for machine in machines):
             policies = f"{admission.SUBJECT} by {subject}"
             found += await admission_policies(gateway, admission.IN_CHILD, policies, as_controller=True)
+        found += await daemon_sets(gateway, machines, f"DaemonSets by {subject}")
     return [reached, *found]
 
 

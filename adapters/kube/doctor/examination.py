@@ -20,6 +20,7 @@ from fivespot.adapters.kube.doctor.access import connection, identity, permissio
 from fivespot.adapters.kube.doctor.child_clusters import child_clusters
 from fivespot.adapters.kube.doctor.creations import try_creations
 from fivespot.adapters.kube.doctor.obstacles import read_pauses
+from fivespot.adapters.kube.doctor.plain_nodes import daemon_sets, own_pods
 from fivespot.adapters.kube.doctor.policies import admission_policies
 from fivespot.adapters.kube.runtime.election.lease import read_lease
 from fivespot.adapters.kube.runtime.watch_state import Key, key_of
@@ -33,7 +34,14 @@ from fivespot.core.decision.observation import MachineView, ProviderView
 from fivespot.core.doctor import admission, checks, fleet_health
 from fivespot.core.doctor.checks import Diagnosis, Grade, failed, ok, shortened
 from fivespot.core.doctor.deployments import Deployment, controller_account, read_deployment, replicas
-from fivespot.core.doctor.permissions import KUBECONFIGS, controller, in_use, kubeconfig_roles
+from fivespot.core.doctor.permissions import (
+    KUBECONFIGS,
+    LEND_NODES,
+    controller,
+    in_use,
+    kubeconfig_roles,
+    on_nodes,
+)
 from fivespot.core.errors import FivespotError
 from fivespot.core.fleet import Machine
 from fivespot.core.names import CONTROLLER_ACCOUNT, PROVIDER_GROUP
@@ -42,6 +50,7 @@ from fivespot.core.text import counted
 
 T = TypeVar("T")
 _SANDBOX: Final = ok("controllers", "this is a sandbox: it runs them itself, without Deployments and Leases")
+_NO_CLUSTER_API: Final = ok("Cluster API", "not needed: every machine has spec.node")
 _DEPLOYMENTS: Final = Resource("apps", "v1", "deployments", "Deployment", namespaced=True)
 
 
@@ -100,17 +109,25 @@ class Examination:
         pauses, _ = await read_pauses(self.gateway, placed)
         findings += fleet_health.problems((each.with_pauses(pauses) for each in placed), providers, now)
         yield Section(title="machines", findings=tuple(shortened(findings)))
-        capi, made_of = await self._cluster_api(machines, now)
-        if machines:
-            capi += await try_creations(self.gateway, machines, made_of, now)
+        of_capi = [machine for machine in machines if not machine.intent.node_name]
+        needs_capi = bool(of_capi) or not machines
+        capi, made_of = await self._cluster_api(of_capi, now) if needs_capi else ([_NO_CLUSTER_API], set())
+        if of_capi:
+            capi += await try_creations(self.gateway, of_capi, made_of, now)
         yield Section(title="Cluster API", findings=tuple(shortened(capi)))
-        yield Section(
-            title="permissions", findings=tuple(await self._permissions(in_service, made_of, account))
-        )
+        # A machine with spec.node keeps its Node closed, also while it is switched off.
+        at_work = [
+            machine for machine in machines if machine.intent.node_name or not is_switched_off(machine)
+        ]
+        other = None if account is None or self.impersonating else (self.namespace, account)
+        yield Section(title="permissions", findings=tuple(await self._permissions(at_work, made_of, other)))
         if in_service:
             yield Section(title="schedules", findings=tuple(shortened(checks.providers(providers, now))))
+        if here := [machine for machine in machines if machine.intent.in_own_cluster]:
+            yield Section(title="Nodes of this cluster", findings=tuple(await self._own_nodes(here, other)))
+        if elsewhere := [machine for machine in at_work if not machine.intent.in_own_cluster]:
             children = await child_clusters(
-                self.gateway, in_service, allow_local=self.allow_local or bool(in_sandbox)
+                self.gateway, elsewhere, allow_local=self.allow_local or bool(in_sandbox)
             )
             yield Section(title="child clusters", findings=tuple(children))
 
@@ -223,7 +240,7 @@ class Examination:
             in_service = (each for each in machines if not is_switched_off(each))
             findings += checks.clusters(in_service, await self._all(CLUSTERS))
         except KindNotServed as error:
-            findings.append(failed("Cluster API", str(error), "install Cluster API: clusterctl init"))
+            findings.append(checks.cluster_api_missing(str(error), needed=bool(machines)))
         except FivespotError as error:
             findings.append(unread("Cluster API", error))
         in_use: set[Resource] = set()
@@ -254,7 +271,7 @@ class Examination:
         return lacking or ok(subject, f"{resource.api_version} is served, and {users} it")
 
     async def _permissions(
-        self, machines: list[MachineView], made_of: set[Resource], account: str | None
+        self, machines: list[MachineView], made_of: set[Resource], account: tuple[str, str] | None
     ) -> list[Diagnosis]:
         """Check the permissions of the controller's account; without one, as in a terminal, check ours."""
         kinds = {(resource.group, resource.plural) for resource in made_of}
@@ -262,13 +279,24 @@ class Examination:
         secrets = {(key.namespace, key.secret) for key in map(child_key, machines) if key.secret}
         rights = (*controller(self.allowed, self.namespace, self.lease), *KUBECONFIGS)
         wanted = in_use(rights, kinds, secrets)
-        other = None if account is None or self.impersonating else (self.namespace, account)
-        findings = await permissions(self.gateway, wanted, "permissions", other)
+        findings = await permissions(self.gateway, wanted, "permissions", account)
         if not made_of:
             groups = ", ".join(sorted(self.allowed.every))
             text = f"not checked for kinds of {groups}: no machine uses one"
             findings.append(ok("permissions", text))
         return findings
+
+    async def _own_nodes(
+        self, machines: list[MachineView], account: tuple[str, str] | None
+    ) -> list[Diagnosis]:
+        """Check what the machines with Nodes in the controller's own cluster need there."""
+        found = await permissions(self.gateway, on_nodes(machines), "permissions", account, LEND_NODES)
+        if any(machine.intent.reclaim_enabled for machine in machines):
+            found += await admission_policies(
+                self.gateway, admission.IN_CHILD, admission.SUBJECT, as_controller=await self._is_controller()
+            )
+        found += await daemon_sets(self.gateway, machines, "DaemonSets")
+        return found + await own_pods(self.gateway, self.namespace)
 
     # Schedules
 

@@ -45,7 +45,7 @@ async def read_obstacles(
 
 async def read_pauses(gateway: Gateway, machines: Iterable[Machine]) -> tuple[Pauses, list[Diagnosis]]:
     """Return the Clusters and Machines in the machines' namespaces, and a warning for an unreadable kind."""
-    views = [each.view for each in machines]
+    views = [each.view for each in machines if not each.view.intent.node_name]
     pauses, unchecked = Pauses(), {}
     lent = [each for each in views if is_lent(each.status)]
     for kind, label, users in (("Cluster", None, views), ("Machine", MACHINE_LABEL, lent)):

@@ -5,19 +5,24 @@ from collections.abc import Iterator
 
 import attrs
 import pytest
+import yaml
 
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
+from fivespot.core.decision.reading import read_machine
 from fivespot.core.doctor.permissions import (
     AGENT_IN_CHILD,
     EVERY_KIND,
+    FOR_PLAIN_NODES,
     IN_CHILD,
     Right,
     controller,
     denials,
     in_use,
     kubeconfig_roles,
+    on_nodes,
 )
-from tests.faults.roles import rights
+from tests.faults.roles import DEPLOY, rights
+from tests.support.builders import reference, scheduled_machine
 
 PROVIDERS = "spotschedules.5spot.finos.org"
 
@@ -43,6 +48,23 @@ def granted(cluster: str) -> Iterator[Right]:
 def test_shipped_roles_grant_exactly_the_listed_rights(cluster: str, listed: tuple[Right, ...]) -> None:
     found = list(granted(cluster))
     assert sorted(map(str, found)) == sorted(map(str, listed))
+
+
+def test_own_cluster_grants_exactly_the_listed_rights() -> None:
+    found = [
+        Right(group, resource, verb, role["metadata"].get("namespace"))
+        for role in yaml.safe_load_all((DEPLOY / "own-cluster" / "rbac.yaml").read_text())
+        for rule in role.get("rules", ())
+        for group, resource, verb in itertools.product(rule["apiGroups"], rule["resources"], rule["verbs"])
+    ]
+    assert sorted(map(str, found)) == sorted(map(str, FOR_PLAIN_NODES + AGENT_IN_CHILD))
+
+
+def test_only_cluster_api_needs_to_delete_nodes() -> None:
+    joining = scheduled_machine()
+    plain = {**joining, "spec": {"schedule": reference(), "node": {"name": "desk-7"}}}
+    assert on_nodes([read_machine(plain), read_machine(joining)]) == IN_CHILD
+    assert set(IN_CHILD) ^ set(on_nodes([read_machine(plain)])) == {Right("", "nodes", "delete")}
 
 
 def test_no_right_has_a_wildcard_verb() -> None:
