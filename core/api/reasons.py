@@ -214,6 +214,9 @@ PODS_ON_CLOSED_NODE: Final = _reason("PodsOnClosedNode", _WARNING,
 PODS_WAIT_FOR_HOST: Final = _reason("PodsWaitForHost", _WARNING,
     "evicted pods cannot end, because the host of the closed Node is off or asleep",
     "wake the host; if it stays off, run the command in the message")
+NODE_LEFT_OPEN: Final = _reason("NodeLeftOpen", _WARNING,
+    "a machine with `spec.node` is deleted after its lent Node has lost the consent, so nothing closes it",
+    "if the owner needs the host, taint and drain the Node by hand")
 FOREIGN_CORDON: Final = _reason("ForeignCordon", _WARNING,
     "the Node of `spec.node` is open, but somebody else has cordoned it",
     "when their work on it is done, run `kubectl uncordon`")

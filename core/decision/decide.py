@@ -7,7 +7,7 @@ from typing import Final
 import attrs
 
 from fivespot.core.api.machine_status import Manner, ScheduledMachineStatus, Shutdown
-from fivespot.core.api.reasons import HOST_UNREACHABLE, LENT_TOO_LONG, NODE_LEFT_CLOSED
+from fivespot.core.api.reasons import HOST_UNREACHABLE, LENT_TOO_LONG, NODE_LEFT_CLOSED, NODE_LEFT_OPEN
 from fivespot.core.decision.actions import UPKEEP, AddFinalizer, Decision, Event, EventType, Group
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.observation import Observation
@@ -22,6 +22,7 @@ from fivespot.core.decision.ways import way_of
 from fivespot.core.instant import later, require_aware
 from fivespot.core.names import FINALIZER
 
+_LEFT_BEHIND: Final = (HOST_UNREACHABLE, NODE_LEFT_CLOSED, NODE_LEFT_OPEN)
 _REPORTS: Final = frozenset(
     {"phase", "ready", "in_schedule", "message", "observed_generation", "conditions"}
     | {"next_activation", "next_cleanup", "next_transition", "last_join", "failed_joins", "spec_check"}
@@ -113,7 +114,7 @@ def _to_decision(context: ReconcileContext, plan: Plan) -> Decision:
     made = report(context, plan)
     # Save a write if the object is about to be deleted, unless it leaves a host behind that needs a person.
     last = plan.clear and context.machine.metadata.deleting and context.obs.failure is None
-    warns = last and any(event.reason in (HOST_UNREACHABLE, NODE_LEFT_CLOSED) for event in made.events)
+    warns = last and any(event.reason in _LEFT_BEHIND for event in made.events)
     quiet = last and not warns
     status = context.status if quiet else made.status
     # If the last reconcile failed, `_take_ownership` has let the plan pass: retry both.

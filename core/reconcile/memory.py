@@ -23,6 +23,7 @@ from fivespot.core.reconcile.outcome import Outcome
 
 _FIRST_EVICTION_RETRY: Final = 0.5
 _LONGEST_EVICTION_RETRY: Final = 10.0
+_MOST_PAST_PODS: Final = 2000
 
 
 @attrs.define(kw_only=True)
@@ -177,7 +178,9 @@ class Memory:
         The response to an eviction contains no pod for the cache. The watch reports the deletion later, and
         much later if it has to be restarted.
         """
-        if isinstance(pods, Absent):
+        # The pods of a closed Node are watched for as long as it stays closed.
+        past = len(self.drain.owners) - len(pods.value) if isinstance(pods, Present) else 0
+        if isinstance(pods, Absent) or past > _MOST_PAST_PODS:
             self.drain = DrainHistory()
         if isinstance(pods, Present):
             self.drain = self.drain.seen(pods.value, self.evicted, now)

@@ -26,6 +26,7 @@ REPLACEMENT: Final = "Replacement"
 _OF_DRAIN: Final = {
     Decider.PROVIDER.value: Cause.SCHEDULE,
     Decider.HELD.value: Cause.SCHEDULE,
+    Decider.NEVER_RESOLVED.value: Cause.SCHEDULE,
     REPLACEMENT: Cause.REPLACEMENT,
 }
 

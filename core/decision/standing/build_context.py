@@ -39,9 +39,11 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> ReconcileCont
     # On a closed Node, only an older agent writes a request. The owner has the host, so it starts no hold.
     request = reclaims.request_on(node) if since is not None else None
     requested = request if reclaims.is_awaited(machine) else None
-    opened = node is not None and lent_since(node) is not None and not has_taint(node)
+    # Without any answer of the provider, an open Node stays open. A Node with the taint never opens.
+    is_open = since is not None and (node is None or not has_taint(node))
+    opened = is_open and node is not None and lent_since(node) is not None
     begun = opened and not (is_lent(status) or status.shutdown is not None or decided_by_override(status))
-    verdict, spot, facts = targets.facts_of(obs, now, policy, requested, begun=begun, lent=since is not None)
+    verdict, spot, facts = targets.facts_of(obs, now, policy, requested, begun=begun, lent=is_open)
     return ReconcileContext(
         obs=obs,
         now=now,

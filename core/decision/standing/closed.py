@@ -29,7 +29,7 @@ def keep_closed(
 ) -> Plan:
     """Return the plan. It ends the pods that have arrived, and reports them."""
     plan = keep(context, node, state, reason, message, node_upkeep(context))
-    pods = [pod for pod in value_of(context.obs.pods) or () if has_to_go(pod) and not pod.skips_drain]
+    pods = _unwanted(context)
     deadline = _deadline(context)
     drain = drain_of(node, pods, (), deadline=deadline, now=context.now, returning=context.obs.returning)
     ending = best_effort(*_ends(context, node, drain, deadline))
@@ -39,6 +39,14 @@ def keep_closed(
         disturbed=_disturbed(node, pods, drain),
         wakes=(*plan.wakes, deadline) if deadline is not None and drain.remaining else plan.wakes,
     )
+
+
+def _unwanted(context: ReconcileContext) -> list[PodView]:
+    """Return the pods that must not stay. The label that skips drains spares a pod, but not from a kill."""
+    pods = [pod for pod in value_of(context.obs.pods) or () if has_to_go(pod)]
+    if context.machine.intent.kill_switch:
+        return [attrs.evolve(pod, skips_drain=False) for pod in pods]
+    return [pod for pod in pods if not pod.skips_drain]
 
 
 def _deadline(context: ReconcileContext) -> datetime | None:

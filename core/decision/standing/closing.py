@@ -37,7 +37,7 @@ def plan_closing(context: ReconcileContext, node: NodeView) -> Plan:
     if shutdown.started_at is None or context.paused_by is not None:
         return not_begun(context, shutdown)
     if (close := steps.close(context, node)) or context.status.shutdown is None:
-        text = shared.leaving(context.target.why)
+        text = messages.closing(node.name, context.target.why)
         return leaving(context, shutdown, reasons.GRACE_PERIOD_ACTIVE, text, required(*close))
     if not isinstance(context.obs.pods, Present):
         return _without_pods(context, shutdown, node)
@@ -65,7 +65,7 @@ def _empty(context: ReconcileContext, step: DrainStep, node: NodeView) -> Plan:
         # This drain is counted already.
         shutdown = attrs.evolve(step.shutdown, drained_at=None)
         return leaving(context, shutdown, ready.reason, context.status.message or "", end)
-    return leaving(context, step.shutdown, reasons.NODE_DRAINED, shared.leaving(NODE_EMPTY), end)
+    return leaving(context, step.shutdown, reasons.NODE_DRAINED, messages.closing(node.name, NODE_EMPTY), end)
 
 
 def _timed_out(context: ReconcileContext, step: DrainStep, node: NodeView) -> Plan:
@@ -75,7 +75,7 @@ def _timed_out(context: ReconcileContext, step: DrainStep, node: NodeView) -> Pl
     due = {eviction.uid for eviction in step.drain.evictions}
     deletions = [each for each in after_timeout(step.drain, node) if each.uid in due]
     end = steps.give_back(context, node) if not deletions and context.removal_time >= until else ()
-    text, actions = shared.leaving(drain_timed_out(step.left)), best_effort(*deletions, *end)
+    text, actions = messages.closing(node.name, drain_timed_out(step.left)), best_effort(*deletions, *end)
     return leaving(context, step.shutdown, reasons.NODE_DRAIN_TIMED_OUT, text, actions, wakes=(until,))
 
 
@@ -86,12 +86,8 @@ def _stop(context: ReconcileContext, shutdown: Shutdown, node: NodeView) -> Plan
     until: datetime | None = None
     if record is not None and reclaims.in_progress(record):
         step = stop_step(context, shutdown, record)
-        shutdown, record, until, text = (
-            step.shutdown,
-            step.record,
-            step.until,
-            reclaim_in_progress(record.reason),
-        )
+        shutdown, record, until = step.shutdown, step.record, step.until
+        text = reclaim_in_progress(record.reason)
     work: tuple[Action, ...] = (*steps.close(context, node), *pod_deletions(context, node))
     stopped = not work and until is None and isinstance(pods, Present)
     if stopped and context.obs.pods_cached:
@@ -100,7 +96,7 @@ def _stop(context: ReconcileContext, shutdown: Shutdown, node: NodeView) -> Plan
         context,
         shutdown,
         reasons.NODE_DRAINING,
-        shared.leaving(text),
+        messages.closing(node.name, text),
         best_effort(*(steps.give_back(context, node) if stopped else work)),
         wakes=(until,),
         events=reclaim_events(context, record) if request is not None and record is not None else (),

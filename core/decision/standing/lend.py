@@ -99,6 +99,9 @@ def _left_alone(context: ReconcileContext) -> Plan:
     reason, message = (refusal(meta, seen) if seen is not None else None) or missing
     if seen is None and not context.may_join and not meta.deleting:
         plan = _as_stored(context, Presence.GONE, *why_not_lent(context))
+    elif context.keeps_host and meta.deleting:
+        text = messages.left_open(context.machine.intent.node_name)
+        plan = _as_stored(context, Presence.FAILING, reasons.NODE_LEFT_OPEN, text)
     else:
         still_open = messages.STILL_OPEN if context.keeps_host else ""
         plan = _as_stored(context, Presence.FAILING, reason, still_open + message)
@@ -111,7 +114,7 @@ def _leave(context: ReconcileContext, node: NodeView) -> Plan:
     config = value_of(context.obs.agent_config)
     removal = (DeleteAgentConfig(node=node.name, uid=config.uid),) if config is not None else ()
     return Plan(
-        state=None,
+        state=Presence.GONE,
         reason=reasons.NODE_LEFT_CLOSED,
         message=messages.left_closed(node.name),
         groups=groups_of(

@@ -54,10 +54,6 @@ def node_unreadable(node: str, why: str) -> str:
 # Opening
 
 
-def pods_unreadable(node: str, why: str) -> str:
-    return f"waiting for the pods of Node {node}: {why}"
-
-
 def closed_until_ready(node: str) -> str:
     return f"Node {node} is not Ready, and stays closed until it is"
 
@@ -75,6 +71,17 @@ def foreign_cordon(node: str) -> str:
         f"Node {node} takes no pods: somebody else has cordoned it, and 5-Spot keeps that; "
         f"to lift it: kubectl uncordon {node}"
     )
+
+
+# Closing
+
+
+def closing(node: str, why: str) -> str:
+    return f"closing Node {node}: {why}"
+
+
+def pods_unreadable(node: str, why: str) -> str:
+    return f"waiting for the pods of Node {node}: {why}"
 
 
 # A closed Node
@@ -97,6 +104,13 @@ def pods_wait(node: str, pods: Sequence[PodView]) -> str:
 
 def left_closed(node: str) -> str:
     return f"Node {node} stays closed; to open it for good: {open_command([node])}"
+
+
+def left_open(node: str) -> str:
+    return (
+        f"Node {node} is still lent, but 5-Spot may no longer touch it, and this machine is deleted; "
+        f"to keep new pods away: kubectl taint node {node} --overwrite {CLOSED_TAINT}:NoSchedule"
+    )
 
 
 def _named(pods: Sequence[PodView]) -> str:

@@ -46,7 +46,7 @@ def keep_lent(context: ReconcileContext, node: NodeView) -> Plan:
 
 
 def _obstacle(context: ReconcileContext, node: NodeView) -> tuple[str, str] | None:
-    """Return why the Node stays closed. It is lent only if it can be taken back."""
+    """Return why the Node keeps its taint. It opens only if it can be taken back."""
     if context.machine.problems:
         return reasons.REFERENCES_INVALID, str(context.machine.problems[0])
     if context.paused_by is not None:
@@ -58,8 +58,8 @@ def _obstacle(context: ReconcileContext, node: NodeView) -> tuple[str, str] | No
 
 def _open(context: ReconcileContext, node: NodeView) -> Plan:
     upkeep = node_upkeep(context)
-    if context.paused_by is not None:
-        return keep(context, node, Presence.JOINING, reasons.PAUSED, shared.paused(context.paused_by), upkeep)
+    if (obstacle := _obstacle(context, node)) is not None:
+        return keep(context, node, Presence.JOINING, *obstacle, upkeep)
     if (until := _scan_until(context, node)) is not None:
         plan = keep(context, node, Presence.JOINING, reasons.PROVISIONING, messages.scan(node.name), upkeep)
         return attrs.evolve(plan, wakes=(*plan.wakes, until))

@@ -59,7 +59,7 @@ def lend(context: ReconcileContext, node: NodeView, *, and_open: bool) -> tuple[
 
 
 def open_(context: ReconcileContext, node: NodeView) -> tuple[ChangeNode, ...]:
-    """Remove our taint."""
+    """Remove our taint, and the cordon of a drain that is no longer wanted."""
     return _change(context, node, NodeStep.OPEN, taints=_without_taint(node))
 
 
@@ -70,41 +70,31 @@ def close(context: ReconcileContext, node: NodeView) -> tuple[ChangeNode, ...]:
         node,
         NodeStep.CLOSE,
         taints=None if has_taint(node) else (*node.taints, TAINT),
-        cordoned=None if node.unschedulable else True,
         labels={names.HOURS_LEFT: None},
-        annotations={} if node.unschedulable else {names.CORDONED_BY: context.mark},
     )
 
 
 def give_back(context: ReconcileContext, node: NodeView) -> tuple[ChangeNode, ...]:
     """End the loan of a drained Node. Our cordon ends, too: all day, it would hide one of somebody else."""
-    ours = cordoned_by_us(context, node)
-    return _change(
-        context,
-        node,
-        NodeStep.RETURN,
-        cordoned=False if ours else None,
-        labels=_NOT_LENT,
-        annotations={names.LENT_SINCE: None, **NO_REQUEST, **({names.CORDONED_BY: None} if ours else {})},
-    )
+    ended = {names.LENT_SINCE: None, **NO_REQUEST}
+    return _change(context, node, NodeStep.RETURN, labels=_NOT_LENT, annotations=ended)
 
 
 def leave(context: ReconcileContext, node: NodeView) -> tuple[ChangeNode, ...]:
     """Remove all that 5-Spot has put on a closed Node, but the taint that keeps it closed."""
-    ours, exclusion = cordoned_by_us(context, node), node.labels.get(names.EXCLUDE_DISRUPTION)
+    exclusion = node.labels.get(names.EXCLUDE_DISRUPTION)
     marks = (names.CLAIMED_BY, names.APPLIED_TAINTS, names.AGENT_HEARTBEAT, *NO_REQUEST)
     return _change(
         context,
         node,
         NodeStep.LEAVE,
         taints=plan_taints((), node.taints, applied_taints(node.annotations)).taints,
-        cordoned=False if ours else None,
         labels={
             **_NOT_LENT,
             names.AGENT_LABEL: None,
             names.EXCLUDE_DISRUPTION: None if exclusion == _OUR_EXCLUSION else exclusion,
         },
-        annotations=dict.fromkeys((*marks, names.CORDONED_BY) if ours else marks),
+        annotations=dict.fromkeys(marks),
     )
 
 
@@ -116,13 +106,19 @@ def _without_taint(node: NodeView) -> tuple[FoundTaint, ...]:
     return tuple([taint for taint in node.taints if not _is_our_taint(taint)])
 
 
+def _cordoned(context: ReconcileContext, node: NodeView, step: NodeStep) -> bool | None:
+    """Return whether a step sets our cordon or lifts it; None if it does neither."""
+    if step is NodeStep.CLOSE:
+        return None if node.unschedulable else True
+    return False if step is not NodeStep.CLAIM and cordoned_by_us(context, node) else None
+
+
 def _change(
     context: ReconcileContext,
     node: NodeView,
     step: NodeStep,
     *,
     taints: tuple[FoundTaint, ...] | None = None,
-    cordoned: bool | None = None,
     labels: _Texts | None = None,
     annotations: _Texts | None = None,
 ) -> tuple[ChangeNode, ...]:
@@ -131,6 +127,8 @@ def _change(
     exclusion = node.labels.get(names.EXCLUDE_DISRUPTION, _OUR_EXCLUSION)
     since = format_instant(context.lent_since) if context.lent_since is not None else None
     claimed = {names.CLAIMED_BY: context.mark, names.LENT_SINCE: since}
+    if (cordoned := _cordoned(context, node, step)) is not None:
+        claimed[names.CORDONED_BY] = context.mark if cordoned else None
     change = ChangeNode(
         step=step,
         node=node.name,

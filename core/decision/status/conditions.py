@@ -202,7 +202,9 @@ def _reclaim_honoured(sources: Sources) -> ConditionState | None:
 def _host_unique(sources: Sources) -> ConditionState | None:
     """Report a host that two machines share. Cluster API would install it for the newer one."""
     machine = sources.context.machine
-    if other := sources.context.obs.same_host:
+    if (other := sources.context.obs.same_host) and machine.intent.node_name:
+        text = messages.node_shared(machine.metadata.key, other, machine.intent.node_name)
+    elif other:
         text = messages.host_shared(machine.metadata.key, other, machine.host)
     elif (user := host_user(sources.context)) is not None:
         text = messages.host_has_user(machine.host, kind_of_user(user), user.metadata.name)
@@ -229,6 +231,10 @@ def _override_valid(sources: Sources) -> ConditionState | None:
 
 def _node_is_read(sources: Sources) -> bool:
     return sources.plan.clear or isinstance(sources.context.node, Present)
+
+
+def _pods_are_read(sources: Sources) -> bool:
+    return not any(isinstance(part, Unknown) for part in (sources.context.node, sources.context.obs.pods))
 
 
 class _Row(NamedTuple):
@@ -276,7 +282,7 @@ _TABLE: Final = (
     ),
     _Row(reasons.HOST_RESET, lambda it: reset_condition(it.context, it.plan), warns=True),
     _Row(reasons.NODE_REMOVED, attrgetter("plan.node_removed"), warns=True),
-    _Row(reasons.NODE_UNDISTURBED, attrgetter("plan.disturbed"), warns=True),
+    _Row(reasons.NODE_UNDISTURBED, attrgetter("plan.disturbed"), _pods_are_read, warns=True),
     _Row(reasons.RETURNED_ON_TIME, attrgetter("late"), warns=True),
     _Row(reasons.AGENT_READY, attrgetter("agent.condition"), warns=True),
     _Row(

@@ -87,6 +87,13 @@ def host_shared(machine: str, other: str, host: str) -> str:
     return f"{machine} and {other} have the same host {host}: only one of them joins at a time"
 
 
+def node_shared(machine: str, other: str, node: str) -> str:
+    return (
+        f"{machine} and {other} name the same Node {node}: only the one that has claimed it first lends it; "
+        "delete the one that reports NodeRefused"
+    )
+
+
 def host_has_user(host: str, kind: str, name: str) -> str:
     return f"{kind} {name} has the host {host}: this machine does not join while that is so"
 
