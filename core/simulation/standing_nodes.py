@@ -22,10 +22,11 @@ def is_left_alone(machine: MachineView) -> bool:
 
 def by_node(machines: Iterable[Machine]) -> list[list[Machine]]:
     """Return the machines of each Node. The first one has it, and the others are refused."""
-    found: dict[tuple[str, str], list[Machine]] = {}
+    found: dict[object, list[Machine]] = {}
     for machine in machines:
         if machine.view.intent.node_name:
-            found.setdefault(machine.host_key, []).append(machine)
+            # An invalid spec has no host.
+            found.setdefault(machine.host_key if machine.view.host else machine.key, []).append(machine)
     return [sorted(sharing, key=_claim_order) for sharing in found.values()]
 
 

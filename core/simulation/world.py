@@ -248,7 +248,7 @@ class World:
 
     def _reconcile(self, place: Place) -> bool:
         """Run the controller's reconcile once, and record what it did. Return whether another one is due."""
-        fake, before = place.fake, place.fake.machine
+        fake, before, node = place.fake, place.fake.machine, place.fake.node
         ports = FakePorts(
             fake=fake, provider=self.seen_by(place.key), at=self.now, origin=self.start, hosts=self._hosts
         )
@@ -257,7 +257,7 @@ class World:
             place.stored(self.now, before.status, decision)
         for action in ports.performed:
             self._follow(place, action)
-        if ports.performed:
+        if fake.node is not node:
             self._share_node(place)
         if fake.gone:
             status = fake.machine.status

@@ -2,10 +2,13 @@
 
 from datetime import timedelta
 
+import attrs
 import pytest
 
 from fivespot.core import Fleet, InvalidSpec, explain, simulate
 from fivespot.core.api import reasons
+from fivespot.core.decision.reading import read_machine
+from fivespot.core.fleet import Machine
 from fivespot.core.names import FINALIZER, PAUSED
 from fivespot.core.simulation.prerequisites import missing_objects
 from tests.core.simulation.test_grouping import checked, groups_of
@@ -106,6 +109,13 @@ def test_stored_refusal_and_hold_last():
     fleet = fleet_of(*machines, reclaimed(plain_desk("held", reclaim={})))
     assert [story.hours_active for story in checked(fleet, EVENING).machines] == [0, 0, 0, 24] * 2 + [0]
     assert explain(fleet, "desk-1", EVENING).waiting == "as reported"
+
+
+def test_lent_machines_with_invalid_specs_close_their_own_nodes():
+    _, *machines = stored([nights(), plain_desk("desk-1"), plain_desk("desk-2")])
+    invalid = tuple(Machine(view=read_machine(changed(it, {"spec.priority": 900}))) for it in machines)
+    run = checked(attrs.evolve(fleet_of(), machines=invalid), EVENING)
+    assert [story.hours_active for story in run.machines] == [11.75, 11.75]
 
 
 def test_no_cluster_pauses_a_node_that_stays():
