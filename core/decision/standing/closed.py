@@ -13,13 +13,14 @@ from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.lending import is_due_back_now
 from fivespot.core.decision.node.deadlines import drain_limit
 from fivespot.core.decision.node.drain import Drain, drain_of, has_to_go
-from fivespot.core.decision.node.drain_step import after_timeout, evictions
+from fivespot.core.decision.node.drain_step import evictions
 from fivespot.core.decision.node.stop_work import pod_deletions
 from fivespot.core.decision.node.upkeep import node_upkeep
 from fivespot.core.decision.observation import NodeView, PodView
 from fivespot.core.decision.phase import Presence
 from fivespot.core.decision.plan import ConditionState, Plan, best_effort, groups_of
 from fivespot.core.decision.standing import messages
+from fivespot.core.decision.standing.closing import overdue_deletions
 from fivespot.core.decision.standing.keeping import keep
 from fivespot.core.instant import later
 
@@ -62,13 +63,13 @@ def _deadline(context: ReconcileContext) -> datetime | None:
 def _ends(
     context: ReconcileContext, node: NodeView, drain: Drain, deadline: datetime | None
 ) -> list[EvictPod] | list[DeletePod]:
-    due = {eviction.uid for eviction in drain.evictions}
     if is_due_back_now(context.target.manner, context.target.decider):
-        return [each for each in pod_deletions(context, node) if each.uid in due]
+        unwanted = {pod.uid for pod in drain.remaining}
+        return [each for each in pod_deletions(context, node) if each.uid in unwanted]
     if context.paused_by is not None:
         return []
     if deadline is not None and context.now >= deadline:
-        return [each for each in after_timeout(drain, node) if each.uid in due]
+        return overdue_deletions(drain, node)
     return evictions(context, drain, node)
 
 

@@ -11,11 +11,12 @@ from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.api.machine_status import Shutdown
 from fivespot.core.decision import messages as shared
-from fivespot.core.decision.actions import Action, Part
+from fivespot.core.decision.actions import Action, DeletePod, Part
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Present, Unknown
 from fivespot.core.decision.lending import is_due_back_now
 from fivespot.core.decision.node.deadlines import current_removal
+from fivespot.core.decision.node.drain import Drain
 from fivespot.core.decision.node.drain_step import DrainState, DrainStep, after_timeout, drain_step, evict
 from fivespot.core.decision.node.leaving import leaving, not_begun
 from fivespot.core.decision.node.messages import NODE_EMPTY, drain_timed_out
@@ -51,6 +52,12 @@ def plan_closing(context: ReconcileContext, node: NodeView) -> Plan:
     return evict(context, step, node, None)
 
 
+def overdue_deletions(drain: Drain, node: NodeView) -> list[DeletePod]:
+    """Return the deletions after a time-out. Pods that keep coming back have the back-off of evictions."""
+    due = {eviction.uid for eviction in drain.evictions}
+    return [each for each in after_timeout(drain, node) if each.uid in due]
+
+
 def _without_pods(context: ReconcileContext, shutdown: Shutdown, node: NodeView) -> Plan:
     pods = context.obs.pods
     why = pods if isinstance(pods, Unknown) else Unknown(reasons.NODE_DRAINING, "they are being listed")
@@ -71,9 +78,7 @@ def _empty(context: ReconcileContext, step: DrainStep, node: NodeView) -> Plan:
 def _timed_out(context: ReconcileContext, step: DrainStep, node: NodeView) -> Plan:
     """Delete the pods that are left, and give the kubelet time to end them and to free their volumes."""
     until = later(step.shutdown.drain_deadline or context.removal_time, context.policy.unmount_wait)
-    # Pods that keep coming back have the back-off of their evictions, also on the closed Node.
-    due = {eviction.uid for eviction in step.drain.evictions}
-    deletions = [each for each in after_timeout(step.drain, node) if each.uid in due]
+    deletions = overdue_deletions(step.drain, node)
     end = steps.give_back(context, node) if not deletions and context.removal_time >= until else ()
     text, actions = messages.closing(node.name, drain_timed_out(step.left)), best_effort(*deletions, *end)
     return leaving(context, step.shutdown, reasons.NODE_DRAIN_TIMED_OUT, text, actions, wakes=(until,))

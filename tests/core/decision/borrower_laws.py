@@ -11,6 +11,7 @@ from fivespot.core.decision.observation import NodeView
 from fivespot.core.names import EXCLUDE_NODE_DRAINING, EXCLUDE_VOLUME_DETACH, HOURS_LEFT
 from tests.core.decision import model
 from tests.core.decision.effects import node_of
+from tests.core.decision.standing import states
 
 if TYPE_CHECKING:
     from tests.core.decision.life import Life
@@ -48,7 +49,7 @@ def no_author_learns_the_owners_program(_life: "Life", action: act.Action) -> bo
 
 def _leaves_at(life: "Life") -> datetime | None:
     """Return when the machine stops being wanted, by all that was announced; None for no known end."""
-    if life.wanted != "Active" or life.fake.capi is None:
+    if life.wanted != "Active" or not life.lent:
         return life.now
     # An unreadable provider has no other end than the last one that was read.
     end = life.ends_at if life.says in model.RESOLVED else life.view.status.next_cleanup
@@ -64,6 +65,8 @@ def no_node_promises_more_hours_than_it_has(life: "Life") -> bool:
     if node is None or node.unschedulable or HOURS_LEFT not in node.labels:
         return False
     if not life.sees_everything or life.memory.failure is not None:
+        return False
+    if life.standing and not states.may_touch(node):
         return False
     if capi is not None and capi.metadata.deleting and not life.paused:
         return False  # Cluster API is about to cordon or delete the Node

@@ -34,6 +34,7 @@ from fivespot.core.decision.status.metrics import ReclaimTimes
 from fivespot.core.decision.status.pruned import pruned_of
 from fivespot.core.decision.ways import way_of
 from fivespot.core.errors import Outdated, RequestFailed
+from fivespot.core.names import AGENT_HEARTBEAT
 from fivespot.core.reconcile.memory import Memory
 from fivespot.core.reconcile.needs import needs_agent_config
 from fivespot.core.reconcile.outcome import Outcome, StepFailed
@@ -41,6 +42,7 @@ from fivespot.core.simulation.fake_cluster import FakeCluster
 from fivespot.core.simulation.fake_ports import FakePorts
 from tests.core.decision import effects, laws, model, rules
 from tests.core.decision.laws import LawBroken
+from tests.core.decision.standing import states
 
 if TYPE_CHECKING:
     from tests.core.decision.life import Life
@@ -118,13 +120,17 @@ class FaultyPorts(FakePorts):
         return self.life.cache.get(Part.MACHINE, self.fake.capi)
 
     def named(self, name: str) -> Known[NodeView]:
-        return next((Present(node) for node in self.life.nodes if node.name == name), Absent())
+        life = self.life
+        known = filter(None, [life.cache[Part.NODE]]) if Part.NODE in life.cache else life.nodes
+        return next((Present(node) for node in known if node.name == name), Absent())
 
     def matching(self, *tokens: str) -> list[NodeView]:
         return [node for token in tokens for node in self.life.nodes if token in nodes.tokens_of(node)]
 
     def observe(self, machine: MachineView, memory: Memory) -> Observation:
         life = self.life
+        if life.standing:
+            return self._observe_standing(machine, memory)
         parts = {part.value: self.cached(part) for part in OBJECTS} | {"cluster": self.fake.cluster}
         parts |= {part.value: model.UNREAD for part in life.unreadable if part.value in parts}
         if life.reaches_child:
@@ -140,6 +146,22 @@ class FaultyPorts(FakePorts):
             same_host=self.hosts.other(machine.metadata.key),
             host_users=self._host_users(value_of(parts["infrastructure"])),
             **parts,
+        )
+
+    def _observe_standing(self, machine: MachineView, memory: Memory) -> Observation:
+        obs = Observation(machine=machine, provider=self.provider, pods_cached=True)
+        if not self.life.reaches_child:
+            return attrs.evolve(obs, node=model.OUT_OF_REACH, pods=model.OUT_OF_REACH)
+        way, config = way_of(machine), self.fake.agent_config
+        node, _ = way.find_nodes(machine, None, self, "")
+        found = value_of(node)
+        has_pods = found is not None and (memory.stops_work or way.needs_pods(machine, found))
+        has_config = found is not None and needs_agent_config(machine, way.recorded_node(machine, self))
+        return attrs.evolve(
+            obs,
+            node=node,
+            pods=self._pods(found) if has_pods else Absent(),
+            agent_config=Present(config) if config and has_config else Absent(),
         )
 
     def _host_users(self, ours: DependentView | None) -> Known[tuple[DependentView, ...]]:
@@ -169,7 +191,7 @@ class FaultyPorts(FakePorts):
     def _pods(self, node: NodeView | None) -> Known[tuple[PodView, ...]]:
         if Part.PODS in self.life.unreadable:
             return model.OUT_OF_REACH
-        return Present(self.fake.pods if node == self.fake.node else ())
+        return Present(self.fake.pods if self.life.standing or node == self.fake.node else ())
 
     # Live reads
 
@@ -262,6 +284,9 @@ class FaultyPorts(FakePorts):
 
     def attempt(self, action: act.Action, outcome: Outcome) -> Exception | None:
         life, fault = self.life, self._begin_write(status=False)
+        stale = life.cache.get(Part.NODE, life.fake.node) != life.fake.node
+        if stale and hasattr(action, "node") and hasattr(action, "resource_version"):
+            return Outdated("Conflict")
         for wrong in (*effects.broken(life, action), *rules.broken_by(life, action)):
             raise LawBroken(wrong)
         if isinstance(action, act.Create):
@@ -307,4 +332,18 @@ class FaultyPorts(FakePorts):
             changed = beside.perform(action, self.at)
             life.stray, fake.agent_config = beside.node, beside.agent_config
             return changed
-        return fake.perform(action, self.at)
+        return self._without_the_agent(action) if life.standing else fake.perform(action, self.at)
+
+    def _without_the_agent(self, action: act.Action) -> bool:
+        """Perform an action, but without the heartbeat that the simulation adds: the scan is a move."""
+        fake, node = self.fake, self.fake.node
+        changed = fake.perform(action, self.at)
+        if node is None or not (states.begins_loan(action) or isinstance(action, act.WriteAgentConfig)):
+            return changed
+        beat = getattr(action, "annotations", {}).get(AGENT_HEARTBEAT, node.annotations.get(AGENT_HEARTBEAT))
+        annotations = {**fake.node.annotations, AGENT_HEARTBEAT: beat}
+        fake.node = attrs.evolve(
+            fake.node, annotations={k: v for k, v in annotations.items() if v is not None}
+        )
+        self.life.scanned &= not states.begins_loan(action)
+        return changed

@@ -11,14 +11,24 @@ from typing import Any
 import attrs
 
 from fivespot.core.api.common import condition
+from fivespot.core.decision.actions import Part
 from fivespot.core.decision.knowledge import Present
 from fivespot.core.decision.node.drain import NEVER_GONE
 from fivespot.core.decision.observation import CapiMachineView, DependentView, NodeView
-from fivespot.core.instant import format_instant
-from fivespot.core.names import AGENT_HEARTBEAT, HOURS_LEFT, PAUSED, RECLAIM_HOLD, RECLAIM_RELEASE
+from fivespot.core.instant import format_instant, parse_instant
+from fivespot.core.names import (
+    AGENT_HEARTBEAT,
+    CLAIMED_BY,
+    HOURS_LEFT,
+    LENT_SINCE,
+    PAUSED,
+    RECLAIM_HOLD,
+    RECLAIM_RELEASE,
+)
 from fivespot.core.reconcile.memory import Memory
 from tests.core.decision import model
 from tests.core.decision.life import Life
+from tests.core.decision.standing import states
 
 
 def fingerprint(life: Life) -> Any:
@@ -66,7 +76,28 @@ def _machine_mark(life: Life) -> Any:
         tuple((pod.name, pod.deleting, pod.claims) for pod in fake.pods),
         life.wake is not None and life.wake > now,
         *_status_mark(life, status, now),
+        life.standing and _standing_mark(life),
     )
+
+
+def _standing_mark(life: Life) -> Any:
+    status, disturbed = life.view.status, condition(life.view.status.conditions, "NodeUndisturbed")
+    return (
+        *(_loan_mark(node, life.now) for node in (life.fake.node, life.cache.get(Part.NODE))),
+        life.foreign_cordon, life.scanned, life.fake.agent_config is None, status.lent_since is None,
+        tuple(pod.skips_drain for pod in life.fake.pods),
+        disturbed and (disturbed.reason, _past(disturbed.last_transition_time, life.now, 120)),
+    )  # fmt: skip
+
+
+def _loan_mark(node: NodeView | None, now: datetime) -> Any:
+    if node is None:
+        return None
+    since = node.annotations.get(LENT_SINCE)
+    return (
+        frozenset(node.labels), node.annotations.get(CLAIMED_BY), AGENT_HEARTBEAT in node.annotations,
+        since and not states.is_open(node) and _past(parse_instant(since), now, 30),
+    )  # fmt: skip
 
 
 def _memory_mark(memory: Memory, now: datetime) -> Any:
@@ -80,7 +111,7 @@ def _memory_mark(memory: Memory, now: datetime) -> Any:
 def _seen_mark(view: Any, capi: CapiMachineView | None) -> Any:
     if isinstance(view, CapiMachineView):
         return _capi_mark(view, model.NOW), capi is not None and capi.metadata.uid == view.metadata.uid
-    return _taken_by(view, capi)
+    return _node_mark(view, capi) if isinstance(view, NodeView) else _taken_by(view, capi)
 
 
 def _past(at: datetime | None, now: datetime, more: float = 0) -> bool | None:

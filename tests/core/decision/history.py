@@ -12,6 +12,7 @@ from fivespot.core.api.common import condition
 from fivespot.core.api.machine_status import ScheduledMachineStatus
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.knowledge import value_of
+from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.want.override import Override
 from fivespot.core.names import RECLAIM_HOLD, RECLAIM_REQUESTED
 from tests.core.decision import model
@@ -150,7 +151,9 @@ class History:
 def _drain_has_timed_out(life: "Life") -> bool:
     status = life.view.status
     returned = condition(status.conditions, "NodeRemoved")
+    arrived = condition(status.conditions, "NodeUndisturbed")
     starts = (
+        arrived and arrived.reason == "PodsOnClosedNode" and arrived.last_transition_time,
         status.shutdown and status.shutdown.started_at,
         returned and returned.status == "Unknown" and returned.last_transition_time,
     )
@@ -170,11 +173,12 @@ def _causes(life: "Life") -> set[act.Cause]:
     faulty = capi is not None and (
         capi.failure or capi.unhealthy or life.outdated or (ours and not ours.host)
     )
+    unsteady = spot is not None and spot.ignored_answer is not None
     present = {
-        act.Cause.SCHEDULE: not model.RESOLVED.get(life.says, spot is not None and spot.active),
+        act.Cause.SCHEDULE: unsteady or not model.RESOLVED.get(life.says, spot is not None and spot.active),
         act.Cause.OPERATOR: any(taken_out),
         act.Cause.REPLACEMENT: faulty,
-        act.Cause.LEFT_OVER: capi is None,
+        act.Cause.LEFT_OVER: not life.lent or act.Part.NODE in life.cache,
         act.Cause.DRAIN_TIMEOUT: _drain_has_timed_out(life),
         act.Cause.RECLAIM: life.history.reclaimed,
         act.Cause.KILL_SWITCH: life.host_is_killed,
@@ -186,7 +190,7 @@ def _shows_lending(status: ScheduledMachineStatus) -> bool:
     """Return whether a status says that the host is lent and wanted, or when it is due back."""
     scheduled = condition(status.conditions, "Scheduled")
     wanted = scheduled is not None and scheduled.status == "True" and status.shutdown is None
-    return status.return_deadline is not None or (wanted and status.machine_ref is not None)
+    return status.return_deadline is not None or (wanted and is_lent(status))
 
 
 def _is_seen_off(life: "Life") -> bool:

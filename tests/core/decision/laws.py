@@ -20,6 +20,7 @@ from fivespot.core.api.schema import schema_of
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.cluster_api.manifest import drift
 from fivespot.core.decision.knowledge import Absent, Present, Unknown, gone, value_of
+from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.node.drain import owner_of
 from fivespot.core.decision.observation import (
     CapiMachineView,
@@ -34,13 +35,21 @@ from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
 from fivespot.core.decision.reclaim.request import is_released
 from fivespot.core.names import FINALIZER, HOST_IN_USE, HOURS_LEFT, PAUSED
 from fivespot.core.reconcile.caps import Stage, begins
+from tests.core.decision.standing import decision_laws, states
 
 ALLOWED: Final = {
     one: {other for other in Phase if other is not one and may_follow(one, other)} for one in (None, *Phase)
 }
 _KEYS: Final = frozenset(schema_of(ScheduledMachineStatus).properties)
 _POD_ACTIONS: Final = (act.EvictPod, act.DeletePod)
-_NODE_ACTIONS: Final = (act.Cordon, act.Uncordon, act.SetTaints, act.SetLabels, act.DeleteNode)
+_NODE_ACTIONS: Final = (
+    act.Cordon,
+    act.Uncordon,
+    act.SetTaints,
+    act.SetLabels,
+    act.ChangeNode,
+    act.DeleteNode,
+)
 _FIRST: Final = (act.AdoptOwner, act.AddFinalizer)
 _DESTRUCTIVE: Final = (act.Delete, act.DeleteNode, *_POD_ACTIONS)
 
@@ -76,7 +85,7 @@ class Seen:
         intent, reclaim = self.obs.machine.intent, self.stored.reclaim
         held = reclaim is not None and reclaim.state is ReclaimState.HELD
         kept_out = not intent.enabled or (held and not is_released(self.obs.machine, self.now))
-        concerned = self.stored.machine_ref is not None or not kept_out
+        concerned = is_lent(self.stored) or not kept_out
         return intent.kill_switch or (bool(self.obs.host_killed_by) and concerned)
 
     @property
@@ -93,6 +102,25 @@ class Seen:
     @property
     def reclaiming(self) -> bool:
         return self.stored.reclaim is not None and self.stored.reclaim.state is ReclaimState.IN_PROGRESS
+
+    @property
+    def standing(self) -> bool:
+        """Whether the machine lends a Node that stays registered."""
+        return bool(self.obs.machine.intent.node_name)
+
+    @property
+    def closed(self) -> bool:
+        """Whether that Node is closed and drained."""
+        return self.standing and states.is_closed(value_of(self.obs.node))
+
+    @property
+    def urgent(self) -> bool:
+        """Whether no work may run on that Node, by a kill switch or by what is stored before the actions."""
+        first = self.status if self.decision.intent else self.stored
+        found = {status.reclaim.state for status in (self.stored, first) if status.reclaim is not None}
+        # A hold counts only if it decides.
+        held = ReclaimState.HELD in found and self.status.decided_by == "Reclaim"
+        return self.killed or self.now_stored or held or ReclaimState.IN_PROGRESS in found
 
     @property
     def paused(self) -> bool:
@@ -140,6 +168,8 @@ def nothing_is_destroyed_without_stored_intent(seen: Seen) -> str | None:
     """Destructive actions need the intent to remove the machine: in the stored status, or the kill switch."""
     stored = seen.stored
     removing = stored.shutdown is not None or seen.reclaiming or seen.killed
+    if seen.standing:
+        removing = removing or seen.urgent or seen.closed
     stray = stored.last_node is not None or _names_the_machine(seen)
     replacing = stored.provisioning.replacing if stored.provisioning is not None else None
     for action in seen.actions:
@@ -150,7 +180,7 @@ def nothing_is_destroyed_without_stored_intent(seen: Seen) -> str | None:
             left = action.role is not act.Role.MACHINE and _machine_is_gone(seen)
             if removing or failed or left:
                 continue
-        elif removing or (stray and _machine_is_out_of_sight(seen)):
+        elif removing or (stray and not seen.standing and _machine_is_out_of_sight(seen)):
             continue
         return repr(action)
     return None
@@ -179,8 +209,11 @@ def _machine_is_out_of_sight(seen: Seen) -> bool:
 def a_beginning_is_only_stored(seen: Seen) -> str | None:
     """A decision that starts a removal, or makes it more urgent, only stores, marks and cordons.
 
-    It may withdraw the Node's hours, as a cordon does. The kill switch waits for no status.
+    It may withdraw the Node's hours, as a cordon does. The kill switch waits for no status. A standing Node
+    is closed, and its owner's reclaim begins, in the same reconcile: right after the status is stored.
     """
+    if seen.standing and seen.decision.intent and (seen.urgent or not seen.some(*_POD_ACTIONS)):
+        return None
     before, after = seen.stored.shutdown, seen.status.shutdown
     tighter = after is not None and after.manner is Manner.NOW
     begins = after is not None and (before is None or (tighter and before.manner is not Manner.NOW))
@@ -272,7 +305,9 @@ def kill_switch_wins(seen: Seen) -> str | None:
     """With the kill switch, nothing is created, and the phase is Terminated after everything was deleted."""
     if not seen.killed or _waits_for_first_things(seen):
         return None
-    if seen.some(act.Create, act.Uncordon, act.SetTaints, act.LabelMachine):
+    # A closed Node keeps its other taints all day, and needs no cordon.
+    upkeep = seen.some(act.Uncordon, act.SetTaints) and not seen.closed
+    if upkeep or seen.some(act.Create, act.LabelMachine) or any(map(states.begins_loan, seen.actions)):
         return f"comes up: {seen.actions}"
     going = (Phase.SHUTTING_DOWN.value, Phase.TERMINATED.value, Phase.ERROR.value)
     if seen.status.phase not in (*going, seen.stored.phase):
@@ -401,6 +436,8 @@ def a_pause_stops_everything_but_kill_and_reclaim(seen: Seen) -> str | None:
     """During a pause, nothing is created, drained or deleted, except by the kill switch or a reclaim."""
     if not seen.paused or seen.killed or seen.reclaiming or seen.now_stored:
         return None
+    if seen.standing and seen.urgent:
+        return None
     cordons = (
         seen.some(act.Cordon)
         and seen.status.phase != Phase.EMERGENCY_REMOVE.value
@@ -411,7 +448,8 @@ def a_pause_stops_everything_but_kill_and_reclaim(seen: Seen) -> str | None:
 
 def a_reclaimed_machine_is_not_created(seen: Seen) -> str | None:
     """A reclaimed machine is not created."""
-    return "creates" if seen.reclaiming and seen.some(act.Create) else None
+    lends = seen.some(act.Create) or any(map(states.begins_loan, seen.actions))
+    return "creates" if seen.reclaiming and lends else None
 
 
 def a_reclaim_in_progress_goes_on(seen: Seen) -> str | None:
@@ -427,6 +465,8 @@ def a_reclaim_in_progress_goes_on(seen: Seen) -> str | None:
         for part in parts
         if not isinstance(part, Absent)
     )
+    if seen.standing:
+        left = isinstance(seen.obs.node, Unknown) or states.is_lent(value_of(seen.obs.node))
     return None if state is ReclaimState.HELD and not left else f"becomes {state} too early"
 
 
@@ -568,6 +608,8 @@ def the_finalizer_goes_only_when_nothing_is_left(seen: Seen) -> str | None:
         return None
     if not seen.obs.machine.metadata.deleting:
         return "the object stays"
+    if seen.standing:
+        return None  # see `a_deleted_machine_leaves_its_node_closed`
     for part in (seen.obs.capi_machine, seen.obs.infrastructure, seen.obs.bootstrap):
         if not gone(part) and _foreign(seen, part, None) is None:
             return f"left: {part}"
@@ -701,11 +743,13 @@ LAWS: Final[tuple[Law, ...]] = (
     only_a_live_list_proves_a_reclaimed_node_empty,
     a_silent_agent_does_not_count_as_watching,
 )
+STANDING_LAWS: Final[tuple[Law, ...]] = (*LAWS, *decision_laws.LAWS)
+"""The laws of a machine with `spec.node`."""
 
 
 def broken(seen: Seen) -> Iterator[str]:
     """Return every law that the decision breaks, with the reason."""
-    for law in LAWS:
+    for law in STANDING_LAWS if seen.standing else LAWS:
         wrong = law(seen)
         if wrong is not None:
             yield f"{law.__name__}: {wrong}"

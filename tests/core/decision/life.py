@@ -49,6 +49,7 @@ from tests.core.decision.faulty_ports import OBJECTS, Crash, FaultyPorts
 from tests.core.decision.history import History
 from tests.core.decision.laws import LawBroken
 from tests.core.decision.process import Process
+from tests.core.decision.standing import node_laws, states
 from tests.support.builders import scheduled_machine
 
 PASSES: Final = 16
@@ -61,6 +62,14 @@ _HEALTHY_AGENT: Final = Policy(agent_silent_after=None)
 POD: Final = PodView(namespace="default", name="web-1", uid="uid-pod")
 DAEMON: Final = PodView(namespace="kube-system", name="cni-1", uid="uid-daemon", daemon=True)
 OF_REMOVALS: Final = (SKIP_REMEDIATION, EXCLUDE_NODE_DRAINING, EXCLUDE_VOLUME_DETACH)
+_EDITS: Final[Mapping[str, Mapping[str, Any]]] = {
+    "notice": {"notice": "30m"},
+    "node": {"node": {"name": states.NODE}},
+    "hold": {"onDrainTimeout": "Hold"},
+    "invalid": {"priority": 999},
+    "agent required": {"reclaim": {"requireAgent": True}},
+    "no agent": {"killIfCommands": [], "reclaim": {}},
+}
 
 
 @functools.cache
@@ -75,7 +84,12 @@ def edited(edits: frozenset[str]) -> MachineView:
         nodeDrainTimeout="2m",
         nodeTaints=[{"key": "lent", "value": "yes", "effect": "NoSchedule"}],
         infrastructureSpec=host["infrastructureSpec"],
-        **({"notice": "30m"} if "notice" in edits else {}),
+        **{
+            field: value
+            for edit, fields in _EDITS.items()
+            if edit in edits
+            for field, value in fields.items()
+        },
     )
 
 
@@ -124,6 +138,8 @@ class Life:
         reserved: the host that a pool has reserved for the machine.
         other: a second machine of the same controller.
         theirs: whether a user removed our mark from the Node.
+        foreign_cordon: whether an administrator has cordoned the Node of `spec.node`.
+        scanned: whether its agent has scanned the host since the loan began.
         unrecorded: whether status lacks the Node: not yet, or after a restore or a deleted Cluster.
         fault: how a write fails. It begins after `fault_after` writes, and happens `fault_times` times.
         serial: the last number in a uid or a heartbeat.
@@ -155,6 +171,8 @@ class Life:
     reserved: HostAccess | None = None
     other: "Life | None" = None
     theirs: bool = False
+    foreign_cordon: bool = False
+    scanned: bool = False
     unrecorded: bool = False
     fault: str | None = None
     fault_after: int = 0
@@ -185,6 +203,16 @@ class Life:
     @property
     def machines(self) -> tuple["Life", ...]:
         return (self,) if self.other is None else (self, self.other)
+
+    @property
+    def standing(self) -> bool:
+        """Whether the machine lends a Node that stays registered."""
+        return "node" in self.edits
+
+    @property
+    def lent(self) -> bool:
+        """Whether the host is lent, and the controller may take it back."""
+        return states.is_lent(self.fake.node) if self.standing else self.fake.capi is not None
 
     @property
     def nodes(self) -> list[NodeView]:
@@ -404,7 +432,7 @@ class Life:
         reclaim, spot = status.reclaim, status.spot_schedule
         held = spot.active if spot is not None else None
         # A restored fleet without status keeps running.
-        never = self.fake.capi is not None
+        never = self.lent and (not self.standing or states.is_open(self.fake.node))
         active = model.RESOLVED.get(self.says, never if held is None else held)
         cluster = self.fake.cluster
         if self.fake.machine.metadata.deleting:
@@ -426,6 +454,8 @@ class Life:
         """Return None if the machine is where it is wanted, else what is wrong."""
         fake, wanted = self.fake, self.wanted
         status = fake.machine.status
+        if self.standing:
+            return node_laws.not_arrived(self)
         if wanted == "gone" or fake.gone:
             return None if fake.gone and is_empty(fake) else "it was to go"
         if self.stray is not None and not self.stray.unschedulable and isinstance(fake.cluster, Present):

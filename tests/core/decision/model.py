@@ -91,8 +91,10 @@ def machine(
     annotations: dict[str, str] | None = None,
     **spec: Any,
 ) -> MachineView:
-    """Return a ScheduledMachine that can be reclaimed."""
+    """Return a ScheduledMachine that can be reclaimed. With `node`, it has no field of Cluster API."""
     document = scheduled_machine(NAME, **{"killIfCommands": ["java"], **spec})
+    for field in ("clusterName", "bootstrapSpec", "infrastructureSpec") if "node" in spec else ():
+        del document["spec"][field]
     view = read_machine({**document, "metadata": {"name": NAME, "namespace": NAMESPACE}})
     metadata = Metadata(
         name=NAME,
@@ -480,7 +482,7 @@ def who_decides() -> Iterator[Case]:
         _TYPICAL, VERDICTS, HELD, flags, flags, RECLAIMS
     ):
         for deleting, finalizer, place in itertools.product(flags, flags, ("present", "pause", "deleting")):
-            if _contradicts(reclaim, str(typical["stored"])):
+            if contradicts(reclaim, str(typical["stored"])):
                 continue
             yield Case(
                 verdict=verdict,
@@ -496,7 +498,7 @@ def who_decides() -> Iterator[Case]:
             )
 
 
-def _contradicts(reclaim: str, stored: str) -> bool:
+def contradicts(reclaim: str, stored: str) -> bool:
     """Whether a status contradicts itself: a reclaim in progress is always stored with its removal."""
     if reclaim.startswith("in progress"):
         return not stored.startswith("now") or stored.endswith("Pending")
@@ -505,7 +507,7 @@ def _contradicts(reclaim: str, stored: str) -> bool:
     return stored.endswith("EmergencyRemove")
 
 
-_TARGETS: Final[Sequence[dict[str, Any]]] = (
+TARGETS: Final[Sequence[dict[str, Any]]] = (
     {"verdict": "active"},
     {"verdict": "inactive"},
     {"verdict": "inactive", "hold": True},
@@ -545,12 +547,12 @@ def _shapes() -> Iterator[dict[str, str]]:
 def what_stands(stride: int = STRIDE) -> Iterator[Case]:
     """Return every `stride`th state that can exist, for each kind of target."""
     shapes, stored = list(_shapes()), list(STORED)
-    for index in range(0, len(shapes) * len(stored) * len(_PLACES) * len(_TARGETS), stride):
+    for index in range(0, len(shapes) * len(stored) * len(_PLACES) * len(TARGETS), stride):
         rest, shape = divmod(index, len(shapes))
         rest, status = divmod(rest, len(stored))
         target, place = divmod(rest, len(_PLACES))
-        wanted = _TARGETS[target]
-        if not _contradicts(wanted.get("reclaim", "none"), stored[status]):
+        wanted = TARGETS[target]
+        if not contradicts(wanted.get("reclaim", "none"), stored[status]):
             yield Case(**shapes[shape], stored=stored[status], **_PLACES[place], **wanted)
 
 

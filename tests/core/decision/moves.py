@@ -43,7 +43,7 @@ def _says(name: str) -> Move:
     return move
 
 
-def _toggle(life: Life, edit: str) -> bool:
+def toggle(life: Life, edit: str) -> bool:
     life.edits ^= {edit}
     machine = life.fake.machine
     meta = attrs.evolve(machine.metadata, generation=machine.metadata.generation + 1)
@@ -54,20 +54,20 @@ def _toggle(life: Life, edit: str) -> bool:
 
 
 def toggle_enabled(life: Life) -> bool:
-    return _toggle(life, "disabled")
+    return toggle(life, "disabled")
 
 
 def toggle_kill(life: Life) -> bool:
-    return _toggle(life, "killed")
+    return toggle(life, "killed")
 
 
 def toggle_typo(life: Life) -> bool:
     """Add an unknown field to the spec of the RemoteMachine, or remove it."""
-    return _toggle(life, "misspelt")
+    return toggle(life, "misspelt")
 
 
 def toggle_notice(life: Life) -> bool:
-    return _toggle(life, "notice")
+    return toggle(life, "notice")
 
 
 def _announces(hours: float) -> Move:
@@ -465,7 +465,7 @@ def _unreadable(part: act.Part) -> Move:
     return move
 
 
-def _lags(part: act.Part) -> Move:
+def lags(part: act.Part) -> Move:
     def move(life: Life) -> bool:
         if part in life.cache:
             life.cache = {name: seen for name, seen in life.cache.items() if name is not part}
@@ -513,7 +513,7 @@ ACTIVE, INACTIVE, NOT_FOUND, NOT_READY = (
 )
 ENDS_SOON, ENDS_LATE = _announces(1.5), _announces(3.5)
 UNREADABLE: Final = {part: _unreadable(part) for part in act.Part}
-LAGS: Final = {part: _lags(part) for part in (act.Part.MACHINE, act.Part.INFRASTRUCTURE, act.Part.BOOTSTRAP)}
+LAGS: Final = {part: lags(part) for part in (act.Part.MACHINE, act.Part.INFRASTRUCTURE, act.Part.BOOTSTRAP)}
 
 CLUSTER_API: Final[tuple[Move, ...]] = (provision, join, removal_step, pods_end, volume_detaches)
 """The moves that happen without a user."""

@@ -8,11 +8,17 @@ from tests.core.decision import mishaps, moves, neighbours
 from tests.core.decision.fingerprint import fingerprint
 from tests.core.decision.laws import LawBroken
 from tests.core.decision.life import PASSES, Life
+from tests.core.decision.standing import moves as desk
 
 MOVES: Final = 60
 """After this many events without faults, every machine is where it is wanted."""
 GOES_ON: Final = (*moves.CLUSTER_API, neighbours.second_goes_on, moves.time_passes)
 """The moves that happen without a user."""
+
+
+def moves_on(life: Life) -> bool:
+    """Make the next move that happens without a user. Return whether there was one."""
+    return any(move(life) for move in ((*desk.GOES_ON, *GOES_ON) if life.standing else GOES_ON))
 
 
 def mend(life: Life) -> None:
@@ -34,6 +40,8 @@ def mend(life: Life) -> None:
     ):
         if applies:
             move(life)
+    if life.standing:
+        desk.mend(life)
     neighbours.user_deletes_machine(life)
     neighbours.claimed_node_goes(life)
     mishaps.permanent_worker_leaves(life)
@@ -60,7 +68,7 @@ def behave(life: Life, known: "set[Any] | None" = None) -> None:
             trail.append(mark)
         if not life.fake.gone and life.step():
             passes += 1
-        elif not life.fake.gone and any(move(life) for move in GOES_ON):
+        elif not life.fake.gone and moves_on(life):
             passes, events = 0, events + 1
         elif (wrong := life.arrived) is not None:
             raise LawBroken(f"rests, but {wrong}: {life.fake}")

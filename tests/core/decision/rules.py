@@ -8,7 +8,7 @@ from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Final
 
 from fivespot.core.api.common import condition
-from fivespot.core.api.machine_status import Manner
+from fivespot.core.api.machine_status import Manner, ReclaimState
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.knowledge import Absent, value_of
 from fivespot.core.decision.status.judge import is_joining, judge
@@ -16,6 +16,7 @@ from fivespot.core.decision.want.override import Override, override_of
 from fivespot.core.names import OVERRIDE
 from tests.core.decision import borrower_laws
 from tests.core.decision.history import deletes_machine, should_join, waits_for_host
+from tests.core.decision.standing import node_laws, states
 
 if TYPE_CHECKING:
     from tests.core.decision.life import Life
@@ -36,6 +37,10 @@ def _creates(action: act.Action) -> bool:
     return isinstance(action, act.Create) and action.role is act.Role.MACHINE
 
 
+def _lends(action: act.Action) -> bool:
+    return isinstance(action, act.Create) or states.begins_loan(action)
+
+
 def _is_fault(life: "Life") -> bool:
     found = condition(life.view.status.conditions, "AsWanted")
     return found is not None and found.status == "False"
@@ -54,7 +59,7 @@ def _may_join(life: "Life") -> bool:
 
 def no_host_joins_a_cluster_out_of_reach(life: "Life", action: act.Action) -> bool:
     """The model's machine accepts reclaims, and has taints."""
-    return isinstance(action, act.Create) and not life.reaches_child
+    return _lends(action) and not life.reaches_child
 
 
 def a_cluster_out_of_reach_is_reported_before_the_join(life: "Life") -> bool:
@@ -87,12 +92,21 @@ def no_host_in_use_is_reset(life: "Life", action: act.Action) -> bool:
 
 
 def no_killed_host_is_installed(life: "Life", action: act.Action) -> bool:
-    return isinstance(action, act.Create) and life.host_is_killed
+    return _lends(action) and life.host_is_killed
 
 
 def no_killed_host_stays_lent(life: "Life") -> bool:
     capi = life.fake.capi
-    return life.host_is_killed and capi is not None and not capi.metadata.deleting and life.sees_everything
+    leaves = capi.metadata.deleting if capi is not None else life.fake.node and _is_being_stopped(life)
+    return life.host_is_killed and life.lent and not leaves and life.sees_everything
+
+
+def _is_being_stopped(life: "Life") -> bool:
+    """Whether the loan of a standing Node lasts only until the containers of a reclaim have ended."""
+    record = life.view.status.reclaim
+    works = any(map(states.works, life.fake.pods)) and not life.memory.drain.returning
+    stopped = not states.is_open(life.fake.node) and not works
+    return stopped and record is not None and record.state is ReclaimState.IN_PROGRESS
 
 
 def only_a_reclaimed_host_is_held(life: "Life") -> bool:
@@ -101,7 +115,7 @@ def only_a_reclaimed_host_is_held(life: "Life") -> bool:
 
 
 def a_hold_outlasts_its_status(life: "Life", action: act.Action) -> bool:
-    return isinstance(action, act.Create) and life.history.restored_hold
+    return _lends(action) and life.history.restored_hold
 
 
 def no_override_is_lost_in_silence(life: "Life") -> bool:
@@ -118,9 +132,14 @@ def _has_another_taint(life: "Life") -> bool:
 
 
 def _needs_its_cluster(life: "Life") -> bool:
-    """Whether the host may join, is lent, or has left something in the cluster."""
+    """Whether the host may join, is lent, or has left something in the cluster, such as its Node."""
     status = life.view.status
-    lent = life.fake.capi is not None or status.machine_ref is not None or status.shutdown is not None
+    lent = (
+        life.standing
+        or life.fake.capi is not None
+        or status.machine_ref is not None
+        or status.shutdown is not None
+    )
     return lent or life.edits.isdisjoint(("disabled", "killed")) or not life.sees_objects
 
 
@@ -131,13 +150,18 @@ _CAUSES: Final[dict[str, Callable[["Life"], bool]]] = {
     "UnknownFields": lambda life: "misspelt" in life.edits and not life.knows_typo,
     "CRDOutdated": lambda life: life.old_crd,
     "ProviderNotFound": lambda life: life.says == "not found" and _needs_its_cluster(life),
-    "ReferencesInvalid": lambda life: isinstance(life.fake.cluster, Absent) and _needs_its_cluster(life),
+    "ReferencesInvalid": lambda life: (
+        "invalid" in life.edits
+        or act.Part.NODE in life.cache
+        or (isinstance(life.fake.cluster, Absent) and _needs_its_cluster(life))
+    ),
     "ChildClusterUnreachable": lambda life: (
         (not life.sees_everything and _needs_its_cluster(life))
         or isinstance(life.fake.cluster, Absent)
         or life.fake.cluster.value.deleting
     ),
     "HostShared": lambda life: life.twin is not None or life.permanent is not None,
+    **node_laws.CAUSES,
 }
 """For a reason, whether the world has its cause now."""
 
@@ -180,8 +204,8 @@ def no_work_is_stopped_without_a_drain(life: "Life", action: act.Action) -> bool
 
 
 def no_drain_outlasts_its_time_out(life: "Life") -> bool:
-    """The model's machine has `onDrainTimeout: Force`."""
-    since = life.history.refused_since
+    """With `onDrainTimeout: Force`. An invalid spec, too, keeps its time-outs."""
+    since = life.history.refused_since if "hold" not in life.edits else None
     return since is not None and life.now > since + DRAIN and not life.history.clock_was_set
 
 
@@ -204,12 +228,13 @@ def _last_cause(life: "Life") -> datetime | None:
         override.until if isinstance(override, Override) and not override.applies(life.now) else None,
         life.history.asked_at,
         capi and capi.metadata.created_at,
+        machine.status.lent_since,
     )
     return max(filter(None, instants), default=None)
 
 
 def a_late_host_is_reported(life: "Life") -> bool:
-    if life.fake.capi is None or life.wanted == "Active" or life.history.clock_was_set:
+    if not life.lent or life.wanted == "Active" or life.history.clock_was_set:
         return False
     cause = _last_cause(life)
     late = cause is not None and life.now >= cause + RETURN and life.sees_everything
@@ -286,7 +311,8 @@ AT_REST: Final = (
 
 def broken_by(life: "Life", action: act.Action) -> Iterator[str]:
     """Return every law that the action would break."""
-    return (f"{law.__name__}: {action}" for law in OF_ACTIONS if law(life, action))
+    more = node_laws.OF_ACTIONS if life.standing else ()
+    return (f"{law.__name__}: {action}" for law in (*OF_ACTIONS, *more) if law(life, action))
 
 
 def broken_after_step(life: "Life", asked_at: datetime | None, *, at_rest: bool) -> Iterator[str]:
@@ -296,4 +322,5 @@ def broken_after_step(life: "Life", asked_at: datetime | None, *, at_rest: bool)
     if a_reclaim_is_measured_from_the_request(life, asked_at):
         yield f"{a_reclaim_is_measured_from_the_request.__name__}: {life.history.latency}"
     if at_rest and not life.fake.gone:
-        yield from (f"{law.__name__}: {sorted(_reported(life))}" for law in AT_REST if law(life))
+        checked = (*AT_REST, *node_laws.AT_REST) if life.standing else AT_REST
+        yield from (f"{law.__name__}: {sorted(_reported(life))}" for law in checked if law(life))

@@ -8,7 +8,7 @@ from tests.core.decision import moves
 from tests.core.decision.fingerprint import fingerprint
 from tests.core.decision.laws import LawBroken
 from tests.core.decision.moves import ACTIVE, INACTIVE, NOT_FOUND, Move
-from tests.core.decision.recovery import GOES_ON, MOVES
+from tests.core.decision.recovery import MOVES, moves_on
 
 Step: TypeAlias = Callable[["Told"], None]
 
@@ -84,7 +84,7 @@ def goes_on(told: Told) -> None:
     """Run all moves that happen without a user, until nothing changes."""
     told.settle()
     for _ in range(MOVES):
-        if told.life.fake.gone or not any(move(told.life) for move in GOES_ON):
+        if told.life.fake.gone or not moves_on(told.life):
             return
         told.settle()
     raise LawBroken("it never ends")
@@ -168,9 +168,9 @@ def after(*steps: Step) -> Told:
     return told
 
 
-def lived(name: str, at: int | None = None, *, trouble: str = "crash") -> Told:
+def lived(steps: Sequence[Step], at: int | None = None, *, trouble: str = "crash") -> Told:
     """Run a scenario."""
     told = Told(at, trouble=trouble)
-    for step in SCENARIOS[name]:
+    for step in steps:
         step(told)
     return told

@@ -4,7 +4,7 @@ import attrs
 import pytest
 
 from tests.core.decision.observations import condition
-from tests.core.decision.scenarios import lived
+from tests.core.decision.scenarios import UP, after
 from tests.core.decision.situations import SITUATIONS, machine_in
 
 
@@ -15,7 +15,7 @@ def test_condition_tells_goal_way_and_fault_apart(situation: str) -> None:
 
 
 def test_status_of_a_release_gets_it_in_one_write() -> None:
-    told = lived("coming up")
+    told = after(*UP)
     fake, writes = told.life.fake, told.life.writes
     others = tuple(each for each in fake.machine.status.conditions if each.type != "AsWanted")
     fake.machine = attrs.evolve(fake.machine, status=attrs.evolve(fake.machine.status, conditions=others))

@@ -13,8 +13,15 @@ import pytest
 
 from tests.core.decision import scenarios
 from tests.core.decision.faulty_ports import ACTION_FAULTS, STATUS_FAULTS
-from tests.core.decision.scenarios import SCENARIOS, Told, lived
+from tests.core.decision.scenarios import Told
+from tests.core.decision.standing import worlds as standing
 from tests.support.sizes import SEED, sized
+
+SCENARIOS = {**scenarios.SCENARIOS, **standing.SCENARIOS}
+
+
+def lived(name: str, at: int | None = None, *, trouble: str = "crash") -> Told:
+    return scenarios.lived(SCENARIOS[name], at, trouble=trouble)
 
 
 @functools.cache

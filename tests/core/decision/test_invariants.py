@@ -1,6 +1,7 @@
 """Random lives with moves at any time, crashes and failing writes; and which machines a provider affects."""
 
 from random import Random
+from types import ModuleType
 
 import pytest
 
@@ -10,12 +11,12 @@ from fivespot.core.instant import parse_instant
 from fivespot.core.simulation.results import MachineStory
 from fivespot.core.simulation.run import simulate
 from tests.core.decision import life as lives
-from tests.core.decision import moves
+from tests.core.decision import moves, worlds
 from tests.core.decision.faulty_ports import ACTION_FAULTS, STATUS_FAULTS
 from tests.core.decision.life import Life
 from tests.core.decision.moves import ACTIVE
 from tests.core.decision.recovery import GOES_ON, behave
-from tests.core.decision.worlds import EVERYTHING, WORLDS
+from tests.core.decision.standing import worlds as standing
 from tests.support.builders import Manifest, capital_markets, provider, reference, scheduled_machine
 from tests.support.sizes import seeds
 
@@ -23,15 +24,15 @@ FAULTS = (*ACTION_FAULTS, "NameConflict", *STATUS_FAULTS)
 STEPS = 60
 
 
-def _live(chance: Random, trail: list[str]) -> Life:
+def _live(chance: Random, trail: list[str], way: ModuleType) -> Life:
     """Return a random life in which only a few kinds of moves happen, so that it gets further.
 
     The ports check every law on every decision and action.
     """
-    world = chance.choice(list(WORLDS.values()))
+    world = chance.choice(list(way.WORLDS.values()))
     trail.append(chance.choice(world.starts))
     life = world.lives[trail[0]].copy()
-    menu = (ACTIVE, *world.moves[:6], *chance.sample(EVERYTHING, chance.randint(2, 10)), *GOES_ON)
+    menu = (ACTIVE, *world.moves[:6], *chance.sample(way.EVERYTHING, chance.randint(2, 10)), *GOES_ON)
     for _ in range(STEPS):
         for _ in range(chance.choice((0, 0, 1, 1, 1, 2, 3))):
             move = chance.choice(menu)
@@ -57,11 +58,12 @@ def _check(life: Life) -> None:
     assert status.phase not in RESTING_VALUES or status.shutdown is None
 
 
-def test_random_life_keeps_all_laws_and_reaches_its_target():
-    for seed in seeds(8, 400):
+@pytest.mark.parametrize(("way", "count"), [(worlds, 400), (standing, 120)], ids=["Cluster API", "a Node"])
+def test_random_life_keeps_all_laws_and_reaches_its_target(way, count):
+    for seed in seeds(8, count):
         trail: list[str] = []
         try:
-            behave(_live(Random(seed), trail))
+            behave(_live(Random(seed), trail, way))
         except AssertionError as error:
             pytest.fail(f"seed {seed}: {' > '.join(trail)}: {error}")
 

@@ -59,12 +59,16 @@ STARTS: Mapping[str, Sequence[Step]] = {
 
 @attrs.frozen
 class World:
-    """A selection of moves. `limit` bounds the walk if the world has too many states."""
+    """A selection of moves. `limit` bounds the walk if the world has too many states.
+
+    `starts` are names in `steps`.
+    """
 
     moves: Sequence[Move]
     starts: Sequence[str] = ("new", "up")
     crashes: bool = False
     limit: int = PLENTY
+    steps: Mapping[str, Sequence[Step]] = STARTS
 
     @property
     def all_moves(self) -> tuple[Move, ...]:
@@ -72,12 +76,16 @@ class World:
 
     @property
     def lives(self) -> dict[str, Life]:
-        return {name: life_at(name) for name in self.starts}
+        return {name: life_after(*self.steps[name]) for name in self.starts}
 
 
 @functools.cache
+def life_after(*steps: Step) -> Life:
+    return after(*steps).life
+
+
 def life_at(start: str) -> Life:
-    return after(*STARTS[start]).life
+    return life_after(*STARTS[start])
 
 
 WORLDS = {

@@ -1,6 +1,6 @@
 """Valid and invalid manifests of ScheduledMachine."""
 
-from tests.support.builders import ABSENT, reference
+from tests.support.builders import ABSENT, reference, scheduled_machine
 from tests.support.parity.row import Rows
 
 _M = Rows("ScheduledMachine")
@@ -582,6 +582,42 @@ _M.update(
 )
 _M.update(
     "the kill switch may be thrown while a machine exists", {}, {"spec.killSwitch": True}, machine_exists=True
+)
+
+# node
+_NO_CLUSTER_API = dict.fromkeys(("spec.clusterName", *EMBEDDED), ABSENT)
+WITH_NODE = {"spec.node": {"name": "desk-7"}, **_NO_CLUSTER_API}
+_accepts("Node name", "spec.node.name", "desk-7", "desk-7.example.com", LONG_PREFIX, also=_NO_CLUSTER_API)
+_refuses("Node name that is none", "spec.node.name", "", "Desk", "a" * 254, 7, also=_NO_CLUSTER_API)
+_refuses("Node without a name", "spec.node", {}, at="spec.node.name", also=_NO_CLUSTER_API)
+_refuses("Node of another type", "spec.node", "desk-7", also=_NO_CLUSTER_API)
+_accepts("null beside Cluster API", "spec.node", None)
+_accepts("Node of another cluster", "spec.kubeconfigSecretRef", _SECRET, also=WITH_NODE)
+for _field, _value in (
+    *((f"spec.{name}", value) for name, value in scheduled_machine()["spec"].items() if name != "schedule"),
+    ("spec.machineTemplate", {}),
+    ("spec.version", "v1.34.0"),
+    ("spec.failureDomain", "north"),
+):
+    _others = {name: value for name, value in WITH_NODE.items() if name != _field}
+    _refuses(f"{_field} beside a Node", _field, _value, also=_others)
+    _accepts(f"{_field} is null beside a Node", _field, None, also=_others)
+
+_REMOTE = {**WITH_NODE, "spec.kubeconfigSecretRef": _SECRET}
+for _what, _field, _before, _after in (
+    ("changed", "node", WITH_NODE, {**WITH_NODE, "spec.node": {"name": "desk-8"}}),
+    ("added", "node", {}, WITH_NODE),
+    ("removed", "node", WITH_NODE, {}),
+    ("added", "kubeconfigSecretRef", WITH_NODE, _REMOTE),
+    ("removed", "kubeconfigSecretRef", _REMOTE, WITH_NODE),
+    ("changed", "kubeconfigSecretRef", _REMOTE, {**WITH_NODE, "spec.kubeconfigSecretRef": {"name": "other"}}),
+):
+    _M.update(f"with a Node, {_field} may not be {_what}", _before, _after, refused_at=f"spec.{_field}")
+_M.update("with a Node, the kill switch may be thrown", WITH_NODE, {**WITH_NODE, "spec.killSwitch": True})
+_M.update(
+    "with a Node, the default key may be written out",
+    _REMOTE,
+    {**WITH_NODE, "spec.kubeconfigSecretRef": _KEYED},
 )
 
 ROWS = tuple(_M.rows)
