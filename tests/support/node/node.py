@@ -57,6 +57,8 @@ class Node(StoppedAtTheEnd):
         self._taints = taints
         self._plane = plane
         self._programs = programs
+        self.kubeconfig = plane.kubeconfig(f"system:node:{name}", ["system:nodes"])
+        """The kubelet's credentials."""
         self._processes = SupervisedProcesses(("-I", "-c", HOST), inside)
         self.folder = self._processes.folder
         """The folder for all files of the node; removed by `stop`."""
@@ -79,6 +81,27 @@ class Node(StoppedAtTheEnd):
     def kill_kubelet(self) -> None:
         """Kill the kubelet for good. Its containers continue to run, and the Node gets no more heartbeats."""
         self._processes.end("kubelet", signal.SIGKILL)
+
+    def restart_kubelet(self) -> None:
+        """Stop and start the kubelet. Return when it has registered again, and reported its Node."""
+        self._processes.end("kubelet")
+        before = len(self._plane.audit_events())
+        self._processes.start("kubelet", self._kubelet)
+
+        def reported() -> bool:
+            requests = [
+                (event["verb"], event["requestURI"].partition("?")[0])
+                for event in self._plane.audit_events()[before:]
+                if event["user"].get("username") == f"system:node:{self.name}"
+            ]
+            # `in` consumes the iterator, so the second request has to follow the first.
+            rest = iter(requests)
+            return ("create", "/api/v1/nodes") in rest and (
+                "patch",
+                f"/api/v1/nodes/{self.name}/status",
+            ) in rest
+
+        self._await("kubelet", reported)
 
     def log(self, name: str) -> str:
         """Return the end of the log of kubelet or containerd."""
@@ -117,18 +140,17 @@ class Node(StoppedAtTheEnd):
         (folder / "kubelet.json").write_text(
             settings.kubelet(folder, port=port, authority=self._plane.ca_file)
         )
-        identity = self._plane.kubeconfig(f"system:node:{self.name}", ["system:nodes"])
-        command = [
+        self._kubelet = [
             str(self._programs.kubernetes / "kubelet"),
             f"--config={folder / 'kubelet.json'}",
-            f"--kubeconfig={identity}",
+            f"--kubeconfig={self.kubeconfig}",
             f"--root-dir={folder / 'kubelet'}",
             f"--cert-dir={folder / 'kubelet-certs'}",
             f"--hostname-override={self.name}",
             f"--provider-id={provider_id}",
             *([f"--register-with-taints={','.join(self._taints)}"] if self._taints else []),
         ]
-        self._processes.start("kubelet", command)
+        self._processes.start("kubelet", self._kubelet)
         self._await("kubelet", self._registered)
 
     def _registered(self) -> bool:

@@ -1,0 +1,245 @@
+"""Nodes that stay registered: a hundred open, against a bare client; and a reclaim, against Cluster API."""
+
+import asyncio
+import json
+import os
+import select
+import statistics
+import time
+from collections import Counter, defaultdict
+from collections.abc import Iterator, Sequence
+from contextlib import ExitStack
+from datetime import UTC, datetime
+from pathlib import Path
+
+import pytest
+
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import EVENTS, NODES, Object
+from fivespot.core.names import CLOSED_TAINT, CONSENT
+from tests.adapters.node.started import running, unique
+from tests.bench import fleets
+from tests.live import managed, product
+from tests.live.desk import NAME, NAMESPACE, Desk, desk
+from tests.live.product import ADMINS, CONTROLLER
+from tests.support import builders
+from tests.support.clusterapi.pytest_plugin import MakeClusterApi
+from tests.support.controlplane.controlplane import ControlPlane
+from tests.support.controlplane.pytest_plugin import StartControlPlane
+from tests.support.controlplane.waiting import wait_until
+from tests.support.node.binaries import NodePrograms
+
+COUNT, ROUNDS = 100, 3
+PODS, TURNS = 10, 3
+
+pytestmark = pytest.mark.timeout(1800)
+
+_RESOURCES = {resource.plural: resource for resource in (NODES, EVENTS, fleets.SM)}
+_WITH_BODIES = {
+    "apiVersion": "audit.k8s.io/v1",
+    "kind": "Policy",
+    "omitStages": ["RequestReceived"],
+    "rules": [{"level": "Request", "users": [CONTROLLER]}, {"level": "Metadata"}],
+}
+
+
+def plain_machine(namespace: str, name: str, **spec: object) -> Object:
+    """Return a machine for the Node of its name, on the schedule `nights`."""
+    return product.machine(namespace, name) | {
+        "spec": {"node": {"name": name}, "schedule": builders.reference(), **spec}
+    }
+
+
+@pytest.fixture
+def plane(start_control_plane: StartControlPlane, tmp_path: Path) -> Iterator[ControlPlane]:
+    """A control plane that logs the controller's requests whole. Its Nodes stay Ready without kubelets."""
+    (policy := tmp_path / "audit.json").write_text(json.dumps(_WITH_BODIES))
+    with start_control_plane(
+        extra_apiserver_args=[f"--audit-policy-file={policy}"], controllers=["serviceaccount-controller"]
+    ) as started:
+        product.install(started)
+        yield started
+
+
+def test_a_hundred_nodes_open(plane: ControlPlane, tmp_path: Path) -> None:
+    """The machines have no agent, whose scan would be waited for.
+
+    The bare client repeats the controller's requests of the same round, for eight Nodes at once, in the
+    controller's account. It needs no watch and decides nothing. Watches do not count; Events do. Both times
+    come from the audit log: the controller's begins with the provider's change.
+    """
+    took: dict[str, list[tuple[float, float]]] = defaultdict(list)
+    counted: dict[str, Counter[str]] = defaultdict(Counter)
+
+    async def rounds(controller: fleets.Running, admin: Gateway, bare: Gateway) -> None:
+        async def turn_to(phase: str) -> None:
+            await fleets.say(admin, "default", "nights", active=phase == "Active")
+            # Each scrape of the metrics would take the controller's time.
+            await asyncio.to_thread(controller.at_rest)
+            await asyncio.to_thread(controller.wait, fleets.in_phase(phase, COUNT))
+            wanted = 0 if phase == "Active" else COUNT
+            wait_until(lambda: count_closed(plane) == wanted, seconds=60, what=f"{wanted} Nodes are closed")
+
+        await fleets.add_provider(admin, "default", "nights")
+        await fleets.in_parallel(lambda n=n: add_desk(admin, f"desk-{n}") for n in range(COUNT))
+        await turn_to("Inactive")
+        for _ in range(ROUNDS):
+            begun = datetime.now(UTC)
+            await turn_to("Active")
+            sent = requests_since(plane, begun)
+            opened = max(answered(request) for request in sent if request["objectRef"]["resource"] == "nodes")
+            for what, requests in (
+                ("every Node is open", [request for request in sent if answered(request) <= opened]),
+                ("all is reported", sent),
+            ):
+                await turn_to("Inactive")
+                with controller.stopped():
+                    again = datetime.now(UTC)
+                    await repeat(bare, requests)
+                    assert count_closed(plane) == 0
+                    repeated = requests_since(plane, again)
+                assert Counter(map(kind_of, repeated)) == Counter(map(kind_of, requests))
+                took[what].append((seconds(begun, requests), seconds(again, repeated)))
+                counted[what].update(map(kind_of, requests))
+            await turn_to("Inactive")
+
+    async def scenario(controller: fleets.Running) -> None:
+        async with (
+            await Gateway.connect(kubeconfig=plane.admin_kubeconfig) as admin,
+            await Gateway.connect(kubeconfig=plane.kubeconfig(CONTROLLER, ADMINS)) as bare,
+        ):
+            await rounds(controller, admin, bare)
+
+    with fleets.controller(plane, tmp_path, "--no-leader-elect") as controller:
+        controller.wait(bool)
+        asyncio.run(scenario(controller))
+    print(f"\none flip for {COUNT} plain Nodes, medians of {ROUNDS} rounds:")
+    for what, pairs in took.items():
+        ours, alone = map(statistics.median, zip(*pairs, strict=True))
+        ratio = statistics.median(first / second for first, second in pairs)
+        print(
+            f"  {what} after {1000 * ours:.0f} ms, by a bare client {1000 * alone:.0f} ms, "
+            f"{ratio:.2f} times as long (target 1.5)"
+        )
+        print("   ", ", ".join(f"{count / ROUNDS:.0f} {kind}" for kind, count in counted[what].items()))
+
+
+async def add_desk(gateway: Gateway, name: str) -> None:
+    """Create a Ready Node that has consented, and its machine."""
+    ready = {"type": "Ready", "status": "True", "reason": "KubeletReady"}
+    status = {"conditions": [ready], "nodeInfo": fleets.node_info(name)}
+    metadata = {"name": name, "labels": {CONSENT: "default"}}
+    await gateway.create(NODES, None, {"metadata": metadata, "status": status})
+    # This replaces the taint `not-ready`, which each new Node gets.
+    closed = {"key": CLOSED_TAINT, "effect": "NoSchedule"}
+    await gateway.merge_patch(NODES, None, name, {"spec": {"taints": [closed]}})
+    await gateway.create(fleets.SM, "default", plain_machine("default", name))
+
+
+def count_closed(plane: ControlPlane) -> int:
+    return plane.kubectl("get", "nodes", "-o=jsonpath={..spec.taints}").count(CLOSED_TAINT)
+
+
+def requests_since(plane: ControlPlane, since: datetime) -> list[Object]:
+    """Return the successful requests of the controller's account, without watches."""
+    return [
+        event
+        for event in plane.audit_events()
+        if event["user"].get("username") == CONTROLLER
+        and event["verb"] != "watch"
+        and event.get("objectRef", {}).get("resource") in _RESOURCES
+        and event["responseStatus"]["code"] < 300
+        and datetime.fromisoformat(event["requestReceivedTimestamp"]) >= since
+    ]
+
+
+def answered(request: Object) -> datetime:
+    return datetime.fromisoformat(request["stageTimestamp"])
+
+
+def seconds(begun: datetime, requests: Sequence[Object]) -> float:
+    return (max(map(answered, requests)) - begun).total_seconds()
+
+
+def kind_of(request: Object) -> str:
+    about = request["objectRef"]
+    return f"{request['verb']} {about['resource']}/{about.get('subresource', '')}".removesuffix("/")
+
+
+async def repeat(gateway: Gateway, requests: Sequence[Object]) -> None:
+    """Send the requests again, those for one object in their order. Drop resourceVersions; rename Events."""
+    by_object: dict[tuple[str, str], list[Object]] = defaultdict(list)
+    for request in requests:
+        by_object[request["objectRef"]["resource"], request["objectRef"]["name"]].append(request)
+
+    async def send(of_object: list[Object]) -> None:
+        for request in of_object:
+            about, body = request["objectRef"], request.get("requestObject", {})
+            resource, namespace, name = _RESOURCES[about["resource"]], about.get("namespace"), about["name"]
+            if request["verb"] == "get":
+                await gateway.get(resource, namespace, name)
+            elif request["verb"] == "create":
+                await gateway.create(resource, namespace, body | {"metadata": {"generateName": name}})
+            else:
+                body.get("metadata", {}).pop("resourceVersion", None)
+                await gateway.merge_patch(resource, namespace, name, body, about.get("subresource"))
+
+    await fleets.in_parallel(lambda each=each: send(each) for each in by_object.values())
+
+
+def test_reclaim_against_cluster_api(
+    start_control_plane: StartControlPlane,
+    make_cluster_api: MakeClusterApi,
+    node_programs: NodePrograms,
+    image: Path,
+    tmp_path: Path,
+) -> None:
+    """The two ways take turns, with the same servers, controller, agent and pods. Each has a new host."""
+    took: dict[str, list[float]] = {"Cluster API": [], "plain Node": []}
+    with desk(start_control_plane, make_cluster_api, node_programs, image, tmp_path, unique()) as at:
+        world, child = at.world, at.world.child
+        agent = {"killIfCommands": [at.program.name], "reclaim": {"requireAgent": True}}
+        delete = ("delete", "sm", NAME, "-n", NAMESPACE, "--timeout=300s")
+        for turn in range(TURNS):
+            if turn:
+                world.apply(managed.machine(NAMESPACE, NAME, **agent))
+            took["Cluster API"].append(reclaim(at))
+            world.plane.kubectl(*delete)
+            wait_until(lambda: NAME not in at.hosts.nodes, seconds=60, what="the host is reset")
+
+            forget_pods(child)
+            asyncio.run(at.hosts.switch_on(NAME, ""))
+            child.kubectl("label", "node", NAME, f"{CONSENT}={NAMESPACE}")
+            world.apply(plain_machine(NAMESPACE, NAME, kubeconfigSecretRef={"name": "for-5spot"}, **agent))
+            took["plain Node"].append(reclaim(at))
+            world.plane.kubectl(*delete)
+            asyncio.run(at.hosts.switch_off(NAME))
+            child.kubectl("delete", "node", NAME)
+            forget_pods(child)
+    print(f"\nseconds from the start of the program until none of {PODS} busy containers runs:")
+    for way, values in took.items():
+        print(f"  {way}: median {statistics.median(values):.3f} of", *(f"{value:.3f}" for value in values))
+    with_cluster_api, plain = map(statistics.median, took.values())
+    print(f"  the plain Node takes {plain / with_cluster_api:.2f} times as long (target 1)")
+
+
+def forget_pods(child: ControlPlane) -> None:
+    """Delete the agent's pod of the last host. Kubernetes would take a minute."""
+    child.kubectl("delete", "pods", "-A", f"--field-selector=spec.nodeName={NAME}", "--force")
+
+
+def reclaim(at: Desk) -> float:
+    """Fill the desk with busy pods, and start the owner's program. Return the seconds until they end."""
+    at.join(PODS)
+    with ExitStack() as stack:
+        containers = [os.pidfd_open(process.pid) for process in at.burn()]
+        for container in containers:
+            stack.callback(os.close, container)
+        assert len(containers) == PODS
+        begun = time.monotonic()
+        stack.enter_context(running([at.program, "600"]))
+        for container in containers:
+            assert select.select([container], [], [], 600)[0], "a container still runs"
+        took = time.monotonic() - begun
+        at.world.wait_for_phases(NAMESPACE, {NAME: "Disabled"})
+    return took
