@@ -1,9 +1,11 @@
-"""Check what else runs on the Nodes of machines with `spec.node`: DaemonSets, and the pods of 5-Spot."""
+"""Check what else runs on the Nodes of machines with `spec.node`: DaemonSets, our pods, and the agent."""
 
 import math
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Final
 
+from fivespot.core.decision.lending import is_lent
+from fivespot.core.decision.observation import MachineView
 from fivespot.core.doctor.checks import Diagnosis, ok, warning
 from fivespot.core.doctor.deployments import APPS
 from fivespot.core.names import AGENT_TAINT, CLOSED_TAINT, CONSENT
@@ -45,6 +47,20 @@ def own_pods(pods: Iterable[_Object], nodes: Iterable[_Object]) -> list[Diagnosi
         for pod in pods
         if _labels(pod).get("app") in APPS and (node := pod["spec"].get("nodeName")) in consenting
     ]
+
+
+def agents(machines: Iterable[MachineView]) -> list[Diagnosis]:
+    """Say where no condition tells about the agent: on a closed Node, it writes no heartbeat."""
+    names = [
+        machine.intent.node_name
+        for machine in machines
+        if machine.intent.node_name
+        and machine.spec
+        and machine.spec.has_agent
+        and not is_lent(machine.status)
+    ]
+    text = f"not checked on {listed(names)}: it reports only while lent; on the host, run: 5spot-agent check"
+    return [ok("node agent", text)] if names else []
 
 
 def _key(found: _Object) -> str:

@@ -506,7 +506,9 @@ def test_plain_node_from_trial_to_installation(
         with controller(admin, "--with-providers"):
             assert wait_for("ScheduleInactive") == set()
             wait_until(lambda: examined()[0] == 0, seconds=60, what="doctor passes")
-            found = troubles(examined()[1])
+            findings = examined()[1]
+        found = troubles(findings)
+        assert "not checked on desk-7: it reports only while lent" in str(findings)
         assert found.pop("DaemonSets").endswith("misscheduled: default/network")
         assert "5spot-reclaim-annotations does not exist" in found.pop("admission policies")
         assert found == {

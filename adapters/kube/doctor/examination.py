@@ -31,7 +31,7 @@ from fivespot.core.api.kinds import KINDS, SCHEDULED_MACHINE, Kind, kinds
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown
 from fivespot.core.decision.lending import is_switched_off
 from fivespot.core.decision.observation import MachineView, ProviderView
-from fivespot.core.doctor import admission, checks, fleet_health
+from fivespot.core.doctor import admission, checks, fleet_health, plain_nodes
 from fivespot.core.doctor.checks import Diagnosis, Grade, failed, ok, shortened
 from fivespot.core.doctor.deployments import Deployment, controller_account, read_deployment, replicas
 from fivespot.core.doctor.permissions import (
@@ -44,7 +44,7 @@ from fivespot.core.doctor.permissions import (
 )
 from fivespot.core.errors import FivespotError
 from fivespot.core.fleet import Machine
-from fivespot.core.names import CONTROLLER_ACCOUNT, PROVIDER_GROUP
+from fivespot.core.names import CAPI_GROUP, CONTROLLER_ACCOUNT, PROVIDER_GROUP
 from fivespot.core.ports import Clock
 from fivespot.core.text import counted
 
@@ -108,6 +108,7 @@ class Examination:
         # The next section reports it if the objects of Cluster API cannot be read.
         pauses, _ = await read_pauses(self.gateway, placed)
         findings += fleet_health.problems((each.with_pauses(pauses) for each in placed), providers, now)
+        findings += plain_nodes.agents(in_service)
         yield Section(title="machines", findings=tuple(shortened(findings)))
         of_capi = [machine for machine in machines if not machine.intent.node_name]
         needs_capi = bool(of_capi) or not machines
@@ -278,9 +279,10 @@ class Examination:
         kinds |= {(kind.group, kind.plural) for kind in KINDS if kind.group == PROVIDER_GROUP}
         secrets = {(key.namespace, key.secret) for key in map(child_key, machines) if key.secret}
         rights = (*controller(self.allowed, self.namespace, self.lease), *KUBECONFIGS)
-        wanted = in_use(rights, kinds, secrets)
+        plain = bool(machines) and all(machine.intent.node_name for machine in machines)
+        wanted = [each for each in in_use(rights, kinds, secrets) if not (plain and each.group == CAPI_GROUP)]
         findings = await permissions(self.gateway, wanted, "permissions", account)
-        if not made_of:
+        if not (made_of or plain):
             groups = ", ".join(sorted(self.allowed.every))
             text = f"not checked for kinds of {groups}: no machine uses one"
             findings.append(ok("permissions", text))
