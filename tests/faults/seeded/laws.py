@@ -1,4 +1,7 @@
-"""The four guarantees of docs/reclaim.md, checked from outside: by the stored objects and the metrics."""
+"""The four guarantees of docs/reclaim.md, checked from outside: by the stored objects and the metrics.
+
+They hold for both ways of lending. `StandingNode` has the further invariants of `spec.node`.
+"""
 
 from __future__ import annotations
 
@@ -22,6 +25,7 @@ from tests.faults.seeded.office import (
 from tests.faults.seeded.random_faults import Fault
 from tests.support.faultyapi.server import WRITES
 from tests.support.site.site import CAPI, CLUSTER, HOSTS, MACHINES
+from tests.support.site.standing import begins_a_loan
 from tests.support.site.standins import CLUSTERS
 
 _TICK = 0.5
@@ -42,6 +46,9 @@ class Laws:
         self.broken: dict[str, float] = {}
         for server in (self._here.management, self._here.child):
             server.world.store.listen(self._changed)
+        for desk in office.desks.values():
+            if desk.standing:
+                desk.standing.report = self.report
 
     async def run(self) -> None:
         """Check the laws that have a time limit, until cancelled."""
@@ -51,16 +58,20 @@ class Laws:
             self._limit("law 2: no replica leads", 40, wrong=not leaders and not self._lasts(_of_server))
             for desk in self._office.desks.values():
                 due = bool(leaders) and desk.wanted_back is not None
-                (self._check_morning if desk.name == CLOSED else self._check_urgent)(desk, due=due)
+                (self._check_morning if desk.fate == CLOSED else self._check_urgent)(desk, due=due)
                 self._check_report(desk, due=due)
             await asyncio.sleep(_TICK)
 
     def _check_urgent(self, desk: Desk, *, due: bool) -> None:
         name, calm = desk.name, not self._lasts(_of_server)
-        due = due and (name != RECLAIMED or desk.held or self._requested())
+        due = due and (desk.fate != RECLAIMED or desk.held or self._requested(desk))
         works = due and self._works(name) and not self._is_being_reset(name)
         self._limit(f"law 1: work goes on on {name}", _ANYWAY, wrong=works and not self._excused(desk))
         self._limit(f"law 2: work goes on on {name}", _PROMPTLY, wrong=works and calm)
+        if node := desk.standing:
+            stays = due and calm and node.is_lent
+            self._limit(f"law 2: {name} stays lent", _PROMPTLY + _POD_STOP_WAIT, wrong=stays)
+            return
         stays = (
             due
             and calm
@@ -74,13 +85,13 @@ class Laws:
         )
 
     def _check_morning(self, desk: Desk, *, due: bool) -> None:
-        waits = due and self._here.phase(desk.name) == "Active" and not self._office.provider_silent
+        waits = due and self._here.phase(desk.name) == "Active" and not desk.provider_silent
         alone = all(fault.kind == NEIGHBOUR for fault in self._office.weather.ends)
-        self._limit("a removal waits for another namespace", 2, wrong=waits and alone)
+        self._limit(f"the removal of {desk.name} waits for another namespace", 2, wrong=waits and alone)
 
     def _check_report(self, desk: Desk, *, due: bool) -> None:
         here, name = self._here, desk.name
-        due = due and (name != RECLAIMED or desk.held) and bool(here.get(HOSTS, name))
+        due = due and (desk.fate != RECLAIMED or desk.held) and self._is_lent(name)
         unwritable = self._lasts(
             lambda fault: _of_server(fault) and not fault.cluster and fault.verb != "delete"
         )
@@ -105,31 +116,48 @@ class Laws:
             desk.held or self._here.get(CAPI, RECLAIMED)
         ):
             self.report("law 3: a second machine takes a host that is held or in use")
-        if change.key[1] != RECLAIMED or desk.wanted_back is None:
+        if (named := self._office.desks.get(change.key[1])) and named.fate == RECLAIMED:
+            self._check_hold(named, change)
+
+    def _check_hold(self, desk: Desk, change: Revision) -> None:
+        holds = change.resource == MACHINES and bool(change.new) and has_hold(change.new)
+        if desk.wanted_back is None:
+            if holds and desk.standing and not has_hold(change.old or {}):
+                self.report("standing: a request on a closed Node starts a hold")
             return
-        if change.resource == MACHINES and change.new and has_hold(change.new):
-            desk.held = True
-        if change.resource == CAPI and change.old is None and desk.held:
-            self.report("law 3: a held host joins")
+        desk.held = desk.held or holds
+        joins = (change.resource == CAPI and change.old is None) or begins_a_loan(change)
+        if joins and desk.held:
+            self.report(f"law 3: the held host of {desk.name} joins")
         if change.resource != "nodes" or RECLAIM_REQUESTED not in annotations_of(change.old or {}):
             return
-        if change.new and not self._requested() and not desk.held:
-            self.report("law 3: a request is erased before its hold is stored")
-        if not change.new and self._works(RECLAIMED) and not self._lasts(_of_child):
+        erased = change.new and RECLAIM_REQUESTED not in annotations_of(change.new)
+        if erased and not desk.held and not begins_a_loan(change):
+            self.report(f"law 3: the request of {desk.name} is erased before its hold is stored")
+        if not change.new and self._works(desk.name) and not self._lasts(_of_child):
             self.report("law 1: the Node is deleted under a running pod")
 
     def _excused(self, desk: Desk) -> bool:
         """Whether the child cluster has a fault, or the leader could not yet read what the owner wants."""
         known = max(desk.joined, self._office.deployment.leaders[0].started) + _PROMPTLY
-        unseen = desk.name != RECLAIMED or any(
+        unseen = desk.fate != RECLAIMED or any(
             _blinds(fault) and fault.at < known for fault in self._office.weather.ends
         )
-        return self._lasts(_of_child) or (unseen and self._lasts(_blinds))
+        of_its_cluster = _of_own_nodes if desk.standing and desk.standing.own else _of_child
+        return self._lasts(of_its_cluster) or (unseen and self._lasts(_blinds))
 
-    def _requested(self) -> bool:
-        return RECLAIM_REQUESTED in annotations_of(self._here.node(RECLAIMED))
+    def _requested(self, desk: Desk) -> bool:
+        if node := desk.standing:
+            return node.is_requested and node.is_lent
+        return RECLAIM_REQUESTED in annotations_of(self._here.node(desk.name))
+
+    def _is_lent(self, name: str) -> bool:
+        node = self._office.desks[name].standing
+        return node.is_lent if node else bool(self._here.get(HOSTS, name))
 
     def _works(self, name: str) -> bool:
+        if node := self._office.desks[name].standing:
+            return node.is_lent and bool(node.pods())
         pods = (
             pod for _, pod in self._here.child.world.store.items("pods") if pod["spec"]["nodeName"] == name
         )
@@ -171,6 +199,11 @@ def _of_server(fault: Fault) -> bool:
 
 def _of_child(fault: Fault) -> bool:
     return _of_server(fault) and fault.cluster > 0
+
+
+def _of_own_nodes(fault: Fault) -> bool:
+    """Whether a fault affects the Nodes and pods of the management cluster."""
+    return _of_server(fault) and not fault.cluster and not (fault.kind in OF_REQUESTS and fault.resource)
 
 
 def _blinds(fault: Fault) -> bool:

@@ -66,7 +66,7 @@ async def deleted_while_off(night: Night, name: str) -> None:
     await night.lend(name)
     with night.fault_of(name):
         night.switched_off.add(name)
-        night.here.node_is_silent(name)
+        night.cluster_of(name).node_is_silent(name)
         await night.pause(10, 100)
         if night.chance.random() < 0.5:
             night.answer(name, active=False)
@@ -247,7 +247,7 @@ def _uid(night: Night, name: str) -> str:
 async def webhook_is_slow(night: Night, name: str) -> None:
     """A webhook delays each write to a desk's pods, or also to its Node, while the host is due back."""
     await night.lend(name, reclaim={})
-    rule = night.here.child.faults.add(
+    rule = night.cluster_of(name).child.faults.add(
         Delay(night.chance.uniform(4, 8)),
         times=None,
         resource=night.chance.choice(("pods", None)),
@@ -275,7 +275,7 @@ async def _want_back(night: Night, name: str, way: str) -> None:
         "override": lambda: night.override(name, "off"),
         "deletion": lambda: night.here.delete_machine(name),
     }[way]()
-    await night.until(f"{name} is back after its {way}", lambda: not night.here.made(name))
+    await night.until(f"{name} is back after its {way}", lambda: night.is_back(name))
     await night.pause(20, 30)
 
 

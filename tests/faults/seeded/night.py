@@ -22,12 +22,15 @@ from tests.support.site.installer import Installer, address_of
 from tests.support.site.lab import Lab
 from tests.support.site.scenario import NAMESPACE
 from tests.support.site.site import CAPI, MACHINES, SCHEDULES
+from tests.support.site.standing import StandingNode
 from tests.support.site.standins import CLUSTERS
 
 SHUTDOWN, DRAIN = 90, 60
 """`gracefulShutdownTimeout` and `nodeDrainTimeout` of each desk, in seconds."""
 ALL = "*"
 """Matches the name of every machine."""
+PLAIN = "plain-"
+"""The beginning of the name of each desk with `spec.node`."""
 OUTAGE = "all controllers are down"
 _KINDS = (
     *("requests fail",) * 3, "requests hang", "requests are lost", "streams end", "a server is away",
@@ -46,7 +49,8 @@ class Night:
         reclaimed: the addresses of the hosts that their owners have taken back.
         protected: the desks whose pods a budget protects.
         switched_off: the desks whose hosts are off.
-        given_up: what users have waited for in vain.
+        standing: the Nodes that stay registered, by their names.
+        given_up: what users have waited for in vain, and what their Nodes have suffered.
     """
 
     def __init__(self, here: Lab, controller: SingleReplica, chance: Random) -> None:
@@ -58,6 +62,7 @@ class Night:
         self.reclaimed: set[str] = set()
         self.protected: set[str] = set()
         self.switched_off: set[str] = set()
+        self.standing: dict[str, StandingNode] = {}
         self.given_up: list[str] = []
         self._stormy = chance.random() < 0.5
         self._storms: list[asyncio.Task[None]] = []
@@ -69,7 +74,7 @@ class Night:
         return asked.resource != "secrets" or asked.name not in self.unreadable
 
     def _employ(self, change: Revision) -> None:
-        if change.resource == "nodes" and change.old is None:
+        if change.resource == "nodes" and change.old is None and not change.key[1].startswith(PLAIN):
             asyncio.get_running_loop().call_soon(self._add_pod, change.key[1])
 
     def _add_pod(self, node: str) -> None:
@@ -100,18 +105,30 @@ class Night:
     def is_cut_off(self, machine: Object) -> bool:
         """Whether the controller lacks the Cluster of a machine, its Secret, or the right to read that."""
         spec = machine["spec"]
-        secret = spec.get("kubeconfigSecretRef", {}).get("name") or f"{spec['clusterName']}-kubeconfig"
+        secret = spec.get("kubeconfigSecretRef", {}).get("name")
+        if "node" in spec:
+            return bool(secret) and not self.here.get("secrets", secret)
+        secret = secret or f"{spec['clusterName']}-kubeconfig"
         there = self.here.get(CLUSTERS, spec["clusterName"]) and self.here.get("secrets", secret)
         return not there or secret in self.unreadable
 
     def has_joined(self, name: str) -> bool:
+        if name in self.standing:
+            return self.standing[name].is_open
         capi = self.here.get(CAPI, name)
         return bool(capi and capi["spec"].get("providerID") and "deletionTimestamp" not in capi["metadata"])
 
+    def is_back(self, name: str) -> bool:
+        """Whether the owner has the host."""
+        return self.standing[name].is_at(wanted=False) if name in self.standing else not self.here.made(name)
+
+    def cluster_of(self, name: str) -> Lab:
+        """Return the site, with the cluster of this desk as its `child`."""
+        return self.standing[name].cluster if name in self.standing else self.here
+
     def pods_on(self, node: str) -> list[Object]:
-        return [
-            pod for _, pod in self.here.child.world.store.items("pods") if pod["spec"]["nodeName"] == node
-        ]
+        pods = self.cluster_of(node).child.world.store.items("pods")
+        return [pod for _, pod in pods if pod["spec"]["nodeName"] == node]
 
     @contextmanager
     def fault_of(self, name: str) -> Iterator[None]:
@@ -122,10 +139,19 @@ class Night:
 
     # Users
 
-    async def suffer(self, mishap: Callable[[Night, str], Awaitable[None]]) -> None:
+    async def suffer(self, mishap: Callable[[Night, str], Awaitable[None]], prefix: str = "") -> None:
         """Let a mishap happen to a desk that has its name."""
         with suppress(TimeoutError):
-            await mishap(self, mishap.__name__.replace("_", "-"))
+            await mishap(self, prefix + mishap.__name__.replace("_", "-"))
+
+    def register(self, name: str, *, own: bool = True, **state: Any) -> StandingNode:
+        """Add a Node that stays registered. If it may be in the `own` cluster, it often is."""
+        own = own and self.chance.random() < 0.7
+        node = self.standing[name] = StandingNode(self.here, name, own=own, **state)
+        node.report = self.given_up.append
+        node.pod_labels = {"app": "protected"} if name in self.protected else {}
+        node.cluster.budget("protected", 0)
+        return node
 
     def add(
         self,
@@ -142,7 +168,14 @@ class Night:
             create(body["apiVersion"], "timebasedspotschedules", body, NAMESPACE)
         self.answer(name, active=active)
         times = {"gracefulShutdownTimeout": f"{SHUTDOWN}s", "nodeDrainTimeout": f"{DRAIN}s"}
-        body = builders.scheduled_machine(name, **{"schedule": builders.reference(name), **times, **spec})
+        spec = {"schedule": builders.reference(name), **times, **spec}
+        if name.startswith(PLAIN):
+            node = self.standing.get(host or name) or self.register(
+                name, own="kubeconfigSecretRef" not in spec
+            )
+            node.add_machine(name, **spec)
+            return
+        body = builders.scheduled_machine(name, **spec)
         body["spec"]["infrastructureSpec"]["spec"]["address"] = f"{host or name}.invalid"
         body["metadata"]["annotations"] = annotations or {}
         create(MACHINE_API_VERSION, "scheduledmachines", body, NAMESPACE)
@@ -175,7 +208,7 @@ class Night:
         at = self.here.child.world.later(self.chance.choice((0, 0, 3600)))
         self.reclaimed.add(address_of(self.here.machine(name)))
         request = {RECLAIM_REQUESTED: "true", RECLAIM_REQUESTED_AT: at}
-        self._annotate(self.here.child.world.store, "nodes", self.here.node(name), request)
+        self._annotate(self.cluster_of(name).child.world.store, "nodes", self.here.node(name), request)
 
     def _annotate(self, store: Store, label: str, item: Object, more: dict[str, str]) -> None:
         meta = item["metadata"] | {"annotations": annotations_of(item) | more}

@@ -7,6 +7,8 @@
 | faults  | a fault is a present difference                                        |
 | drain   | every removal drains; a time-out ends the wait, and not the request    |
 | time    | time counts from the cause, and what lasts is reported                 |
+
+They hold for both ways of lending. `StandingNode` has the further invariants of `spec.node`.
 """
 
 from __future__ import annotations
@@ -25,6 +27,7 @@ from tests.faults.seeded.office import annotations_of, has_hold
 from tests.support.site.installer import address_of
 from tests.support.site.scenario import NOON
 from tests.support.site.site import CAPI, HOSTS, MACHINES, SCHEDULES
+from tests.support.site.standing import StandingNode, begins_a_loan, ends_a_loan
 
 TICK = 5.0
 _BACK_OFF = 65.0
@@ -109,16 +112,27 @@ class NightLaws:
         healthy = not (night.faulty[name] or night.faulty[ALL])
         astray = healthy and not self._is_as_wanted(name, machine)
         self._limit(f"faults: {name} has no fault, and is not as wanted", _HEALS, wrong=astray)
-        left = bool(here.node(name)) and not here.get(CAPI, name) and not cut_off
-        self._limit(f"drain: the Node of {name} outlasts its Machine", DRAIN + _SOON, wrong=left)
+        if node := night.standing.get(name):
+            self._check_standing(node, healthy=healthy, wanted=wanted)
+        else:
+            left = bool(here.node(name)) and not here.get(CAPI, name) and not cut_off
+            self._limit(f"drain: the Node of {name} outlasts its Machine", DRAIN + _SOON, wrong=left)
         if self._for(f"{name} waits", holds=wanted and not night.has_joined(name)) > _LASTS:
             self._limit(f"time: no gauge counts {name}, which waits", _SOON, wrong=not self._counts_a_fault())
             unwarned = not night.weather.ends and not self._events(name, lambda e: e["type"] == "Warning")
             self._limit(f"time: no Warning names {name}, which waits", _SOON, wrong=unwarned)
 
+    def _check_standing(self, node: StandingNode, *, healthy: bool, wanted: bool) -> None:
+        name, at_goal = node.name, node.is_at(wanted=wanted)
+        self._limit(f"standing: {name} misses its goal", SHUTDOWN + _SOON, wrong=healthy and not at_goal)
+        untrue = node.untrue() if healthy and at_goal else ""
+        self._limit(f"standing: the status of {name} has {untrue}", _SOON, wrong=bool(untrue))
+        used = not node.is_lent and bool(node.pods())
+        self._limit(f"standing: pods stay on the closed Node {name}", DRAIN + _SOON, wrong=used)
+
     def _is_as_wanted(self, name: str, machine: Object) -> bool:
         at_goal = (
-            self._night.has_joined(name) if self._night.is_wanted(machine) else not self._here.made(name)
+            self._night.has_joined(name) if self._night.is_wanted(machine) else self._night.is_back(name)
         )
         return at_goal and self._here.condition("AsWanted", name).get("status") == "True"
 
@@ -137,6 +151,11 @@ class NightLaws:
                 self._check_deletion(name, machine)
             if new and new["spec"].get("providerID"):
                 self._failed_joins.pop(name, None)
+        if name in self._night.standing and (machine := self._night.machines().get(name)):
+            if begins_a_loan(change):
+                self._check_creation(name, machine)
+            elif ends_a_loan(change):
+                self._check_deletion(name, machine)
         if change.resource == HOSTS and new is None and self._night.installer.users_of(address_of(old)):
             self.report(f"force: the deletion of {name} resets a host that is in use")
         if change.resource == MACHINES and old:
@@ -165,9 +184,8 @@ class NightLaws:
             self.report(f"lending: {name} leaves because it is cut off")
         if not (self._here.get(CAPI, name) or {}).get("status", {}).get("conditions"):
             self._failed_joins.pop(name, None)  # the back-off of other failures begins at the failure
-        asked = {
-            entry.asked.name for entry in self._here.child.writes if entry.asked.subresource == "eviction"
-        }
+        writes = night.cluster_of(name).child.writes
+        asked = {entry.asked.name for entry in writes if entry.asked.subresource == "eviction"}
         undrained = any(pod["metadata"]["name"] not in asked for pod in pods)
         urgent = night.owner_waits(machine) or name in night.switched_off
         if undrained and not urgent and self._calm_since(self._now() - SHUTDOWN):
@@ -177,7 +195,9 @@ class NightLaws:
 
     def _check_machine(self, name: str, old: Object, new: Object | None) -> None:
         if new is None:
-            if name in self._night.switched_off and self._calm_since(0):
+            if name in self._night.standing:
+                self._check_left(self._night.standing[name])
+            elif name in self._night.switched_off and self._calm_since(0):
                 self._owe(
                     f"lending: {name} is gone, and no Warning says how to clean its host up",
                     lambda: self._events(name, lambda e: e["type"] == "Warning" and "k0s reset" in e["note"]),
@@ -192,6 +212,15 @@ class NightLaws:
             allowed = _RESET + (0 if self._night.owner_waits(new) else SHUTDOWN) + _SLACK
             if _seconds(datetime.fromisoformat(deadline)) > self._due_since[name] + allowed:
                 self.report(f"time: the deadline of {name} does not count from its cause")
+
+    def _check_left(self, node: StandingNode) -> None:
+        if node.is_lent:
+            self.report(f"standing: {node.name} is gone, and its Node is lent for ever")
+        if self._calm_since(0):
+            self._owe(
+                f"standing: {node.name} is gone, and no Event says how to open its Node",
+                lambda: self._events(node.name, lambda event: "kubectl taint node" in event["note"]),
+            )
 
     def _note_causes(self) -> None:
         for name, machine in self._night.machines().items():

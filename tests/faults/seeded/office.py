@@ -1,9 +1,9 @@
-"""Three desks, what their owners do, and the faults that need more than an API server."""
+"""Three desks of Cluster API and two with `spec.node`, their owners, and faults beyond an API server."""
 
 from __future__ import annotations
 
 import asyncio
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from random import Random
 from typing import Any
 
@@ -19,6 +19,7 @@ from tests.support.faultyapi.server import DRY_RUN
 from tests.support.site.lab import Lab
 from tests.support.site.scenario import NAMESPACE
 from tests.support.site.site import CAPI, CLUSTER, MACHINES, SCHEDULES, SECRET
+from tests.support.site.standing import PROGRAM, StandingNode
 from tests.support.site.standins import CLUSTERS
 
 RECLAIMED, KILLED, CLOSED = "reclaimed", "killed", "closed"
@@ -47,6 +48,7 @@ _RESOURCES = (
     (None, "nodes", "pods"),
 )
 _VERBS = (None, None, None, "patch", "patch", "patch", "delete", "delete", "create", "get", "list", "watch")
+_TIMES = {"gracefulShutdownTimeout": "10s", "nodeDrainTimeout": "5s"}
 _PROVIDERS = "spotschedules.5spot.finos.org/v1alpha1"
 
 
@@ -73,23 +75,31 @@ class Desk:
     """What the owner of a desk expects. Times are those of the monotonic clock.
 
     Attributes:
+        fate: how the owner gets it back: RECLAIMED, KILLED or CLOSED.
+        chance: chooses what the owner does.
+        standing: its Node, if that stays registered.
         joined: when its last Node appeared.
         wanted_back: since when the owner wants the host; None while it may be lent.
         held: whether the controller has stored a reclaim that is not released.
+        provider_silent: whether its provider is down across the end of the window.
     """
 
     name: str
+    fate: str
+    chance: Random = field(repr=False)
+    standing: StandingNode | None = None
     joined: float = 0.0
     wanted_back: float | None = None
     held: bool = False
+    provider_silent: bool = False
 
 
 class Office:
     """The desks of a site. A pod runs on each Node, and a budget protects it."""
 
     def __init__(self, here: Lab, deployment: Deployment, chance: Random) -> None:
-        self.here, self.deployment, self._chance = here, deployment, chance
-        self.desks = {name: Desk(name) for name in (RECLAIMED, KILLED, CLOSED)}
+        self.here, self.deployment = here, deployment
+        self.desks = {name: Desk(name, name, chance) for name in (RECLAIMED, KILLED, CLOSED)}
         self._servers = (here.management, here.child)
         more = {
             "etcd is restored": self._restore_etcd,
@@ -104,18 +114,38 @@ class Office:
         self._without_pods = here.child.snapshot()
         self._pod_labels = {DRAIN: "skip"} if chance.random() < 0.1 else {}
         self._pauses = 0
-        self.provider_silent = False
         here.others.drains = True
         here.protect_pods()
         here.child.world.store.listen(self._employ)
         for number, name in enumerate(self.desks):
-            here.management.create(_PROVIDERS, "timebasedspotschedules", builders.time_based(name), NAMESPACE)
-            here.schedule(active=True, name=name)
+            self._add_schedule(name)
             self._add_machine(NAMESPACE, name, number, name)
 
+    def add_standing(self, fate: str, chance: Random, *, own: bool) -> None:
+        """Add a desk with `spec.node`. Some are open at first sight, have an agent, or consent late."""
+        name, closed, late = f"plain-{fate}", chance.random() < 0.7, chance.random() < 0.15
+        node = StandingNode(self.here, name, own=own, closed=closed, consent="" if late else NAMESPACE)
+        self.desks[name] = Desk(name, fate, chance, node)
+        node.pod_labels, node.scans = self._pod_labels if fate != CLOSED else {}, chance.random() < 0.3
+        if own:
+            node.cluster.protect_pods()
+        if not closed:
+            node.add_pod()
+        if late:
+            asyncio.get_running_loop().call_later(chance.uniform(0, 6), node.consent)
+        if chance.random() < 0.15:
+            asyncio.get_running_loop().call_later(chance.uniform(0, 20), node.cordon)
+        self._add_schedule(name)
+        programs = {"killIfCommands": [PROGRAM]} if node.scans else {}
+        node.add_machine(schedule=builders.reference(name), reclaim={}, **_TIMES, **programs)
+
+    def _add_schedule(self, name: str) -> None:
+        body = builders.time_based(name)
+        self.here.management.create(_PROVIDERS, "timebasedspotschedules", body, NAMESPACE)
+        self.here.schedule(active=True, name=name)
+
     def _add_machine(self, namespace: str, name: str, host: int, schedule: str) -> None:
-        times = {"gracefulShutdownTimeout": "10s", "nodeDrainTimeout": "5s"}
-        body = builders.scheduled_machine(name, schedule=builders.reference(schedule), reclaim={}, **times)
+        body = builders.scheduled_machine(name, schedule=builders.reference(schedule), reclaim={}, **_TIMES)
         body["spec"]["infrastructureSpec"]["spec"]["address"] = f"192.0.2.{host}"
         self.here.management.create(body["apiVersion"], "scheduledmachines", body, namespace)
 
@@ -141,32 +171,32 @@ class Office:
         await asyncio.gather(*map(self._come, self.desks.values()))
 
     async def _come(self, desk: Desk) -> None:
-        here, draining = self.here, self._chance.random() < 0.2
-        await asyncio.sleep(self._chance.uniform(6, 22))
-        if draining and desk.name != CLOSED:
+        here, draining = self.here, desk.chance.random() < 0.2
+        await asyncio.sleep(desk.chance.uniform(6, 22))
+        if draining and desk.fate != CLOSED:
             here.schedule(active=False, name=desk.name)
             await asyncio.sleep(2)
-        if desk.name == CLOSED:
+        if desk.fate == CLOSED:
             await self._disturb_provider(desk)
-        elif desk.name == RECLAIMED and here.node(RECLAIMED) and self._chance.random() < 0.15:
+        elif desk.name == RECLAIMED and here.node(RECLAIMED) and desk.chance.random() < 0.15:
             self._add_machine(NAMESPACE, TWIN, 0, RECLAIMED)
         self._ask(desk)
-        if draining and desk.name != CLOSED:
+        if draining and desk.fate != CLOSED:
             here.schedule(active=True, name=desk.name)
 
     async def _disturb_provider(self, desk: Desk) -> None:
         """In some runs, the provider is down across its announced end, or is unsteady before it."""
-        here, draw = self.here, self._chance.random()
+        here, draw = self.here, desk.chance.random()
         if draw < 0.02:
-            found = here.get(SCHEDULES, CLOSED)
+            found = here.get(SCHEDULES, desk.name)
             status = found["status"] | {"nextTransitionTime": format_instant(here.clock.now())}
-            here.management.world.store.put(SCHEDULES, (NAMESPACE, CLOSED), found | {"status": status})
-            self.provider_silent, desk.wanted_back = True, here.clock.monotonic()
+            here.management.world.store.put(SCHEDULES, (NAMESPACE, desk.name), found | {"status": status})
+            desk.provider_silent, desk.wanted_back = True, here.clock.monotonic()
             await asyncio.sleep(400)
-            self.provider_silent = False
+            desk.provider_silent = False
         elif draw < 0.15:
             for active in (False, True):
-                here.schedule(active=active, name=CLOSED)
+                here.schedule(active=active, name=desk.name)
                 await asyncio.sleep(1)
 
     async def retire_twin(self) -> None:
@@ -177,10 +207,15 @@ class Office:
 
     def _ask(self, desk: Desk) -> None:
         here = self.here
-        if desk.name == KILLED:
-            here.edit(KILLED, killSwitch=True)
-        elif desk.name == CLOSED:
-            here.schedule(active=False, name=CLOSED)
+        if desk.fate == KILLED:
+            here.edit(desk.name, killSwitch=True)
+        elif desk.fate == CLOSED:
+            here.schedule(active=False, name=desk.name)
+        elif desk.standing is not None:
+            # An older agent asks also while the Node is closed, when the owner has the host.
+            desk.standing.request()
+            if not desk.standing.is_lent:
+                return
         elif here.node(RECLAIMED):
             at = format_instant(here.clock.now())
             here.annotate_node(RECLAIMED, **{RECLAIM_REQUESTED: "true", RECLAIM_REQUESTED_AT: at})
@@ -189,12 +224,16 @@ class Office:
         desk.wanted_back = here.clock.monotonic()
 
     def release(self) -> None:
-        """End the hold of the reclaimed desk."""
-        desk, here = self.desks[RECLAIMED], self.here
-        desk.wanted_back, desk.held = None, False
-        if observed := (here.status(RECLAIMED).get("reclaim") or {}).get("observedAt"):
-            found = annotations_of(here.machine(RECLAIMED))
-            here.edit(RECLAIMED, annotations={**found, RECLAIM_RELEASE: observed})
+        """End the holds of the reclaimed desks."""
+        here = self.here
+        for desk in self._with_fate(RECLAIMED):
+            desk.wanted_back, desk.held = None, False
+            if observed := (here.status(desk.name).get("reclaim") or {}).get("observedAt"):
+                found = annotations_of(here.machine(desk.name))
+                here.edit(desk.name, annotations={**found, RECLAIM_RELEASE: observed})
+
+    def _with_fate(self, fate: str) -> list[Desk]:
+        return [desk for desk in self.desks.values() if desk.fate == fate]
 
     # Faults
 
@@ -216,17 +255,21 @@ class Office:
 
     def _repeat_changes(self, before: Store, store: Store) -> None:
         """Let providers, kubelets, agents and owners write again what a restore has lost."""
+        standing = {("", name): desk.standing for name, desk in self.desks.items() if desk.standing}
         for label in (SCHEDULES, CLUSTERS, "nodes"):
             for key, item in before.items(label):
-                if store.get(label, key) != item:
+                if key in standing:
+                    standing[key].repeat_changes(before)
+                elif store.get(label, key) != item:
                     store.put(label, key, item)
         for key, pod in store.items("pods"):
             self.here.others.notice(Revision("pods", key, None, pod, 0))
         for key, _ in store.items("nodes"):
             if before.get("nodes", key) is None:
                 store.remove("nodes", key)
-        if self.desks[KILLED].wanted_back is not None:
-            self.here.edit(KILLED, killSwitch=True)
+        for desk in self._with_fate(KILLED):
+            if desk.wanted_back is not None:
+                self.here.edit(desk.name, killSwitch=True)
         self.here.others.restart()
 
     async def _restore_backup(self, fault: Fault) -> None:
@@ -248,12 +291,13 @@ class Office:
     def _drop_status(self) -> None:
         store = self.here.management.world.store
         for key, item in store.items(MACHINES):
-            store.put(MACHINES, key, {field: value for field, value in item.items() if field != "status"})
+            store.put(MACHINES, key, {part: value for part, value in item.items() if part != "status"})
         self._after_loss()
 
     def _after_loss(self) -> None:
         """No controller can keep a hold of which every copy is lost."""
-        self.desks[RECLAIMED].held = has_hold(self.here.machine(RECLAIMED))
+        for desk in self._with_fate(RECLAIMED):
+            desk.held = has_hold(self.here.machine(desk.name))
 
     async def _lag(self, fault: Fault) -> None:
         self.here.child.stale = self._without_pods

@@ -1,7 +1,7 @@
 """Mornings and nights in which a seed chooses the faults and their times.
 
-In the morning, the owners of three desks want them back, during up to four faults. A night has one or two
-mishaps, and often faults.
+In the morning, the owners of five desks want them back, during up to four faults. A night has two or three
+mishaps, and often faults. Each fleet has both ways of lending.
 
 All limits are in virtual time. The order of simultaneous requests may differ between two runs of a seed.
 FIVESPOT_SEEDS=100-2099 runs these seeds instead of the usual ones; only the first third has a night.
@@ -19,10 +19,11 @@ import pytest
 from fivespot.adapters.kube.client.backoff import JITTER
 from tests.faults.seeded.laws import Laws
 from tests.faults.seeded.mishaps import MISHAPS
-from tests.faults.seeded.night import Night
+from tests.faults.seeded.night import PLAIN, Night
 from tests.faults.seeded.night_laws import TICK, NightLaws
-from tests.faults.seeded.office import CLOSED, KILLED, RECLAIMED, Office, random_fault
+from tests.faults.seeded.office import CLOSED, KILLED, RECLAIMED, Desk, Office, random_fault
 from tests.faults.seeded.replicas import Deployment, SingleReplica
+from tests.faults.seeded.standing_mishaps import STANDING_MISHAPS
 from tests.support.site.lab import lab
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 from tests.support.sizes import seeds
@@ -46,13 +47,17 @@ async def _settle(office: Office, laws: Laws) -> None:
     """Wait until each desk has reached its target."""
     here = office.here
 
+    def has_arrived(desk: Desk) -> bool:
+        reclaimed = "Disabled" if desk.held else "Active"
+        phase = {RECLAIMED: reclaimed, KILLED: "Terminated", CLOSED: "Inactive"}[desk.fate]
+        if here.phase(desk.name) != phase:
+            return False
+        if node := desk.standing:
+            return node.is_at(wanted=phase == "Active") and not node.untrue()
+        return bool(here.made(desk.name)) == (phase == "Active")
+
     def astray() -> list[str]:
-        reclaimed = "Disabled" if office.desks[RECLAIMED].held else "Active"
-        return [
-            name
-            for name, phase in {RECLAIMED: reclaimed, KILLED: "Terminated", CLOSED: "Inactive"}.items()
-            if here.phase(name) != phase or bool(here.made(name)) != (phase == "Active")
-        ]
+        return [name for name, desk in office.desks.items() if not has_arrived(desk)]
 
     with suppress(TimeoutError):
         async with asyncio.timeout(_SETTLES):
@@ -69,6 +74,8 @@ async def morning(clock: VirtualClock, seed: int) -> tuple[Office, Laws]:
     faults = [random_fault(chance) for _ in range(chance.randint(1, 4))]
     async with lab(clock) as here, aclosing(Deployment(here, chance.choice((1, 1, 2)))) as deployment:
         office = Office(here, deployment, chance)
+        for fate, own in ((RECLAIMED, seed % 2 == 0), ((KILLED, CLOSED)[seed // 2 % 2], seed % 2 == 1)):
+            office.add_standing(fate, Random(f"{fate} {seed}"), own=own)
         laws = Laws(office)
         async with asyncio.TaskGroup() as group:
             checking = group.create_task(laws.run())
@@ -116,13 +123,14 @@ async def night(clock: VirtualClock, seed: int) -> tuple[Night, NightLaws]:
     mishaps = [MISHAPS[seed % len(MISHAPS)]]
     if chance.random() < 0.25:
         mishaps.append(chance.choice([other for other in MISHAPS if other not in mishaps]))
+    standing = STANDING_MISHAPS[seed % len(STANDING_MISHAPS)]
     async with lab(clock) as here, aclosing(SingleReplica(here)) as controller:
         world = Night(here, controller, chance)
         laws = NightLaws(world)
         with closing(world.installer):
             async with asyncio.TaskGroup() as group:
                 checking = group.create_task(laws.run())
-                await asyncio.gather(*map(world.suffer, mishaps))
+                await asyncio.gather(*map(world.suffer, mishaps), world.suffer(standing, prefix=PLAIN))
                 await _heal(world, laws)
                 checking.cancel()
             if not (laws.broken or world.given_up) and chance.random() < 0.5:

@@ -99,8 +99,10 @@ class Installer(Others):
 
 
 def address_of(item: Object | None) -> str:
-    """Return the address in a RemoteMachine or a ScheduledMachine; empty if there is none."""
+    """Return the address in a RemoteMachine or a ScheduledMachine, or its Node; empty without any."""
     spec = (item or {}).get("spec") or {}
+    if "node" in spec:
+        return f"node:{spec['node']['name']}"
     return str(
         (spec["infrastructureSpec"]["spec"] if "infrastructureSpec" in spec else spec).get("address") or ""
     )

@@ -7,9 +7,11 @@ import copy
 from collections.abc import Callable
 from typing import Any
 
-from fivespot.adapters.apiserver.store import Revision
+from fivespot.adapters.apiserver.store import Revision, Store
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.core import names
+from fivespot.core.agent.config import AgentConfig
+from fivespot.core.agent.heartbeat import heartbeat, list_digest
 from tests.support import builders
 from tests.support.faultyapi import FakeApi
 from tests.support.site.lab import Lab
@@ -17,6 +19,9 @@ from tests.support.site.scenario import DESK, NAMESPACE
 from tests.support.site.site import MACHINES, SECRET
 
 CLOSED = {"key": names.CLOSED_TAINT, "effect": "NoSchedule"}
+PROGRAM = "game"
+"""The program that the agent looks for."""
+_SCAN = 3.0
 
 
 class StandingNode:
@@ -25,6 +30,8 @@ class StandingNode:
     Attributes:
         cluster: the site, with the cluster of this Node as its `child`.
         employs: whether a pod is scheduled each time that the Node opens.
+        pod_labels: the labels of those pods.
+        scans: whether an agent writes a heartbeat soon after each loan begins.
         foreign_cordon: whether an administrator has cordoned it.
         report: called with each violated invariant.
     """
@@ -37,7 +44,8 @@ class StandingNode:
         self.cluster = copy.copy(here)
         self.cluster.child = here.children["own" if own else "other"] = self.server
         self.employs = True
-        self.foreign_cordon = False
+        self.pod_labels: dict[str, str] = {}
+        self.scans = self.foreign_cordon = False
         self.report: Callable[[str], None] = here.broken.append
         self._by_user = False
         if self.server.world.namespace(names.SYSTEM_NAMESPACE) is None:
@@ -53,7 +61,7 @@ class StandingNode:
     def add_machine(self, name: str = "", **spec: Any) -> None:
         """Create a machine for this Node; by default, it has the Node's name."""
         spec = {"node": {"name": self.name}, "schedule": builders.reference(), **spec}
-        spec |= {} if self.own else {"kubeconfigSecretRef": {"name": SECRET}}
+        spec = spec if self.own else {"kubeconfigSecretRef": {"name": SECRET}, **spec}
         body = builders.scheduled_machine(name or self.name) | {"spec": spec}
         self.here.management.create(body["apiVersion"], "scheduledmachines", body, NAMESPACE)
 
@@ -83,6 +91,11 @@ class StandingNode:
             for key, pod in self.server.world.store.items("pods")
             if pod["spec"]["nodeName"] == self.name and "deletionTimestamp" not in pod["metadata"]
         ]
+
+    def is_at(self, *, wanted: bool) -> bool:
+        """Whether the Node is open, or else closed and empty. It has no cordon of ours."""
+        cordoned = bool(self.body["spec"].get("unschedulable")) and not self.foreign_cordon
+        return not cordoned and (self.is_open if wanted else not (self.is_lent or self.pods()))
 
     def untrue(self) -> str:
         """Return what the status of a machine at rest gets wrong about its Node; empty if nothing."""
@@ -127,6 +140,15 @@ class StandingNode:
         at = self.server.world.now()
         self.change(annotations={names.RECLAIM_REQUESTED: "true", names.RECLAIM_REQUESTED_AT: at})
 
+    def repeat_changes(self, before: Store) -> None:
+        """Let the users write again what a restore has lost. The controller's changes stay lost."""
+        meta = (before.get("nodes", ("", self.name)) or self.body)["metadata"]
+        request = {key: value for key, value in _annotations({"metadata": meta}).items() if "reclaim" in key}
+        self.change(labels={names.CONSENT: meta["labels"].get(names.CONSENT)}, annotations=request)
+        if self.foreign_cordon:
+            self.foreign_cordon = names.CORDONED_BY not in _annotations(self.body)
+            self.cordon()
+
     def add_pod(self, name: str = "", **labels: str) -> str:
         """Create a running pod that names the Node, and return its name."""
         store = self.server.world.store
@@ -147,10 +169,17 @@ class StandingNode:
             self._look(old, new)
             if _is_open(new) and not _is_open(old):
                 asyncio.get_running_loop().call_soon(self._schedule)
+            if self.scans and begins_a_loan(change):
+                asyncio.get_running_loop().call_later(_SCAN, self._scan)
 
     def _schedule(self) -> None:
         if self.employs and self.is_open and not self.body["spec"].get("unschedulable"):
-            self.add_pod()
+            self.add_pod(**self.pod_labels)
+
+    def _scan(self) -> None:
+        if self.is_lent:
+            beat = heartbeat(list_digest(AgentConfig(match_commands=(PROGRAM,))), self.here.clock.now())
+            self.change(annotations={names.AGENT_HEARTBEAT: beat})
 
     def _look(self, old: Object, new: Object) -> None:
         if (old["metadata"].get("labels") or {}).get(names.CONSENT) != NAMESPACE:
@@ -160,6 +189,18 @@ class StandingNode:
         machine = self.here.management.world.store.get(MACHINES, (NAMESPACE, self.name))
         if machine and _is_lent(new) and not _is_lent(old) and not machine["metadata"].get("finalizers"):
             self.report(f"standing: Node {self.name} is lent before its machine has the finalizer")
+
+
+def begins_a_loan(change: Revision) -> bool:
+    """Whether a change ends the state closed of a Node."""
+    old, new = change.old, change.new
+    return change.resource == "nodes" and bool(old and new and _is_lent(new) and not _is_lent(old))
+
+
+def ends_a_loan(change: Revision) -> bool:
+    """Whether a change gives a Node back to its owner."""
+    old, new = change.old, change.new
+    return change.resource == "nodes" and bool(old and new and _is_lent(old) and not _is_lent(new))
 
 
 def _annotations(node: Object) -> dict[str, str]:
