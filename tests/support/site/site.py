@@ -109,11 +109,17 @@ class Site:
         store.put("nodes", key, {**node, "metadata": {**node["metadata"], "annotations": found}})
 
     def add_pod(
-        self, name: str, node: str = DESK, owner: str = "", kind: str = "ReplicaSet", claim: str = ""
+        self,
+        name: str,
+        node: str = DESK,
+        owner: str = "",
+        kind: str = "ReplicaSet",
+        claim: str = "",
+        **metadata: Any,
     ) -> None:
         """Create a running pod on a Node. `owner` names its controller, and `claim` its volume claim."""
         entry = {"apiVersion": "apps/v1", "kind": kind, "name": owner, "uid": owner, "controller": True}
-        meta = {"name": name, "ownerReferences": [entry] if owner else []}
+        meta = {"name": name, "ownerReferences": [entry] if owner else [], **metadata}
         spec: Object = {"nodeName": node, "containers": [{"name": "c", "image": "i"}]}
         if claim:
             spec["volumes"] = [{"name": "v", "persistentVolumeClaim": {"claimName": claim}}]

@@ -151,11 +151,8 @@ class StandingNode:
 
     def add_pod(self, name: str = "", **labels: str) -> str:
         """Create a running pod that names the Node, and return its name."""
-        store = self.server.world.store
-        name = name or f"{self.name}-{store.revision}"
-        self.cluster.add_pod(name, self.name)
-        if labels and (pod := store.get("pods", ("default", name))):
-            store.put("pods", ("default", name), pod | {"metadata": pod["metadata"] | {"labels": labels}})
+        name = name or f"{self.name}-{self.server.world.store.revision}"
+        self.cluster.add_pod(name, self.name, labels=labels)
         return name
 
     # Invariants, checked at every change
