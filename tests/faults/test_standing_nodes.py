@@ -78,7 +78,7 @@ async def test_reclaim_stops_the_pods_without_a_status(here: Lab, code: int) -> 
     node.request()
     await here.rest(5)
     assert not node.pods()
-    # The scheduler places no new pod, and the request is the only record that outlasts this process.
+    # The scheduler must place no new pod there.
     assert not node.is_open or node.body["spec"].get("unschedulable")
     node.add_pod("successor")
     await here.rest(60)
@@ -89,7 +89,7 @@ async def test_reclaim_stops_the_pods_without_a_status(here: Lab, code: int) -> 
     await here.rest(30)
     assert here.status()["reclaim"]["state"] == "Held"
     assert node.is_at(wanted=False)
-    assert not (node.is_requested or node.untrue())
+    assert (node.is_requested, node.untrue()) == (False, "")
 
 
 @pytest.mark.quick(1)
