@@ -137,19 +137,15 @@ async def test_lists_of_closed_nodes_delay_no_reclaim(here: Lab) -> None:
     await server.faults.watched(count, resource="pods")
     await here.until(lambda: bool(desk.pods()))
     await here.rest(5)
-    await server.stop()
-    await here.rest(5)
-    server.compact()
-    slow = server.faults.add(Delay(20), verb="list", resource="pods", times=count)
-    await server.start()
-    await slow.hit(8)
-    await here.rest(8)
+    await here.die()
+    slow = server.faults.add(Delay(20), verb="list", resource="pods", times=None)
+    await here.live()
+    await here.rest(1)
     slow.remove()
     desk.request()
     await here.rest(0.5)
     assert not desk.pods()
-    await here.rest(8)
-    assert here.phase() == "Disabled"
+    await here.until_phase("Disabled")
 
 
 @story_of_a_lab

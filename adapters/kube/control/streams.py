@@ -215,7 +215,7 @@ def pods_stream(node: str, *, brief: bool = False) -> WatchSpec[Known[PodView]]:
 def closed_pods_stream(node: str) -> WatchSpec[Known[PodView]]:
     """Return the stream of the unfinished pods of a closed Node.
 
-    A whole fleet has such streams all day, and lists them at once after an outage. So they are not urgent.
+    A whole fleet has such streams all day, and lists them at once after a start. So they are not urgent.
     """
     fields = f"status.phase!=Succeeded,status.phase!=Failed,spec.nodeName={node}"
     return attrs.evolve(pods_stream(node), fields=fields, urgent=False)
