@@ -21,7 +21,7 @@ from datetime import datetime
 
 from fivespot.adapters.apiserver.store import Revision
 from fivespot.adapters.kube.client.resources import Object
-from fivespot.core.names import OVERRIDE
+from fivespot.core.names import CLAIMED_BY, OVERRIDE
 from tests.faults.seeded.night import ALL, DRAIN, SHUTDOWN, Night
 from tests.faults.seeded.office import annotations_of, has_hold
 from tests.support.site.installer import address_of
@@ -224,7 +224,9 @@ class NightLaws:
 
     def _note_causes(self) -> None:
         for name, machine in self._night.machines().items():
-            if self._night.is_wanted(machine):
+            # A Node that no machine has claimed yet is not lent, so it is not due back either.
+            node = self._night.standing.get(name)
+            if self._night.is_wanted(machine) or (node and CLAIMED_BY not in annotations_of(node.body)):
                 self._due_since.pop(name, None)
             else:
                 self._due_since.setdefault(name, self._now())
