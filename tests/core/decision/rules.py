@@ -151,9 +151,7 @@ _CAUSES: Final[dict[str, Callable[["Life"], bool]]] = {
     "CRDOutdated": lambda life: life.old_crd,
     "ProviderNotFound": lambda life: life.says == "not found" and _needs_its_cluster(life),
     "ReferencesInvalid": lambda life: (
-        "invalid" in life.edits
-        or act.Part.NODE in life.cache
-        or (isinstance(life.fake.cluster, Absent) and _needs_its_cluster(life))
+        "invalid" in life.edits or (isinstance(life.fake.cluster, Absent) and _needs_its_cluster(life))
     ),
     "ChildClusterUnreachable": lambda life: (
         (not life.sees_everything and _needs_its_cluster(life))
@@ -180,6 +178,8 @@ def _ends_with_the_removal(life: "Life") -> set[str]:
 
 def a_fault_without_a_cause_is_checked_again(life: "Life") -> bool:
     """With `recovery.behave`, which follows each requeue to a rest, this shows that the fault ends."""
+    if act.Part.NODE in life.cache:
+        return False  # a patch from a stale Node conflicts, and the report follows the patch
     soon = life.wake is not None and (life.wake <= life.now + LASTS or life.history.clock_was_set)
     return not soon and bool(ended_faults(life) - _ends_with_the_removal(life))
 

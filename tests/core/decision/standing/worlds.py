@@ -11,7 +11,7 @@ from tests.core.decision.standing import moves as desk
 from tests.core.decision.standing import states
 from tests.core.decision.worlds import World
 
-LIMIT = 300
+LIMIT = 800
 
 
 def begins(*edits: str, closed: bool = True) -> Step:
@@ -48,9 +48,10 @@ def _world(starts: Sequence[str], *some: Move, crashes: bool = False) -> World:
     return World((*some, *desk.GOES_ON), starts=starts, crashes=crashes, limit=LIMIT, steps=STARTS)
 
 
-_NEW = ("new", "new and open", "new, without an agent")
 WORLDS = {
-    "evenings, mornings and crashes": _world((*_NEW, "busy"), ACTIVE, INACTIVE, NOT_FOUND, crashes=True),
+    "evenings, mornings and crashes": _world(
+        ("closed", "busy"), ACTIVE, INACTIVE, desk.pod_arrives, crashes=True
+    ),
     "consent, and who else has the Node": _world(
         ("new", "new and open", "busy", "draining", "stopping"),
         *(desk.toggle_consent, desk.toggle_control_plane, desk.toggle_rival),
@@ -81,7 +82,7 @@ WORLDS = {
         *(moves.toggle_kill, INACTIVE),
     ),
     "desks that sleep": _world(
-        ("closed", "scanning", "busy", "draining"),
+        ("new, without an agent", "closed", "scanning", "busy", "draining"),
         *(moves.lose_node, desk.host_wakes, desk.pod_arrives, ACTIVE, INACTIVE),
     ),
     "agents that are required, or silent": _world(
@@ -89,7 +90,7 @@ WORLDS = {
         *(desk.AGENT_REQUIRED, desk.NO_AGENT, moves.toggle_agent, desk.INVALID, ACTIVE, INACTIVE),
     ),
     "notice and overrides": _world(
-        ("with notice", "closed"),
+        ("new and open", "with notice", "closed"),
         *(moves.ENDS_SOON, moves.toggle_pause, moves.override_on_for_an_hour, moves.override_off),
         *(INACTIVE, NOT_FOUND),
     ),
