@@ -105,14 +105,15 @@ class NightLaws:
         self._for(f"the owner of {name} waits", holds=night.owner_waits(machine))
         hidden = may_join and cut_off and as_wanted != "False"
         self._limit(f"lending: {name} does not report that it is cut off", _SOON, wrong=hidden)
-        stays = night.owner_waits(machine) and night.has_joined(name)
+        node = night.standing.get(name)
+        stays = night.owner_waits(machine) and night.has_joined(name) and (node is None or node.consents)
         self._limit(f"force: {name} keeps a host whose owner waits", _SOON, wrong=stays)
         if has_hold({"status": machine.get("status", {})}) and address not in night.reclaimed:
             self.report(f"force: {name} is held, and its host was never reclaimed")
         healthy = not (night.faulty[name] or night.faulty[ALL])
         astray = healthy and not self._is_as_wanted(name, machine)
         self._limit(f"faults: {name} has no fault, and is not as wanted", _HEALS, wrong=astray)
-        if node := night.standing.get(name):
+        if node:
             self._check_standing(node, healthy=healthy, wanted=wanted)
         else:
             left = bool(here.node(name)) and not here.get(CAPI, name) and not cut_off

@@ -72,6 +72,10 @@ class StandingNode:
         return self.server.world.store.get("nodes", ("", self.name)) or {"metadata": {}, "spec": {}}
 
     @property
+    def consents(self) -> bool:
+        return _consents(self.body)
+
+    @property
     def is_open(self) -> bool:
         return _is_open(self.body)
 
@@ -179,7 +183,7 @@ class StandingNode:
             self.change(annotations={names.AGENT_HEARTBEAT: beat})
 
     def _look(self, old: Object, new: Object) -> None:
-        if (old["metadata"].get("labels") or {}).get(names.CONSENT) != NAMESPACE:
+        if not _consents(old):
             self.report(f"standing: Node {self.name} is changed without consent")
         if self.foreign_cordon and old["spec"].get("unschedulable") and not new["spec"].get("unschedulable"):
             self.report(f"standing: the foreign cordon of Node {self.name} is lifted")
@@ -202,6 +206,10 @@ def ends_a_loan(change: Revision) -> bool:
 
 def _annotations(node: Object) -> dict[str, str]:
     return node["metadata"].get("annotations") or {}
+
+
+def _consents(node: Object) -> bool:
+    return (node["metadata"].get("labels") or {}).get(names.CONSENT) == NAMESPACE
 
 
 def _is_open(node: Object) -> bool:
