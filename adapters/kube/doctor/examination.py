@@ -35,6 +35,7 @@ from fivespot.core.doctor import admission, checks, fleet_health, plain_nodes
 from fivespot.core.doctor.checks import Diagnosis, Grade, failed, ok, shortened
 from fivespot.core.doctor.deployments import Deployment, controller_account, read_deployment, replicas
 from fivespot.core.doctor.permissions import (
+    FOR_PLAIN_NODES,
     KUBECONFIGS,
     LEND_NODES,
     controller,
@@ -112,7 +113,10 @@ class Examination:
         yield Section(title="machines", findings=tuple(shortened(findings)))
         of_capi = [machine for machine in machines if not machine.intent.node_name]
         needs_capi = bool(of_capi) or not machines
-        capi, made_of = await self._cluster_api(of_capi, now) if needs_capi else ([_NO_CLUSTER_API], set())
+        other = None if account is None or self.impersonating else (self.namespace, account)
+        capi, made_of = (
+            await self._cluster_api(of_capi, now, other) if needs_capi else ([_NO_CLUSTER_API], set())
+        )
         if of_capi:
             capi += await try_creations(self.gateway, of_capi, made_of, now)
         yield Section(title="Cluster API", findings=tuple(shortened(capi)))
@@ -120,7 +124,6 @@ class Examination:
         at_work = [
             machine for machine in machines if machine.intent.node_name or not is_switched_off(machine)
         ]
-        other = None if account is None or self.impersonating else (self.namespace, account)
         yield Section(title="permissions", findings=tuple(await self._permissions(at_work, made_of, other)))
         if in_service:
             yield Section(title="schedules", findings=tuple(shortened(checks.providers(providers, now))))
@@ -228,7 +231,7 @@ class Examination:
     # Cluster API, and the kinds that machines embed
 
     async def _cluster_api(
-        self, machines: list[MachineView], now: datetime
+        self, machines: list[MachineView], now: datetime, account: tuple[str, str] | None
     ) -> tuple[list[Diagnosis], set[Resource]]:
         """Return the findings, and the kinds that the machines embed."""
         findings: list[Diagnosis] = []
@@ -241,7 +244,10 @@ class Examination:
             in_service = (each for each in machines if not is_switched_off(each))
             findings += checks.clusters(in_service, await self._all(CLUSTERS))
         except KindNotServed as error:
-            findings.append(checks.cluster_api_missing(str(error), needed=bool(machines)))
+            # Only a controller that may lend the Nodes of its own cluster is of use without Cluster API.
+            rights = await permissions(self.gateway, FOR_PLAIN_NODES, "permissions", account)
+            needed = bool(machines) or any(each.level is Grade.FAILED for each in rights)
+            findings.append(checks.cluster_api_missing(str(error), needed=needed))
         except FivespotError as error:
             findings.append(unread("Cluster API", error))
         in_use: set[Resource] = set()
