@@ -162,3 +162,22 @@ async def test_server_enforces_the_rules_of_spec_node(here: Lab) -> None:
         with pytest.raises(Invalid, match="it cannot change"):
             await here.gateway.merge_patch(machines, NAMESPACE, DESK, {"spec": spec})
     await here.gateway.merge_patch(machines, NAMESPACE, DESK, {"spec": {"killSwitch": True}})
+
+
+@pytest.mark.quick(0)
+@story_of_a_lab
+async def test_slow_deletions_leave_the_slots_to_other_reclaims(here: Lab) -> None:
+    busy, other = StandingNode(here), StandingNode(here, "other")
+    for node in (busy, other):
+        node.add_machine(reclaim={})
+    await here.live()
+    await here.rest(5)
+    for number in range(36):
+        busy.add_pod(f"web-{number}")
+    slow = {"verb": "delete", "resource": "pods", "when": lambda asked: asked.name.startswith("web-")}
+    here.management.faults.add(Delay(25), times=None, **slow)
+    busy.request()
+    await here.rest(3.5)
+    other.request()
+    await here.rest(0.5)
+    assert not other.pods()

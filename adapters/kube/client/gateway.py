@@ -185,6 +185,18 @@ class Gateway(Operations):
             slow_after=slow_after,
         )
 
+    def second_client(self, *, slow_after: float) -> Self:
+        """Return a client for the same cluster and account, with its own connections and slots."""
+        return type(self)(
+            _Connection(self._connection.credentials, allow_local=self._connection.allow_local),
+            in_flight=IN_FLIGHT,
+            bound=ANSWER_BYTES,
+            renew=self._renew,
+            fence=self._fence,
+            answered=self.answered,
+            slow_after=slow_after,
+        )
+
     @property
     def silence(self) -> float:
         """Seconds since the last byte from the server; infinite before the first."""
@@ -281,7 +293,7 @@ class _Connection:
     """The HTTP session for one set of credentials. `allow_local` is False for a tenant's servers."""
 
     def __init__(self, credentials: Credentials, *, allow_local: bool = True) -> None:
-        self.credentials = credentials
+        self.credentials, self.allow_local = credentials, allow_local
         context = credentials.context
         self._base = context.server.rstrip("/")
         # With a proxy, this process connects only to the proxy. The operator chose it, so it may be local.

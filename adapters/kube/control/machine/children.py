@@ -27,7 +27,7 @@ from fivespot.adapters.telemetry.metrics import Metrics
 from fivespot.core.api import reasons
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown
 from fivespot.core.decision.observation import MachineView, NodeView
-from fivespot.core.doctor.permissions import PRINT_ROLES
+from fivespot.core.doctor.permissions import LEND_NODES, PRINT_ROLES
 from fivespot.core.errors import FivespotError
 from fivespot.core.ports import Clock
 from fivespot.core.reconcile.urgency import URGENT_PATIENCE
@@ -41,11 +41,8 @@ _SILENT: Final = 15.0
 """Seconds for which the watch of Nodes may fail before the child cluster counts as unreachable."""
 _LISTEN: Final = 5.0
 """Seconds between checks whether a child cluster is silent. A check sends no request."""
-_GRANT_OWN_CLUSTER: Final = (
-    "for spec.node, set the chart value lendNodes, or run: 5spot manifests --lend-nodes | kubectl apply -f -"
-)
 OWN_CLUSTER: Final = ChildKey(namespace="", secret="", entry="")
-"""The controller's own cluster, as the child cluster of `spec.node`. It uses the controller's client."""
+"""The controller's own cluster, as the child cluster of `spec.node`. It needs no Secret."""
 
 
 def child_key(machine: MachineView) -> ChildKey:
@@ -65,7 +62,7 @@ def _shared_key(namespace: str, secret: str, entry: str) -> ChildKey:
 class Child:
     """A child cluster: its client and its streams. `heard` is set once its Nodes have been read.
 
-    The client of the controller's `own` cluster outlasts it.
+    `own` says that it is the controller's own cluster.
     """
 
     gateway: Gateway
@@ -104,14 +101,13 @@ class Child:
         """Return the end of a fault's message: how to grant the permissions for the own cluster."""
         # RBAC's message always has these words. Any other 403 comes from an admission plugin.
         denied = isinstance(fault, Forbidden) and f'cannot {fault.asked.verb} resource "' in fault.message
-        return f"; {_GRANT_OWN_CLUSTER}" if self.own and denied else ""
+        return f"; to grant it: {LEND_NODES}" if self.own and denied else ""
 
     async def close(self) -> None:
         """Stop the streams and close the client."""
         await self.watches.close()
         await self.authors.close()
-        if not self.own:
-            await self.gateway.close()
+        await self.gateway.close()
 
     async def retire(self, written: Callable[[], Awaitable[None]]) -> None:
         """Stop the streams, and close the client when `written` and its requests in flight have ended.
@@ -249,7 +245,9 @@ class Children:
         """
         if key == OWN_CLUSTER:
             if entry.child is None:
-                await self._swap(key, entry, self._made(key, entry, self._gateway), "")
+                # With shared slots, slow deletions of pods would delay the status and other reclaims.
+                gateway = self._gateway.second_client(slow_after=URGENT_PATIENCE)
+                await self._swap(key, entry, self._made(key, entry, gateway), "")
             return
         try:
             text = self._kubeconfig(key)
