@@ -7,6 +7,7 @@ import attrs
 
 from fivespot.core import names
 from fivespot.core.agent.heartbeat import confirmation
+from fivespot.core.api.machine_status import ReclaimState
 from fivespot.core.decision.actions import Part
 from tests.core.decision import moves
 from tests.core.decision.life import DAEMON, POD, Life
@@ -131,7 +132,9 @@ def agent_scans(life: Life) -> bool:
 
 def owner_asks(life: Life) -> bool:
     """Write a request. On a closed Node only an older agent does, and that is no reclaim."""
-    before = life.history.reclaimed
+    before, record = life.history.reclaimed, life.view.status.reclaim
+    if record is not None and record.state is ReclaimState.IN_PROGRESS:
+        return False  # on a Node that has registered again; the reclaim still counts from the first request
     asked = moves.request_reclaim(life)
     life.history.reclaimed = before or (asked and life.lent)
     return asked
