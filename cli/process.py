@@ -4,6 +4,7 @@ The election is in `adapters/kube/runtime/manager.py`, and the controllers are i
 """
 
 import asyncio
+import contextlib
 import functools
 import logging
 import signal
@@ -41,6 +42,7 @@ def serve(run: "Callable[[Process], Awaitable[None]]", options: ProcessOptions) 
     from fivespot.adapters.telemetry import logs  # noqa: PLC0415 - not for --help
 
     logs.configure(options.log_level, options.log_format, unescaped(sys.stderr))
+    _allow_all_open_files()
     try:
         asyncio.run(_until_signal(run, options))
     except* FivespotError as group:
@@ -48,6 +50,15 @@ def serve(run: "Callable[[Process], Awaitable[None]]", options: ProcessOptions) 
         while isinstance(first, BaseExceptionGroup):
             first = first.exceptions[0]
         raise click.ClickException(_told(first)) from None
+
+
+def _allow_all_open_files() -> None:
+    """Each watch has a connection, and each closed Node a watch. The usual soft limit is only 1,024."""
+    with contextlib.suppress(ImportError, OSError, ValueError):
+        import resource  # noqa: PLC0415 - not on Windows
+
+        most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+        resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
 
 
 def _told(error: BaseException) -> str:

@@ -1,6 +1,7 @@
 """`5spot controller run --with-providers`: one process does the work of both commands."""
 
 import asyncio
+import resource
 import signal
 import subprocess
 import urllib.request
@@ -59,3 +60,15 @@ def test_providers_use_their_lease_and_end_with_ctrl_c(floors: Floors) -> None:
             process.kill()
     assert not holder(LEADER_LEASE)
     assert not holder(PROVIDER_LEASE)
+
+
+@pytest.mark.quick(0)
+@on_floors
+def test_controller_may_open_a_connection_for_each_node(floors: Floors) -> None:
+    line = ["prlimit", "--nofile=100:2000", *FIVESPOT, "controller", "run", "--no-leader-elect"]
+    with subprocess.Popen([*line, "--kubeconfig", floors.kubeconfig], stderr=subprocess.PIPE) as process:
+        try:
+            assert b"connected to" in process.stderr.readline()
+            assert resource.prlimit(process.pid, resource.RLIMIT_NOFILE) == (2000, 2000)
+        finally:
+            process.kill()
