@@ -118,7 +118,7 @@ def test_commands_run_or_at_least_parse(page, tmp_path, monkeypatch):
         if program not in PROGRAMS or not words:
             continue
         files = parse(PROGRAMS[program], words)
-        needs_cluster = len(files) < {"explain": 1, "diff": 2}.get(words[0], 0)
+        needs_cluster = "--nodes" in words or len(files) < {"explain": 1, "diff": 2}.get(words[0], 0)
         if words[0] in OFFLINE and not needs_cluster and all(Path(file).exists() for file in files):
             done = run(*words)
             assert done.status == 0 or (words[0], done.status) == ("diff", 1), (words, done.out, done.err)
