@@ -26,7 +26,8 @@ _IMAGE = re.compile(
 @click.option(
     "--image",
     metavar="IMAGE",
-    help="The image of 5-Spot in your registry, with a tag or a digest.  [required without --trial]",
+    help="The image of 5-Spot in your registry, with a tag or a digest.  "
+    "[default: none; required without --trial]",
 )
 @click.option(
     "--trial",
