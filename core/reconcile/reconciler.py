@@ -22,7 +22,7 @@ from fivespot.core.reconcile.caps import Stage, begins
 from fivespot.core.reconcile.hosts import Hosts
 from fivespot.core.reconcile.memory import Memory
 from fivespot.core.reconcile.result import Progress, Result
-from fivespot.core.reconcile.urgency import PATIENCE, URGENT_PATIENCE
+from fivespot.core.reconcile.urgency import URGENT_PATIENCE, patience_with
 
 _CONFIRMATIONS: Final = len(Part)
 _RECOUNT: Final = 60.0
@@ -48,6 +48,7 @@ class Reconciler:
     Attributes:
         check_later: has `check_spec` called for a key when no other work waits.
         dirty: returns whether another reconcile of a key follows at once.
+        fleet_size: returns the number of machines.
         urgent: whether a person waits for the machines that it gets.
         decide: a wrapper here sees every observation and decision.
     """
@@ -62,12 +63,14 @@ class Reconciler:
     metrics: ReconcileMetrics | None = None
     check_later: Callable[[str], None] = lambda _: None
     dirty: Callable[[str], bool] = lambda _: False
+    fleet_size: Callable[[], int] = lambda: 1
     urgent: bool = False
     decide: Callable[[Observation, datetime, Policy], Decision] = decide
 
     async def reconcile(self, key: str, view: MachineView, memory: Memory) -> Result:
         """Take the next step of a machine."""
-        pending, patience = self.observer.follow(view, memory), URGENT_PATIENCE if self.urgent else PATIENCE
+        pending = self.observer.follow(view, memory)
+        patience = URGENT_PATIENCE if self.urgent else patience_with(self.fleet_size())
         if (until := memory.waits_until(patience, self.clock.monotonic(), pending=pending)) is not None:
             # The first answer enqueues this machine. If none arrives in time, decide without it.
             return Result(Progress.WAITING, at=(until,))

@@ -73,8 +73,16 @@ URGENT_PATIENCE: Final = 3.0
 
 BORROWERS_PATIENCE: Final = 0.15
 """Seconds to wait for a write that only borrowers need: the mark of a pod, or the labels of a Node."""
-PATIENCE: Final = 5.0
-"""Seconds to wait for the first answer of a watch or a child cluster, before deciding without it."""
+_LEAST_PATIENCE: Final = 5.0
+_PATIENCE_PER_MACHINE: Final = 0.01
+
+
+def patience_with(machines: int) -> float:
+    """Return the seconds to wait for the first answer of a watch or a child cluster, in a fleet of this size.
+
+    A decision without it reports a fault. The first lists of 10,000 machines take half a minute.
+    """
+    return max(_LEAST_PATIENCE, machines * _PATIENCE_PER_MACHINE)
 
 
 def leaves_without_drain(capi: CapiMachineView) -> bool:

@@ -30,6 +30,7 @@ CROWD, CROWD_NAMESPACE = 1000, "crowd"
 INACTIVE = 'fivespot_machines_by_phase{phase="Inactive"}'
 FLIPS = 5
 REST_SECONDS = 60
+_WRITES = ("create", "patch", "delete")
 
 pytestmark = pytest.mark.timeout(3600)
 
@@ -59,12 +60,17 @@ def _all_passed(metrics: Mapping[str, float], machines: int = FLEET.machines) ->
 
 def _restarted(plane: ControlPlane, folder: Path, what: str, machines: int = FLEET.machines) -> None:
     """Return the time from start to the last reconcile, and memory, CPU and requests of the idle process."""
+    before = len(_requests(plane))
     with fleets.controller(plane, folder, "--no-leader-elect") as running:
-        took = running.wait(lambda metrics: _all_passed(metrics, machines), 1800)
-        print(f"{what}: start to all reconciled {took:.1f} s, CPU {running.cpu():.1f} s, {_memory(running)}")
+        begun = time.monotonic()
+        running.wait(lambda metrics: _all_passed(metrics, machines), 1800)
+        # A pass that only waits for a list counts as a reconcile, too.
+        running.at_rest()
+        took, writes = time.monotonic() - begun, [it for it in _requests(plane)[before:] if it[0] in _WRITES]
+        print(f"{what}: start to rest {took:.1f} s, CPU {running.cpu():.1f} s, {_memory(running)}")
+        assert not Counter(writes)
         if not machines:
             return
-        time.sleep(5)
         requests, cpu, passes = len(_requests(plane)), running.cpu(), running.passes()
         time.sleep(REST_SECONDS)
         found = _requests(plane)[requests:]
@@ -128,7 +134,7 @@ def test_machines_with_their_nodes(
             plane.send_signal("kube-controller-manager", signal.SIGSTOP)
             asyncio.run(_with_gateway(plane, lambda gateway: _join_all(gateway, fleet)))
             running.wait(fleets.in_phase("Active", machines), 1800)
-            running.wait(fleets.queue_is_empty, 1800)
+            running.at_rest(1800)
             print(f"{machines} active, with their Nodes: {_memory(running)}")
         _restarted(plane, tmp_path, f"{machines} active, with Machines, hosts and Nodes", machines)
         plane.send_signal("kube-controller-manager", signal.SIGCONT)

@@ -10,12 +10,13 @@ T = TypeVar("T", bound=Hashable)
 class ReverseIndex(Generic[K, T]):
     """Finds the keys that refer to a thing.
 
-    The values are tuples, because most have one entry, and sets need five times the memory.
+    Most things have one key, in a tuple: a dict needs five times the memory. Others have thousands, in a
+    dict: to copy a tuple for each change would take quadratic time.
     """
 
     def __init__(self) -> None:
         self._things: dict[K, tuple[T, ...]] = {}
-        self._keys: dict[T, tuple[K, ...]] = {}
+        self._keys: dict[T, tuple[K] | dict[K, None]] = {}
 
     def put(self, key: K, things: Iterable[T]) -> None:
         """Replace the things that a key refers to. Without things, remove the key."""
@@ -26,7 +27,7 @@ class ReverseIndex(Generic[K, T]):
                 self._remove(thing, key)
         for thing in wanted:
             if thing not in before:
-                self._keys[thing] = (*self._keys.get(thing, ()), key)
+                self._add(thing, key)
         if wanted:
             self._things[key] = wanted
         else:
@@ -34,14 +35,22 @@ class ReverseIndex(Generic[K, T]):
 
     def of(self, thing: T) -> tuple[K, ...]:
         """Return the keys that refer to a thing."""
-        return self._keys.get(thing, ())
+        return tuple(self._keys.get(thing, ()))
 
     def __len__(self) -> int:
         """The number of things that a key refers to."""
         return len(self._keys)
 
+    def _add(self, thing: T, key: K) -> None:
+        keys = self._keys.get(thing)
+        if isinstance(keys, dict):
+            keys[key] = None
+        else:
+            self._keys[thing] = (key,) if keys is None else dict.fromkeys((*keys, key))
+
     def _remove(self, thing: T, key: K) -> None:
-        keys = self._keys.pop(thing)
-        at = keys.index(key)
-        if left := keys[:at] + keys[at + 1 :]:
-            self._keys[thing] = left
+        keys = self._keys[thing]
+        if isinstance(keys, dict) and len(keys) > 1:
+            del keys[key]
+        else:
+            del self._keys[thing]

@@ -19,6 +19,7 @@ A key is in one of these states:
 
 import heapq
 import itertools
+from collections import OrderedDict
 from collections.abc import Callable, Hashable
 from datetime import datetime
 from random import Random
@@ -54,7 +55,8 @@ class Queue(Generic[K]):
 
     def __attrs_post_init__(self) -> None:
         # One lane for each urgency, by tenant. Dictionaries are ordered sets here: first in, first out.
-        self._lanes: tuple[dict[str, dict[K, None]], ...] = tuple({} for _ in Urgency)
+        # To find its first key, a plain dict walks over all that were removed before it.
+        self._lanes: tuple[dict[str, OrderedDict[K, None]], ...] = tuple({} for _ in Urgency)
         self._ready: dict[K, Urgency] = {}
         self._processing: dict[K, tuple[str, Urgency]] = {}
         self._dirty: dict[K, Urgency] = {}
@@ -83,7 +85,7 @@ class Queue(Generic[K]):
                 return
             self._leave_lane(key)
         self._ready[key] = wanted
-        self._lanes[wanted].setdefault(self._tenant(key), {})[key] = None
+        self._lanes[wanted].setdefault(self._tenant(key), OrderedDict())[key] = None
 
     def _leave_lane(self, key: K) -> None:
         """Remove a ready key, and move its tenant to the end of the lane."""

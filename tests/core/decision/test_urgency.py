@@ -9,7 +9,7 @@ from fivespot.core.api.machine_status import Manner, ScheduledMachineStatus, Shu
 from fivespot.core.decision.observation import MachineView, NodeView, ProviderView
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.names import OVERRIDE, RECLAIM_REQUESTED
-from fivespot.core.reconcile.urgency import Urgency, urgency_of
+from fivespot.core.reconcile.urgency import Urgency, patience_with, urgency_of
 from tests.support import builders
 
 
@@ -48,3 +48,7 @@ def test_reclaim_request_is_urgent_if_the_machine_exists() -> None:
     assert urgency_of(machine, node, created=True) is Urgency.NOW
     machine = attrs.evolve(machine, status=ScheduledMachineStatus(machine_ref=ObjectReference(name="desk")))
     assert urgency_of(machine, node) is Urgency.NOW
+
+
+def test_large_fleet_waits_longer_for_its_first_lists() -> None:
+    assert [patience_with(machines) for machines in (1, 500, 10_000)] == [5, 5, 100]

@@ -199,6 +199,7 @@ class MachineController:
             metrics=metrics,
             check_later=self._dry_runs.add,
             dirty=self._loop.dirty,
+            fleet_size=self._views.__len__,
             urgent=urgent,
         )
 
