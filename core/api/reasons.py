@@ -211,6 +211,9 @@ NODE_RETURNED: Final = _reason("NodeReturned", _WARNING,
 PODS_ON_CLOSED_NODE: Final = _reason("PodsOnClosedNode", _WARNING,
     "pods have arrived on the closed Node of `spec.node`; they are evicted",
     "remove their toleration or `nodeName`, or label them `cluster.x-k8s.io/drain: skip`")
+PODS_SPARED: Final = _reason("PodsSpared", _WARNING,
+    "pods with the label `cluster.x-k8s.io/drain: skip` keep running on the closed Node of `spec.node`",
+    "if they are a borrower's, delete them, and have the label removed")
 PODS_WAIT_FOR_HOST: Final = _reason("PodsWaitForHost", _WARNING,
     "evicted pods cannot end, because the host of the closed Node is off or asleep",
     "wake the host; if it stays off, run the command in the message")

@@ -22,7 +22,7 @@ from fivespot.core.decision.policy import Policy
 from fivespot.core.instant import later
 
 Cluster = tuple[str, str]
-"""Namespace and name of a CAPI Cluster."""
+"""Namespace and name of a CAPI Cluster; for `spec.node`, of its Secret, or empty in the own cluster."""
 
 _AT_LEAST: Final = timedelta(minutes=1)
 
@@ -191,12 +191,21 @@ def claim_of(machine: MachineView) -> Claim:
     meta, spec = machine.metadata, machine.spec
     claim = Claim(
         key=meta.key,
-        cluster=(meta.namespace, machine.intent.cluster_name),
+        cluster=_cluster_of(machine),
         failed=bool(machine.status.failed_joins),
         created_at=meta.created_at,
     )
     # A machine with an invalid spec can only drain. It has the default priority.
     return claim if spec is None else attrs.evolve(claim, priority=spec.priority)
+
+
+def _cluster_of(machine: MachineView) -> Cluster:
+    intent = machine.intent
+    if intent.in_own_cluster:
+        return "", ""
+    return machine.metadata.namespace, intent.kubeconfig_secret[
+        0
+    ] if intent.node_name else intent.cluster_name
 
 
 def admit(waiting: Iterable[Claim], under_way: Iterable[Claim], caps: Caps) -> tuple[str, ...]:

@@ -9,6 +9,7 @@ from fivespot.core.names import CAPI_GROUP
 from fivespot.core.simulation.standing_nodes import by_node, node_of
 
 CLUSTER_VERSION: Final = "v1beta2"
+_LONGEST_LABEL: Final = 63
 
 
 def missing_objects(
@@ -40,7 +41,8 @@ def missing_objects(
 
 
 def _node(node: NodeView) -> dict[str, Any]:
-    labels = {"kubernetes.io/hostname": node.name, **node.labels}
+    # A Node's name may be longer than the value of a label.
+    labels = {"kubernetes.io/hostname": node.name[:_LONGEST_LABEL].rstrip(".-"), **node.labels}
     return _object("v1", "Node", "", node.name) | {
         "metadata": {"name": node.name, "labels": labels, "annotations": dict(node.annotations)},
         "spec": {"taints": [{"key": taint.key, "effect": taint.effect} for taint in node.taints]},

@@ -151,8 +151,10 @@ spec:
       operations: [DELETE]
       resources: [scheduledmachines]
   validations:
-  # Without lastNode, the controller has never touched the Node.
-  - expression: "!has(oldObject.spec.node) || !oldObject.?status.?lastNode.hasValue()"
+  # Without lastNode, the controller has never touched the Node. With these reasons, it no longer does.
+  - expression: >-
+      !has(oldObject.spec.node) || !oldObject.?status.?lastNode.hasValue()
+        || oldObject.status.?conditions.orValue([]).exists(each, each.reason in ['NoConsent', 'NodeRefused', 'NodeNotFound'])
     messageExpression: >-
       'Node ' + oldObject.spec.node.name + ' stays closed; to open it for good: kubectl taint node ' + oldObject.spec.node.name
         + ' 5spot.finos.org/closed:NoSchedule-'

@@ -7,7 +7,7 @@ run on one host with systemd. These things are not as a user has them:
 * The kubelet is no service, and has its own mounts. The host gets a copy of its kubeconfig, where kubeadm
   puts it.
 * The host's shell is root's, so `sudo` is left out.
-* Evenings and mornings are edits of the schedule. The first precedes the fifth command, so any hour will do.
+* Evenings and mornings are edits of the schedule. The first precedes the controller, so any hour will do.
 * The controller has a longer Lease.
 * The Job has two short indexes, and a folder as its volume. The machine gets the `notice` that it needs.
 """
@@ -205,9 +205,9 @@ def office(
 
 @contextlib.contextmanager
 def five_commands(office: Office) -> Iterator[None]:
-    """Type them. The last one runs during the block, and ends with Ctrl-C."""
+    """Type them. The controller runs during the block, and ends with Ctrl-C."""
     section = (product.ROOT / "README.md").read_text().partition("## Lend a Node of your cluster\n")[2]
-    install, describe, consent, agent, run = pages.commands(section.partition("\n## ")[0])
+    install, describe, consent, run, agent = pages.commands(section.partition("\n## ")[0])
     office.type(install)
     office.plane.wait_for_definitions()
     printed = office.type(describe).stderr
@@ -215,12 +215,13 @@ def five_commands(office: Office) -> Iterator[None]:
     with pytest.raises(KubectlFailed, match="not allowed to modify labels"):
         office.plane.kubectl(*consent.split()[1:], kubeconfig=office.node.kubeconfig)
     office.type(consent)
-    office.type_on_desk(agent.removeprefix("sudo "))
     office.set_schedule(night=False)
     controller = Process(("bash", "-c", f"exec {run}"), office.work.with_name("run.log"), office.environment)
     controller.start()
     assert controller.popen is not None
     try:
+        office.reach("Inactive")
+        office.type_on_desk(agent.removeprefix("sudo "))
         yield
         controller.popen.send_signal(signal.SIGINT)
         assert controller.popen.wait(timeout=240) == 0

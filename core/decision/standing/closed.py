@@ -6,7 +6,6 @@ import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
-from fivespot.core.api.machine_spec import DrainTimeout
 from fivespot.core.decision.actions import DeletePod, EvictPod
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import value_of
@@ -37,8 +36,8 @@ def keep_closed(
     return attrs.evolve(
         plan,
         groups=groups_of(*plan.groups, ending),
-        disturbed=_disturbed(node, pods, drain),
-        wakes=(*plan.wakes, deadline) if deadline is not None and drain.remaining else plan.wakes,
+        disturbed=_disturbed(node, pods, drain) or _spared(context, node),
+        wakes=(*plan.wakes, deadline) if drain.remaining else plan.wakes,
     )
 
 
@@ -50,10 +49,11 @@ def _unwanted(context: ReconcileContext) -> list[PodView]:
     return [pod for pod in pods if not pod.skips_drain]
 
 
-def _deadline(context: ReconcileContext) -> datetime | None:
-    """Return when a disruption budget stops to protect them. The time runs from their first report."""
-    if context.machine.intent.on_drain_timeout is DrainTimeout.HOLD:
-        return None
+def _deadline(context: ReconcileContext) -> datetime:
+    """Return when a disruption budget stops to protect them. The time runs from their first report.
+
+    `onDrainTimeout: Hold` does not apply: on a closed Node, the owner has no reclaim to end the wait.
+    """
     before = condition(context.status.conditions, reasons.NODE_UNDISTURBED)
     reported = before is not None and before.reason == reasons.PODS_ON_CLOSED_NODE
     since = before.last_transition_time if before is not None and reported else None
@@ -61,14 +61,14 @@ def _deadline(context: ReconcileContext) -> datetime | None:
 
 
 def _ends(
-    context: ReconcileContext, node: NodeView, drain: Drain, deadline: datetime | None
+    context: ReconcileContext, node: NodeView, drain: Drain, deadline: datetime
 ) -> list[EvictPod] | list[DeletePod]:
     if is_due_back_now(context.target.manner, context.target.decider):
         unwanted = {pod.uid for pod in drain.remaining}
         return [each for each in pod_deletions(context, node) if each.uid in unwanted]
     if context.paused_by is not None:
         return []
-    if deadline is not None and context.now >= deadline:
+    if context.now >= deadline:
         return overdue_deletions(drain, node)
     return evictions(context, drain, node)
 
@@ -80,3 +80,11 @@ def _disturbed(node: NodeView, pods: list[PodView], drain: Drain) -> ConditionSt
     if pods and not node.reachable:
         return ConditionState("Unknown", reasons.PODS_WAIT_FOR_HOST, messages.pods_wait(node.name, pods))
     return None
+
+
+def _spared(context: ReconcileContext, node: NodeView) -> ConditionState | None:
+    """Name the pods that stay by their label. Any borrower can set it, and no reset ends them."""
+    pods = [pod for pod in value_of(context.obs.pods) or () if has_to_go(pod) and not pod.deleting]
+    return (
+        ConditionState("True", reasons.PODS_SPARED, messages.pods_spared(node.name, pods)) if pods else None
+    )

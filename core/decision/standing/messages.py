@@ -94,6 +94,13 @@ def pods_arrived(node: str, pods: Sequence[PodView]) -> str:
     )
 
 
+def pods_spared(node: str, pods: Sequence[PodView]) -> str:
+    return (
+        f"Node {node} is closed, but these pods stay, because they have the label {DRAIN}: skip: "
+        f"{_named(pods)}. If the owner needs the host, delete them, or set spec.killSwitch"
+    )
+
+
 def pods_wait(node: str, pods: Sequence[PodView]) -> str:
     return (
         f"Node {node} does not answer, so these pods cannot end, and may get no successor: {_named(pods)}. "

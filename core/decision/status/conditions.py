@@ -251,8 +251,10 @@ class _Row(NamedTuple):
     warns: bool = False
 
 
-_ALWAYS_WARN: Final = frozenset({*AGENT_PROBLEMS, reasons.HOST_UNREACHABLE, reasons.PODS_WAIT_FOR_HOST})
-"""Reasons that get an Event also while their condition is Unknown."""
+_ALWAYS_WARN: Final = frozenset(
+    {*AGENT_PROBLEMS, reasons.HOST_UNREACHABLE, reasons.PODS_WAIT_FOR_HOST, reasons.PODS_SPARED}
+)
+"""Reasons that get an Event also while their condition is not False."""
 _TABLE: Final = (
     _Row(reasons.READY, attrgetter("ready")),
     _Row(reasons.SCHEDULED, _scheduled),

@@ -7,11 +7,12 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from fivespot.core.api.machine_spec import SecretKeyReference
 from fivespot.core.api.machine_status import LastJoin, Manner, Provisioning, ScheduledMachineStatus, Shutdown
 from fivespot.core.decision.decide import decide
-from fivespot.core.decision.observation import Slot
+from fivespot.core.decision.observation import Intent, Slot
 from fivespot.core.decision.policy import DEFAULT_POLICY
-from fivespot.core.reconcile.caps import Caps, Claim, Stage, UnderWay, admit, begins, under_way
+from fivespot.core.reconcile.caps import Caps, Claim, Stage, UnderWay, admit, begins, claim_of, under_way
 from tests.core.decision.observations import NOW, down, machine, provider, up
 
 NOON = datetime(2026, 3, 2, 12, tzinfo=UTC)
@@ -141,3 +142,16 @@ LEAVING = ScheduledMachineStatus(
 )
 def test_stage_is_derived_from_status(status: ScheduledMachineStatus, expected: UnderWay | None) -> None:
     assert under_way(status, DEFAULT_POLICY) == expected
+
+
+def test_plain_nodes_count_by_their_cluster() -> None:
+    def cluster(namespace: str, secret: str = "") -> tuple[str, str]:
+        view = machine()
+        intent = Intent(
+            node_name="desk", kubeconfig_secret_ref=SecretKeyReference(name=secret) if secret else None
+        )
+        metadata = attrs.evolve(view.metadata, namespace=namespace)
+        return claim_of(attrs.evolve(view, metadata=metadata, intent=intent)).cluster
+
+    assert cluster("a") == cluster("b")
+    assert len({cluster("a"), cluster("a", "lab"), cluster("a", "rack")}) == 3

@@ -77,7 +77,9 @@ def a_loan_ends_only_on_a_tainted_and_drained_node(seen: "Seen") -> str | None:
 
 
 def only_the_owner_overrules_hold(seen: "Seen") -> str | None:
-    holds = seen.obs.machine.intent.on_drain_timeout is DrainTimeout.HOLD
+    """Hold is for the drain. On a closed Node, the owner could not end the wait."""
+    node = value_of(seen.obs.node)
+    holds = seen.obs.machine.intent.on_drain_timeout is DrainTimeout.HOLD and not states.is_closed(node)
     return repr(seen.actions) if holds and not seen.urgent and seen.some(act.DeletePod) else None
 
 

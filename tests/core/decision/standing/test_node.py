@@ -250,8 +250,9 @@ def test_sleeping_desk_is_closed_and_names_its_pods() -> None:
 # A closed Node
 
 
-def test_protected_pod_on_a_closed_node_ends_at_the_time_out() -> None:
-    told = at("closed", moves.toggle_budget, desk.pod_arrives)
+@pytest.mark.parametrize("edits", [(), (desk.HOLD,)], ids=["Force", "Hold"])
+def test_protected_pod_on_a_closed_node_ends_at_the_time_out(edits: tuple[Move, ...]) -> None:
+    told = at("closed", *edits, moves.toggle_budget, desk.pod_arrives)
     life, began = told.life, told.life.now
     assert "default/web-1" in found(life, "NodeUndisturbed").message
     unreadable = UNREADABLE[act.Part.PODS]
@@ -263,7 +264,7 @@ def test_protected_pod_on_a_closed_node_ends_at_the_time_out() -> None:
 @pytest.mark.parametrize("start", ["closed", "held"])
 def test_only_the_kill_switch_ends_a_pod_that_skips_drains(start: str) -> None:
     told = at(start, desk.pod_that_skips_drains_arrives)
-    assert (len(working(told.life)), found(told.life, "NodeUndisturbed")) == (1, None)
+    assert (len(working(told.life)), state(told.life, "NodeUndisturbed")[1]) == (1, "PodsSpared")
     happens(moves.toggle_kill)(told)
     assert told.life.fake.pods == (DAEMON,)
 
