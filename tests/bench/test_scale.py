@@ -54,7 +54,10 @@ async def _with_gateway(plane: ControlPlane, work: Callable[[Gateway], Awaitable
 
 
 def _all_passed(metrics: Mapping[str, float], machines: int = FLEET.machines) -> bool:
-    passes = sum(v for k, v in metrics.items() if k.startswith("fivespot_reconciliations_total"))
+    # A pass that only waits for a list has another result.
+    passes = sum(
+        v for k, v in metrics.items() if k.startswith("fivespot_reconciliations_total") and '"ok"' in k
+    )
     return passes >= machines and fleets.queue_is_empty(metrics)
 
 
@@ -64,7 +67,6 @@ def _restarted(plane: ControlPlane, folder: Path, what: str, machines: int = FLE
     with fleets.controller(plane, folder, "--no-leader-elect") as running:
         begun = time.monotonic()
         running.wait(lambda metrics: _all_passed(metrics, machines), 1800)
-        # A pass that only waits for a list counts as a reconcile, too.
         running.at_rest()
         took, writes = time.monotonic() - begun, [it for it in _requests(plane)[before:] if it[0] in _WRITES]
         print(f"{what}: start to rest {took:.1f} s, CPU {running.cpu():.1f} s, {_memory(running)}")
