@@ -32,13 +32,14 @@ _IMAGE = re.compile(
 @click.option(
     "--trial",
     is_flag=True,
-    help="Print only the CRDs, the namespace and the admission policies, for a controller in your terminal.",
+    help="Print only the CRDs, the namespace and the admission policies, for a controller in your terminal.  "
+    "[default: no]",
 )
 @click.option(
     "--lend-nodes",
     is_flag=True,
     help="Add the permissions for machines with spec.node. "
-    "The controller can then change every Node and delete every pod of its own cluster.",
+    "The controller can then change every Node and delete every pod of its own cluster.  [default: no]",
 )
 @click.option(
     "--node-agent",
