@@ -22,7 +22,7 @@ from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.node.binaries import NodePrograms
 
 PODS = 40
-RUNS = 30
+RUNS = 10
 """Each takes about a minute."""
 
 
@@ -50,8 +50,7 @@ def test_reclaims_of_a_busy_node(at: Desk) -> None:
         at.release()
     print(f"\nseconds after the start of the program, {RUNS} runs, {PODS} busy pods")
     for step, values in seconds.items():
-        p50, p99 = (statistics.quantiles(values, n=100, method="inclusive")[rank] for rank in (49, 98))
-        print(f"{step:20} p50 {p50:7.3f}  p99 {p99:7.3f}")
+        print(f"{step:20} median {statistics.median(values):7.3f}  at most {max(values):7.3f}")
     print(
         f"no container runs {asyncio.run(without_us(at)):.3f} s after a simple client began to delete the "
         f"pods"

@@ -192,7 +192,8 @@ def test_usual_values_add_to_the_defaults(helm: Render) -> None:
 
 
 def test_agent_takes_the_flags_of_its_mode(helm: Render) -> None:
-    flags = [option.opts[0] for option in install_command.params if option.name != "owner_first"]
+    from_the_spec = ("owner_first", "programs", "on_unlock")
+    flags = [option.opts[0] for option in install_command.params if option.name not in from_the_spec]
     assert container(helm(nodeAgent=ON | {"extraArgs": flags})[AGENT])["args"][3:] == flags
     pod = helm(nodeAgent=ON | {"mode": "pod", "extraArgs": ["--dry-run", "--metrics-port", "9000"]})
     assert container(pod[AGENT])["readinessProbe"]["httpGet"]["port"] == 9000
