@@ -277,6 +277,8 @@ class Running:
 def controller(plane: ControlPlane, folder: Path, *options: str, **environment: str) -> Iterator[Running]:
     """Run the machine controller as a process."""
     line = ("controller", "run", "--allow-local-child")
+    # The benchmarks change an answer far more often than any schedule.
+    environment = {"FIVESPOT_UNSTEADY_WINDOW": "0s", **environment}
     with _running(plane, folder, CONTROLLER, *line, *options, **environment) as found:
         yield found
 
