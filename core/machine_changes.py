@@ -5,7 +5,7 @@ For `uninstall`, a machine is the stored object: one that cannot be decoded must
 
 from collections.abc import Mapping, Sequence
 from datetime import datetime
-from typing import Any, Final, Literal
+from typing import Any, Literal
 
 from fivespot.core.api import reasons
 from fivespot.core.api.codec import encode
@@ -15,15 +15,13 @@ from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.observation import MachineView, NodeView
 from fivespot.core.decision.reading.fields import condition_in, part, text_of
 from fivespot.core.decision.reclaim.manual import node_to_ask, reclaimed
-from fivespot.core.decision.standing.messages import open_command
+from fivespot.core.decision.standing.consent import LEFT_ALONE
+from fivespot.core.decision.standing.messages import close_command, open_command
 from fivespot.core.decision.standing.steps import is_closed
 from fivespot.core.decision.status import messages
 from fivespot.core.decision.want.override import Override, override_of
 from fivespot.core.errors import FivespotError
-from fivespot.core.names import CLAIMED_BY, CLOSED_TAINT, FINALIZER, ORPHAN, OVERRIDE
-
-_LEFT_ALONE: Final = (reasons.NO_CONSENT, reasons.NODE_REFUSED, reasons.NODE_NOT_FOUND)
-"""The reasons of a machine that does not touch the Node of its `spec.node`."""
+from fivespot.core.names import CLAIMED_BY, FINALIZER, ORPHAN, OVERRIDE
 
 
 def override_patch(
@@ -67,7 +65,7 @@ def node_for_request(machine: MachineView) -> tuple[str, str]:
         return node_to_ask(machine)
     if (reclaim := reclaimed(machine)) is not None:
         problem = f"is reclaimed already: {reclaim.reason}"
-    elif ready is not None and ready.reason in _LEFT_ALONE:
+    elif ready is not None and ready.reason in LEFT_ALONE:
         problem = f"cannot close its Node: {ready.message}"
     elif machine.status.node_ref is None:
         keep = f"5spot override {meta.key} off"
@@ -112,11 +110,10 @@ def closed_node_notes(
         for secret, names in sorted(closed.items())
     ]
     if opened:
-        nodes = " ".join(sorted(opened))
         notes.append(
             "These Nodes are NOT closed: they had no consent, or no controller has seen their machines. "
             "Their pods keep running. To keep new pods off:\n"
-            f"  kubectl taint node {nodes} --overwrite {CLOSED_TAINT}:NoSchedule"
+            f"  {close_command(sorted(opened))}"
         )
     return notes
 
@@ -124,7 +121,7 @@ def closed_node_notes(
 def _closes(machine: Mapping[str, Any]) -> bool:
     """Whether the controller closes the Node of a machine with `spec.node` before it lets the machine go."""
     reason = condition_in(part(machine, "status"), reasons.READY).get("reason")
-    return FINALIZER in (machine["metadata"].get("finalizers") or ()) and reason not in _LEFT_ALONE
+    return FINALIZER in (machine["metadata"].get("finalizers") or ()) and reason not in LEFT_ALONE
 
 
 def propagation(machine: Mapping[str, Any]) -> Literal["Background", "Orphan"]:

@@ -16,12 +16,12 @@ from fivespot.core.decision.lending import is_lent, is_switched_off
 from fivespot.core.decision.node.agent_readiness import AGENT_PROBLEMS
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.phase import Phase
+from fivespot.core.decision.standing.consent import REFUSED
 from fivespot.core.decision.status.judge import Trouble, due_back, is_joining, judge
 from fivespot.core.ports import Clock
 from fivespot.core.reconcile.memory import Memory
 
 _BLOCKED: Final = frozenset({reasons.DRAIN_BLOCKED, reasons.NODE_DRAIN_FAILED, reasons.NODE_DRAIN_TIMED_OUT})
-_LEFT_ALONE: Final = frozenset({reasons.NO_CONSENT, reasons.NODE_REFUSED})
 
 
 class _Judged(NamedTuple):
@@ -157,7 +157,7 @@ def _is_ready(status: ScheduledMachineStatus) -> bool:
 def _is_out_of_reach(status: ScheduledMachineStatus) -> bool:
     reachable = condition(status.conditions, reasons.CHILD_CLUSTER_REACHABLE)
     ready = condition(status.conditions, reasons.READY)
-    forbidden = ready is not None and ready.reason in _LEFT_ALONE
+    forbidden = ready is not None and ready.reason in REFUSED
     return is_lent(status) and (forbidden or (reachable is not None and reachable.status != "True"))
 
 

@@ -51,7 +51,6 @@ class ReconcileContext:
     status: ScheduledMachineStatus
     verdict: Verdict
     spot: SpotScheduleStatus
-    schedule: Effective
     facts: targets.Facts
     target: targets.Target
     node: Known[NodeView]
@@ -68,6 +67,11 @@ class ReconcileContext:
     check_at: datetime | None = None
     adoptions: tuple[AdoptOwner, ...] = ()
     lent_since: datetime | None = None
+
+    @property
+    def schedule(self) -> Effective:
+        """The provider's answer that counts: the present one, else the last one."""
+        return self.facts.schedule
 
     @property
     def removal_time(self) -> datetime:

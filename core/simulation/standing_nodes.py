@@ -1,23 +1,21 @@
 """The Nodes of `spec.node` at the start of a simulation or a sandbox."""
 
 from collections.abc import Iterable
-from typing import Final
 
 from fivespot.core import names
 from fivespot.core.api import reasons
 from fivespot.core.decision.observation import MachineView, NodeView
 from fivespot.core.decision.phase import Phase
+from fivespot.core.decision.standing.consent import LEFT_ALONE
 from fivespot.core.decision.standing.steps import TAINT
 from fivespot.core.fleet import Machine
 from fivespot.core.instant import format_instant
 from fivespot.core.simulation.history import reason_of
 
-_LEFT_ALONE: Final = frozenset({reasons.NO_CONSENT, reasons.NODE_REFUSED, reasons.NODE_NOT_FOUND})
-
 
 def is_left_alone(machine: MachineView) -> bool:
     """Whether the stored status says that the machine may not touch its Node. Only a person can end that."""
-    return reason_of(machine.status) in _LEFT_ALONE
+    return reason_of(machine.status) in LEFT_ALONE
 
 
 def by_node(machines: Iterable[Machine]) -> list[list[Machine]]:

@@ -70,7 +70,6 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> ReconcileCont
         status=status,
         verdict=verdict,
         spot=spot,
-        schedule=facts.schedule,
         facts=facts,
         target=target,
         capi=capi,

@@ -102,6 +102,12 @@ def after_timeout(drain: Drain, node: NodeView) -> list[DeletePod]:
     return explained(deletions, Cause.DRAIN_TIMEOUT, node, left)
 
 
+def overdue_deletions(drain: Drain, node: NodeView) -> list[DeletePod]:
+    """Return the deletions after a time-out. Pods that keep coming back have the back-off of evictions."""
+    due = {eviction.uid for eviction in drain.evictions}
+    return [each for each in after_timeout(drain, node) if each.uid in due]
+
+
 def evict(context: ReconcileContext, step: DrainStep, node: NodeView, between: Group | None) -> Plan:
     """Cordon the Node, perform the caller's actions `between`, and evict the pods."""
     drain, volumes, held = step.drain, context.obs.volumes, step.state is DrainState.HELD

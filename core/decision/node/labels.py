@@ -11,6 +11,8 @@ from fivespot.core.decision.observation import NodeView
 from fivespot.core.instant import later
 from fivespot.core.names import HOURS_LEFT, LEAVES_AT, LENT, LENT_VALUE
 
+NOT_LENT: Final[Mapping[str, None]] = dict.fromkeys((LENT, LEAVES_AT, HOURS_LEFT))
+"""The change of labels for a Node that is no longer lent."""
 _HOUR: Final = timedelta(hours=1)
 _EARLY: Final = timedelta(minutes=2)
 """How much earlier the hours are lowered: the writes for a whole fleet take time."""
@@ -41,7 +43,7 @@ def withdraw_hours(node: NodeView | None) -> tuple[SetLabels, ...]:
 
 def withdraw_labels(node: NodeView) -> tuple[SetLabels, ...]:
     """Return the action that removes the labels from a Node that stays in its cluster without 5-Spot."""
-    return _changes(node, dict.fromkeys((LENT, LEAVES_AT, HOURS_LEFT)))
+    return _changes(node, NOT_LENT)
 
 
 def _hours(left: timedelta) -> int:

@@ -52,7 +52,6 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> ReconcileCont
         status=status,
         verdict=verdict,
         spot=spot,
-        schedule=facts.schedule,
         facts=facts,
         target=targets.target_of(facts),
         node=Absent() if node is None and isinstance(obs.node, Present) else obs.node,

@@ -12,14 +12,13 @@ from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.lending import is_due_back_now
 from fivespot.core.decision.node.deadlines import drain_limit
 from fivespot.core.decision.node.drain import Drain, drain_of, has_to_go
-from fivespot.core.decision.node.drain_step import evictions
+from fivespot.core.decision.node.drain_step import evictions, overdue_deletions
 from fivespot.core.decision.node.stop_work import pod_deletions
 from fivespot.core.decision.node.upkeep import node_upkeep
 from fivespot.core.decision.observation import NodeView, PodView
 from fivespot.core.decision.phase import Presence
 from fivespot.core.decision.plan import ConditionState, Plan, best_effort, groups_of
 from fivespot.core.decision.standing import messages
-from fivespot.core.decision.standing.closing import overdue_deletions
 from fivespot.core.decision.standing.keeping import keep
 from fivespot.core.instant import later
 

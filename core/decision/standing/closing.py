@@ -11,13 +11,12 @@ from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.api.machine_status import Shutdown
 from fivespot.core.decision import messages as shared
-from fivespot.core.decision.actions import Action, DeletePod, Part
+from fivespot.core.decision.actions import Action, Part
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Present, Unknown
 from fivespot.core.decision.lending import is_due_back_now
 from fivespot.core.decision.node.deadlines import current_removal
-from fivespot.core.decision.node.drain import Drain
-from fivespot.core.decision.node.drain_step import DrainState, DrainStep, after_timeout, drain_step, evict
+from fivespot.core.decision.node.drain_step import DrainState, DrainStep, drain_step, evict, overdue_deletions
 from fivespot.core.decision.node.leaving import leaving, not_begun
 from fivespot.core.decision.node.messages import NODE_EMPTY, drain_timed_out
 from fivespot.core.decision.node.stop_work import pod_deletions, stop_step
@@ -50,12 +49,6 @@ def plan_closing(context: ReconcileContext, node: NodeView) -> Plan:
     if step.state is DrainState.TIMED_OUT:
         return _timed_out(context, step, node)
     return evict(context, step, node, None)
-
-
-def overdue_deletions(drain: Drain, node: NodeView) -> list[DeletePod]:
-    """Return the deletions after a time-out. Pods that keep coming back have the back-off of evictions."""
-    due = {eviction.uid for eviction in drain.evictions}
-    return [each for each in after_timeout(drain, node) if each.uid in due]
 
 
 def _without_pods(context: ReconcileContext, shutdown: Shutdown, node: NodeView) -> Plan:

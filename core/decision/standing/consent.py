@@ -1,12 +1,17 @@
 """Whether a machine may touch the Node that it names. A name in a spec proves nothing."""
 
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from fivespot.core import names
 from fivespot.core.api import reasons
 from fivespot.core.api.common import Metadata
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.standing import messages
+
+REFUSED: Final = frozenset({reasons.NO_CONSENT, reasons.NODE_REFUSED})
+"""The reasons of a `refusal`."""
+LEFT_ALONE: Final = REFUSED | {reasons.NODE_NOT_FOUND}
+"""The reasons of a machine that does not touch the Node of its `spec.node`."""
 
 
 class Refusal(NamedTuple):

@@ -12,6 +12,10 @@ def consent_command(nodes: Sequence[str], namespace: str) -> str:
     return f"kubectl label node {' '.join(nodes)} --overwrite {CONSENT}={namespace}"
 
 
+def close_command(nodes: Sequence[str]) -> str:
+    return f"kubectl taint node {' '.join(nodes)} --overwrite {CLOSED_TAINT}:NoSchedule"
+
+
 def open_command(nodes: Sequence[str]) -> str:
     return f"kubectl taint node {' '.join(nodes)} {CLOSED_TAINT}:NoSchedule-"
 
@@ -116,7 +120,7 @@ def left_closed(node: str) -> str:
 def left_open(node: str) -> str:
     return (
         f"Node {node} is still lent, but 5-Spot may no longer touch it, and this machine is deleted; "
-        f"to keep new pods away: kubectl taint node {node} --overwrite {CLOSED_TAINT}:NoSchedule"
+        f"to keep new pods away: {close_command([node])}"
     )
 
 

@@ -9,6 +9,7 @@ from fivespot.core.agent import node as seen_by_agent
 from fivespot.core.decision.actions import NO_REQUEST, ChangeNode, NodeStep
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.node.cordon import cordoned_by_us
+from fivespot.core.decision.node.labels import NOT_LENT
 from fivespot.core.decision.node.taints import applied_taints, plan_taints
 from fivespot.core.decision.observation import FoundTaint, NodeView
 from fivespot.core.instant import format_instant, parse_instant
@@ -17,7 +18,6 @@ _Texts = Mapping[str, str | None]
 
 TAINT: Final = FoundTaint(key=names.CLOSED_TAINT, effect="NoSchedule")
 """Not a cordon, which anybody lifts, the kubelet too. Not NoExecute, which ignores disruption budgets."""
-_NOT_LENT: Final[_Texts] = dict.fromkeys((names.LENT, names.LEAVES_AT, names.HOURS_LEFT))
 _OUR_EXCLUSION: Final = "5spot"
 """Kubernetes reads only the key of the label. This value tells ours from an administrator's."""
 
@@ -77,7 +77,7 @@ def close(context: ReconcileContext, node: NodeView) -> tuple[ChangeNode, ...]:
 def give_back(context: ReconcileContext, node: NodeView) -> tuple[ChangeNode, ...]:
     """End the loan of a drained Node. Our cordon ends, too: all day, it would hide one of somebody else."""
     ended = {names.LENT_SINCE: None, **NO_REQUEST}
-    return _change(context, node, NodeStep.RETURN, labels=_NOT_LENT, annotations=ended)
+    return _change(context, node, NodeStep.RETURN, labels=NOT_LENT, annotations=ended)
 
 
 def leave(context: ReconcileContext, node: NodeView) -> tuple[ChangeNode, ...]:
@@ -90,7 +90,7 @@ def leave(context: ReconcileContext, node: NodeView) -> tuple[ChangeNode, ...]:
         NodeStep.LEAVE,
         taints=plan_taints((), node.taints, applied_taints(node.annotations)).taints,
         labels={
-            **_NOT_LENT,
+            **NOT_LENT,
             names.AGENT_LABEL: None,
             names.EXCLUDE_DISRUPTION: None if exclusion == _OUR_EXCLUSION else exclusion,
         },

@@ -20,7 +20,13 @@ from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Absent, Present, Unknown, gone, value_of
 from fivespot.core.decision.node.deadlines import forced_end, outlasts_deadlines
 from fivespot.core.decision.node.drain import drain_of
-from fivespot.core.decision.node.drain_step import DrainState, after_timeout, drain_step, evict
+from fivespot.core.decision.node.drain_step import (
+    DrainState,
+    after_timeout,
+    drain_step,
+    evict,
+    overdue_deletions,
+)
 from fivespot.core.decision.node.labels import withdraw_hours
 from fivespot.core.decision.node.leaving import leaving, not_begun
 from fivespot.core.decision.node.messages import HELD_AFTER_TIMEOUT, NODE_EMPTY, drain_timed_out
@@ -60,9 +66,7 @@ def _pods_left(context: ReconcileContext, shutdown: Shutdown) -> Group | None:
     if node is None or not pods or shutdown.drained_at:
         return None
     drain = drain_of(node, pods, (), deadline=None, now=context.removal_time, returning=returning)
-    # Pods that keep coming back have the back-off of their evictions.
-    due = {eviction.uid for eviction in drain.evictions}
-    return best_effort(*(each for each in after_timeout(drain, node) if each.uid in due))
+    return best_effort(*overdue_deletions(drain, node))
 
 
 def _not_begun(context: ReconcileContext, shutdown: Shutdown, _capi: CapiMachineView) -> Plan | None:
