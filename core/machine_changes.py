@@ -101,7 +101,7 @@ def closed_node_notes(
         if seen is None or secret:
             if _closes(machine):
                 closed.setdefault(secret, set()).add(name)
-        # A Node that another machine lends is none of our business.
+        # Skip a Node that another machine lends.
         elif name in seen and seen[name].annotations.get(CLAIMED_BY) in {None, *keys}:
             (closed.setdefault("", set()) if is_closed(seen[name]) else opened).add(name)
     notes = [

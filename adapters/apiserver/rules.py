@@ -1,4 +1,4 @@
-"""The rules in CEL that relate the fields of a ScheduledMachine. Their copies in Python stand in for CEL."""
+"""Check the CEL rules that relate the fields of a ScheduledMachine, by their equivalents in Python."""
 
 from collections.abc import Iterator
 from typing import Final

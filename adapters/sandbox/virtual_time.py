@@ -1,6 +1,6 @@
 """A clock for the sandbox, and the event loop that advances it.
 
-The clock stands still during a request or other work. Otherwise a second of work would last ten minutes at
+The clock pauses during a request or other work. Otherwise a second of work would last ten minutes at
 speed 600, and the controllers would give up. Only the clock is virtual: requests have real timeouts.
 """
 

@@ -27,7 +27,7 @@ class Reason:
     """A row of the table. `event` and `on` are the intended exceptions from its severity.
 
     Attributes:
-        remedy: what to do. `{machine}` stands for `sm/NAME -n NAMESPACE`.
+        remedy: what to do. `{machine}` is replaced by `sm/NAME -n NAMESPACE`.
         event: the type of its Events, if the severity suggests the other one.
         on: by type of condition, a lower severity that the reason has there.
     """
@@ -112,7 +112,8 @@ OVERRIDE_VALID: Final = _type("OverrideValid",
 NODE_REMOVED: Final = _type("NodeRemoved",
     "Unknown while a Node without a Machine is drained; False while nothing proves that it is ours")
 NODE_UNDISTURBED: Final = _type("NodeUndisturbed",
-    "only for `spec.node`, while the closed Node has pods, or the open Node has a cordon of somebody else")
+    "only for `spec.node`, while the closed Node has pods, or the open Node has a cordon "
+    "that 5-Spot did not set")
 
 # Reasons of a machine's conditions and Events
 RECONCILE_SUCCEEDED: Final = _reason("ReconcileSucceeded", _ROUTINE,
@@ -221,8 +222,8 @@ NODE_LEFT_OPEN: Final = _reason("NodeLeftOpen", _WARNING,
     "a machine with `spec.node` is deleted after its lent Node has lost the consent, so nothing closes it",
     "if the owner needs the host, taint and drain the Node by hand")
 FOREIGN_CORDON: Final = _reason("ForeignCordon", _WARNING,
-    "the Node of `spec.node` is open, but somebody else has cordoned it",
-    "when their work on it is done, run `kubectl uncordon`")
+    "the Node of `spec.node` is open, but has a cordon that 5-Spot did not set",
+    "when the cordon is no longer needed, run `kubectl uncordon`")
 OWNER_NOT_FIRST: Final = _reason("OwnerNotFirst", _WARNING,
     "`spec.reclaim.ownerFirst` is set, but the pods on the host lack the low weight or the memory limit",
     "if the agent was installed by hand, run `5spot-agent install --owner-first`; see docs/owner-first.md")

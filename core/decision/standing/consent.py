@@ -37,7 +37,7 @@ def refusal(machine: Metadata, node: NodeView) -> Refusal | None:
     consent = node.labels.get(names.CONSENT)
     if consent != machine.namespace:
         return Refusal(reasons.NO_CONSENT, messages.no_consent(node.name, machine.namespace, consent))
-    # Of two claims, the first stays. It is void once the consent names another namespace.
+    # Of two claims, the first stays. It no longer counts once the consent names another namespace.
     first = node.annotations.get(names.CLAIMED_BY, "")
     if first != machine.key and first.startswith(f"{consent}/"):
         return Refusal(reasons.NODE_REFUSED, messages.claimed(node.name, first))

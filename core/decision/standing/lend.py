@@ -110,7 +110,7 @@ def _left_alone(context: ReconcileContext) -> Plan:
 
 
 def _leave(context: ReconcileContext, node: NodeView) -> Plan:
-    """Let a deleted machine go. Its Node stays closed: open, it would be lent for ever."""
+    """Remove the finalizer of a deleted machine. Its Node stays closed, or it would be lent for ever."""
     config = value_of(context.obs.agent_config)
     removal = (DeleteAgentConfig(node=node.name, uid=config.uid),) if config is not None else ()
     return Plan(

@@ -17,7 +17,7 @@ from fivespot.core.instant import format_instant, parse_instant
 _Texts = Mapping[str, str | None]
 
 TAINT: Final = FoundTaint(key=names.CLOSED_TAINT, effect="NoSchedule")
-"""Not a cordon, which anybody lifts, the kubelet too. Not NoExecute, which ignores disruption budgets."""
+"""A kubelet cannot remove a taint, but it can lift a cordon. NoExecute would ignore disruption budgets."""
 _OUR_EXCLUSION: Final = "5spot"
 """Kubernetes reads only the key of the label. This value tells ours from an administrator's."""
 
@@ -41,7 +41,7 @@ def lent_since(node: NodeView) -> datetime | None:
 
 
 def claim(context: ReconcileContext, node: NodeView) -> tuple[ChangeNode, ...]:
-    """Record on the Node whose it is, and since when it is lent. Each other step does that, too."""
+    """Record on the Node which machine lends it, and since when. Each other step does that, too."""
     return _change(context, node, NodeStep.CLAIM)
 
 
@@ -75,7 +75,7 @@ def close(context: ReconcileContext, node: NodeView) -> tuple[ChangeNode, ...]:
 
 
 def give_back(context: ReconcileContext, node: NodeView) -> tuple[ChangeNode, ...]:
-    """End the loan of a drained Node. Our cordon ends, too: all day, it would hide one of somebody else."""
+    """End the loan of a drained Node. Lift our cordon, too: all day, it would hide an administrator's."""
     ended = {names.LENT_SINCE: None, **NO_REQUEST}
     return _change(context, node, NodeStep.RETURN, labels=NOT_LENT, annotations=ended)
 
@@ -122,7 +122,7 @@ def _change(
     labels: _Texts | None = None,
     annotations: _Texts | None = None,
 ) -> tuple[ChangeNode, ...]:
-    """Return the patch with what the Node lacks of these values and of the claim; none without a need."""
+    """Return the patch that gives the Node these values and the claim; none if it has them all."""
     # Desks that sleep would otherwise look like an outage of the network, and stop the failover of servers.
     exclusion = node.labels.get(names.EXCLUDE_DISRUPTION, _OUR_EXCLUSION)
     since = format_instant(context.lent_since) if context.lent_since is not None else None

@@ -94,7 +94,7 @@ class Elector:
         return left
 
     async def won(self) -> None:
-        """Stand for election, and return when this process leads. `run` does nothing before this call."""
+        """Join the election, and return when this process leads. `run` does nothing before this call."""
         self._standing.set()
         await self._won.wait()
 
