@@ -145,7 +145,7 @@ class NodeClient(ApiClient):
 
     def renew_heartbeat(self, node: NodeState, digest: str, at: datetime) -> NodeState:
         """Write the heartbeat, and return the Node with it. Raise Conflict if another loan may have begun."""
-        # A Node that stays registered keeps its uid, and a late heartbeat would open it without a new scan.
+        # A plain Node keeps its uid, and a late heartbeat would open it without a new scan.
         version = node.resource_version if node.lent_since else ""
         return self.patch(heartbeat_patch(node.uid, digest, at, version))
 

@@ -12,7 +12,7 @@ from fivespot.core.text import counted, listed
 
 if TYPE_CHECKING:
     from fivespot.core.api.allowed import AllowedGroups
-    from fivespot.core.fleet import Document, Fleet, Problem
+    from fivespot.core.tools.fleet import Document, Fleet, Problem
 
 PATH: Final = click.Path(allow_dash=True, readable=False)
 """The shell completes it. The reader reports a path that cannot be read."""
@@ -124,7 +124,7 @@ def load_fleet(paths: Sequence[str], allowed: "AllowedGroups | None" = None) -> 
     """
     from fivespot.adapters.files.collector import without_garbage_collection  # noqa: PLC0415
     from fivespot.core.api.allowed import DEFAULT_GROUPS  # noqa: PLC0415 - not for --help
-    from fivespot.core.fleet import Fleet  # noqa: PLC0415 - likewise
+    from fivespot.core.tools.fleet import Fleet  # noqa: PLC0415 - likewise
 
     with progress("reading manifests"), without_garbage_collection():
         fleet = Fleet.from_documents(*load_documents(paths), allowed or DEFAULT_GROUPS)

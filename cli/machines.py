@@ -16,10 +16,10 @@ from fivespot.cli.output import echo_json, output_option
 from fivespot.cli.views.words import name_ranges
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.errors import FivespotError
-from fivespot.core.fleet import Fleet
-from fivespot.core.overruling import why_overruled
-from fivespot.core.selection import Selection
 from fivespot.core.text import counted
+from fivespot.core.tools.fleet import Fleet
+from fivespot.core.tools.machine_changes import why_overruled
+from fivespot.core.tools.selection import Selection
 
 if TYPE_CHECKING:
     from fivespot.adapters.kube.client.gateway import Gateway

@@ -18,21 +18,21 @@ if TYPE_CHECKING:
     from fivespot.core.decision.want.verdict import Verdict
     from fivespot.core.deprecated.pace import Pace
     from fivespot.core.errors import FivespotError, InvalidSpec
-    from fivespot.core.explanation import Answer, Explanation, answers, explain, verdicts
-    from fivespot.core.fleet import Fleet, Machine, Problem, Provider
-    from fivespot.core.linting import Finding, Level, lint
     from fivespot.core.schedule import Interval, Schedule, compile_schedule
-    from fivespot.core.simulation.delays import Delays
-    from fivespot.core.simulation.history import Change
-    from fivespot.core.simulation.results import (
+    from fivespot.core.tools.explanation import Answer, Explanation, answers, explain, verdicts
+    from fivespot.core.tools.fleet import Fleet, Machine, Problem, Provider
+    from fivespot.core.tools.linting import Finding, Level, lint
+    from fivespot.core.tools.simulation.delays import Delays
+    from fivespot.core.tools.simulation.history import Change
+    from fivespot.core.tools.simulation.results import (
         AnswerInterval,
         MachineStory,
         PhaseInterval,
         ProviderStory,
         Run,
     )
-    from fivespot.core.simulation.run import simulate
-    from fivespot.core.simulation.script.events import ScriptEvent
+    from fivespot.core.tools.simulation.run import simulate
+    from fivespot.core.tools.simulation.script.events import ScriptEvent
 
 __all__ = [
     "Absent",
@@ -88,15 +88,15 @@ _HOMES = {
     "decision.want.verdict": ("Verdict",),
     "deprecated.pace": ("Pace",),
     "errors": ("FivespotError", "InvalidSpec"),
-    "explanation": ("Answer", "Explanation", "answers", "explain", "verdicts"),
-    "fleet": ("Fleet", "Machine", "Problem", "Provider"),
-    "linting": ("Finding", "Level", "lint"),
+    "tools.explanation": ("Answer", "Explanation", "answers", "explain", "verdicts"),
+    "tools.fleet": ("Fleet", "Machine", "Problem", "Provider"),
+    "tools.linting": ("Finding", "Level", "lint"),
     "schedule": ("Interval", "Schedule", "compile_schedule"),
-    "simulation.delays": ("Delays",),
-    "simulation.results": ("AnswerInterval", "MachineStory", "PhaseInterval", "ProviderStory", "Run"),
-    "simulation.run": ("simulate",),
-    "simulation.history": ("Change",),
-    "simulation.script.events": ("ScriptEvent",),
+    "tools.simulation.delays": ("Delays",),
+    "tools.simulation.results": ("AnswerInterval", "MachineStory", "PhaseInterval", "ProviderStory", "Run"),
+    "tools.simulation.run": ("simulate",),
+    "tools.simulation.history": ("Change",),
+    "tools.simulation.script.events": ("ScriptEvent",),
 }
 _HOME = {name: f"{__name__}.{home}" for home, names in _HOMES.items() for name in names}
 

@@ -8,7 +8,7 @@ from fivespot.adapters.apiserver.errors import NotUnderstood, Object, Refused, b
 from fivespot.adapters.apiserver.events import core_event
 from fivespot.adapters.apiserver.kinds import CORE_EVENT, ApiKind
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.labels import Requirement, parse_selector
+from fivespot.core.tools.labels import Requirement, parse_selector
 
 Selector: TypeAlias = Callable[[Object], bool]
 

@@ -7,9 +7,9 @@ from typing import Any
 import attrs
 
 from fivespot.core import zones
-from fivespot.core.calendar.intervals import Interval, days
-from fivespot.core.calendar.sessions import SessionCalendar
 from fivespot.core.errors import FivespotError, InvalidSpec
+from fivespot.core.tools.calendar.intervals import Interval, days
+from fivespot.core.tools.calendar.sessions import SessionCalendar
 
 
 class NoExchanges(FivespotError):  # noqa: N818 - a fact about the installation

@@ -15,11 +15,11 @@ from fivespot.adapters.calendars.guesses import periods, refuse_guesses
 from fivespot.adapters.calendars.ics_lines import prepared
 from fivespot.adapters.calendars.limits import MAX_BYTES, refuse_too_many
 from fivespot.adapters.calendars.mixed_types import unify_types
-from fivespot.core.calendar.dialects import instant_meant, whole_minutes
-from fivespot.core.calendar.events import CalendarEvent
-from fivespot.core.calendar.intervals import span
 from fivespot.core.errors import FivespotError, InvalidSpec
 from fivespot.core.text import one_line
+from fivespot.core.tools.calendar.dialects import instant_meant, whole_minutes
+from fivespot.core.tools.calendar.events import CalendarEvent
+from fivespot.core.tools.calendar.intervals import span
 
 _PACKAGES: Final = ("icalendar", "recurring-ical-events")
 _DAY: Final = timedelta(days=1)

@@ -1,11 +1,11 @@
-"""Give all values of a parsed event the type of its start, by the rules of `core/calendar/dialects.py`."""
+"""Give all values of a parsed event the type of its start, by `core/tools/calendar/dialects.py`."""
 
 from datetime import UTC, date, datetime, time, tzinfo
 from typing import Any
 
 from fivespot.adapters.calendars.guesses import lines_of
 from fivespot.core import zones
-from fivespot.core.calendar.dialects import day_meant, end_meant, instant_meant
+from fivespot.core.tools.calendar.dialects import day_meant, end_meant, instant_meant
 
 
 def unify_types(calendar: Any, zone: tzinfo) -> None:

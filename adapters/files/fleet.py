@@ -14,7 +14,7 @@ from fivespot.adapters.files.paths import Text, problem, read_files
 from fivespot.adapters.files.unreadable import Unreadable
 from fivespot.adapters.files.yaml import Source, read_text
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
-from fivespot.core.fleet import Document, Fleet, Origin, Problem
+from fivespot.core.tools.fleet import Document, Fleet, Origin, Problem
 
 
 @attrs.frozen

@@ -15,7 +15,7 @@ from fivespot.adapters.files.encoding import as_utf8
 from fivespot.adapters.files.kustomize import KUSTOMIZATIONS, build, kustomized_folder
 from fivespot.core.encodings import is_marked_utf16
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.fleet import Problem
+from fivespot.core.tools.fleet import Problem
 
 MAX_BYTES: Final = 64 * 2**20
 """A larger file is refused; 10,000 machines as `kubectl get -o yaml` prints them are 40 MB."""

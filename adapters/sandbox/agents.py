@@ -11,8 +11,8 @@ from fivespot.adapters.kube.client.resources import CONFIG_MAPS, NODES, Object, 
 from fivespot.adapters.sandbox.worker import Worker
 from fivespot.core.agent.config import InvalidConfig
 from fivespot.core.agent.heartbeat import confirmation, heartbeat_patch, marked_digest_in
+from fivespot.core.decision.plain_node.steps import is_closed
 from fivespot.core.decision.reading import read_agent_config, read_node
-from fivespot.core.decision.standing.steps import is_closed
 from fivespot.core.names import AGENT_CONFIG_PREFIX, AGENT_HEARTBEAT, SYSTEM_NAMESPACE
 from fivespot.core.ports import Clock
 

@@ -29,10 +29,10 @@ from fivespot.core.api import kinds
 from fivespot.core.api.admission import problems_of_document
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.errors import shown
-from fivespot.core.fleet import DEFAULT_NAMESPACE
 from fivespot.core.names import LAST_APPLIED, group_of
 from fivespot.core.ports import Clock
-from fivespot.core.simulation.delays import Delays
+from fivespot.core.tools.fleet import DEFAULT_NAMESPACE
+from fivespot.core.tools.simulation.delays import Delays
 
 _OLDER: Final = ("v1beta1",)
 _FIRST: Final = ("CustomResourceDefinition", "Namespace")

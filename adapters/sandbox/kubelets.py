@@ -47,7 +47,7 @@ class Kubelets(Worker):
             await self._child.create(NODES, None, node)
 
     def keep_on(self, name: str) -> None:
-        """Run the kubelet of a Node that stays registered. Call this before `run`."""
+        """Run the kubelet of a plain Node. Call this before `run`."""
         self._ready_at[name] = self._clock.monotonic()
 
     async def switch_off(self, name: str) -> None:

@@ -16,7 +16,7 @@ from fivespot.core.decision.lending import is_lent, is_switched_off
 from fivespot.core.decision.node.agent_readiness import AGENT_PROBLEMS
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.phase import Phase
-from fivespot.core.decision.standing.consent import REFUSED
+from fivespot.core.decision.plain_node.consent import REFUSED
 from fivespot.core.decision.status.judge import Trouble, due_back, is_joining, judge
 from fivespot.core.ports import Clock
 from fivespot.core.reconcile.memory import Memory

@@ -8,14 +8,14 @@ import click
 
 from fivespot.cli.calendars.sources import read_events, read_sessions
 from fivespot.cli.fleets import load_fleet, require_sound
-from fivespot.core.calendar.events import EventCalendar
-from fivespot.core.calendar.intervals import differences
-from fivespot.core.calendar.origin import CalendarOrigin, origin_of
-from fivespot.core.calendar.sessions import SessionCalendar
 from fivespot.core.names import CALENDAR
 from fivespot.core.schedule import compile_schedule
 from fivespot.core.schedule.calendar_end import calendar_end
 from fivespot.core.text import counted
+from fivespot.core.tools.calendar.events import EventCalendar
+from fivespot.core.tools.calendar.intervals import differences
+from fivespot.core.tools.calendar.origin import CalendarOrigin, origin_of
+from fivespot.core.tools.calendar.sessions import SessionCalendar
 
 _SHOWN: Final = 20
 """Differences that are printed of one schedule."""

@@ -6,10 +6,10 @@ from pathlib import Path
 from fivespot.adapters.calendars.exchanges import ExchangeCalendar, exchange_calendar
 from fivespot.adapters.calendars.ics import EventFile, event_file
 from fivespot.cli.terminal import progress
-from fivespot.core.calendar.events import CalendarEvent, EventCalendar
-from fivespot.core.calendar.margins import REACH, Margins, around_sessions
-from fivespot.core.calendar.origin import Days
-from fivespot.core.calendar.sessions import SessionCalendar
+from fivespot.core.tools.calendar.events import CalendarEvent, EventCalendar
+from fivespot.core.tools.calendar.margins import REACH, Margins, around_sessions
+from fivespot.core.tools.calendar.origin import Days
+from fivespot.core.tools.calendar.sessions import SessionCalendar
 from fivespot.core.zones import zone
 
 

@@ -19,13 +19,13 @@ from fivespot.cli.options.instants import SPAN, ZONE
 from fivespot.cli.options.objects import NAMESPACE, OBJECT
 from fivespot.cli.output import echo_json, echo_yaml, output_option, span
 from fivespot.core.api.kinds import CAPITAL_MARKETS, TIME_BASED, Kind
-from fivespot.core.calendar.events import EventCalendar, spec_of_events
-from fivespot.core.calendar.margins import Margins
-from fivespot.core.calendar.origin import DURING, FIRST_YEAR, LAST_YEAR, Days
-from fivespot.core.calendar.sessions import SessionCalendar, spec_of_sessions
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import CALENDAR, CALENDAR_DAYS, CALENDAR_DURING, CALENDAR_MARGINS, CALENDAR_SOURCE
 from fivespot.core.text import counted, one_line
+from fivespot.core.tools.calendar.events import EventCalendar, spec_of_events
+from fivespot.core.tools.calendar.margins import Margins
+from fivespot.core.tools.calendar.origin import DURING, FIRST_YEAR, LAST_YEAR, Days
+from fivespot.core.tools.calendar.sessions import SessionCalendar, spec_of_sessions
 
 _YEARS: Final = re.compile(r"([0-9]{4})(?:-([0-9]{4}))?")
 

@@ -131,8 +131,8 @@ def run(
     from fivespot.adapters.kube.runtime.manager import Process, lead  # noqa: PLC0415
     from fivespot.core.api.kinds import scheduled_machine  # noqa: PLC0415
     from fivespot.core.decision.policy import Policy  # noqa: PLC0415
-    from fivespot.core.doctor.checks import Grade, kind_missing  # noqa: PLC0415
     from fivespot.core.reconcile.caps import Caps, Stage  # noqa: PLC0415
+    from fivespot.core.tools.doctor.checks import Grade, kind_missing  # noqa: PLC0415
 
     async def drive(running: Process) -> None:
         if version := os.environ.get("CAPI_MACHINE_API_VERSION"):

@@ -22,16 +22,16 @@ from fivespot.cli.terminal import console, drop_output, progress
 from fivespot.cli.views.difference import as_json, as_markdown, as_text
 from fivespot.cli.views.words import warn_unchecked
 from fivespot.core.api.allowed import AllowedGroups
-from fivespot.core.doctor.checks import warning
 from fivespot.core.errors import FivespotError
-from fivespot.core.fleet import DEFAULT_NAMESPACE, Document, Fleet
 from fivespot.core.names import LEADER_LEASE
-from fivespot.core.selection import Selection
 from fivespot.core.text import listed
-from fivespot.core.typed_time import TypedTime
-from fivespot.core.views.applying import applied, applied_pauses, in_namespace, namespaces_of
-from fivespot.core.views.difference import Difference, compare, edited_specs, shared_hosts
-from fivespot.core.views.obstacles import Obstacles
+from fivespot.core.tools.doctor.checks import warning
+from fivespot.core.tools.fleet import DEFAULT_NAMESPACE, Document, Fleet
+from fivespot.core.tools.selection import Selection
+from fivespot.core.tools.typed_time import TypedTime
+from fivespot.core.tools.views.applying import applied, applied_pauses, in_namespace, namespaces_of
+from fivespot.core.tools.views.difference import Difference, compare, edited_specs, shared_hosts
+from fivespot.core.tools.views.obstacles import Obstacles
 
 if TYPE_CHECKING:
     from fivespot.adapters.kube.client.apply_preview import ApplyFlags, Preview

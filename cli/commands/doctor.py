@@ -12,9 +12,9 @@ from fivespot.cli.options.groups import group_options
 from fivespot.cli.output import echo_json, echo_yaml, output_option
 from fivespot.cli.terminal import progress
 from fivespot.cli.views.words import finding_as_json
-from fivespot.core.doctor.checks import Diagnosis, Grade
 from fivespot.core.names import LEADER_LEASE
 from fivespot.core.text import counted
+from fivespot.core.tools.doctor.checks import Diagnosis, Grade
 
 if TYPE_CHECKING:
     from fivespot.adapters.kube.doctor.examination import Section

@@ -26,15 +26,15 @@ from fivespot.core.api.machine_status import Decider, ReclaimState, Shutdown
 from fivespot.core.decision.node.notice import Notice
 from fivespot.core.decision.reclaim.manual import release_command
 from fivespot.core.decision.reclaim.request import repeats_of
-from fivespot.core.explanation import Explanation, explain
-from fivespot.core.fleet import Fleet
 from fivespot.core.instant import format_instant
 from fivespot.core.names import LEADER_LEASE, OVERRIDE
-from fivespot.core.selection import Selection, UnknownMachine, one_called
 from fivespot.core.text import counted, one_line
-from fivespot.core.typed_time import TypedTime
-from fivespot.core.views.attention import holdups
-from fivespot.core.views.obstacles import Obstacles
+from fivespot.core.tools.explanation import Explanation, explain
+from fivespot.core.tools.fleet import Fleet
+from fivespot.core.tools.selection import Selection, UnknownMachine, one_called
+from fivespot.core.tools.typed_time import TypedTime
+from fivespot.core.tools.views.attention import holdups
+from fivespot.core.tools.views.obstacles import Obstacles
 from fivespot.core.zones import zone
 
 if TYPE_CHECKING:

@@ -20,12 +20,13 @@ from fivespot.cli.output import echo_manifests, output_option
 from fivespot.cli.terminal import progress
 from fivespot.core import zones
 from fivespot.core.api.allowed import AllowedGroups
-from fivespot.core.fleet import Fleet
-from fivespot.core.inventory.columns import COLUMNS
-from fivespot.core.inventory.labels import inherited_columns, without_own_labels
-from fivespot.core.inventory.manifests import manifests_of
-from fivespot.core.inventory.notes import cell_notes
-from fivespot.core.inventory.pattern import (
+from fivespot.core.text import counted, listed
+from fivespot.core.tools.fleet import Fleet
+from fivespot.core.tools.inventory.columns import COLUMNS
+from fivespot.core.tools.inventory.labels import inherited_columns, without_own_labels
+from fivespot.core.tools.inventory.manifests import manifests_of
+from fivespot.core.tools.inventory.notes import cell_notes
+from fivespot.core.tools.inventory.pattern import (
     FleetPattern,
     default_pattern,
     for_cluster,
@@ -33,12 +34,11 @@ from fivespot.core.inventory.pattern import (
     with_value,
     without_state,
 )
-from fivespot.core.inventory.reservation import DISK, MEMORY, SIZE, with_reservation
-from fivespot.core.inventory.sheet import MAX_BYTES, Sheet, column_name, filled_columns, read_sheet
-from fivespot.core.inventory.spelling import label_key
-from fivespot.core.inventory.taint import TAINT, is_registered, is_tainted, with_taint
-from fivespot.core.linting.reservation import reserves_memory
-from fivespot.core.text import counted, listed
+from fivespot.core.tools.inventory.reservation import DISK, MEMORY, SIZE, with_reservation
+from fivespot.core.tools.inventory.sheet import MAX_BYTES, Sheet, column_name, filled_columns, read_sheet
+from fivespot.core.tools.inventory.spelling import label_key
+from fivespot.core.tools.inventory.taint import TAINT, is_registered, is_tainted, with_taint
+from fivespot.core.tools.linting.reservation import reserves_memory
 
 _K0S_VERSION: Final = re.compile(r"v[0-9]+\.[0-9]+\.[0-9]+(-[a-z]+\.[0-9]+)?\+k0s\.[0-9]+")
 _ONLY_WITH_SHEET: Final = {
@@ -185,7 +185,7 @@ def command(
       ssh_user    root; another user needs sudo without a password
       ssh_secret  the Secret with the private key; CLUSTER-ssh
 
-    With --nodes, the hosts are Nodes that stay registered, and need no Cluster API. The command only
+    With --nodes, the hosts are plain Nodes, and need no Cluster API. The command only
     reads them. On standard error, it prints the command by which they consent to be lent.
 
     \b
@@ -314,7 +314,7 @@ def _taint_notes(pattern: FleetPattern) -> list[str]:
         f"pods must tolerate {TAINT}; see docs/borrowers.md",
         "CoreDNS does not tolerate it, so keep one worker without taints in the cluster",
     ]
-    # A Node that stays registered gets its taints before it opens.
+    # A plain Node gets its taints before it opens.
     if not is_registered(pattern.machine) and not pattern.machine["spec"].get("node"):
         kind = pattern.machine["spec"]["bootstrapSpec"]["kind"]
         notes.append(

@@ -1,4 +1,4 @@
-"""`5spot init --nodes`: the machines for Nodes that stay registered."""
+"""`5spot init --nodes`: the machines for plain Nodes."""
 
 import asyncio
 from collections.abc import Sequence
@@ -13,9 +13,9 @@ from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.reading.child_cluster import read_node
 from fivespot.core.errors import shown
-from fivespot.core.inventory.nodes import consent_notes, lendable, node_manifests, program_mistake
-from fivespot.core.inventory.pattern import FleetPattern, with_value
 from fivespot.core.text import counted
+from fivespot.core.tools.inventory.nodes import consent_notes, lendable, node_manifests, program_mistake
+from fivespot.core.tools.inventory.pattern import FleetPattern, with_value
 
 
 def print_machines(

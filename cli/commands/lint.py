@@ -12,10 +12,10 @@ from fivespot.cli.options.selection import selection_options
 from fivespot.cli.output import echo_json, output_option
 from fivespot.cli.terminal import progress
 from fivespot.core.errors import plain
-from fivespot.core.linting import Finding, Level, lint
-from fivespot.core.selection import Selection
 from fivespot.core.text import counted
-from fivespot.core.typed_time import TypedTime
+from fivespot.core.tools.linting import Finding, Level, lint
+from fivespot.core.tools.selection import Selection
+from fivespot.core.tools.typed_time import TypedTime
 
 if TYPE_CHECKING:
     from fivespot.core.api.allowed import AllowedGroups

@@ -10,7 +10,7 @@ from fivespot.cli.options.groups import group_options
 from fivespot.cli.output import echo_json_list, output_option
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.api.kinds import crd, kinds
-from fivespot.core.installation import configured, for_trial
+from fivespot.core.tools.installation import configured, for_trial
 
 _AGENT_FOLDERS = {"service": "node-agent", "pod": "node-agent-pod"}
 _IMAGE = re.compile(

@@ -26,8 +26,8 @@ def command(paths: tuple[str, ...], output: str) -> None:
     If a cluster would refuse one of the objects, the command prints the reasons on standard error, and no
     manifest.
     """
-    from fivespot.core.fleet import Fleet  # noqa: PLC0415
-    from fivespot.core.migration import migrate, without_credentials  # noqa: PLC0415
+    from fivespot.core.tools.fleet import Fleet  # noqa: PLC0415
+    from fivespot.core.tools.migration import migrate, without_credentials  # noqa: PLC0415
 
     documents, problems = load_documents(paths)
     migrated = list(migrate(documents))

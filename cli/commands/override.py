@@ -31,12 +31,12 @@ from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.want.override import Override
 from fivespot.core.errors import FivespotError
-from fivespot.core.fleet import Fleet
 from fivespot.core.instant import format_instant
-from fivespot.core.machine_changes import current_override, override_patch, shortens_off
 from fivespot.core.names import OVERRIDE_FIELD_MANAGER
-from fivespot.core.selection import Selection
-from fivespot.core.typed_time import TypedTime
+from fivespot.core.tools.fleet import Fleet
+from fivespot.core.tools.machine_changes import current_override, override_patch, shortens_off
+from fivespot.core.tools.selection import Selection
+from fivespot.core.tools.typed_time import TypedTime
 
 if TYPE_CHECKING:
     from fivespot.adapters.kube.client.gateway import Gateway

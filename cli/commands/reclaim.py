@@ -29,12 +29,12 @@ from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reclaim import messages
 from fivespot.core.decision.reclaim.manual import ReclaimedMachine, reclaimed, release_command
 from fivespot.core.errors import FivespotError
-from fivespot.core.fleet import Fleet
 from fivespot.core.instant import format_instant
-from fivespot.core.machine_changes import current_override, needs_request, node_for_request
 from fivespot.core.names import RECLAIM_FIELD_MANAGER, RECLAIM_RELEASE
-from fivespot.core.selection import Selection
 from fivespot.core.text import listed, one_line
+from fivespot.core.tools.fleet import Fleet
+from fivespot.core.tools.machine_changes import current_override, needs_request, node_for_request
+from fivespot.core.tools.selection import Selection
 
 if TYPE_CHECKING:
     from fivespot.adapters.kube.client.gateway import Gateway

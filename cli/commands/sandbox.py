@@ -10,7 +10,7 @@ import click
 from fivespot.cli.fleets import load_documents, path_arguments, require_sound
 from fivespot.cli.options.groups import group_options
 from fivespot.cli.options.instants import TIME, instant_of, present
-from fivespot.core.typed_time import TypedTime
+from fivespot.core.tools.typed_time import TypedTime
 
 if TYPE_CHECKING:
     from fivespot.core.api.allowed import AllowedGroups
@@ -74,8 +74,8 @@ def command(
     from fivespot.cli.sandbox import demo  # noqa: PLC0415 - only when it runs
     from fivespot.cli.sandbox.controllers import Manifests  # noqa: PLC0415
     from fivespot.cli.sandbox.run import SandboxOptions, run  # noqa: PLC0415
-    from fivespot.core.fleet import Fleet  # noqa: PLC0415
-    from fivespot.core.simulation.script.reading import read_script  # noqa: PLC0415
+    from fivespot.core.tools.fleet import Fleet  # noqa: PLC0415
+    from fivespot.core.tools.simulation.script.reading import read_script  # noqa: PLC0415
 
     found, problems = load_documents(paths or demo.examples())
     # Applying a manifest does not set the status, so the machines begin without one.

@@ -19,16 +19,16 @@ from fivespot.cli.simulation.timelines import print_run, print_script
 from fivespot.cli.simulation.verdicts import print_verdicts
 from fivespot.cli.terminal import progress
 from fivespot.cli.views.pictures import PICTURES, print_picture
-from fivespot.core.explanation import answers, verdicts
-from fivespot.core.fleet import Fleet
 from fivespot.core.names import PAUSED
-from fivespot.core.selection import Selection, UnknownMachine
-from fivespot.core.simulation.delays import Delays
-from fivespot.core.simulation.run import simulate
-from fivespot.core.simulation.script.reading import read_script
-from fivespot.core.simulation.unknown_answers import unknown_answers
 from fivespot.core.text import listed
-from fivespot.core.typed_time import TypedTime
+from fivespot.core.tools.explanation import answers, verdicts
+from fivespot.core.tools.fleet import Fleet
+from fivespot.core.tools.selection import Selection, UnknownMachine
+from fivespot.core.tools.simulation.delays import Delays
+from fivespot.core.tools.simulation.run import simulate
+from fivespot.core.tools.simulation.script.reading import read_script
+from fivespot.core.tools.simulation.unknown_answers import unknown_answers
+from fivespot.core.tools.typed_time import TypedTime
 
 if TYPE_CHECKING:
     from fivespot.core.api.allowed import AllowedGroups

@@ -20,9 +20,9 @@ from fivespot.cli.views.status_screen import StatusScreen
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.errors import FivespotError
 from fivespot.core.names import LEADER_LEASE
-from fivespot.core.selection import Selection
 from fivespot.core.text import listed
-from fivespot.core.views.overview import Overview, of_cluster
+from fivespot.core.tools.selection import Selection
+from fivespot.core.tools.views.overview import Overview, of_cluster
 
 _REFRESH_SECONDS: Final = 2.0
 _REST: Final = 5

@@ -14,9 +14,10 @@ from fivespot.cli.options.selection import require_one_scope, selection_options
 from fivespot.cli.output import columns, echo_json, output_option
 from fivespot.cli.terminal import progress
 from fivespot.core.api.kinds import SCHEDULED_MACHINE
+from fivespot.core.decision.plain_node.messages import open_command
 from fivespot.core.decision.reading.child_cluster import read_node
-from fivespot.core.decision.standing.messages import open_command
-from fivespot.core.machine_changes import (
+from fivespot.core.text import counted, listed, one_line
+from fivespot.core.tools.machine_changes import (
     closed_node_notes,
     finalizer_patch,
     plain_node,
@@ -25,8 +26,7 @@ from fivespot.core.machine_changes import (
     secret_of,
     what_stays,
 )
-from fivespot.core.selection import Selection
-from fivespot.core.text import counted, listed, one_line
+from fivespot.core.tools.selection import Selection
 
 if TYPE_CHECKING:
     from fivespot.adapters.kube.client.gateway import Gateway

@@ -7,22 +7,22 @@ from typing import TYPE_CHECKING, Final, TypeVar
 import click
 
 from fivespot.cli.output import clock
-from fivespot.core import typed_time
 from fivespot.core.errors import InvalidSpec, shown
 from fivespot.core.instant import format_instant
-from fivespot.core.typed_time import TypedTime
+from fivespot.core.tools import typed_time
+from fivespot.core.tools.typed_time import TypedTime
 from fivespot.core.zones import DEFAULT, zone
 
 if TYPE_CHECKING:
     from fivespot.adapters.kube.client.gateway import Gateway
-    from fivespot.core.fleet import Fleet
+    from fivespot.core.tools.fleet import Fleet
 
 T = TypeVar("T")
 _SANDBOX_TIME: Final = "fivespot.sandbox_time"
 
 
 class Typed(click.ParamType[T]):
-    """A value that a function of `core/typed_time.py` reads."""
+    """A value that a function of `core/tools/typed_time.py` reads."""
 
     def __init__(self, name: str, parse: Callable[[str], T]) -> None:
         self.name, self._parse = name, parse
@@ -69,7 +69,7 @@ def instant_of(
     Raises:
         click.BadParameter: the time is ambiguous, or does not exist.
     """
-    from fivespot.core.selection import zones_of  # noqa: PLC0415 - commands without a TIME do not need it
+    from fivespot.core.tools.selection import zones_of  # noqa: PLC0415 - commands without a TIME do not need it
 
     zones = zones_of(fleet) if typed.needs_zone else set()
     if display_tz and len(zones) != 1:

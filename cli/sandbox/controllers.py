@@ -21,11 +21,11 @@ from fivespot.adapters.sandbox.cluster import Cluster, cluster, run_stand_ins
 from fivespot.adapters.sandbox.virtual_time import VirtualClock
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.decision.policy import Policy
-from fivespot.core.fleet import Fleet
 from fivespot.core.names import SYSTEM_NAMESPACE
 from fivespot.core.provider.kinds import PROVIDER_KINDS
-from fivespot.core.simulation.delays import Delays
-from fivespot.core.simulation.prerequisites import missing_objects
+from fivespot.core.tools.fleet import Fleet
+from fivespot.core.tools.simulation.delays import Delays
+from fivespot.core.tools.simulation.prerequisites import missing_objects
 
 _BEGIN: Final = datetime.min.replace(tzinfo=UTC)
 _POLICY: Final = Policy(agent_silent_after=None)

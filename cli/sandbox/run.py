@@ -21,15 +21,15 @@ from fivespot.cli.sandbox.demo import play
 from fivespot.cli.sandbox.phases import Phases
 from fivespot.cli.sandbox.screen import Screen
 from fivespot.cli.sandbox.story import Story, names_by_kind
-from fivespot.core.fleet import Fleet
 from fivespot.core.instant import later
-from fivespot.core.simulation.delays import Delays
-from fivespot.core.simulation.deviations import deviations
-from fivespot.core.simulation.results import Run
-from fivespot.core.simulation.run import simulate
-from fivespot.core.simulation.schedules import Providers
-from fivespot.core.simulation.script.events import ScriptEvent
 from fivespot.core.text import counted
+from fivespot.core.tools.fleet import Fleet
+from fivespot.core.tools.simulation.delays import Delays
+from fivespot.core.tools.simulation.deviations import deviations
+from fivespot.core.tools.simulation.results import Run
+from fivespot.core.tools.simulation.run import simulate
+from fivespot.core.tools.simulation.schedules import Providers
+from fivespot.core.tools.simulation.script.events import ScriptEvent
 
 _DAY: Final = timedelta(days=1)
 _SPEED: Final = 600.0

@@ -10,10 +10,10 @@ import click
 from fivespot.cli.output import clock, columns, hours, span
 from fivespot.cli.simulation.streaming import echo_with_machines, entry_text
 from fivespot.core.instant import format_instant
-from fivespot.core.simulation.as_json import as_json, story_as_json
-from fivespot.core.simulation.results import MachineStory, ProviderStory, Run
 from fivespot.core.text import counted
-from fivespot.core.views.causes import short_cause
+from fivespot.core.tools.simulation.as_json import as_json, story_as_json
+from fivespot.core.tools.simulation.results import MachineStory, ProviderStory, Run
+from fivespot.core.tools.views.timelines import short_cause
 from fivespot.core.zones import zone
 
 

@@ -7,8 +7,8 @@ import click
 
 from fivespot.cli.output import clock, columns, instant_or_null
 from fivespot.cli.simulation.streaming import echo_with_machines, entry_text
-from fivespot.core.explanation import STORED, Answer, Explanation
 from fivespot.core.instant import format_instant
+from fivespot.core.tools.explanation import STORED, Answer, Explanation
 from fivespot.core.zones import zone
 
 

@@ -10,10 +10,10 @@ from fivespot.cli.output import span
 from fivespot.cli.terminal import console
 from fivespot.cli.views.symbols import SYMBOLS, legend
 from fivespot.cli.views.words import amount, day_name, moment, name_ranges
-from fivespot.core.simulation.results import Run
 from fivespot.core.text import counted
-from fivespot.core.views.half_hours import Cell, Row, rows
-from fivespot.core.views.timelines import Timeline, machine_hours, main_zone, timelines
+from fivespot.core.tools.simulation.results import Run
+from fivespot.core.tools.views.half_hours import Cell, Row, rows
+from fivespot.core.tools.views.timelines import Timeline, machine_hours, main_zone, timelines
 
 _RULER: Final = " " * 12 + "".join(f"{hour:02}    " for hour in range(0, 24, 3)) + "    lent"
 

@@ -8,10 +8,10 @@ from rich.text import Text
 
 from fivespot.cli.output import columns
 from fivespot.cli.views.words import amount, day_name, moment, name_ranges
-from fivespot.core.calendar.intervals import Interval
 from fivespot.core.instant import format_instant
 from fivespot.core.text import counted, one_line
-from fivespot.core.views.difference import ChangedDay, Difference
+from fivespot.core.tools.calendar.intervals import Interval
+from fivespot.core.tools.views.difference import ChangedDay, Difference
 from fivespot.core.zones import zone
 
 _HEADINGS: Final = ("Day", "Machines", "Gained", "Lost", "When")

@@ -12,9 +12,9 @@ import jinja2
 from fivespot.cli.views.page_data import NAMES_OF_STYLES, UNANSWERED, PageData, style_of
 from fivespot.cli.views.words import moment
 from fivespot.core.text import counted, one_line
-from fivespot.core.views.activity import Activity
-from fivespot.core.views.overview import Overview
-from fivespot.core.views.timelines import machine_hours, main_zone
+from fivespot.core.tools.views.activity import Activity
+from fivespot.core.tools.views.overview import Overview
+from fivespot.core.tools.views.timelines import machine_hours, main_zone
 from fivespot.core.zones import zone
 
 

@@ -5,12 +5,12 @@ from datetime import datetime
 from typing import Any, Final
 
 from fivespot.cli.views.words import amount, name_ranges
-from fivespot.core.explanation import Explanation
 from fivespot.core.text import one_line
-from fivespot.core.views.activity import Activity, activity_of
-from fivespot.core.views.days import local_days, offsets
-from fivespot.core.views.overview import Overview
-from fivespot.core.views.timelines import Period, Timeline
+from fivespot.core.tools.explanation import Explanation
+from fivespot.core.tools.views.activity import Activity, activity_of
+from fivespot.core.tools.views.days import local_days, offsets
+from fivespot.core.tools.views.overview import Overview
+from fivespot.core.tools.views.timelines import Period, Timeline
 
 
 def style_of(activity: Activity) -> str:

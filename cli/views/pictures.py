@@ -2,8 +2,8 @@
 
 from typing import Final
 
-from fivespot.core.fleet import Fleet
-from fivespot.core.simulation.results import Run
+from fivespot.core.tools.fleet import Fleet
+from fivespot.core.tools.simulation.results import Run
 
 PICTURES: Final = ("calendar", "html")
 
@@ -17,6 +17,6 @@ def print_picture(fleet: Fleet, run: Run, output: str, display_tz: str | None) -
         print_calendar(run, display_tz)
     else:
         from fivespot.cli.views.page import print_page
-        from fivespot.core.views.overview import of_run
+        from fivespot.core.tools.views.overview import of_run
 
         print_page(of_run(fleet, run), display_tz)

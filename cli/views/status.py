@@ -12,12 +12,12 @@ from rich.text import Text
 from fivespot.cli.output import columns, span
 from fivespot.cli.views.symbols import legend
 from fivespot.cli.views.words import amount, finding_as_json, moment, name_ranges
-from fivespot.core.doctor.checks import Diagnosis, Grade
 from fivespot.core.instant import format_instant
 from fivespot.core.text import counted, one_line
-from fivespot.core.views.activity import Activity
-from fivespot.core.views.overview import FORECAST, Overview
-from fivespot.core.views.timelines import machine_hours, main_zone
+from fivespot.core.tools.doctor.checks import Diagnosis, Grade
+from fivespot.core.tools.views.activity import Activity
+from fivespot.core.tools.views.overview import FORECAST, Overview
+from fivespot.core.tools.views.timelines import machine_hours, main_zone
 
 _CHANGES: Final = 5
 _INDENT: Final = " " * 8

@@ -12,7 +12,7 @@ from fivespot.cli.terminal import console
 from fivespot.cli.views.page import print_page
 from fivespot.cli.views.status import as_json, as_text
 from fivespot.core.text import one_line
-from fivespot.core.views.overview import Overview
+from fivespot.core.tools.views.overview import Overview
 
 
 class StatusScreen:

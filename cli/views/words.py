@@ -6,8 +6,8 @@ from typing import Final
 
 import click
 
-from fivespot.core.doctor.checks import Diagnosis
 from fivespot.core.text import one_line
+from fivespot.core.tools.doctor.checks import Diagnosis
 from fivespot.core.zones import zone
 
 _SHORTEST_RANGE: Final = 3

@@ -41,7 +41,7 @@ class Match:
 def was_lent(match: Match, node: NodeState, uptime: float) -> bool:
     """Whether the present loan had begun at the match. This compares durations, so our clock may be wrong.
 
-    A Node of Cluster API is lent from its creation, and a Node that stays registered from `lent_since`.
+    A Node of Cluster API is lent from its creation, and a plain Node from `lent_since`.
     """
     waited = uptime - match.uptime
     if node.closed:

@@ -124,8 +124,8 @@ _NO_TEMPLATE: Final = EmbeddedTemplate(api_version="", kind="", spec={})
 
 
 @attrs.frozen(kw_only=True)
-class StandingNode:
-    """A Node that stays registered in its cluster."""
+class PlainNode:
+    """A plain Node in its cluster."""
 
     name: str = prop("Name of the Node.", bounds=OBJECT_NAME)
 
@@ -294,8 +294,8 @@ class ScheduledMachineSpec:
         default=True,
         server_default=True,
     )
-    node: StandingNode | None = prop(
-        "Lend a Node that stays registered, without Cluster API: 5-Spot opens and closes it by a taint.",
+    node: PlainNode | None = prop(
+        "Lend a plain Node, without Cluster API: 5-Spot opens and closes it by a taint.",
         default=None,
     )
     cluster_name: str = prop(

@@ -8,11 +8,11 @@ built and a `plan.py` is made. Each folder answers one question, and has its wor
 * `reclaim/`: has the owner taken the host back, and until when?
 * `node/`: what does its Node need: taints, notice and agent while it is lent, and a drain when it leaves?
 * `cluster_api/`: which objects are created (`up/`) or deleted (`down/`), and what have earlier Machines left?
-* `standing/`: how is the Node of `spec.node` opened and closed, which stays registered?
+* `plain_node/`: how is a plain Node, that of `spec.node`, opened and closed?
 * `status/`: what do the conditions, Events and metrics report?
 
-`ways.py` chooses between `cluster_api/` and `standing/`. `want/`, `reclaim/` and `node/` hold for both ways,
-and import neither. Only `cluster_api/` deletes a Machine or a Node. `lending.py` says whether a host is lent,
-and whether its owner waits; `returned.py` what follows when the owner has it back.
+`ways.py` chooses between `cluster_api/` and `plain_node/`. `want/`, `reclaim/` and `node/` hold for both
+ways, and import neither. Only `cluster_api/` deletes a Machine or a Node. `lending.py` says whether a host is
+lent, and whether its owner waits; `returned.py` what follows when the owner has it back.
 Values that live for one decision are not frozen, for speed.
 """

@@ -14,7 +14,7 @@ from fivespot.core.decision.reclaim import request as reclaims
 
 
 def is_lent(status: ScheduledMachineStatus) -> bool:
-    """Whether status records that the host is lent: it has a Machine, or its standing Node is not drained."""
+    """Whether status records that the host is lent: it has a Machine, or its plain Node is not drained."""
     return status.machine_ref is not None or status.lent_since is not None
 
 

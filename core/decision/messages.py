@@ -9,6 +9,13 @@ from typing import Final
 from fivespot.core.names import PAUSED
 
 RUN_DOCTOR: Final = "To find the cause: 5spot doctor"
+PRINT_ROLES: Final = "5spot doctor --print-roles | kubectl apply -f -"
+"""The command that grants the Secrets with kubeconfigs."""
+LEND_NODES: Final = (
+    "kubectl apply -k deploy/own-cluster, or install with the chart's lendNodes=true or "
+    "`5spot manifests --lend-nodes`; in a terminal, run the controller as an administrator"
+)
+"""How to grant the rights in the controller's own cluster."""
 PAUSED_ITSELF: Final = f"the annotation {PAUSED} on this object"
 KILLED: Final = "removed by the kill switch; to use the machine again, set spec.killSwitch to false"
 DISABLED: Final = "disabled: spec.enabled is false"

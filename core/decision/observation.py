@@ -68,7 +68,7 @@ class MachineView:
     """The ScheduledMachine. `spec` is None if it is invalid; then `problems` says why.
 
     `made_of` has digests of the fields that a machine is created from, and `host` its address and port
-    (`manifest.py`), or its standing Node. `digest` changes when the spec needs a new dry run.
+    (`manifest.py`), or its plain Node. `digest` changes when the spec needs a new dry run.
     `edited_at` is when a user last wrote spec or annotations, by the API server's clock; None if unknown.
     """
 

@@ -11,10 +11,10 @@ from fivespot.core.decision.cluster_api import build_context, lend, nodes
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Known
 from fivespot.core.decision.observation import CapiMachineView, MachineView, Nodes, NodeView, Observation
+from fivespot.core.decision.plain_node import build_context as plain_context
+from fivespot.core.decision.plain_node import lend as plain_lend
 from fivespot.core.decision.plan import Plan
 from fivespot.core.decision.policy import Policy
-from fivespot.core.decision.standing import build_context as standing_context
-from fivespot.core.decision.standing import lend as standing_lend
 
 
 @attrs.frozen(kw_only=True)
@@ -53,18 +53,18 @@ CLUSTER_API: Final = Way(
     node_to_stop=lend.node_to_stop,
     needs_proof=lend.needs_proof,
 )
-STANDING: Final = Way(
+PLAIN_NODE: Final = Way(
     tokens_for=lambda machine, _capi, _provider_id: {machine.intent.node_name},
-    find_nodes=lambda machine, _capi, known, _provider_id: standing_context.find_nodes(machine, known),
-    recorded_node=standing_context.recorded_node,
-    needs_pods=standing_context.needs_pods,
-    context_of=standing_context.context_of,
-    plan_for=standing_lend.plan_for,
-    node_to_stop=standing_lend.node_to_stop,
+    find_nodes=lambda machine, _capi, known, _provider_id: plain_context.find_nodes(machine, known),
+    recorded_node=plain_context.recorded_node,
+    needs_pods=plain_context.needs_pods,
+    context_of=plain_context.context_of,
+    plan_for=plain_lend.plan_for,
+    node_to_stop=plain_lend.node_to_stop,
     needs_proof=lambda _: False,
 )
 
 
 def way_of(machine: MachineView) -> Way:
     """Return how a machine lends its host."""
-    return STANDING if machine.intent.node_name else CLUSTER_API
+    return PLAIN_NODE if machine.intent.node_name else CLUSTER_API

@@ -115,7 +115,7 @@ spec:
                 type: boolean
                 default: true
               node:
-                description: 'Lend a Node that stays registered, without Cluster API: 5-Spot opens and closes it by a taint.'
+                description: 'Lend a plain Node, without Cluster API: 5-Spot opens and closes it by a taint.'
                 type: object
                 properties:
                   name:

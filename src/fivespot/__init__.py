@@ -11,7 +11,7 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
     from pathlib import Path
 
-    from fivespot.core.fleet import Fleet
+    from fivespot.core.tools.fleet import Fleet
 
 __all__ = ["load"]
 

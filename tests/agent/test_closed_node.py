@@ -1,4 +1,4 @@
-"""The agent of a Node that stays registered: it rests while the Node is closed, and scans before it opens."""
+"""The agent of a plain Node: it rests while the Node is closed, and scans before it opens."""
 
 import asyncio
 import os

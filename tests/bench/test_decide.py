@@ -7,17 +7,7 @@ import pytest
 from fivespot.core.decision.decide import decide
 from fivespot.core.decision.observation import Observation
 from fivespot.core.names import APPLIED_TAINTS
-from tests.core.decision.observations import (
-    NOW,
-    at_rest,
-    leaving,
-    machine,
-    node,
-    pod,
-    provider,
-    standing,
-    taint,
-)
+from tests.model.observations import NOW, at_rest, leaving, machine, node, pod, provider, standing, taint
 
 _TAINTED = machine(nodeTaints=[{"key": "example.com/lent", "effect": "NoSchedule"}])
 _RECORD = '[{"key":"example.com/lent","effect":"NoSchedule"}]'

@@ -1,4 +1,4 @@
-"""Nodes that stay registered: a hundred open, against a bare client; and a reclaim, against Cluster API."""
+"""Plain Nodes: a hundred open, against a bare client; and a reclaim, against Cluster API."""
 
 import asyncio
 import json

@@ -10,7 +10,7 @@ from click.testing import CliRunner, Result
 from fivespot.cli.calendars.sources import read_sessions
 from fivespot.cli.main import cli
 from fivespot.core.api.admission import problems_of_document
-from fivespot.core.calendar.margins import Margins
+from fivespot.core.tools.calendar.margins import Margins
 
 
 def run(*arguments: str) -> Result:

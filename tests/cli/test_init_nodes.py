@@ -7,8 +7,8 @@ from typing import Any
 import pytest
 import yaml
 
-from fivespot.core.inventory.nodes import machine_name
 from fivespot.core.names import CLAIMED_BY, CLOSED_TAINT, CONSENT, LENT, NODE_MACHINE
+from fivespot.core.tools.inventory.nodes import machine_name
 from tests.cli.floors import Floors, on_floors
 from tests.cli.running import Ended, lines, one_line, run, written
 from tests.support import builders

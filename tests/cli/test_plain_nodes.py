@@ -14,7 +14,7 @@ from fivespot.adapters.clock import SystemClock
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.control.machine.controller import MachineController
 from fivespot.adapters.kube.runtime.manager import no_election
-from fivespot.core.decision.standing.messages import open_command
+from fivespot.core.decision.plain_node.messages import open_command
 from fivespot.core.names import CLAIMED_BY, CLOSED_TAINT, CONSENT, FINALIZER, RECLAIM_REASON
 from tests.cli.floors import HELD, Floors, on_floors
 from tests.cli.running import lines, one_line, run, written

@@ -11,7 +11,7 @@ from typing import Any
 import yaml
 
 from fivespot.adapters.apiserver.requests import RequestInfo
-from fivespot.core.doctor.permissions import kubeconfig_roles
+from fivespot.core.tools.doctor.permissions import kubeconfig_roles
 from tests.support.site.scenario import NAMESPACE
 
 DEPLOY = Path(__file__).parents[2] / "deploy"

@@ -14,8 +14,8 @@ from fivespot.core.agent.config import AgentConfig
 from fivespot.core.agent.heartbeat import heartbeat, list_digest, marked, with_logind
 from fivespot.core.agent.node import is_labelled
 from fivespot.core.decision.reading import read_machine
-from fivespot.core.doctor.fleet_health import problems
 from fivespot.core.names import AGENT_HEARTBEAT, AGENT_TAINT, SYSTEM_NAMESPACE
+from fivespot.core.tools.doctor.fleet_health import problems
 from tests.support.faultyapi.faults import Answer, CutStream
 from tests.support.site.lab import Lab, lab
 from tests.support.site.virtual_time import VirtualClock, run_virtually

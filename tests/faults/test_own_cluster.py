@@ -16,9 +16,9 @@ from tests.support import builders
 from tests.support.faultyapi import FakeApi
 from tests.support.faultyapi.faults import Answer, Delay
 from tests.support.site.lab import Lab, story_of_a_lab
+from tests.support.site.plain_node import PlainNode
 from tests.support.site.scenario import DESK, NAMESPACE
 from tests.support.site.site import CAPI, MACHINES
-from tests.support.site.standing import StandingNode
 from tests.support.sizes import sized
 
 _REMEDIES = ("lendNodes", "5spot manifests --lend-nodes")
@@ -44,7 +44,7 @@ async def test_controller_needs_no_cluster_api(here: Lab) -> None:
         await here.rest(5)
         assert not [check for check in await readiness(process) if check.problem]
         assert _watched(here.management) == ["scheduledmachines"]
-        node = StandingNode(here, f"desk-{len(here.changes)}")
+        node = PlainNode(here, f"desk-{len(here.changes)}")
         node.add_machine()
         await here.until_phase("Active", name=node.name)
         await here.rest(5)
@@ -64,7 +64,7 @@ async def test_mixed_fleet_works_and_is_silent_at_rest(here: Lab) -> None:
     await here.until_phase("Active")
     assert not [entry for entry in here.management.audit if entry.asked.resource in ("nodes", "pods")]
     # One name in two clusters is two hosts.
-    nodes = {"near": StandingNode(here, "twin"), "far": StandingNode(here, "twin", own=False)}
+    nodes = {"near": PlainNode(here, "twin"), "far": PlainNode(here, "twin", own=False)}
     for name, node in nodes.items():
         node.add_machine(name, reclaim={})
     for active, phase in ((True, "Active"), (False, "Inactive"), (True, "Active")):
@@ -92,7 +92,7 @@ async def test_mixed_fleet_works_and_is_silent_at_rest(here: Lab) -> None:
 )
 @story_of_a_lab
 async def test_missing_right_names_the_remedy(here: Lab, verb: str, resource: str) -> None:
-    node, ours, lending = StandingNode(here), authorizer("management"), authorizer("own")
+    node, ours, lending = PlainNode(here), authorizer("management"), authorizer("own")
     lacks = {(verb, resource)}
     here.management.authorizer = lambda user, asked: (
         ours(user, asked) or (lending(user, asked) and (asked.verb, asked.resource) not in lacks)
@@ -116,7 +116,7 @@ async def test_missing_right_names_the_remedy(here: Lab, verb: str, resource: st
 @pytest.mark.parametrize("own", [True, False], ids=["a webhook", "another cluster"])
 @story_of_a_lab
 async def test_other_refusals_do_not_name_the_remedy(here: Lab, own: bool) -> None:
-    node = StandingNode(here, own=own)
+    node = PlainNode(here, own=own)
     here.child.authorizer = lambda _, asked: asked.verb != "patch"
     here.management.faults.add(Answer(403, "Forbidden", "denied"), times=None, verb="patch", resource="nodes")
     node.add_machine()
@@ -129,10 +129,10 @@ async def test_other_refusals_do_not_name_the_remedy(here: Lab, own: bool) -> No
 @story_of_a_lab
 async def test_lists_of_closed_nodes_delay_no_reclaim(here: Lab) -> None:
     count, server = sized(20, 100), here.management
-    desk = StandingNode(here)
+    desk = PlainNode(here)
     desk.add_machine(reclaim={})
     for number in range(count):
-        StandingNode(here, f"closed-{number}").add_machine(enabled=False)
+        PlainNode(here, f"closed-{number}").add_machine(enabled=False)
     await here.live()
     await server.faults.watched(count, resource="pods")
     await here.until(lambda: bool(desk.pods()))
@@ -150,7 +150,7 @@ async def test_lists_of_closed_nodes_delay_no_reclaim(here: Lab) -> None:
 
 @story_of_a_lab
 async def test_server_enforces_the_rules_of_spec_node(here: Lab) -> None:
-    node = StandingNode(here)
+    node = PlainNode(here)
     with pytest.raises(Refused, match=r"spec\.clusterName: Invalid value"):
         node.add_machine(clusterName="grid")
     neither = builders.scheduled_machine() | {"spec": {"schedule": builders.reference()}}
@@ -167,7 +167,7 @@ async def test_server_enforces_the_rules_of_spec_node(here: Lab) -> None:
 @pytest.mark.quick(0)
 @story_of_a_lab
 async def test_slow_deletions_leave_the_slots_to_other_reclaims(here: Lab) -> None:
-    busy, other = StandingNode(here), StandingNode(here, "other")
+    busy, other = PlainNode(here), PlainNode(here, "other")
     for node in (busy, other):
         node.add_machine(reclaim={})
     await here.live()

@@ -21,9 +21,9 @@ from fivespot.core.errors import InvalidSpec
 from fivespot.core.provider.kinds import PROVIDER_KINDS
 from fivespot.core.provider.publish import publish
 from tests.cli.running import ROOT
-from tests.core.decision.model import NOW
-from tests.core.decision.situations import SITUATIONS, machine_in
 from tests.core.provider.neighbours import Neighbours, abstains, spec_ref
+from tests.model.model import NOW
+from tests.model.situations import SITUATIONS, machine_in
 from tests.support import builders
 from tests.support.controlplane import binaries
 from tests.support.gobuild.programs import skip_or_fail

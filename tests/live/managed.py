@@ -10,8 +10,8 @@ from typing import Any, Final
 from urllib.parse import urlsplit
 
 from fivespot.adapters.sandbox.kubelets import ProviderHosts
-from fivespot.core.doctor.permissions import kubeconfig_roles
 from fivespot.core.names import LENT
+from fivespot.core.tools.doctor.permissions import kubeconfig_roles
 from tests.live import product
 from tests.live.product import ADMINS, CONTROLLER, IN_CHILD, PROVIDER, ROOT, STAND_IN, World
 from tests.support import provider_crds

@@ -1,4 +1,4 @@
-"""The agent of a Node that stays registered, with a real API server and the agent's admission policy."""
+"""The agent of a plain Node, with a real API server and the agent's admission policy."""
 
 import json
 from datetime import UTC, datetime

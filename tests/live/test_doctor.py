@@ -16,8 +16,8 @@ import yaml
 from fivespot.adapters.sandbox.crds import CLUSTER_API
 from fivespot.core.api.common import condition
 from fivespot.core.decision.observation import MachineView
+from fivespot.core.decision.plain_node.messages import left_closed
 from fivespot.core.decision.reading import read_machine
-from fivespot.core.decision.standing.messages import left_closed
 from fivespot.core.names import CLOSED_TAINT, CONSENT
 from tests.cli.running import run
 from tests.core.decision.test_judge import gauges

@@ -6,7 +6,7 @@ from typing import Any
 import attrs
 
 from fivespot.core import Delays, Fleet, MachineStory, Pace, Policy, Run, simulate
-from tests.core.decision.observations import NOW, SECOND, kinds, leaving, look, shutdown
+from tests.model.observations import NOW, SECOND, kinds, leaving, look, shutdown
 from tests.support import builders
 
 FLEET = Fleet.from_documents([builders.scheduled_machine("desk-1"), builders.time_based()])

@@ -5,17 +5,7 @@ import attrs
 from fivespot.core.decision.actions import AnnotateMachine
 from fivespot.core.decision.observation import Observation
 from fivespot.core.names import CREATED_FROM, EXCLUDE_NODE_DRAINING, EXCLUDE_VOLUME_DETACH, SKIP_REMEDIATION
-from tests.core.decision.observations import (
-    actions,
-    capi,
-    cluster,
-    follow,
-    look,
-    machine,
-    shutdown,
-    up,
-    with_status,
-)
+from tests.model.observations import actions, capi, cluster, follow, look, machine, shutdown, up, with_status
 
 DRAIN = {SKIP_REMEDIATION: ""}
 DELETION = {**DRAIN, EXCLUDE_NODE_DRAINING: "", EXCLUDE_VOLUME_DETACH: ""}

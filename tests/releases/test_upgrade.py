@@ -23,7 +23,7 @@ from fivespot.core.names import (
     SYSTEM_NAMESPACE,
 )
 from fivespot.core.provider.kinds import PROVIDER_KINDS
-from fivespot.core.selection import Selection
+from fivespot.core.tools.selection import Selection
 from tests.releases.stored import AGE, FIRST, RELEASES, objects_of, restore
 from tests.releases.stored.story import stored
 from tests.support.faultyapi.server import DRY_RUN

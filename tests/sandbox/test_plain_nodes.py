@@ -1,4 +1,4 @@
-"""The sandbox lends Nodes that stay registered, as the simulation does."""
+"""The sandbox lends plain Nodes, as the simulation does."""
 
 from datetime import timedelta
 
@@ -11,10 +11,10 @@ from fivespot.cli.sandbox.controllers import Manifests, sandbox
 from fivespot.cli.sandbox.phases import MACHINES, Phases
 from fivespot.core import Delays, Fleet, explain, simulate
 from fivespot.core.api.allowed import DEFAULT_GROUPS
+from fivespot.core.decision.plain_node.steps import is_closed
 from fivespot.core.decision.reading import read_node
-from fivespot.core.decision.standing.steps import is_closed
 from fivespot.core.names import AGENT_HEARTBEAT
-from fivespot.core.simulation.deviations import deviations
+from fivespot.core.tools.simulation.deviations import deviations
 from tests.cli.running import one_line, process, written
 from tests.sandbox.test_random_fleets import play
 from tests.support.desks import MONDAY, nights, plain_desk

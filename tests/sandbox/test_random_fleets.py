@@ -13,7 +13,7 @@ from fivespot.cli.sandbox.phases import Phases
 from fivespot.core import Delays, FivespotError, Fleet, Phase, simulate
 from fivespot.core.api.allowed import DEFAULT_GROUPS
 from fivespot.core.names import OVERRIDE, PAUSED, PROVIDER_GROUP
-from fivespot.core.simulation.deviations import deviations
+from fivespot.core.tools.simulation.deviations import deviations
 from tests.support import builders
 from tests.support.sizes import seeds, sized
 

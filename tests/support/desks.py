@@ -11,9 +11,9 @@ from anyio.from_thread import start_blocking_portal
 
 from fivespot.core.api.codec import encode
 from fivespot.core.api.kinds import KINDS, crd, kind_of
-from fivespot.core.fleet import Fleet
 from fivespot.core.names import LAST_APPLIED, LEADER_LEASE, SYSTEM_NAMESPACE
-from fivespot.core.simulation.world import World
+from fivespot.core.tools.fleet import Fleet
+from fivespot.core.tools.simulation.world import World
 from tests.support import builders
 from tests.support.builders import Manifest
 from tests.support.faultyapi.server import FakeApi, fake_api

@@ -12,9 +12,9 @@ from fivespot.adapters.kube.client.gateway import IN_FLIGHT, Gateway
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.adapters.kube.client.sandbox_time import sandbox_time
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.fleet import Document, Fleet, Problem, object_label
 from fivespot.core.names import MACHINE_GROUP, PROVIDER_GROUP
-from fivespot.core.views.apply_patch import (
+from fivespot.core.tools.fleet import Document, Fleet, Problem, object_label
+from fivespot.core.tools.views.apply_patch import (
     after_takeover,
     apply_patch,
     as_manifest,
@@ -22,7 +22,7 @@ from fivespot.core.views.apply_patch import (
     last_applied,
     with_last_applied,
 )
-from fivespot.core.views.applying import stored_objects
+from fivespot.core.tools.views.applying import stored_objects
 
 _BY_RBAC: Final = re.compile(r'cannot \w+ resource "')
 _TAKEOVER: Final = "a dry run keeps the fields of an earlier client-side apply, which kubectl then removes"

@@ -17,11 +17,11 @@ from fivespot.core.api.kinds import COMPOSITE, SCHEDULED_MACHINE, Kind, schedule
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.fleet import Fleet, Machine, Problem, Provider, object_label
 from fivespot.core.names import PROVIDER_GROUP
 from fivespot.core.provider.kinds import BY_KIND
-from fivespot.core.selection import Selection, UnknownMachine, one_called
-from fivespot.core.simulation.schedules import answering
+from fivespot.core.tools.fleet import Fleet, Machine, Problem, Provider, object_label
+from fivespot.core.tools.selection import Selection, UnknownMachine, one_called
+from fivespot.core.tools.simulation.schedules import answering
 
 
 def resource_of(kind: Kind) -> Resource:

@@ -11,9 +11,9 @@ from urllib.parse import urlsplit
 from fivespot.adapters.kube.client.errors import ApiError, Forbidden, NotFound, Unauthorized, Unavailable
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Resource
-from fivespot.core.doctor.checks import Diagnosis, failed, ok, warning
-from fivespot.core.doctor.permissions import Right, denials
 from fivespot.core.errors import FivespotError
+from fivespot.core.tools.doctor.checks import Diagnosis, failed, ok, warning
+from fivespot.core.tools.doctor.permissions import Right, denials
 
 _SUBJECT: Final = "API server"
 _CONNECT_SECONDS: Final = 5.0

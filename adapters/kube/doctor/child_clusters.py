@@ -15,11 +15,11 @@ from fivespot.adapters.kube.doctor.access import connection, permissions, unread
 from fivespot.adapters.kube.doctor.plain_nodes import daemon_sets
 from fivespot.adapters.kube.doctor.policies import admission_policies
 from fivespot.core.decision.observation import MachineView
-from fivespot.core.doctor import admission
-from fivespot.core.doctor.checks import Diagnosis, Grade, failed
-from fivespot.core.doctor.permissions import on_nodes
 from fivespot.core.errors import FivespotError
 from fivespot.core.text import counted
+from fivespot.core.tools.doctor import admission
+from fivespot.core.tools.doctor.checks import Diagnosis, Grade, failed
+from fivespot.core.tools.doctor.permissions import on_nodes
 
 _AT_ONCE: Final = 8
 """Child clusters that are checked at the same time."""

@@ -12,11 +12,11 @@ from fivespot.adapters.kube.control.streams import CAPI_MACHINES
 from fivespot.adapters.kube.doctor.access import permissions, unread
 from fivespot.core.api import reasons
 from fivespot.core.decision.observation import MachineView
-from fivespot.core.doctor.checks import Diagnosis, Grade, ok, warning
-from fivespot.core.doctor.fleet_health import dry_run_problem
-from fivespot.core.doctor.permissions import Right
 from fivespot.core.errors import FivespotError
 from fivespot.core.text import counted
+from fivespot.core.tools.doctor.checks import Diagnosis, Grade, ok, warning
+from fivespot.core.tools.doctor.fleet_health import dry_run_problem
+from fivespot.core.tools.doctor.permissions import Right
 
 _SUBJECT: Final = "dry run"
 _AT_ONCE: Final = 4

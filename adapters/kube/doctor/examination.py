@@ -1,4 +1,4 @@
-"""Read a management cluster and its child clusters, as the controller does, for the checks of `core/doctor`.
+"""Read a management cluster and its child clusters, as the controller does, for `core/tools/doctor`.
 
 Nothing is written: the server stores neither dry runs nor the reviews that ask for rights.
 """
@@ -30,24 +30,24 @@ from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
 from fivespot.core.api.kinds import KINDS, SCHEDULED_MACHINE, Kind, kinds
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown
 from fivespot.core.decision.lending import is_switched_off
+from fivespot.core.decision.messages import LEND_NODES
 from fivespot.core.decision.observation import MachineView, ProviderView
-from fivespot.core.doctor import admission, checks, fleet_health, plain_nodes
-from fivespot.core.doctor.checks import Diagnosis, Grade, failed, ok, shortened
-from fivespot.core.doctor.deployments import Deployment, controller_account, read_deployment, replicas
-from fivespot.core.doctor.permissions import (
+from fivespot.core.errors import FivespotError
+from fivespot.core.names import CAPI_GROUP, CONTROLLER_ACCOUNT, PROVIDER_GROUP
+from fivespot.core.ports import Clock
+from fivespot.core.text import counted
+from fivespot.core.tools.doctor import admission, checks, fleet_health, plain_nodes
+from fivespot.core.tools.doctor.checks import Diagnosis, Grade, failed, ok, shortened
+from fivespot.core.tools.doctor.deployments import Deployment, controller_account, read_deployment, replicas
+from fivespot.core.tools.doctor.permissions import (
     FOR_PLAIN_NODES,
     KUBECONFIGS,
-    LEND_NODES,
     controller,
     in_use,
     kubeconfig_roles,
     on_nodes,
 )
-from fivespot.core.errors import FivespotError
-from fivespot.core.fleet import Machine
-from fivespot.core.names import CAPI_GROUP, CONTROLLER_ACCOUNT, PROVIDER_GROUP
-from fivespot.core.ports import Clock
-from fivespot.core.text import counted
+from fivespot.core.tools.fleet import Machine
 
 T = TypeVar("T")
 _SANDBOX: Final = ok("controllers", "this is a sandbox: it runs them itself, without Deployments and Leases")

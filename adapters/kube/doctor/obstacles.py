@@ -15,12 +15,12 @@ from fivespot.adapters.kube.doctor.access import unread
 from fivespot.adapters.kube.runtime.election.lease import read_lease
 from fivespot.core.decision.cluster_api.manifest import V1BETA2
 from fivespot.core.decision.lending import is_lent
-from fivespot.core.doctor import checks
-from fivespot.core.doctor.checks import Diagnosis
-from fivespot.core.fleet import Machine
 from fivespot.core.names import CAPI_GROUP, LEADER_LEASE, MACHINE_LABEL
-from fivespot.core.pauses import Pauses
-from fivespot.core.views.obstacles import Obstacles, missing_leader, no_lease
+from fivespot.core.tools.doctor import checks
+from fivespot.core.tools.doctor.checks import Diagnosis
+from fivespot.core.tools.fleet import Machine
+from fivespot.core.tools.pauses import Pauses
+from fivespot.core.tools.views.obstacles import Obstacles, missing_leader, no_lease
 
 
 async def read_obstacles(

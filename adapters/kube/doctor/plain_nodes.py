@@ -8,9 +8,9 @@ from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import NODES, PODS, Resource
 from fivespot.adapters.kube.doctor.access import unread
 from fivespot.core.decision.observation import MachineView
-from fivespot.core.doctor import plain_nodes
-from fivespot.core.doctor.checks import Diagnosis
 from fivespot.core.names import CONSENT
+from fivespot.core.tools.doctor import plain_nodes
+from fivespot.core.tools.doctor.checks import Diagnosis
 
 _DAEMON_SETS: Final = Resource("apps", "v1", "daemonsets", "DaemonSet", namespaced=True)
 

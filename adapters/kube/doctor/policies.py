@@ -8,8 +8,8 @@ from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Resource
 from fivespot.adapters.kube.client.sandbox_time import sandbox_time
 from fivespot.adapters.kube.doctor.access import unread
-from fivespot.core.doctor.admission import ShippedPolicy, enforcement
-from fivespot.core.doctor.checks import Diagnosis, ok
+from fivespot.core.tools.doctor.admission import ShippedPolicy, enforcement
+from fivespot.core.tools.doctor.checks import Diagnosis, ok
 
 _GROUP: Final = "admissionregistration.k8s.io"
 _KINDS: Final = (

@@ -15,7 +15,7 @@ from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Unknown, value_of
 from fivespot.core.decision.messages import step_failed
 from fivespot.core.decision.node import messages
-from fivespot.core.decision.observation import NodeView
+from fivespot.core.decision.observation import MachineView, NodeView
 from fivespot.core.decision.plan import ConditionState
 
 
@@ -73,3 +73,9 @@ def agent_file(spec: ScheduledMachineSpec) -> str:
 def _rendered(commands: tuple[str, ...], *, on_unlock: bool) -> str:
     entries = origins(commands)
     return render(config_from(entries, AgentConfig(on_unlock=on_unlock)), entries)
+
+
+def needs_agent_config(machine: MachineView, node: NodeView | None) -> bool:
+    """Whether the machine asks for the node agent, or its Node still has the label of one."""
+    wanted = machine.spec is not None and machine.spec.has_agent
+    return wanted or (node is not None and is_labelled(node.labels))

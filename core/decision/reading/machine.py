@@ -15,10 +15,10 @@ from fivespot.core.api.duration import Duration
 from fivespot.core.api.kinds import SCHEDULED_MACHINE, Kind
 from fivespot.core.api.machine_spec import (
     DrainTimeout,
+    PlainNode,
     ScheduledMachineSpec,
     ScheduleReference,
     SecretKeyReference,
-    StandingNode,
 )
 from fivespot.core.api.machine_status import ScheduledMachineStatus
 from fivespot.core.api.validate import problems_of
@@ -148,7 +148,7 @@ def _intent_of_invalid(raw: Any) -> Intent:
         enabled=read("enabled", bool, _DEFAULTS.enabled),
         kill_switch=read("killSwitch", bool, _DEFAULTS.kill_switch),
         cluster_name=read("clusterName", str, ""),
-        node_name=read("node", StandingNode, StandingNode(name="")).name,
+        node_name=read("node", PlainNode, PlainNode(name="")).name,
         schedule=_reference_of_invalid(fields.get("schedule")),
         graceful_shutdown_timeout=read("gracefulShutdownTimeout", Duration, timeout),
         node_drain_timeout=read("nodeDrainTimeout", Duration, timeout),

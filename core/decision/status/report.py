@@ -164,7 +164,7 @@ def _join_history(
 ) -> tuple[LastJoin | None, int | None]:
     """Return when the host last joined, and how often it has failed to join since then.
 
-    `created` is when the CAPI Machine was created or the standing Node was lent, and None without a loan.
+    `created` is when the CAPI Machine was created or the plain Node was lent, and None without a loan.
     """
     stored = context.status
     failed = stored.failed_joins

@@ -27,7 +27,7 @@ LEFT_OUT = [
     "psutil",
     "pyroute2",
     "fivespot.adapters.files",
-    "fivespot.core.fleet",
+    "fivespot.core.tools.fleet",
     "fivespot.core.ports",
     "asyncio",
     "pydoc",

@@ -9,9 +9,9 @@ import exchange_calendars
 import pytest
 
 from fivespot.adapters.calendars.exchanges import exchange_calendar
-from fivespot.core.calendar.sessions import spec_of_sessions
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.schedule import CAPITAL_MARKETS, compile_schedule
+from fivespot.core.tools.calendar.sessions import spec_of_sessions
 
 GOLDEN = Path(__file__).parents[2] / "golden"
 FIRST, LAST = date(2025, 1, 1), date(2027, 12, 31)

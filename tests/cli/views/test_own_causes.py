@@ -8,9 +8,9 @@ import pytest
 
 from fivespot.cli.main import run as run_command
 from fivespot.cli.views.page_data import PageData
-from fivespot.core.fleet import Fleet
-from fivespot.core.simulation.run import simulate
-from fivespot.core.views.overview import of_cluster, of_run
+from fivespot.core.tools.fleet import Fleet
+from fivespot.core.tools.simulation.run import simulate
+from fivespot.core.tools.views.overview import of_cluster, of_run
 from tests.cli.running import run, written
 from tests.support.builders import changed
 from tests.support.desks import EVENING, WEEK, desks, nights, reclaimed, stored

@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from fivespot.cli.views.page import print_page
-from fivespot.core.fleet import Fleet
-from fivespot.core.views.overview import of_cluster
+from fivespot.core.tools.fleet import Fleet
+from fivespot.core.tools.views.overview import of_cluster
 from tests.cli.views.screenshot import NOW, bank, page_of
 from tests.support.browser import DOWN, ENTER, ESCAPE, TAB, UP, Browser, chromium
 from tests.support.desks import EVENING, WEEK, all_different, desks, nights, reclaimed, stored

@@ -1,4 +1,4 @@
-"""Whether a match belongs to the loan of a Node that stays registered."""
+"""Whether a match belongs to the loan of a plain Node."""
 
 from datetime import UTC, datetime
 

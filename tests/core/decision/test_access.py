@@ -4,7 +4,7 @@ import attrs
 import pytest
 
 from fivespot.core.decision.knowledge import Unknown
-from tests.core.decision.observations import (
+from tests.model.observations import (
     GONE,
     HOUR,
     NOW,

@@ -3,9 +3,9 @@
 import attrs
 import pytest
 
-from tests.core.decision.observations import condition
-from tests.core.decision.scenarios import UP, after
-from tests.core.decision.situations import SITUATIONS, machine_in
+from tests.model.observations import condition
+from tests.model.scenarios import UP, after
+from tests.model.situations import SITUATIONS, machine_in
 
 
 @pytest.mark.parametrize("situation", SITUATIONS)

@@ -13,7 +13,7 @@ from fivespot.core.decision.decide import decide
 from fivespot.core.decision.observation import Intent, Slot
 from fivespot.core.decision.policy import DEFAULT_POLICY
 from fivespot.core.reconcile.caps import Caps, Claim, Stage, UnderWay, admit, begins, claim_of, under_way
-from tests.core.decision.observations import NOW, down, machine, provider, up
+from tests.model.observations import NOW, down, machine, provider, up
 
 NOON = datetime(2026, 3, 2, 12, tzinfo=UTC)
 A, B = ("ns", "a"), ("ns", "b")

@@ -11,13 +11,13 @@ from typing import Any
 
 import pytest
 
-from tests.core.decision import scenarios
-from tests.core.decision.faulty_ports import ACTION_FAULTS, STATUS_FAULTS
-from tests.core.decision.scenarios import Told
-from tests.core.decision.standing import worlds as standing
+from tests.model import scenarios
+from tests.model.faulty_ports import ACTION_FAULTS, STATUS_FAULTS
+from tests.model.plain_node import worlds as plain
+from tests.model.scenarios import Told
 from tests.support.sizes import SEED, sized
 
-SCENARIOS = {**scenarios.SCENARIOS, **standing.SCENARIOS}
+SCENARIOS = {**scenarios.SCENARIOS, **plain.SCENARIOS}
 
 
 def lived(name: str, at: int | None = None, *, trouble: str = "crash") -> Told:

@@ -5,7 +5,7 @@ import pytest
 from fivespot.core.api.common import OwnerReference
 from fivespot.core.decision.actions import Cause, DeletePod, EvictPod
 from fivespot.core.decision.knowledge import Present
-from tests.core.decision.observations import (
+from tests.model.observations import (
     HOUR,
     NOW,
     actions,

@@ -7,7 +7,7 @@ import pytest
 from fivespot.core.decision.actions import EvictPod
 from fivespot.core.decision.node.drain import Drain, DrainHistory, drain_of
 from fivespot.core.decision.observation import BlockedEviction, NodeView, PodView
-from tests.core.decision.observations import NOW, node, pod
+from tests.model.observations import NOW, node, pod
 
 _NODE = node().value
 

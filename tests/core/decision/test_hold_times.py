@@ -8,7 +8,7 @@ import attrs
 from fivespot.core.api.machine_status import Reclaim, ReclaimRecord, ReclaimState, ScheduledMachineStatus
 from fivespot.core.instant import format_instant
 from fivespot.core.names import RECLAIM_HOLD, RECLAIM_RELEASE
-from tests.core.decision.observations import (
+from tests.model.observations import (
     BORN,
     NOW,
     actions,

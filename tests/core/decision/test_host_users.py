@@ -7,7 +7,7 @@ from fivespot.core.api.common import Metadata
 from fivespot.core.decision.knowledge import Present
 from fivespot.core.decision.observation import DependentView
 from fivespot.core.names import HOST_IN_USE, MACHINE_LABEL
-from tests.core.decision.observations import (
+from tests.model.observations import (
     GONE,
     NAME,
     NAMESPACE,

@@ -6,17 +6,17 @@ from types import ModuleType
 import pytest
 
 from fivespot.core.decision.phase import RESTING_VALUES, Phase
-from fivespot.core.fleet import Fleet
 from fivespot.core.instant import parse_instant
-from fivespot.core.simulation.results import MachineStory
-from fivespot.core.simulation.run import simulate
-from tests.core.decision import life as lives
-from tests.core.decision import moves, worlds
-from tests.core.decision.faulty_ports import ACTION_FAULTS, STATUS_FAULTS
-from tests.core.decision.life import Life
-from tests.core.decision.moves import ACTIVE
-from tests.core.decision.recovery import GOES_ON, behave
-from tests.core.decision.standing import worlds as standing
+from fivespot.core.tools.fleet import Fleet
+from fivespot.core.tools.simulation.results import MachineStory
+from fivespot.core.tools.simulation.run import simulate
+from tests.model import life as lives
+from tests.model import moves, worlds
+from tests.model.faulty_ports import ACTION_FAULTS, STATUS_FAULTS
+from tests.model.life import Life
+from tests.model.moves import ACTIVE
+from tests.model.plain_node import worlds as plain
+from tests.model.recovery import GOES_ON, behave
 from tests.support.builders import Manifest, capital_markets, provider, reference, scheduled_machine
 from tests.support.sizes import seeds
 
@@ -58,7 +58,7 @@ def _check(life: Life) -> None:
     assert status.phase not in RESTING_VALUES or status.shutdown is None
 
 
-@pytest.mark.parametrize(("way", "count"), [(worlds, 400), (standing, 120)], ids=["Cluster API", "a Node"])
+@pytest.mark.parametrize(("way", "count"), [(worlds, 400), (plain, 120)], ids=["Cluster API", "a Node"])
 def test_random_life_keeps_all_laws_and_reaches_its_target(way, count):
     for seed in seeds(8, count):
         trail: list[str] = []

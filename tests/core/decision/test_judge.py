@@ -15,13 +15,13 @@ from fivespot.core.decision.actions import Event
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.decision.status.judge import as_wanted, judge
-from fivespot.core.doctor.checks import Grade
-from fivespot.core.doctor.fleet_health import problems
-from fivespot.core.fleet import Fleet
-from fivespot.core.views.attention import needs_attention
+from fivespot.core.tools.doctor.checks import Grade
+from fivespot.core.tools.doctor.fleet_health import problems
+from fivespot.core.tools.fleet import Fleet
+from fivespot.core.tools.views.attention import needs_attention
 from tests.cli.running import ROOT
-from tests.core.decision.scenarios import Told
-from tests.core.decision.situations import SITUATIONS
+from tests.model.scenarios import Told
+from tests.model.situations import SITUATIONS
 from tests.releases.stored import RELEASES, objects_of
 from tests.support.builders import changed
 from tests.support.desks import EVENING, desks, nights, stored

@@ -8,7 +8,7 @@ import pytest
 from fivespot.core.api.machine_status import Manner, Provisioning, ReclaimState
 from fivespot.core.decision.actions import Create, Delete, Role
 from fivespot.core.decision.cluster_api.machine_annotations import MARKS_OF_REMOVAL
-from tests.core.decision.observations import (
+from tests.model.observations import (
     CACHED,
     GONE,
     UNREACHABLE,

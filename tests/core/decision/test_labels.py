@@ -10,7 +10,7 @@ from fivespot.core.decision.actions import SetLabels
 from fivespot.core.decision.observation import Slot
 from fivespot.core.instant import format_instant
 from fivespot.core.names import HOURS_LEFT, LEAVES_AT, LENT
-from tests.core.decision.observations import (
+from tests.model.observations import (
     HOUR,
     NOW,
     UNREADABLE,

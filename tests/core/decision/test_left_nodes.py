@@ -6,7 +6,7 @@ from fivespot.core.api.machine_status import LastNode, NodeReference, Reclaim, R
 from fivespot.core.decision.actions import Part
 from fivespot.core.decision.knowledge import Present
 from fivespot.core.names import NODE_MACHINE
-from tests.core.decision.observations import (
+from tests.model.observations import (
     CACHED,
     GONE,
     UNREADABLE,

@@ -7,7 +7,7 @@ from fivespot.core.decision.actions import Cordon
 from fivespot.core.decision.knowledge import Present
 from fivespot.core.decision.observation import Slot
 from fivespot.core.names import CREATED_FROM
-from tests.core.decision.observations import (
+from tests.model.observations import (
     CACHED,
     GONE,
     HOUR,

@@ -15,9 +15,9 @@ import pytest
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.decide import decide
 from fivespot.core.decision.knowledge import Absent
-from tests.core.decision import laws, model
-from tests.core.decision.laws import LAWS, Seen
-from tests.core.decision.model import NOW, Case
+from tests.model import laws, model
+from tests.model.laws import LAWS, Seen
+from tests.model.model import NOW, Case
 from tests.support.sizes import FULL, SEED, sized
 
 # The tests share the verdict, so one worker runs them all.

@@ -6,10 +6,10 @@ from pathlib import Path
 import pytest
 
 from fivespot.core.decision import actions
-from tests.core.decision import moves, neighbours
-from tests.core.decision.moves import ACTIVE, INACTIVE
-from tests.core.decision.scenarios import UP, after, goes_on, happens
-from tests.core.decision.worlds import STARTS
+from tests.model import moves, neighbours
+from tests.model.moves import ACTIVE, INACTIVE
+from tests.model.scenarios import UP, after, goes_on, happens
+from tests.model.worlds import STARTS
 
 
 @pytest.mark.parametrize("start", ["killed", "held"])

@@ -4,12 +4,12 @@ from collections.abc import Sequence
 
 import pytest
 
-from tests.core.decision import mishaps, moves, neighbours
-from tests.core.decision.life import Life
-from tests.core.decision.moves import ACTIVE, INACTIVE, NOT_FOUND, an_hour_passes, time_passes
-from tests.core.decision.recovery import behave
-from tests.core.decision.scenarios import Step, Told, goes_on, happens
-from tests.core.decision.worlds import life_at
+from tests.model import mishaps, moves, neighbours
+from tests.model.life import Life
+from tests.model.moves import ACTIVE, INACTIVE, NOT_FOUND, an_hour_passes, time_passes
+from tests.model.recovery import behave
+from tests.model.scenarios import Step, Told, goes_on, happens
+from tests.model.worlds import life_at
 
 
 def replaced(told: Told) -> None:

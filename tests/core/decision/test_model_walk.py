@@ -1,7 +1,7 @@
 """Breadth-first walks through everything that can happen to a machine in small closed worlds.
 
 `life.py` has the world, `moves.py` the moves, `worlds.py` the moves of each world, and `walk.py` the walk.
-`standing/` has the moves, worlds and further laws of a Node that stays registered.
+`plain_node/` has the moves, worlds and further laws of a plain Node.
 
 Each world has only some of the moves, so in the full size many worlds are walked completely, with these moves
 in every order. The others are walked up to a limit. A state consists of the existing objects, the stored
@@ -15,11 +15,11 @@ import pytest
 
 from fivespot.core.decision.phase import Phase
 from fivespot.core.deprecated.fields import DeprecatedObservationFields
-from tests.core.decision import worlds
-from tests.core.decision.laws import ALLOWED
-from tests.core.decision.standing import worlds as standing
-from tests.core.decision.walk import Walk, walk
-from tests.core.decision.worlds import PLENTY
+from tests.model import worlds
+from tests.model.laws import ALLOWED
+from tests.model.plain_node import worlds as plain
+from tests.model.walk import Walk, walk
+from tests.model.worlds import PLENTY
 from tests.support.sizes import FULL, sized
 
 # The tests share the walks, so one worker runs them all.
@@ -27,7 +27,7 @@ pytestmark = pytest.mark.xdist_group("walks")
 only_full = pytest.mark.skipif(not FULL, reason="needs the full size")
 
 QUICK = 15
-WORLDS = worlds.WORLDS | {f"a Node: {name}": world for name, world in standing.WORLDS.items()}
+WORLDS = worlds.WORLDS | {f"a Node: {name}": world for name, world in plain.WORLDS.items()}
 CLOSED = [name for name, world in WORLDS.items() if world.limit == PLENTY]
 
 

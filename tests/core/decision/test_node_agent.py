@@ -8,7 +8,7 @@ from fivespot.core.decision.knowledge import Unknown
 from fivespot.core.decision.node.notice import withdraw_notice
 from fivespot.core.decision.observation import AGENT_STEP, Failure
 from fivespot.core.names import AGENT_HEARTBEAT, AGENT_TAINT
-from tests.core.decision.observations import (
+from tests.model.observations import (
     MARK,
     NOW,
     SECOND,

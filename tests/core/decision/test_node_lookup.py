@@ -16,7 +16,7 @@ from fivespot.core.decision.cluster_api.nodes import (
 )
 from fivespot.core.decision.knowledge import Unknown
 from fivespot.core.names import NODE_MACHINE
-from tests.core.decision.observations import CACHED, GONE, MARK, NAME, capi, machine, node, young_capi
+from tests.model.observations import CACHED, GONE, MARK, NAME, capi, machine, node, young_capi
 
 _FIRST, _SECOND = node(), node(name="node-2")
 _OTHER = node(name="other", provider_id="metal://other", annotations={NODE_MACHINE: "other"})

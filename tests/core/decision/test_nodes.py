@@ -3,7 +3,7 @@
 from fivespot.core.decision.cluster_api.nodes import find_last_node, find_node, tokens_of
 from fivespot.core.decision.reading.volumes import blocking_volumes
 from fivespot.core.names import NODE_MACHINE
-from tests.core.decision.observations import CACHED, GONE, capi, machine, node, pod, young_capi
+from tests.model.observations import CACHED, GONE, capi, machine, node, pod, young_capi
 
 
 class _Nodes(list):

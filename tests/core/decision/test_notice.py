@@ -9,8 +9,8 @@ import pytest
 from fivespot.core.decision.observation import Observation
 from fivespot.core.instant import format_instant
 from fivespot.core.names import FINALIZER, LEAVES_AT, LEAVING_TAINT, ORPHAN, OVERRIDE
-from fivespot.core.simulation.fake_cluster import FakeCluster
-from tests.core.decision.observations import (
+from fivespot.core.tools.simulation.fake_cluster import FakeCluster
+from tests.model.observations import (
     NOW,
     SECOND,
     UNREADABLE,

@@ -11,7 +11,7 @@ from fivespot.core.decision.actions import Cordon, DeleteNode, Part
 from fivespot.core.decision.knowledge import Known, Present, Unknown
 from fivespot.core.decision.observation import NodeView, Observation, ReturningPods
 from fivespot.core.names import CORDONED_BY, K0SMOTRON_MACHINE, NODE_CLUSTER_NAMESPACE, NODE_MACHINE
-from tests.core.decision.observations import (
+from tests.model.observations import (
     CACHED,
     GONE,
     MARK,

@@ -10,7 +10,7 @@ from fivespot.core.decision.actions import AdoptOwner, Delete
 from fivespot.core.decision.knowledge import Present
 from fivespot.core.decision.observation import Observation
 from fivespot.core.names import CLUSTER_LABEL, MACHINE_LABEL
-from tests.core.decision.observations import (
+from tests.model.observations import (
     GONE,
     TAKER,
     actions,

@@ -9,7 +9,7 @@ from fivespot.core.decision.observation import Observation
 from fivespot.core.decision.want.override import Override, override_of
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import OVERRIDE
-from tests.core.decision.observations import (
+from tests.model.observations import (
     GONE,
     HOUR,
     NOW,

@@ -9,7 +9,7 @@ import pytest
 from fivespot.core.decision.knowledge import Present
 from fivespot.core.decision.observation import Observation
 from fivespot.core.names import FIELD_MANAGER, PAUSED, SKIP_REMEDIATION
-from tests.core.decision.observations import (
+from tests.model.observations import (
     GONE,
     HOUR,
     NOW,

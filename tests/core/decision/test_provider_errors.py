@@ -4,7 +4,7 @@ import attrs
 import pytest
 
 from fivespot.core.decision.reading import read_capi_machine, read_dependent
-from tests.core.decision.observations import (
+from tests.model.observations import (
     GONE,
     HOUR,
     NAME,

@@ -20,7 +20,7 @@ from fivespot.core.names import (
     TEMPLATE_KEYS,
     UNPAUSED,
 )
-from tests.core.decision.observations import (
+from tests.model.observations import (
     BORN,
     CACHED,
     GONE,

@@ -15,7 +15,7 @@ from fivespot.core.api.machine_status import ScheduledMachineStatus
 from fivespot.core.decision import reading
 from fivespot.core.decision.observation import FoundTaint, MachineView
 from fivespot.core.errors import InvalidSpec
-from tests.core.decision.observations import up
+from tests.model.observations import up
 from tests.support.builders import ABSENT, changed, scheduled_machine
 
 _META = {"name": "desk-042", "namespace": "floor-2", "uid": "u"}

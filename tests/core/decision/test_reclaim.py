@@ -31,7 +31,7 @@ from fivespot.core.names import (
 )
 from fivespot.core.reconcile.memory import Memory
 from fivespot.core.reconcile.outcome import Outcome, StepFailed
-from tests.core.decision.observations import (
+from tests.model.observations import (
     BORN,
     CACHED,
     GONE,

@@ -5,7 +5,7 @@ import attrs
 from fivespot.core.decision.actions import Part
 from fivespot.core.decision.knowledge import Present
 from fivespot.core.decision.observation import Failure, StepKind
-from tests.core.decision.observations import (
+from tests.model.observations import (
     CACHED,
     GONE,
     NOW,

@@ -12,7 +12,7 @@ from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.reclaim.hold_copy import has_copy
 from fivespot.core.instant import format_instant
 from fivespot.core.names import RECLAIM_HOLD
-from tests.core.decision.observations import (
+from tests.model.observations import (
     HOUR,
     NOW,
     UNREADABLE,

@@ -21,7 +21,7 @@ from fivespot.core.names import (
     SKIP_REMEDIATION,
     UNPAUSED,
 )
-from tests.core.decision.observations import (
+from tests.model.observations import (
     CACHED,
     GONE,
     HOUR,

@@ -7,7 +7,7 @@ from fivespot.core.decision.knowledge import Present
 from fivespot.core.decision.observation import BlockedEviction, Failure, Slot, StepKind
 from fivespot.core.instant import format_instant
 from fivespot.core.names import CREATED_FROM, FIELD_MANAGER, FINALIZER, LEAVES_AT, ORPHAN, SKIP_REMEDIATION
-from tests.core.decision.observations import (
+from tests.model.observations import (
     BORN,
     GONE,
     HOUR,

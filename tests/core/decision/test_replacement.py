@@ -10,7 +10,7 @@ from fivespot.core.decision.knowledge import Present
 from fivespot.core.decision.observation import BlockedEviction
 from fivespot.core.decision.status.judge import judge
 from fivespot.core.names import FIELD_MANAGER, SKIP_REMEDIATION
-from tests.core.decision.observations import (
+from tests.model.observations import (
     CACHED,
     GONE,
     HOUR,

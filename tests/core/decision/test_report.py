@@ -15,7 +15,7 @@ from fivespot.core.api.machine_status import LastJoin, ScheduledMachineStatus
 from fivespot.core.api.schema import schema_of
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown
 from fivespot.core.decision.observation import Failure, NodeView, Observation
-from tests.core.decision.observations import (
+from tests.model.observations import (
     BORN,
     GONE,
     HOUR,

@@ -9,7 +9,7 @@ from fivespot.core.decision.knowledge import Present
 from fivespot.core.decision.observation import MachineView, Observation, ProviderView, Slot
 from fivespot.core.instant import format_instant
 from fivespot.core.names import OVERRIDE
-from tests.core.decision.observations import (
+from tests.model.observations import (
     GONE,
     HOUR,
     NOW,

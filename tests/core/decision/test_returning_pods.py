@@ -6,7 +6,7 @@ from fivespot.core.decision.actions import DeletePod, EvictPod
 from fivespot.core.decision.knowledge import Present
 from fivespot.core.decision.node.drain import DrainHistory
 from fivespot.core.decision.observation import ReturningPods
-from tests.core.decision.observations import (
+from tests.model.observations import (
     NOW,
     SECOND,
     actions,

@@ -7,7 +7,7 @@ from fivespot.core.decision.actions import Part
 from fivespot.core.decision.cluster_api.manifest import creations
 from fivespot.core.decision.cluster_api.spec_check import DryRunError, result_of
 from fivespot.core.decision.knowledge import Present, Unknown
-from tests.core.decision.observations import (
+from tests.model.observations import (
     CACHED,
     GONE,
     HOUR,

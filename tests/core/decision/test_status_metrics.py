@@ -17,7 +17,7 @@ from fivespot.core.decision.status.metrics import (
     reclaim_times,
     tally,
 )
-from tests.core.decision.observations import NOW, SECOND, follow, look, machine, node, pod, requested, up
+from tests.model.observations import NOW, SECOND, follow, look, machine, node, pod, requested, up
 
 NOON = datetime(2026, 3, 2, 12, tzinfo=UTC)
 NOTHING = ScheduledMachineStatus()

@@ -13,7 +13,7 @@ from fivespot.core.decision.reading import read_pod
 from fivespot.core.decision.reclaim.manual import reclaimed
 from fivespot.core.names import DRAIN
 from fivespot.core.reconcile.memory import Memory
-from tests.core.decision.observations import (
+from tests.model.observations import (
     BORN,
     CACHED,
     GONE,

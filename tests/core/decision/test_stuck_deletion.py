@@ -7,7 +7,7 @@ from fivespot.core.decision.actions import Part
 from fivespot.core.decision.knowledge import Present
 from fivespot.core.decision.observation import HostAccess
 from fivespot.core.names import K0SMOTRON_FINALIZER
-from tests.core.decision.observations import (
+from tests.model.observations import (
     GONE,
     HOUR,
     NOW,

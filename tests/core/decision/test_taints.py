@@ -11,7 +11,7 @@ from fivespot.core.api.machine_status import Taint
 from fivespot.core.decision.node.taints import TaintPlan, applied_taints, plan_taints, taints_annotation
 from fivespot.core.decision.observation import FoundTaint
 from fivespot.core.names import APPLIED_TAINTS, PAUSED
-from tests.core.decision.observations import (
+from tests.model.observations import (
     actions,
     condition,
     cordoned,

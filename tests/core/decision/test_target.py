@@ -11,7 +11,7 @@ from fivespot.core.decision.observation import Observation
 from fivespot.core.decision.policy import DEFAULT_POLICY
 from fivespot.core.decision.want.target import Target, chain
 from fivespot.core.names import OVERRIDE
-from tests.core.decision.observations import (
+from tests.model.observations import (
     GONE,
     NOW,
     cluster,

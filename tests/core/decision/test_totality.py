@@ -24,8 +24,8 @@ from fivespot.core.decision.knowledge import Absent, Present
 from fivespot.core.decision.observation import BlockedEviction, Failure, Observation, ProviderView, Slot
 from fivespot.core.decision.policy import DEFAULT_POLICY
 from fivespot.core.names import PAUSED
-from tests.core.decision import laws
-from tests.core.decision.observations import (
+from tests.model import laws
+from tests.model.observations import (
     BORN,
     CACHED,
     GONE,

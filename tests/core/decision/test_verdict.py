@@ -14,7 +14,7 @@ from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown
 from fivespot.core.decision.observation import Observation, ProviderView
 from fivespot.core.decision.want.verdict import verdict_of
 from fivespot.core.instant import format_instant
-from tests.core.decision.observations import (
+from tests.model.observations import (
     GONE,
     NOW,
     SECOND,

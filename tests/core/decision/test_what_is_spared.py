@@ -8,7 +8,7 @@ from fivespot.core.decision.actions import Part
 from fivespot.core.decision.knowledge import Present, Unknown
 from fivespot.core.decision.observation import Failure, HostAccess, Slot, StepKind
 from fivespot.core.names import K0SMOTRON_FINALIZER, SKIP_REMEDIATION
-from tests.core.decision.observations import (
+from tests.model.observations import (
     BORN,
     CACHED,
     GONE,

@@ -7,7 +7,7 @@ from fivespot.core.decision.cluster_api.build_context import context_of
 from fivespot.core.decision.cluster_api.lend import needs_proof, node_to_stop
 from fivespot.core.decision.policy import DEFAULT_POLICY
 from fivespot.core.names import NODE_MACHINE
-from tests.core.decision.observations import (
+from tests.model.observations import (
     CACHED,
     GONE,
     NOW,

@@ -6,7 +6,7 @@ from fivespot.core.api.common import ObjectReference
 from fivespot.core.api.machine_status import Reclaim, ReclaimState, ScheduledMachineStatus
 from fivespot.core.names import RECLAIM_HOLD
 from fivespot.core.reconcile.hosts import Hosts, killed_by
-from tests.core.decision.observations import NOW, at_rest, down, machine, told
+from tests.model.observations import NOW, at_rest, down, machine, told
 
 _VIEW = machine()
 _LENT = {"machine_ref": ObjectReference(kind="Machine", name="a")}

@@ -1,6 +1,6 @@
 """The four guarantees of docs/reclaim.md, checked from outside: by the stored objects and the metrics.
 
-They hold for both ways of lending. `StandingNode` has the further invariants of `spec.node`.
+They hold for both ways of lending. `PlainNode` has the further invariants of `spec.node`.
 """
 
 from __future__ import annotations
@@ -24,8 +24,8 @@ from tests.faults.seeded.office import (
 )
 from tests.faults.seeded.random_faults import Fault
 from tests.support.faultyapi.server import WRITES
+from tests.support.site.plain_node import begins_a_loan
 from tests.support.site.site import CAPI, CLUSTER, HOSTS, MACHINES
-from tests.support.site.standing import begins_a_loan
 from tests.support.site.standins import CLUSTERS
 
 _TICK = 0.5
@@ -47,8 +47,8 @@ class Laws:
         for server in (self._here.management, self._here.child):
             server.world.store.listen(self._changed)
         for desk in office.desks.values():
-            if desk.standing:
-                desk.standing.report = self.report
+            if desk.plain:
+                desk.plain.report = self.report
 
     async def run(self) -> None:
         """Check the laws that have a time limit, until cancelled."""
@@ -68,7 +68,7 @@ class Laws:
         works = due and self._works(name) and not self._is_being_reset(name)
         self._limit(f"law 1: work goes on on {name}", _ANYWAY, wrong=works and not self._excused(desk))
         self._limit(f"law 2: work goes on on {name}", _PROMPTLY, wrong=works and calm)
-        if node := desk.standing:
+        if node := desk.plain:
             stays = due and calm and node.is_lent
             self._limit(f"law 2: {name} stays lent", _PROMPTLY + _POD_STOP_WAIT, wrong=stays)
             return
@@ -122,8 +122,8 @@ class Laws:
     def _check_hold(self, desk: Desk, change: Revision) -> None:
         holds = change.resource == MACHINES and bool(change.new) and has_hold(change.new)
         if desk.wanted_back is None:
-            if holds and desk.standing and not has_hold(change.old or {}):
-                self.report("standing: a request on a closed Node starts a hold")
+            if holds and desk.plain and not has_hold(change.old or {}):
+                self.report("plain Node: a request on a closed Node starts a hold")
             return
         desk.held = desk.held or holds
         joins = (change.resource == CAPI and change.old is None) or begins_a_loan(change)
@@ -143,20 +143,20 @@ class Laws:
         unseen = desk.fate != RECLAIMED or any(
             _blinds(fault) and fault.at < known for fault in self._office.weather.ends
         )
-        of_its_cluster = _of_own_nodes if desk.standing and desk.standing.own else _of_child
+        of_its_cluster = _of_own_nodes if desk.plain and desk.plain.own else _of_child
         return self._lasts(of_its_cluster) or (unseen and self._lasts(_blinds))
 
     def _requested(self, desk: Desk) -> bool:
-        if node := desk.standing:
+        if node := desk.plain:
             return node.is_requested and node.is_lent
         return RECLAIM_REQUESTED in annotations_of(self._here.node(desk.name))
 
     def _is_lent(self, name: str) -> bool:
-        node = self._office.desks[name].standing
+        node = self._office.desks[name].plain
         return node.is_lent if node else bool(self._here.get(HOSTS, name))
 
     def _works(self, name: str) -> bool:
-        if node := self._office.desks[name].standing:
+        if node := self._office.desks[name].plain:
             return node.is_lent and bool(node.pods())
         pods = (
             pod for _, pod in self._here.child.world.store.items("pods") if pod["spec"]["nodeName"] == name

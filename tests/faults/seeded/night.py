@@ -20,9 +20,9 @@ from tests.faults.seeded.replicas import SingleReplica
 from tests.support import builders
 from tests.support.site.installer import Installer, address_of
 from tests.support.site.lab import Lab
+from tests.support.site.plain_node import PlainNode
 from tests.support.site.scenario import NAMESPACE
 from tests.support.site.site import CAPI, MACHINES, SCHEDULES
-from tests.support.site.standing import StandingNode
 from tests.support.site.standins import CLUSTERS
 
 SHUTDOWN, DRAIN = 90, 60
@@ -49,7 +49,7 @@ class Night:
         reclaimed: the addresses of the hosts that their owners have taken back.
         protected: the desks whose pods a budget protects.
         switched_off: the desks whose hosts are off.
-        standing: the Nodes that stay registered, by their names.
+        plain: the plain Nodes, by their names.
         given_up: what users have waited for in vain, and what their Nodes have suffered.
     """
 
@@ -62,7 +62,7 @@ class Night:
         self.reclaimed: set[str] = set()
         self.protected: set[str] = set()
         self.switched_off: set[str] = set()
-        self.standing: dict[str, StandingNode] = {}
+        self.plain: dict[str, PlainNode] = {}
         self.given_up: list[str] = []
         self._stormy = chance.random() < 0.5
         self._storms: list[asyncio.Task[None]] = []
@@ -113,18 +113,18 @@ class Night:
         return not there or secret in self.unreadable
 
     def has_joined(self, name: str) -> bool:
-        if name in self.standing:
-            return self.standing[name].is_open
+        if name in self.plain:
+            return self.plain[name].is_open
         capi = self.here.get(CAPI, name)
         return bool(capi and capi["spec"].get("providerID") and "deletionTimestamp" not in capi["metadata"])
 
     def is_back(self, name: str) -> bool:
         """Whether the owner has the host."""
-        return self.standing[name].is_at(wanted=False) if name in self.standing else not self.here.made(name)
+        return self.plain[name].is_at(wanted=False) if name in self.plain else not self.here.made(name)
 
     def cluster_of(self, name: str) -> Lab:
         """Return the site, with the cluster of this desk as its `child`."""
-        return self.standing[name].cluster if name in self.standing else self.here
+        return self.plain[name].cluster if name in self.plain else self.here
 
     def pods_on(self, node: str) -> list[Object]:
         pods = self.cluster_of(node).child.world.store.items("pods")
@@ -144,10 +144,10 @@ class Night:
         with suppress(TimeoutError):
             await mishap(self, prefix + mishap.__name__.replace("_", "-"))
 
-    def register(self, name: str, *, own: bool = True, **state: Any) -> StandingNode:
-        """Add a Node that stays registered. If it may be in the `own` cluster, it often is."""
+    def register(self, name: str, *, own: bool = True, **state: Any) -> PlainNode:
+        """Add a plain Node. If it may be in the `own` cluster, it often is."""
         own = own and self.chance.random() < 0.7
-        node = self.standing[name] = StandingNode(self.here, name, own=own, **state)
+        node = self.plain[name] = PlainNode(self.here, name, own=own, **state)
         node.report = self.given_up.append
         node.pod_labels = {"app": "protected"} if name in self.protected else {}
         node.cluster.budget("protected", 0)
@@ -170,9 +170,7 @@ class Night:
         times = {"gracefulShutdownTimeout": f"{SHUTDOWN}s", "nodeDrainTimeout": f"{DRAIN}s"}
         spec = {"schedule": builders.reference(name), **times, **spec}
         if name.startswith(PLAIN):
-            node = self.standing.get(host or name) or self.register(
-                name, own="kubeconfigSecretRef" not in spec
-            )
+            node = self.plain.get(host or name) or self.register(name, own="kubeconfigSecretRef" not in spec)
             node.add_machine(name, **spec)
             return
         body = builders.scheduled_machine(name, **spec)

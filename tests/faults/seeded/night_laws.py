@@ -8,7 +8,7 @@
 | drain   | every removal drains; a time-out ends the wait, and not the request    |
 | time    | time counts from the cause, and what lasts is reported                 |
 
-They hold for both ways of lending. `StandingNode` has the further invariants of `spec.node`.
+They hold for both ways of lending. `PlainNode` has the further invariants of `spec.node`.
 """
 
 from __future__ import annotations
@@ -25,9 +25,9 @@ from fivespot.core.names import CLAIMED_BY, OVERRIDE
 from tests.faults.seeded.night import ALL, DRAIN, SHUTDOWN, Night
 from tests.faults.seeded.office import annotations_of, has_hold
 from tests.support.site.installer import address_of
+from tests.support.site.plain_node import PlainNode, begins_a_loan, ends_a_loan
 from tests.support.site.scenario import NOON
 from tests.support.site.site import CAPI, HOSTS, MACHINES, SCHEDULES
-from tests.support.site.standing import StandingNode, begins_a_loan, ends_a_loan
 
 TICK = 5.0
 _BACK_OFF = 65.0
@@ -105,7 +105,7 @@ class NightLaws:
         self._for(f"the owner of {name} waits", holds=night.owner_waits(machine))
         hidden = may_join and cut_off and as_wanted != "False"
         self._limit(f"lending: {name} does not report that it is cut off", _SOON, wrong=hidden)
-        node = night.standing.get(name)
+        node = night.plain.get(name)
         stays = night.owner_waits(machine) and night.has_joined(name) and (node is None or node.consents)
         self._limit(f"force: {name} keeps a host whose owner waits", _SOON, wrong=stays)
         if has_hold({"status": machine.get("status", {})}) and address not in night.reclaimed:
@@ -114,7 +114,7 @@ class NightLaws:
         astray = healthy and not self._is_as_wanted(name, machine)
         self._limit(f"faults: {name} has no fault, and is not as wanted", _HEALS, wrong=astray)
         if node:
-            self._check_standing(node, healthy=healthy, wanted=wanted)
+            self._check_plain_node(node, healthy=healthy, wanted=wanted)
         else:
             left = bool(here.node(name)) and not here.get(CAPI, name) and not cut_off
             self._limit(f"drain: the Node of {name} outlasts its Machine", DRAIN + _SOON, wrong=left)
@@ -123,13 +123,13 @@ class NightLaws:
             unwarned = not night.weather.ends and not self._events(name, lambda e: e["type"] == "Warning")
             self._limit(f"time: no Warning names {name}, which waits", _SOON, wrong=unwarned)
 
-    def _check_standing(self, node: StandingNode, *, healthy: bool, wanted: bool) -> None:
+    def _check_plain_node(self, node: PlainNode, *, healthy: bool, wanted: bool) -> None:
         name, at_goal = node.name, node.is_at(wanted=wanted)
-        self._limit(f"standing: {name} misses its goal", SHUTDOWN + _SOON, wrong=healthy and not at_goal)
+        self._limit(f"plain Node: {name} misses its goal", SHUTDOWN + _SOON, wrong=healthy and not at_goal)
         untrue = node.untrue() if healthy and at_goal else ""
-        self._limit(f"standing: the status of {name} has {untrue}", _SOON, wrong=bool(untrue))
+        self._limit(f"plain Node: the status of {name} has {untrue}", _SOON, wrong=bool(untrue))
         used = not node.is_lent and bool(node.pods())
-        self._limit(f"standing: pods stay on the closed Node {name}", DRAIN + _SOON, wrong=used)
+        self._limit(f"plain Node: pods stay on the closed Node {name}", DRAIN + _SOON, wrong=used)
 
     def _is_as_wanted(self, name: str, machine: Object) -> bool:
         at_goal = (
@@ -152,7 +152,7 @@ class NightLaws:
                 self._check_deletion(name, machine)
             if new and new["spec"].get("providerID"):
                 self._failed_joins.pop(name, None)
-        if name in self._night.standing and (machine := self._night.machines().get(name)):
+        if name in self._night.plain and (machine := self._night.machines().get(name)):
             if begins_a_loan(change):
                 self._check_creation(name, machine)
             elif ends_a_loan(change):
@@ -196,8 +196,8 @@ class NightLaws:
 
     def _check_machine(self, name: str, old: Object, new: Object | None) -> None:
         if new is None:
-            if name in self._night.standing:
-                self._check_left(self._night.standing[name])
+            if name in self._night.plain:
+                self._check_left(self._night.plain[name])
             elif name in self._night.switched_off and self._calm_since(0):
                 self._owe(
                     f"lending: {name} is gone, and no Warning says how to clean its host up",
@@ -214,19 +214,19 @@ class NightLaws:
             if _seconds(datetime.fromisoformat(deadline)) > self._due_since[name] + allowed:
                 self.report(f"time: the deadline of {name} does not count from its cause")
 
-    def _check_left(self, node: StandingNode) -> None:
+    def _check_left(self, node: PlainNode) -> None:
         if node.is_lent:
-            self.report(f"standing: {node.name} is gone, and its Node is lent for ever")
+            self.report(f"plain Node: {node.name} is gone, and its Node is lent for ever")
         if self._calm_since(0):
             self._owe(
-                f"standing: {node.name} is gone, and no Event says how to open its Node",
+                f"plain Node: {node.name} is gone, and no Event says how to open its Node",
                 lambda: self._events(node.name, lambda event: "kubectl taint node" in event["note"]),
             )
 
     def _note_causes(self) -> None:
         for name, machine in self._night.machines().items():
             # A Node that no machine has claimed yet is not lent, so it is not due back either.
-            node = self._night.standing.get(name)
+            node = self._night.plain.get(name)
             if self._night.is_wanted(machine) or (node and CLAIMED_BY not in annotations_of(node.body)):
                 self._due_since.pop(name, None)
             else:

@@ -17,9 +17,9 @@ from tests.support import builders
 from tests.support.faultyapi.faults import Hold
 from tests.support.faultyapi.server import DRY_RUN
 from tests.support.site.lab import Lab
+from tests.support.site.plain_node import PROGRAM, PlainNode
 from tests.support.site.scenario import NAMESPACE
 from tests.support.site.site import CAPI, CLUSTER, MACHINES, SCHEDULES, SECRET
-from tests.support.site.standing import PROGRAM, StandingNode
 from tests.support.site.standins import CLUSTERS
 
 RECLAIMED, KILLED, CLOSED = "reclaimed", "killed", "closed"
@@ -77,7 +77,7 @@ class Desk:
     Attributes:
         fate: how the owner gets it back: RECLAIMED, KILLED or CLOSED.
         chance: chooses what the owner does.
-        standing: its Node, if that stays registered.
+        plain: its Node, if that stays registered.
         joined: when its last Node appeared.
         wanted_back: since when the owner wants the host; None while it may be lent.
         held: whether the controller has stored a reclaim that is not released.
@@ -87,7 +87,7 @@ class Desk:
     name: str
     fate: str
     chance: Random = field(repr=False)
-    standing: StandingNode | None = None
+    plain: PlainNode | None = None
     joined: float = 0.0
     wanted_back: float | None = None
     held: bool = False
@@ -121,10 +121,10 @@ class Office:
             self._add_schedule(name)
             self._add_machine(NAMESPACE, name, number, name)
 
-    def add_standing(self, fate: str, chance: Random, *, own: bool) -> None:
+    def add_plain_node(self, fate: str, chance: Random, *, own: bool) -> None:
         """Add a desk with `spec.node`. Some are open at first sight, have an agent, or consent late."""
         name, closed, late = f"plain-{fate}", chance.random() < 0.7, chance.random() < 0.15
-        node = StandingNode(self.here, name, own=own, closed=closed, consent="" if late else NAMESPACE)
+        node = PlainNode(self.here, name, own=own, closed=closed, consent="" if late else NAMESPACE)
         self.desks[name] = Desk(name, fate, chance, node)
         node.pod_labels, node.scans = self._pod_labels if fate != CLOSED else {}, chance.random() < 0.3
         if own:
@@ -211,10 +211,10 @@ class Office:
             here.edit(desk.name, killSwitch=True)
         elif desk.fate == CLOSED:
             here.schedule(active=False, name=desk.name)
-        elif desk.standing is not None:
+        elif desk.plain is not None:
             # An older agent asks also while the Node is closed, when the owner has the host.
-            desk.standing.request()
-            if not desk.standing.is_lent:
+            desk.plain.request()
+            if not desk.plain.is_lent:
                 return
         elif here.node(RECLAIMED):
             at = format_instant(here.clock.now())
@@ -255,11 +255,11 @@ class Office:
 
     def _repeat_changes(self, before: Store, store: Store) -> None:
         """Let providers, kubelets, agents and owners write again what a restore has lost."""
-        standing = {("", name): desk.standing for name, desk in self.desks.items() if desk.standing}
+        plain = {("", name): desk.plain for name, desk in self.desks.items() if desk.plain}
         for label in (SCHEDULES, CLUSTERS, "nodes"):
             for key, item in before.items(label):
-                if key in standing:
-                    standing[key].repeat_changes(before)
+                if key in plain:
+                    plain[key].repeat_changes(before)
                 elif store.get(label, key) != item:
                     store.put(label, key, item)
         for key, pod in store.items("pods"):

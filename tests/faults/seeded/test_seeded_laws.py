@@ -22,8 +22,8 @@ from tests.faults.seeded.mishaps import MISHAPS
 from tests.faults.seeded.night import PLAIN, Night
 from tests.faults.seeded.night_laws import TICK, NightLaws
 from tests.faults.seeded.office import CLOSED, KILLED, RECLAIMED, Desk, Office, random_fault
+from tests.faults.seeded.plain_node_mishaps import PLAIN_NODE_MISHAPS
 from tests.faults.seeded.replicas import Deployment, SingleReplica
-from tests.faults.seeded.standing_mishaps import STANDING_MISHAPS
 from tests.support.site.lab import lab
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 from tests.support.sizes import seeds
@@ -52,7 +52,7 @@ async def _settle(office: Office, laws: Laws) -> None:
         phase = {RECLAIMED: reclaimed, KILLED: "Terminated", CLOSED: "Inactive"}[desk.fate]
         if here.phase(desk.name) != phase:
             return False
-        if node := desk.standing:
+        if node := desk.plain:
             return node.is_at(wanted=phase == "Active") and not node.untrue()
         return bool(here.made(desk.name)) == (phase == "Active")
 
@@ -75,7 +75,7 @@ async def morning(clock: VirtualClock, seed: int) -> tuple[Office, Laws]:
     async with lab(clock) as here, aclosing(Deployment(here, chance.choice((1, 1, 2)))) as deployment:
         office = Office(here, deployment, chance)
         for fate, own in ((RECLAIMED, seed % 2 == 0), ((KILLED, CLOSED)[seed // 2 % 2], seed % 2 == 1)):
-            office.add_standing(fate, Random(f"{fate} {seed}"), own=own)
+            office.add_plain_node(fate, Random(f"{fate} {seed}"), own=own)
         laws = Laws(office)
         async with asyncio.TaskGroup() as group:
             checking = group.create_task(laws.run())
@@ -123,14 +123,14 @@ async def night(clock: VirtualClock, seed: int) -> tuple[Night, NightLaws]:
     mishaps = [MISHAPS[seed % len(MISHAPS)]]
     if chance.random() < 0.25:
         mishaps.append(chance.choice([other for other in MISHAPS if other not in mishaps]))
-    standing = STANDING_MISHAPS[seed % len(STANDING_MISHAPS)]
+    plain = PLAIN_NODE_MISHAPS[seed % len(PLAIN_NODE_MISHAPS)]
     async with lab(clock) as here, aclosing(SingleReplica(here)) as controller:
         world = Night(here, controller, chance)
         laws = NightLaws(world)
         with closing(world.installer):
             async with asyncio.TaskGroup() as group:
                 checking = group.create_task(laws.run())
-                await asyncio.gather(*map(world.suffer, mishaps), world.suffer(standing, prefix=PLAIN))
+                await asyncio.gather(*map(world.suffer, mishaps), world.suffer(plain, prefix=PLAIN))
                 await _heal(world, laws)
                 checking.cancel()
             if not (laws.broken or world.given_up) and chance.random() < 0.5:

@@ -14,7 +14,7 @@ from fivespot.core.agent.node import request_patch
 from fivespot.core.decision.want.override import Override
 from fivespot.core.names import AGENT_HEARTBEAT, SYSTEM_NAMESPACE
 from fivespot.core.provider.kinds import PROVIDER_KINDS
-from fivespot.core.selection import Selection
+from fivespot.core.tools.selection import Selection
 from tests.support.site.lab import Lab, lab
 from tests.support.site.scenario import NAMESPACE, NOON, gateway_to
 from tests.support.site.site import SCHEDULES

@@ -26,8 +26,8 @@ from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
 from fivespot.adapters.telemetry.metrics import Metrics
 from fivespot.core.api import reasons
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown
+from fivespot.core.decision.messages import LEND_NODES, PRINT_ROLES
 from fivespot.core.decision.observation import MachineView, NodeView
-from fivespot.core.doctor.permissions import LEND_NODES, PRINT_ROLES
 from fivespot.core.errors import FivespotError
 from fivespot.core.ports import Clock
 from fivespot.core.reconcile.urgency import URGENT_PATIENCE

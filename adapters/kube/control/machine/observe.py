@@ -15,6 +15,7 @@ from fivespot.core.decision.actions import Part, Role
 from fivespot.core.decision.cluster_api.manifest import V1BETA2
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, all_of, value_of
 from fivespot.core.decision.lending import is_reclaimed
+from fivespot.core.decision.node.agent_setup import needs_agent_config
 from fivespot.core.decision.observation import (
     AgentConfigView,
     CapiMachineView,
@@ -26,12 +27,11 @@ from fivespot.core.decision.observation import (
     ProviderView,
     names_of,
 )
-from fivespot.core.decision.standing.steps import has_taint, is_closed
+from fivespot.core.decision.plain_node.steps import has_taint, is_closed
 from fivespot.core.decision.ways import CLUSTER_API, way_of
 from fivespot.core.names import AGENT_CONFIG_PREFIX, SYSTEM_NAMESPACE
 from fivespot.core.ports import Clock
 from fivespot.core.reconcile.memory import Memory
-from fivespot.core.reconcile.needs import needs_agent_config
 from fivespot.core.reconcile.reconciler import confirmed
 
 T = TypeVar("T")

@@ -1,0 +1,80 @@
+"""What a reconcile reads for a plain Node, and the context that follows from it."""
+
+from datetime import datetime
+
+from fivespot.core.decision.context import ReconcileContext, decided_by_override
+from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, value_of
+from fivespot.core.decision.lending import is_lent, owner_waits
+from fivespot.core.decision.messages import PAUSED_ITSELF
+from fivespot.core.decision.observation import MachineView, Nodes, NodeView, Observation
+from fivespot.core.decision.plain_node.consent import refusal
+from fivespot.core.decision.plain_node.steps import has_taint, is_closed, lent_since
+from fivespot.core.decision.policy import Policy
+from fivespot.core.decision.reclaim import request as reclaims
+from fivespot.core.decision.want import target as targets
+from fivespot.core.names import CLAIMED_BY, PAUSED
+
+
+def find_nodes(machine: MachineView, nodes: Nodes) -> tuple[Known[NodeView], Known[NodeView]]:
+    """Return `node` and `last_node` of the observation. A plain Node is never left over."""
+    return nodes.named(machine.intent.node_name), Absent(live=True)
+
+
+def recorded_node(machine: MachineView, nodes: Nodes) -> NodeView | None:
+    """Return the Node if the machine may touch it."""
+    return _ours(machine, nodes.named(machine.intent.node_name))
+
+
+def needs_pods(machine: MachineView, node: NodeView) -> bool:
+    """Return whether the Node's pods matter: always, unless it is open and stays so."""
+    closing = has_taint(node) or machine.status.shutdown is not None or owner_waits(machine, node)
+    return closing and refusal(machine.metadata, node) is None
+
+
+def context_of(obs: Observation, now: datetime, policy: Policy) -> ReconcileContext:
+    """Return the context of an observation. A Node that the machine may not touch counts as absent."""
+    obs = targets.with_kill_switch_of_host(obs, now)
+    machine, status, node = obs.machine, obs.machine.status, _ours(obs.machine, obs.node)
+    since = _lent_since(obs, node, now)
+    # On a closed Node, only an older agent writes a request. The owner has the host, so it starts no hold.
+    request = reclaims.request_on(node) if since is not None else None
+    requested = request if reclaims.is_awaited(machine) else None
+    # Without any answer of the provider, an open Node stays open. A Node with the taint never opens.
+    is_open = since is not None and (node is None or not has_taint(node))
+    opened = is_open and node is not None and lent_since(node) is not None
+    begun = opened and not (is_lent(status) or status.shutdown is not None or decided_by_override(status))
+    verdict, spot, facts = targets.facts_of(obs, now, policy, requested, begun=begun, lent=is_open)
+    return ReconcileContext(
+        obs=obs,
+        now=now,
+        policy=policy,
+        machine=machine,
+        status=status,
+        verdict=verdict,
+        spot=spot,
+        facts=facts,
+        target=targets.target_of(facts),
+        node=Absent() if node is None and isinstance(obs.node, Present) else obs.node,
+        joined=node,
+        request=request,
+        paused_by=PAUSED_ITSELF if PAUSED in machine.metadata.annotations else None,
+        lent_since=since,
+    )
+
+
+def _ours(machine: MachineView, found: Known[NodeView]) -> NodeView | None:
+    node = value_of(found)
+    return node if node is not None and refusal(machine.metadata, node) is None else None
+
+
+def _lent_since(obs: Observation, ours: NodeView | None, now: datetime) -> datetime | None:
+    """Return since when the host is lent. A Node that is open at first sight is lent from then on."""
+    stored, seen = obs.machine.status.lent_since, value_of(obs.node)
+    if isinstance(obs.node, Unknown):
+        return stored
+    if seen is None or is_closed(seen):
+        return None
+    if ours is not None:
+        return lent_since(ours) or stored or now.replace(microsecond=0)
+    # The consent was taken away during a loan. The owner still lacks the host, and must not be forgotten.
+    return stored if seen.annotations.get(CLAIMED_BY) in {None, obs.machine.metadata.key} else None

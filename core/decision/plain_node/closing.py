@@ -1,0 +1,103 @@
+"""Plan for a Node that is lent, but not wanted: close it, drain it or stop its pods, and end the loan.
+
+No reset follows. So the loan ends only when each pod has left, or has been deleted.
+"""
+
+from datetime import datetime
+
+import attrs
+
+from fivespot.core.api import reasons
+from fivespot.core.api.common import condition
+from fivespot.core.api.machine_status import Shutdown
+from fivespot.core.decision import messages as shared
+from fivespot.core.decision.actions import Action, Part
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.knowledge import Present, Unknown
+from fivespot.core.decision.lending import is_due_back_now
+from fivespot.core.decision.node.deadlines import current_removal
+from fivespot.core.decision.node.drain_step import DrainState, DrainStep, drain_step, evict, overdue_deletions
+from fivespot.core.decision.node.leaving import leaving, not_begun
+from fivespot.core.decision.node.messages import NODE_EMPTY, drain_timed_out
+from fivespot.core.decision.node.stop_work import pod_deletions, stop_step
+from fivespot.core.decision.observation import NodeView
+from fivespot.core.decision.plain_node import messages, steps
+from fivespot.core.decision.plan import Plan, ask, best_effort, required
+from fivespot.core.decision.reclaim import request as reclaims
+from fivespot.core.decision.reclaim.messages import reclaim_in_progress
+from fivespot.core.decision.records import new_reclaim, reclaim_events, reclaim_record
+from fivespot.core.instant import later
+
+
+def plan_closing(context: ReconcileContext, node: NodeView) -> Plan:
+    """Return the next step."""
+    shutdown = current_removal(context)
+    if is_due_back_now(context.target.manner, context.target.decider):
+        return _stop(context, shutdown, node)
+    if shutdown.started_at is None or context.paused_by is not None:
+        return not_begun(context, shutdown)
+    if (close := steps.close(context, node)) or context.status.shutdown is None:
+        text = messages.closing(node.name, context.target.why)
+        return leaving(context, shutdown, reasons.GRACE_PERIOD_ACTIVE, text, required(*close))
+    if not isinstance(context.obs.pods, Present):
+        return _without_pods(context, shutdown, node)
+    step = drain_step(context, shutdown, node)
+    if step.state is DrainState.VOLUMES_UNREAD:
+        return ask(Part.VOLUMES)
+    if step.state is DrainState.EMPTY:
+        return _empty(context, step, node)
+    if step.state is DrainState.TIMED_OUT:
+        return _timed_out(context, step, node)
+    return evict(context, step, node, None)
+
+
+def _without_pods(context: ReconcileContext, shutdown: Shutdown, node: NodeView) -> Plan:
+    pods = context.obs.pods
+    why = pods if isinstance(pods, Unknown) else Unknown(reasons.NODE_DRAINING, "they are being listed")
+    plan = leaving(context, shutdown, why.reason, messages.pods_unreadable(node.name, why.why))
+    return attrs.evolve(plan, if_stalled=shared.RUN_DOCTOR)
+
+
+def _empty(context: ReconcileContext, step: DrainStep, node: NodeView) -> Plan:
+    ready = condition(context.status.conditions, reasons.READY)
+    end = required(*steps.give_back(context, node))
+    if ready is not None and ready.reason == reasons.NODE_DRAIN_TIMED_OUT:
+        # This drain is counted already.
+        shutdown = attrs.evolve(step.shutdown, drained_at=None)
+        return leaving(context, shutdown, ready.reason, context.status.message or "", end)
+    return leaving(context, step.shutdown, reasons.NODE_DRAINED, messages.closing(node.name, NODE_EMPTY), end)
+
+
+def _timed_out(context: ReconcileContext, step: DrainStep, node: NodeView) -> Plan:
+    """Delete the pods that are left, and give the kubelet time to end them and to free their volumes."""
+    until = later(step.shutdown.drain_deadline or context.removal_time, context.policy.unmount_wait)
+    deletions = overdue_deletions(step.drain, node)
+    end = steps.give_back(context, node) if not deletions and context.removal_time >= until else ()
+    text, actions = messages.closing(node.name, drain_timed_out(step.left)), best_effort(*deletions, *end)
+    return leaving(context, step.shutdown, reasons.NODE_DRAIN_TIMED_OUT, text, actions, wakes=(until,))
+
+
+def _stop(context: ReconcileContext, shutdown: Shutdown, node: NodeView) -> Plan:
+    """Close the Node and delete its pods at once, even during a pause. A refused taint saves no pod."""
+    request, pods, text = context.facts.requested, context.obs.pods, context.target.why
+    record = new_reclaim(context, request, node) if request is not None else reclaim_record(context)
+    until: datetime | None = None
+    if record is not None and reclaims.in_progress(record):
+        step = stop_step(context, shutdown, record)
+        shutdown, record, until = step.shutdown, step.record, step.until
+        text = reclaim_in_progress(record.reason)
+    work: tuple[Action, ...] = (*steps.close(context, node), *pod_deletions(context, node))
+    stopped = not work and until is None and isinstance(pods, Present)
+    if stopped and context.obs.pods_cached:
+        return ask(Part.PODS)  # only a live list proves that no pod runs
+    plan = leaving(
+        context,
+        shutdown,
+        reasons.NODE_DRAINING,
+        messages.closing(node.name, text),
+        best_effort(*(steps.give_back(context, node) if stopped else work)),
+        wakes=(until,),
+        events=reclaim_events(context, record) if request is not None and record is not None else (),
+        reclaim=record,
+    )
+    return attrs.evolve(plan, if_stalled=shared.RUN_DOCTOR if isinstance(pods, Unknown) else "")

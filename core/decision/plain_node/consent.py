@@ -1,0 +1,44 @@
+"""Whether a machine may touch the Node that it names. A name in a spec proves nothing."""
+
+from typing import Final, NamedTuple
+
+from fivespot.core import names
+from fivespot.core.api import reasons
+from fivespot.core.api.common import Metadata
+from fivespot.core.decision.observation import NodeView
+from fivespot.core.decision.plain_node import messages
+
+REFUSED: Final = frozenset({reasons.NO_CONSENT, reasons.NODE_REFUSED})
+"""The reasons of a `refusal`."""
+LEFT_ALONE: Final = REFUSED | {reasons.NODE_NOT_FOUND}
+"""The reasons of a machine that does not touch the Node of its `spec.node`."""
+
+
+class Refusal(NamedTuple):
+    """Why a Node is left alone."""
+
+    reason: str
+    message: str
+
+
+def why_never_lent(node: NodeView) -> str:
+    """Return why no machine may lend this Node, whatever its consent; empty if one may."""
+    if role := next((label for label in names.CONTROL_PLANE_LABELS if label in node.labels), None):
+        return messages.of_control_plane(node.name, role)
+    if machine := node.annotations.get(names.NODE_MACHINE) or node.labels.get(names.K0SMOTRON_MACHINE):
+        return messages.of_cluster_api(node.name, machine)
+    return ""
+
+
+def refusal(machine: Metadata, node: NodeView) -> Refusal | None:
+    """Return why the machine must leave the Node alone; None if it may open and close it."""
+    if why := why_never_lent(node):
+        return Refusal(reasons.NODE_REFUSED, why)
+    consent = node.labels.get(names.CONSENT)
+    if consent != machine.namespace:
+        return Refusal(reasons.NO_CONSENT, messages.no_consent(node.name, machine.namespace, consent))
+    # Of two claims, the first stays. It no longer counts once the consent names another namespace.
+    first = node.annotations.get(names.CLAIMED_BY, "")
+    if first != machine.key and first.startswith(f"{consent}/"):
+        return Refusal(reasons.NODE_REFUSED, messages.claimed(node.name, first))
+    return None

@@ -1,0 +1,144 @@
+"""Lend a plain Node: the plan for each of its states, and the Node on which work has to stop."""
+
+from datetime import timedelta
+from typing import Final
+
+import attrs
+
+from fivespot.core.api import reasons
+from fivespot.core.api.machine_status import Decider
+from fivespot.core.decision import messages as shared
+from fivespot.core.decision.actions import DeleteAgentConfig
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.knowledge import CHILD_OUT_OF_REACH, Unknown, value_of
+from fivespot.core.decision.lending import is_due_back_now
+from fivespot.core.decision.observation import NodeView
+from fivespot.core.decision.phase import Presence
+from fivespot.core.decision.plain_node import messages, steps
+from fivespot.core.decision.plain_node.closed import keep_closed
+from fivespot.core.decision.plain_node.closing import plan_closing
+from fivespot.core.decision.plain_node.consent import Refusal, refusal
+from fivespot.core.decision.plain_node.opening import begin_loan, keep_lent
+from fivespot.core.decision.plan import ConditionState, Plan, best_effort, groups_of, required
+from fivespot.core.decision.records import reclaim_record
+from fivespot.core.decision.returned import drop_finalizer, hold_after_reclaim, why_not_lent
+from fivespot.core.instant import later
+
+_NEVER_HAD_ACCESS: Final = CHILD_OUT_OF_REACH - {reasons.CHILD_CLUSTER_UNREACHABLE}
+
+
+def plan_for(context: ReconcileContext) -> Plan:
+    """Return the plan."""
+    node = context.joined
+    if isinstance(context.node, Unknown):
+        plan = _unreadable(context, context.node)
+    elif node is None:
+        plan = _left_alone(context)
+    elif context.keeps_host:
+        plan = keep_lent(context, node) if context.target.up else plan_closing(context, node)
+    elif context.target.up:
+        plan = begin_loan(context, node)
+    elif context.target.decider is Decider.DELETED:
+        plan = _leave(context, node)
+    else:
+        plan = _returned(context, keep_closed(context, node, Presence.GONE, *why_not_lent(context)))
+    return _with_deletion_limited(context, plan)
+
+
+def node_to_stop(context: ReconcileContext) -> NodeView | None:
+    """Return the Node on which no work may run any more; None if there is none, or if it is closed."""
+    waits = is_due_back_now(context.target.manner, context.target.decider)
+    return context.joined if waits and context.keeps_host else None
+
+
+def _returned(context: ReconcileContext, plan: Plan) -> Plan:
+    """Extend the plan for a host that its owner has: a reclaim becomes a hold."""
+    record, events = hold_after_reclaim(context)
+    until = record.hold_until if record is not None else None
+    return attrs.evolve(
+        plan,
+        reclaim=record,
+        events=plan.events + events,
+        scheduled=plan.message if plan.reason == reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE else "",
+        wakes=(*plan.wakes, until) if until is not None else plan.wakes,
+    )
+
+
+def _as_stored(context: ReconcileContext, state: Presence | None, reason: str, message: str) -> Plan:
+    """Return a plan without actions. While the host may be lent, status keeps what it knows of the loan."""
+    status, lent = context.status, context.keeps_host
+    return Plan(
+        state=state,
+        reason=reason,
+        message=message,
+        reclaim=reclaim_record(context),
+        shutdown=status.shutdown if lent and not context.target.up else None,
+        node_ref=status.node_ref if lent else None,
+        last_node=status.last_node,
+    )
+
+
+def _unreadable(context: ReconcileContext, why: Unknown) -> Plan:
+    name, status = context.machine.intent.node_name, context.status
+    state = None if status.phase is not None else Presence.FAILING
+    plan = _as_stored(context, state, why.reason, messages.node_unreadable(name, why.why))
+    # Status names a Node before the first change to it. Without one, nothing is left to undo.
+    untouched = status.last_node is None and why.reason in _NEVER_HAD_ACCESS
+    return attrs.evolve(
+        plan,
+        groups=groups_of(drop_finalizer(context) if untouched else None),
+        machine_ready=ConditionState("Unknown", why.reason, why.why),
+        if_stalled=shared.RUN_DOCTOR,
+    )
+
+
+def _left_alone(context: ReconcileContext) -> Plan:
+    """Report a Node that does not exist, or that the machine may not touch."""
+    meta, seen = context.machine.metadata, value_of(context.obs.node)
+    missing = Refusal(reasons.NODE_NOT_FOUND, messages.not_found(context.machine.intent.node_name))
+    reason, message = (refusal(meta, seen) if seen is not None else None) or missing
+    if seen is None and not context.may_join and not meta.deleting:
+        plan = _as_stored(context, Presence.GONE, *why_not_lent(context))
+    elif context.keeps_host and meta.deleting:
+        text = messages.left_open(context.machine.intent.node_name)
+        plan = _as_stored(context, Presence.FAILING, reasons.NODE_LEFT_OPEN, text)
+    else:
+        still_open = messages.STILL_OPEN if context.keeps_host else ""
+        plan = _as_stored(context, Presence.FAILING, reason, still_open + message)
+    plan = attrs.evolve(plan, groups=groups_of(drop_finalizer(context)), clear=True)
+    return plan if context.keeps_host else _returned(context, plan)
+
+
+def _leave(context: ReconcileContext, node: NodeView) -> Plan:
+    """Remove the finalizer of a deleted machine. Its Node stays closed, or it would be lent for ever."""
+    config = value_of(context.obs.agent_config)
+    removal = (DeleteAgentConfig(node=node.name, uid=config.uid),) if config is not None else ()
+    return Plan(
+        state=Presence.GONE,
+        reason=reasons.NODE_LEFT_CLOSED,
+        message=messages.left_closed(node.name),
+        groups=groups_of(
+            best_effort(*removal), required(*steps.leave(context, node)), drop_finalizer(context)
+        ),
+        clear=True,
+        reclaim=context.status.reclaim,
+        last_node=context.status.last_node,
+    )
+
+
+def _with_deletion_limited(context: ReconcileContext, plan: Plan) -> Plan:
+    """Extend the plan of a deleted machine. After too long, remove its finalizer, or tell the user how."""
+    meta, drop = context.machine.metadata, drop_finalizer(context)
+    if drop is None or meta.deleting_since is None or context.paused_by is not None or plan.confirm:
+        return plan
+    allowed = timedelta(seconds=context.machine.intent.graceful_shutdown_timeout.seconds)
+    due = later(meta.deleting_since, allowed + context.policy.cleanup_grace)
+    if context.now < due:
+        return attrs.evolve(plan, wakes=(*plan.wakes, due))
+    # Never while the Node may be open: nothing would close it, or answer its owner.
+    if context.policy.force_finalizer_on_timeout and not context.keeps_host:
+        return attrs.evolve(plan, groups=(drop, *plan.groups))
+    if drop in plan.groups and context.obs.failure is None:
+        return plan
+    remedy = shared.stuck(shared.remove_finalizers("sm", meta.namespace, meta.name))
+    return attrs.evolve(plan, reason=reasons.FINALIZER_CLEANUP_TIMED_OUT, remedy=remedy, if_stalled="")

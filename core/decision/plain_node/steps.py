@@ -1,0 +1,146 @@
+"""The states of a plain Node, and the one patch that takes it from each state to the next."""
+
+from collections.abc import Mapping
+from datetime import datetime
+from typing import Final
+
+from fivespot.core import names
+from fivespot.core.agent import node as seen_by_agent
+from fivespot.core.decision.actions import NO_REQUEST, ChangeNode, NodeStep
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.node.cordon import cordoned_by_us
+from fivespot.core.decision.node.labels import NOT_LENT
+from fivespot.core.decision.node.taints import applied_taints, plan_taints
+from fivespot.core.decision.observation import FoundTaint, NodeView
+from fivespot.core.instant import format_instant, parse_instant
+
+_Texts = Mapping[str, str | None]
+
+TAINT: Final = FoundTaint(key=names.CLOSED_TAINT, effect="NoSchedule")
+"""A kubelet cannot remove a taint, but it can lift a cordon. NoExecute would ignore disruption budgets."""
+_OUR_EXCLUSION: Final = "5spot"
+"""Kubernetes reads only the key of the label. This value tells ours from an administrator's."""
+
+
+def has_taint(node: NodeView) -> bool:
+    """Whether the Node has our taint. It is ours also if the kubelet has registered with it."""
+    return any(map(_is_our_taint, node.taints))
+
+
+def is_closed(node: NodeView) -> bool:
+    """Whether the host is its owner's: the Node has our taint, and no loan is recorded on it."""
+    return seen_by_agent.is_closed([(it.key, it.effect) for it in node.taints], node.annotations)
+
+
+def lent_since(node: NodeView) -> datetime | None:
+    """Return the beginning of the loan that the Node records; None without one, or if it is malformed."""
+    try:
+        return parse_instant(node.annotations.get(names.LENT_SINCE, ""))
+    except ValueError:
+        return None
+
+
+def claim(context: ReconcileContext, node: NodeView) -> tuple[ChangeNode, ...]:
+    """Record on the Node which machine lends it, and since when. Each other step does that, too."""
+    return _change(context, node, NodeStep.CLAIM)
+
+
+def lend(context: ReconcileContext, node: NodeView, *, and_open: bool) -> tuple[ChangeNode, ...]:
+    """Begin a loan. From now on each request counts, and the next heartbeat proves a new scan of the host."""
+    since = format_instant(context.now.replace(microsecond=0))
+    return _change(
+        context,
+        node,
+        NodeStep.LEND,
+        taints=_without_taint(node) if and_open else None,
+        labels={names.LENT: names.LENT_VALUE},
+        annotations={names.LENT_SINCE: since, names.AGENT_HEARTBEAT: None, **NO_REQUEST},
+    )
+
+
+def open_(context: ReconcileContext, node: NodeView) -> tuple[ChangeNode, ...]:
+    """Remove our taint, and the cordon of a drain that is no longer wanted."""
+    return _change(context, node, NodeStep.OPEN, taints=_without_taint(node))
+
+
+def close(context: ReconcileContext, node: NodeView) -> tuple[ChangeNode, ...]:
+    """Set our taint, and cordon the Node for the drain. A cordon that is there may be a user's, and stays."""
+    return _change(
+        context,
+        node,
+        NodeStep.CLOSE,
+        taints=None if has_taint(node) else (*node.taints, TAINT),
+        labels={names.HOURS_LEFT: None},
+    )
+
+
+def give_back(context: ReconcileContext, node: NodeView) -> tuple[ChangeNode, ...]:
+    """End the loan of a drained Node. Lift our cordon, too: all day, it would hide an administrator's."""
+    ended = {names.LENT_SINCE: None, **NO_REQUEST}
+    return _change(context, node, NodeStep.RETURN, labels=NOT_LENT, annotations=ended)
+
+
+def leave(context: ReconcileContext, node: NodeView) -> tuple[ChangeNode, ...]:
+    """Remove all that 5-Spot has put on a closed Node, but the taint that keeps it closed."""
+    exclusion = node.labels.get(names.EXCLUDE_DISRUPTION)
+    marks = (names.CLAIMED_BY, names.APPLIED_TAINTS, names.AGENT_HEARTBEAT, *NO_REQUEST)
+    return _change(
+        context,
+        node,
+        NodeStep.LEAVE,
+        taints=plan_taints((), node.taints, applied_taints(node.annotations)).taints,
+        labels={
+            **NOT_LENT,
+            names.AGENT_LABEL: None,
+            names.EXCLUDE_DISRUPTION: None if exclusion == _OUR_EXCLUSION else exclusion,
+        },
+        annotations=dict.fromkeys(marks),
+    )
+
+
+def _is_our_taint(taint: FoundTaint) -> bool:
+    return (taint.key, taint.effect) == (TAINT.key, TAINT.effect)
+
+
+def _without_taint(node: NodeView) -> tuple[FoundTaint, ...]:
+    return tuple([taint for taint in node.taints if not _is_our_taint(taint)])
+
+
+def _cordoned(context: ReconcileContext, node: NodeView, step: NodeStep) -> bool | None:
+    """Return whether a step sets our cordon or lifts it; None if it does neither."""
+    if step is NodeStep.CLOSE:
+        return None if node.unschedulable else True
+    return False if step is not NodeStep.CLAIM and cordoned_by_us(context, node) else None
+
+
+def _change(
+    context: ReconcileContext,
+    node: NodeView,
+    step: NodeStep,
+    *,
+    taints: tuple[FoundTaint, ...] | None = None,
+    labels: _Texts | None = None,
+    annotations: _Texts | None = None,
+) -> tuple[ChangeNode, ...]:
+    """Return the patch that gives the Node these values and the claim; none if it has them all."""
+    # Desks that sleep would otherwise look like an outage of the network, and stop the failover of servers.
+    exclusion = node.labels.get(names.EXCLUDE_DISRUPTION, _OUR_EXCLUSION)
+    since = format_instant(context.lent_since) if context.lent_since is not None else None
+    claimed = {names.CLAIMED_BY: context.mark, names.LENT_SINCE: since}
+    if (cordoned := _cordoned(context, node, step)) is not None:
+        claimed[names.CORDONED_BY] = context.mark if cordoned else None
+    change = ChangeNode(
+        step=step,
+        node=node.name,
+        resource_version=node.resource_version,
+        taints=None if taints == node.taints else taints,
+        cordoned=cordoned,
+        labels=_differing(node.labels, {names.EXCLUDE_DISRUPTION: exclusion, **(labels or {})}),
+        annotations=_differing(node.annotations, {**claimed, **(annotations or {})}),
+    )
+    changes = change.taints is not None or cordoned is not None or change.labels or change.annotations
+    return (change,) if changes else ()
+
+
+def _differing(found: Mapping[str, str], wanted: _Texts) -> _Texts:
+    return {key: value for key, value in wanted.items() if found.get(key) != value}

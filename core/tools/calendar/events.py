@@ -1,0 +1,133 @@
+"""Turn events into overrides that close a schedule, or open it, while they last."""
+
+from collections import defaultdict
+from collections.abc import Iterable, Mapping
+from datetime import date, datetime, timedelta
+from typing import Any, Final
+from zoneinfo import ZoneInfo
+
+import attrs
+
+from fivespot.core.api.schedules import MAX_NAME_LENGTH
+from fivespot.core.errors import InvalidSpec
+from fivespot.core.schedule import TIME_BASED
+from fivespot.core.text import one_line
+from fivespot.core.tools.calendar.hours import DAY_MINUTES, Hours, Shape, change, minute_of, overrides, window
+from fivespot.core.tools.calendar.intervals import Interval, clipped, days, differences, gaps, merged, span
+
+_ALL_DAY: Final[Hours] = (0, DAY_MINUTES)
+_MOMENT: Final = timedelta(microseconds=1)
+
+
+@attrs.frozen(order=True)
+class CalendarEvent:
+    """One occurrence of an event, from `start` to before `end`, in UTC. `name` may be empty."""
+
+    start: datetime
+    end: datetime
+    name: str
+
+
+@attrs.frozen(kw_only=True)
+class EventCalendar:
+    """Events over a range of days, and what a schedule does while they last.
+
+    Attributes:
+        events: in any order. Those on other days do not count.
+        zone: of the schedule.
+        first: the first day.
+        last: the last day, included.
+        active: whether the schedule is open during the events and closed otherwise; else the reverse.
+    """
+
+    events: tuple[CalendarEvent, ...]
+    zone: ZoneInfo
+    first: date
+    last: date
+    active: bool
+
+    def known(self) -> Interval:
+        """Return the interval that the events describe."""
+        return span(self.first, self.last, self.zone)
+
+    def open(self) -> list[Interval]:
+        """Return when a schedule that depends on the events alone is open, within `known()`."""
+        return self.open_between(self.events, *self.known())
+
+    def open_between(self, events: Iterable[CalendarEvent], start: datetime, end: datetime) -> list[Interval]:
+        """Return when these events let the schedule be open from `start` to `end`."""
+        taken = clipped(merged((event.start, event.end) for event in events), start, end)
+        return taken if self.active else gaps(taken, start, end)
+
+
+def spec_of_events(calendar: EventCalendar, *, alone: bool = True) -> dict[str, Any]:
+    """Return the spec of a TimeBasedSpotSchedule that depends on the events alone.
+
+    Args:
+        calendar: the events.
+        alone: False if only the overrides are used, in a schedule whose windows are not known here.
+
+    Raises:
+        InvalidSpec: no override can express this. The field is the day, and the value names the events.
+    """
+    usual: Shape = () if calendar.active else (_ALL_DAY,)
+    by_day = _by_day(calendar)
+    changes = []
+    for day, events in sorted(by_day.items()):
+        shape = _shape(day, events, calendar)
+        if shape == usual:
+            continue
+        entry = change(shape, usual)
+        if not alone and not calendar.active and entry.get("windows"):
+            remedy = (
+                "an override closes a day's morning, its evening or all of it; make it one of these, "
+                "write the day's windows by hand, or take a schedule of the events alone (--name)"
+            )
+            raise InvalidSpec(day.isoformat(), _shown(events, calendar.zone), remedy)
+        name = one_line(
+            "; ".join(dict.fromkeys(event.name for event in events if event.name)), MAX_NAME_LENGTH
+        )
+        changes.append((day, {**({"name": name} if name else {}), **entry}))
+    windows = [{"days": ["mon-sun"], **window(hours)} for hours in usual]
+    spec = {"timezone": str(calendar.zone), "windows": windows, "overrides": overrides(changes)}
+    if mismatches := differences(TIME_BASED, spec, calendar.open(), calendar.known()):
+        day = mismatches[0].start.astimezone(calendar.zone).date()
+        remedy = "the clock reads these minutes twice, so no window can say which; move the event by an hour"
+        shown = f"{_shown(by_day[day], calendar.zone) or 'an event'}: {mismatches[0]}, and should not be"
+        raise InvalidSpec(day.isoformat(), shown, remedy)
+    return spec
+
+
+def _by_day(calendar: EventCalendar) -> Mapping[date, list[CalendarEvent]]:
+    """Return the events that touch each day, clipped to the days of the calendar."""
+    found = defaultdict(list)
+    for event in sorted(calendar.events):
+        for start, end in clipped([(event.start, event.end)], *calendar.known()):
+            last = (end - _MOMENT).astimezone(calendar.zone).date()
+            for day in days(start.astimezone(calendar.zone).date(), last):
+                found[day].append(attrs.evolve(event, start=start, end=end))
+    return found
+
+
+def _shape(day: date, events: list[CalendarEvent], calendar: EventCalendar) -> Shape:
+    """Return the windows of a day on which only these events matter."""
+    begins, ends = span(day, day, calendar.zone)
+    shown = _shown(events, calendar.zone)
+
+    def minute(edge: datetime) -> int:
+        # In some zones the clock skips midnight, so the day begins at 01:00.
+        if edge in (begins, ends):
+            return 0 if edge == begins else DAY_MINUTES
+        return minute_of(day, edge.astimezone(calendar.zone), shown)
+
+    opens = calendar.open_between(events, begins, ends)
+    return tuple(merged((minute(start), minute(end)) for start, end in opens))
+
+
+def _shown(events: Iterable[CalendarEvent], zone: ZoneInfo) -> str:
+    """Return names and times for an error message."""
+    return ", ".join(
+        f"{event.name or 'an event'} from {event.start.astimezone(zone).isoformat()} to "
+        f"{event.end.astimezone(zone).isoformat()}"
+        for event in events
+    )

@@ -1,0 +1,77 @@
+"""The open hours of one day, as the windows and overrides of a schedule write them."""
+
+from collections.abc import Iterable
+from datetime import date, datetime
+from typing import Any, Final
+
+from fivespot.core.api.schedules import MAX_DATES
+from fivespot.core.errors import InvalidSpec
+from fivespot.core.tools.calendar.intervals import merged
+
+DAY_MINUTES: Final = 24 * 60
+Hours = tuple[int, int]
+"""Start and end of a window, in minutes after local midnight. A negative start is on the evening before."""
+Shape = tuple[Hours, ...]
+"""The windows of one day, in order; empty: closed."""
+
+
+def window(hours: Hours) -> dict[str, Any]:
+    """Return one window as a spec writes it, without days."""
+    start, end = hours
+    return {"start": _clock(start), "end": _clock(end), **({"startDay": -1} if start < 0 else {})}
+
+
+def _clock(minutes: int) -> str:
+    return "24:00" if minutes == DAY_MINUTES else "{:02}:{:02}".format(*divmod(minutes % DAY_MINUTES, 60))
+
+
+def minute_of(day: date, local: datetime, shown: str) -> int:
+    """Return the minute of its day that a local time names.
+
+    Raises:
+        InvalidSpec: the time has seconds. The error names `day` as the field and `shown` as the value.
+    """
+    if local.second or local.microsecond:
+        raise InvalidSpec(day.isoformat(), shown, "windows have whole minutes")
+    return local.hour * 60 + local.minute
+
+
+def change(shape: Shape, usual: Shape) -> dict[str, Any]:
+    """Return the override that turns a day with the usual windows into one with the windows of `shape`."""
+    if shape:
+        opening, closing = shape[0][0], shape[-1][1]
+        for cut in ({"close": closing}, {"open": opening}, {"open": opening, "close": closing}):
+            if all(0 <= edge <= DAY_MINUTES for edge in cut.values()) and shape == _cut(usual, **cut):
+                return {name: _clock(edge) for name, edge in cut.items()}
+    return {"windows": [window(hours) for hours in shape]}
+
+
+def _cut(shape: Shape, *, open: int = -DAY_MINUTES, close: int = 2 * DAY_MINUTES) -> Shape:  # noqa: A002 - the field's name
+    cut = ((max(start, open), min(end, close)) for start, end in shape)
+    return tuple((start, end) for start, end in cut if start < end)
+
+
+def overrides(changes: Iterable[tuple[date, dict[str, Any]]]) -> list[dict[str, Any]]:
+    """Return the entries of `spec.overrides`. Days changed alike share an entry, up to the limit of dates.
+
+    Args:
+        changes: days in order, and the entry of each without `dates`.
+    """
+    alike: dict[str, tuple[dict[str, Any], list[date]]] = {}
+    for day, entry in changes:
+        alike.setdefault(str(entry), (entry, []))[1].append(day)
+    return [
+        {"dates": dates[start : start + MAX_DATES], **entry}
+        for entry, days in alike.values()
+        for dates in [_ranges(days)]
+        for start in range(0, len(dates), MAX_DATES)
+    ]
+
+
+def _ranges(days: Iterable[date]) -> list[str]:
+    """Return the dates as a spec writes them, three and more consecutive days as `first/last`."""
+    ranges: list[str] = []
+    for start, end in merged((day.toordinal(), day.toordinal() + 1) for day in days):
+        edges = [date.fromordinal(day).isoformat() for day in (start, end - 1)]
+        ranges += ["/".join(edges)] if end - start > len(edges) else edges[: end - start]
+    return ranges

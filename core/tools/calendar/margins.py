@@ -1,0 +1,69 @@
+"""Time before and after sessions or events, and the schedule that is open while an exchange is closed."""
+
+from datetime import timedelta
+from typing import Final
+
+import attrs
+
+from fivespot.core.errors import InvalidSpec
+from fivespot.core.tools.calendar.intervals import Interval, clipped, days, gaps, merged, span
+from fivespot.core.tools.calendar.sessions import SessionCalendar
+
+REACH: Final = timedelta(days=2)
+"""How far from its day a session with its margins can reach."""
+_DAY: Final = timedelta(days=1)
+_WEEK: Final = timedelta(weeks=1)
+_MINUTE: Final = timedelta(minutes=1)
+
+
+@attrs.frozen
+class Margins:
+    """How much earlier each session or event begins, and how much later it ends.
+
+    Raises:
+        InvalidSpec: a margin has seconds, or is longer than a day.
+    """
+
+    before: timedelta = timedelta()
+    after: timedelta = timedelta()
+
+    def __attrs_post_init__(self) -> None:
+        for name, length in attrs.asdict(self).items():
+            if length % _MINUTE or not timedelta() <= length <= _DAY:
+                raise InvalidSpec(name, str(length), "write whole minutes, at most 24h")
+
+    def __bool__(self) -> bool:
+        return bool(self.before or self.after)
+
+    def __str__(self) -> str:
+        return f"{self.before // _MINUTE}m/{self.after // _MINUTE}m"
+
+    def around(self, interval: Interval) -> Interval:
+        """Return an interval with the margins."""
+        return interval[0] - self.before, interval[1] + self.after
+
+
+def around_sessions(calendar: SessionCalendar, margins: Margins, *, active: bool) -> SessionCalendar:
+    """Return a calendar that is open during the sessions and margins; if not `active`, at all other times.
+
+    Raises:
+        InvalidSpec: it would never be open.
+    """
+    if active and not margins:
+        return calendar
+    zone, sessions = calendar.zone, dict(calendar.sessions)
+    # Margins of the days beside the range may reach into it. Take an unknown day from the nearest week.
+    for day, shift in ((calendar.first - _DAY, -_WEEK), (calendar.last + _DAY, _WEEK)):
+        usual = tuple((start + shift, end + shift) for start, end in sessions.get(day - shift, ()))
+        sessions.setdefault(day, usual)
+    found = {}
+    for day in days(calendar.first, calendar.last):
+        near = (one for other in days(day - REACH, day + REACH) for one in sessions.get(other, ()))
+        whole = span(day, day, zone)
+        taken = clipped(merged(map(margins.around, near)), *whole)
+        if opens := taken if active else gaps(taken, *whole):
+            found[day] = tuple(opens)
+    if not found:
+        remedy = "the sessions and their margins leave no time; take shorter margins, or another exchange"
+        raise InvalidSpec("during", "closed", remedy)
+    return attrs.evolve(calendar, sessions=found)

@@ -1,0 +1,70 @@
+"""What `5spot calendar` made a schedule from, according to the schedule's annotations."""
+
+import re
+from collections.abc import Mapping
+from contextlib import suppress
+from datetime import date, timedelta
+from typing import Final
+
+import attrs
+
+from fivespot.core.api.kinds import SCHEDULE_KINDS
+from fivespot.core.errors import InvalidSpec
+from fivespot.core.names import CALENDAR, CALENDAR_DAYS, CALENDAR_DURING, CALENDAR_MARGINS, CALENDAR_SOURCE
+from fivespot.core.tools.calendar.margins import Margins
+from fivespot.core.tools.fleet import Provider
+
+DURING: Final = ("closed", "open")
+"""What a schedule is while an event or a session lasts."""
+FIRST_YEAR: Final = 1970
+LAST_YEAR: Final = 2199
+Days = tuple[date, date]
+"""The first and the last day, both included."""
+
+
+@attrs.frozen
+class CalendarOrigin:
+    """A generated schedule. `calendar` is the name of its exchange or of its iCalendar file."""
+
+    provider: Provider
+    calendar: str
+    annotations: Mapping[str, str]
+
+    @property
+    def file(self) -> str | None:
+        """The name of the iCalendar file; None for an exchange."""
+        of_exchange = self.annotations.get(CALENDAR_SOURCE, "").startswith("exchange_calendars")
+        return self.calendar if CALENDAR_DURING in self.annotations and not of_exchange else None
+
+    def options(self) -> tuple[Days, str, Margins]:
+        """Return the days, one of `DURING`, and the margins. Raise InvalidSpec for an invalid annotation."""
+        days, margins, during = self._days(), self._margins(), self.annotations.get(CALENDAR_DURING, "open")
+        if during not in DURING:
+            raise self._invalid(CALENDAR_DURING, f"write one of {', '.join(DURING)}")
+        return days, during, margins
+
+    def _days(self) -> Days:
+        first, _, last = self.annotations.get(CALENDAR_DAYS, "").partition("/")
+        with suppress(ValueError):
+            days = date.fromisoformat(first), date.fromisoformat(last)
+            if days[0] <= days[1] and days[0].year >= FIRST_YEAR and days[1].year <= LAST_YEAR:
+                return days
+        example = f"such as 2026-01-01/2027-12-31, between {FIRST_YEAR} and {LAST_YEAR}"
+        raise self._invalid(CALENDAR_DAYS, f"write the first and the last day, {example}")
+
+    def _margins(self) -> Margins:
+        text = self.annotations.get(CALENDAR_MARGINS, str(Margins()))
+        if (match := re.fullmatch("([0-9]{1,4})m/([0-9]{1,4})m", text)) is None:
+            raise self._invalid(CALENDAR_MARGINS, "write the minutes before and after, such as 90m/120m")
+        return Margins(*(timedelta(minutes=int(minutes)) for minutes in match.groups()))
+
+    def _invalid(self, key: str, remedy: str) -> InvalidSpec:
+        field = f"{self.provider.label}: metadata.annotations[{key}]"
+        return InvalidSpec(field, self.annotations.get(key, ""), remedy)
+
+
+def origin_of(provider: Provider) -> CalendarOrigin | None:
+    """Return the origin of a schedule; None if it was not made from a calendar."""
+    annotations = (provider.body.get("metadata") or {}).get("annotations") or {}
+    generated = provider.kind in SCHEDULE_KINDS and CALENDAR in annotations
+    return CalendarOrigin(provider, annotations[CALENDAR], annotations) if generated else None

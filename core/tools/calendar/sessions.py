@@ -1,0 +1,123 @@
+"""Turn the sessions of an exchange into a usual week, holidays, and overrides for the days that differ."""
+
+from collections import Counter
+from collections.abc import Mapping
+from datetime import date, datetime, timedelta
+from typing import Any, Final
+from zoneinfo import ZoneInfo
+
+import attrs
+
+from fivespot.core.errors import InvalidSpec
+from fivespot.core.schedule import CAPITAL_MARKETS
+from fivespot.core.tools.calendar.hours import DAY_MINUTES, Hours, Shape, change, minute_of, overrides, window
+from fivespot.core.tools.calendar.intervals import Interval, clipped, days, differences, merged, span
+
+_WEEKDAYS: Final = ("mon", "tue", "wed", "thu", "fri", "sat", "sun")
+_SHOWN: Final = 5
+
+
+@attrs.frozen(kw_only=True)
+class SessionCalendar:
+    """The sessions of an exchange over a range of days.
+
+    Attributes:
+        zone: of the exchange.
+        first: the first day.
+        last: the last day, included.
+        sessions: the open intervals of each trading day. The exchange is closed on a day without any.
+    """
+
+    zone: ZoneInfo
+    first: date
+    last: date
+    sessions: Mapping[date, tuple[Interval, ...]]
+
+    def known(self) -> Interval:
+        """Return the interval in which the exchange has no other sessions than these.
+
+        If sessions begin on the evening before, the session after the last day may begin on the evening of
+        the last day.
+        """
+        start, end = span(self.first, self.last, self.zone)
+        leads = (
+            span(day, day, self.zone)[0] - opens for day, found in self.sessions.items() for opens, _ in found
+        )
+        return start, end - max(timedelta(), *leads)
+
+    def open(self) -> list[Interval]:
+        """Return when the exchange is open, within `known()`."""
+        every = (interval for found in self.sessions.values() for interval in found)
+        return clipped(merged(every), *self.known())
+
+
+def spec_of_sessions(calendar: SessionCalendar) -> dict[str, Any]:
+    """Return the spec of a CapitalMarketsSchedule that opens and closes exactly as the exchange does.
+
+    Raises:
+        InvalidSpec: no spec can express this. The field is the day, or `windows`.
+    """
+    shapes = {
+        day: tuple(
+            sorted(hours_of(day, interval, calendar.zone) for interval in calendar.sessions.get(day, ()))
+        )
+        for day in days(calendar.first, calendar.last)
+    }
+    week = _usual_week(shapes)
+    spec: dict[str, Any] = {"timezone": str(calendar.zone), "windows": _windows(week)}
+    odd = {day: shape for day, shape in shapes.items() if shape != week[day.weekday()]}
+    if holidays := [day.isoformat() for day, shape in odd.items() if not shape]:
+        spec["holidays"] = holidays
+    if changed := overrides((day, change(shape, week[day.weekday()])) for day, shape in odd.items() if shape):
+        spec["overrides"] = changed
+    if mismatches := differences(CAPITAL_MARKETS, spec, calendar.open(), calendar.known()):
+        shown = ", ".join(map(str, mismatches[:_SHOWN]))
+        raise InvalidSpec("windows", shown, "the grammar cannot say these days as they are; take other years")
+    return spec
+
+
+def hours_of(day: date, interval: Interval, zone: ZoneInfo) -> Hours:
+    """Return a session of `day` in minutes of the local clock.
+
+    Raises:
+        InvalidSpec: no window can express it. An edge has seconds, it begins before the evening before, or it
+            is too long.
+    """
+    local = [edge.astimezone(zone) for edge in interval]
+    shown = "/".join(edge.isoformat() for edge in local)
+
+    def minute(edge: datetime) -> int:
+        # In some zones the clock skips midnight, so the day begins at 01:00.
+        begins, _ = span(edge.date(), edge.date(), zone)
+        return 0 if edge == begins else minute_of(day, edge, shown)
+
+    start, end = ((edge.date() - day).days * DAY_MINUTES + minute(edge) for edge in local)
+    # A window whose end is not after its start ends the next day. One from the eve ends on its own day.
+    latest = DAY_MINUTES if start < 0 else start + DAY_MINUTES
+    if not -DAY_MINUTES <= start < DAY_MINUTES or not max(start + 1, 0) <= end <= latest:
+        remedy = "a window begins on its day or the evening before, and ends within a day"
+        raise InvalidSpec(day.isoformat(), shown, remedy)
+    return start, end
+
+
+def _usual_week(shapes: Mapping[date, Shape]) -> list[Shape]:
+    """Return the most common shape of each weekday. Of two that are equally common, take the open one."""
+    counted: list[Counter[Shape]] = [Counter() for _ in _WEEKDAYS]
+    for day, shape in shapes.items():
+        counted[day.weekday()][shape] += 1
+    return [max(counts, key=lambda shape: (counts[shape], shape), default=()) for counts in counted]
+
+
+def _windows(week: list[Shape]) -> list[dict[str, Any]]:
+    """Return the windows of the week, each with all its days."""
+    found: dict[Hours, list[int]] = {}
+    for weekday, shape in enumerate(week):
+        for hours in shape:
+            found.setdefault(hours, []).append(weekday)
+    return [{"days": _ranges(found[hours]), **window(hours)} for hours in sorted(found)]
+
+
+def _ranges(weekdays: list[int]) -> list[str]:
+    """Return weekdays as a spec writes them: `mon-fri`."""
+    runs = merged((weekday, weekday + 1) for weekday in weekdays)
+    return ["-".join(dict.fromkeys((_WEEKDAYS[start], _WEEKDAYS[end - 1]))) for start, end in runs]

@@ -1,0 +1,70 @@
+"""Check our admission policies. The API server enforces a policy only through a binding that denies."""
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import Any, Final, NamedTuple
+
+from fivespot.core.text import listed
+from fivespot.core.tools.doctor.checks import Diagnosis, ok, warning
+
+SUBJECT: Final = "admission policies"
+
+
+class ShippedPolicy(NamedTuple):
+    """A policy in `file`, whose binding has the same name. `risk` is what can happen without it."""
+
+    name: str
+    file: str
+    risk: str
+
+
+_CONTROLLER: Final = "deploy/controller/admission.yaml"
+IN_MANAGEMENT: Final = (
+    ShippedPolicy("5spot-schedule-group", _CONTROLLER, "only the CRD limits the API group of a schedule"),
+    ShippedPolicy(
+        "5spot-embedded-objects", _CONTROLLER, "a user can create objects with the controller's permissions"
+    ),
+    ShippedPolicy("5spot-drain-first", _CONTROLLER, "a foreground deletion stops a host without a drain"),
+)
+IN_CHILD: Final = (
+    ShippedPolicy(
+        "5spot-reclaim-annotations",
+        "deploy/node-agent/admission.yaml",
+        "every account that may change a Node can reclaim its machine",
+    ),
+)
+
+
+def enforcement(
+    shipped: Iterable[ShippedPolicy],
+    policies: Sequence[Mapping[str, Any]],
+    bindings: Sequence[Mapping[str, Any]],
+    subject: str = SUBJECT,
+) -> list[Diagnosis]:
+    """Return a warning for each policy that refuses nothing, or one finding that all are enforced."""
+    installed, names, found = [each["metadata"]["name"] for each in policies], [], []
+    for policy in shipped:
+        names.append(policy.name)
+        fix = f"apply {policy.file} again; until then, {policy.risk}"
+        found += [warning(subject, gap, fix) for gap in _gaps(policy.name, installed, bindings)]
+    return found or [ok(subject, f"enforced: {listed(names)}")]
+
+
+def _gaps(name: str, installed: Sequence[str], bindings: Sequence[Mapping[str, Any]]) -> Iterator[str]:
+    """Yield why the policy is not enforced. A kustomization may have added a prefix or suffix to its name."""
+    policies = [each for each in installed if name in each]
+    specs = {each["metadata"]["name"]: each.get("spec") or {} for each in bindings}
+    ours = {key: spec for key, spec in specs.items() if name in key or name in spec.get("policyName", "")}
+    bound = {key: spec for key, spec in ours.items() if spec.get("policyName") in policies}
+    if any("Deny" in spec.get("validationActions", ()) for spec in bound.values()):
+        return
+    if not policies:
+        binding = f", but its binding {min(ours)} does" if ours else ""
+        yield f"ValidatingAdmissionPolicy {name} does not exist{binding}"
+        return
+    if bound:
+        why = f"its binding {min(bound)} lacks Deny in validationActions"
+    elif ours:
+        why = f"the binding {min(ours)} names the policy {ours[min(ours)].get('policyName')}"
+    else:
+        why = "it has no ValidatingAdmissionPolicyBinding"
+    yield f"ValidatingAdmissionPolicy {policies[0]} refuses nothing: {why}"

@@ -1,0 +1,141 @@
+"""Check each machine: its status, the warnings of `lint` about its host, and the result of its dry run."""
+
+from collections.abc import Iterable, Iterator
+from datetime import datetime
+from typing import Final
+
+import attrs
+
+from fivespot.core.api import reasons
+from fivespot.core.api.common import condition
+from fivespot.core.api.machine_status import Decider, SpecCheck
+from fivespot.core.decision.cluster_api.spec_check import blocks_creation, current_check, spec_condition
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.knowledge import Present, Unknown
+from fivespot.core.decision.lending import is_lent
+from fivespot.core.decision.messages import paused
+from fivespot.core.decision.observation import ClusterView, MachineView, Observation
+from fivespot.core.decision.policy import DEFAULT_POLICY
+from fivespot.core.decision.reclaim.manual import ReclaimedMachine, reclaimed
+from fivespot.core.decision.status import messages
+from fivespot.core.decision.status.judge import Trouble, judge, trouble
+from fivespot.core.decision.status.return_deadline import return_of
+from fivespot.core.decision.want.verdict import OVERDUE
+from fivespot.core.decision.ways import way_of
+from fivespot.core.instant import later
+from fivespot.core.reconcile.hosts import killed_by
+from fivespot.core.text import listed
+from fivespot.core.tools.doctor.checks import Diagnosis, Grade, Providers, failed, level_of, warning
+from fivespot.core.tools.fleet import Machine
+from fivespot.core.tools.linting.embedded import pitfalls
+from fivespot.core.tools.linting.startup_taint import startup_taint_pitfalls
+
+HELD: Final = reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE
+OUTDATED: Final = "status"
+_SUBJECTS: Final = {reasons.STATUS_OUTDATED: OUTDATED, reasons.OWNER_NOT_FIRST: "spec.reclaim.ownerFirst"}
+"""Released subjects that are no reasons. The conditions say no more about these two."""
+_NOT_READ: Final = Unknown(reasons.PROVIDER_UNREADABLE)
+
+
+def problems(
+    machines: Iterable[Machine | MachineView], providers: Providers, now: datetime
+) -> list[Diagnosis]:
+    """Return the problems in the statuses and the specs. A problem of many machines is one finding."""
+    groups: dict[tuple[Grade, str], dict[str, Diagnosis]] = {}
+    for given in machines:
+        placed = given if isinstance(given, Machine) else Machine(view=given)
+        machine = placed.view
+        troubles = (_finding(machine, each) for each in _troubles(placed, providers, now))
+        for finding in (*troubles, *_pitfalls(machine)):
+            groups.setdefault((finding.level, finding.subject), {}).setdefault(machine.metadata.key, finding)
+    merged = []
+    for group in groups.values():
+        first, *others = group
+        also = f" (also {listed(others)})" if others else ""
+        merged.append(attrs.evolve(group[first], message=f"{first}: {group[first].message}{also}"))
+    return merged
+
+
+def dry_run_problem(machine: MachineView, result: SpecCheck) -> Diagnosis | None:
+    """Return what the controller would report about a dry run: a failure if the machine cannot join."""
+    check = current_check(Observation(machine=machine, spec_check=Present(result)), None)
+    state = spec_condition(check)
+    if state is None or result.reason == reasons.DRY_RUN_PASSED:
+        return None
+    report = failed if state.reason == reasons.DRY_RUN_REFUSED or blocks_creation(check) else warning
+    return report(f"dry run of {machine.metadata.key}", state.message, reasons.row_of(state.reason).remedy)
+
+
+def awaiting_release(machine: MachineView) -> ReclaimedMachine | None:
+    """Return the reclaim that keeps a machine out, if only a person can end it."""
+    hold = reclaimed(machine)
+    return hold if hold and not (hold.leaving or hold.until or hold.next_window) else None
+
+
+def _troubles(placed: Machine, providers: Providers, now: datetime) -> Iterator[Trouble]:
+    machine = placed.view
+    # Two conditions may have the same reason. The first one is the cause.
+    first: dict[str, Trouble] = {}
+    troubles = [each for each in judge(machine.status, now) if first.setdefault(each.reason, each) is each]
+    context = _context(placed, providers, now)
+    change = _unhandled_change(context)
+    if machine.status.observed_generation != machine.metadata.generation:
+        # The edit may have corrected anything else.
+        yield from (each for each in troubles if each.reason == reasons.LENT_TOO_LONG)
+        wanted = (
+            f"; the machine should be {'up' if context.target.up else 'down'}: {change}" if change else ""
+        )
+        yield trouble(reasons.STATUS_OUTDATED, f"the controller has not handled the latest spec{wanted}")
+    else:
+        ends_by_itself = reclaimed(machine) and not awaiting_release(machine)
+        yield from (each for each in troubles if not (each.reason == HELD and ends_by_itself))
+        if change:
+            yield trouble(reasons.STATUS_OUTDATED, f"the controller has not handled this yet: {change}")
+    # A status has a deadline only after the controller has seen that the host is due back.
+    if is_lent(machine.status) and machine.status.return_deadline is None:
+        due = return_of(context)
+        if due.condition is not None and due.deadline is not None:
+            yield trouble(reasons.LENT_TOO_LONG, messages.lent_too_long(due.deadline, messages.STILL_LENT))
+    # A status reports a pause only after it has held up a join or a removal.
+    if placed.paused_by:
+        yield trouble(reasons.PAUSED, f"{paused(placed.paused_by)}, so it neither joins nor leaves")
+
+
+def _context(placed: Machine, providers: Providers, now: datetime) -> ReconcileContext:
+    """Return what a controller would want now. It is unknown which objects exist, so the status counts."""
+    machine, reference = placed.view, placed.view.intent.schedule
+    provider = providers.get((machine.metadata.namespace, reference), _NOT_READ) if reference else _NOT_READ
+    cluster = Present(placed.cluster or ClusterView())
+    seen = Observation(
+        machine=machine,
+        provider=provider,
+        cluster=cluster,
+        capi_machine=_NOT_READ,
+        node=_NOT_READ,
+        host_killed_by=killed_by(machine),
+    )
+    return way_of(machine).context_of(seen, now, DEFAULT_POLICY)
+
+
+def _unhandled_change(context: ReconcileContext) -> str:
+    """Return why the status should want the opposite; empty if it agrees with the target."""
+    target, since = context.target, context.verdict.last_transition
+    scheduled = condition(context.status.conditions, reasons.SCHEDULED)
+    wanted = is_lent(context.status) if scheduled is None else scheduled.status == "True"
+    # Without any answer, it depends on the Machine. A large fleet needs minutes for a new answer.
+    recent = target.decider is Decider.PROVIDER and since is not None and context.now < later(since, OVERDUE)
+    return "" if target.up is wanted or recent or target.decider is Decider.NEVER_RESOLVED else target.why
+
+
+def _finding(machine: MachineView, found: Trouble) -> Diagnosis:
+    name, namespace = machine.metadata.name, machine.metadata.namespace
+    fix = reasons.row_of(found.reason).remedy.format(machine=f"sm/{name} -n {namespace}")
+    if found.reason not in _SUBJECTS:
+        fix += f"; see its conditions and Events: kubectl describe sm {name} -n {namespace}"
+    return Diagnosis(level_of(found.severity), _SUBJECTS.get(found.reason, found.reason), found.message, fix)
+
+
+def _pitfalls(machine: MachineView) -> Iterator[Diagnosis]:
+    spec = machine.spec
+    for found in (*pitfalls(spec), *startup_taint_pitfalls(spec)) if spec is not None else ():
+        yield warning(found.field, found.effect, found.remedy)

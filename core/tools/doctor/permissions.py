@@ -1,0 +1,194 @@
+"""Every RBAC permission that the machine controller uses.
+
+deploy/controller, deploy/child-cluster and deploy/own-cluster grant exactly these, and a test compares them.
+Secrets are granted by name, so their Roles are generated for each site.
+"""
+
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any, Final
+
+import attrs
+
+from fivespot.core.api.allowed import AllowedGroups
+from fivespot.core.decision.messages import PRINT_ROLES
+from fivespot.core.decision.observation import MachineView
+from fivespot.core.names import CAPI_GROUP, LEADER_LEASE, MACHINE_GROUP, PROVIDER_GROUP, SYSTEM_NAMESPACE
+
+EVERY_KIND: Final = "*"
+"""Stands for all resources of a group, since its kinds depend on the installed providers."""
+_RBAC: Final = "rbac.authorization.k8s.io"
+_KUBECONFIG_ROLE: Final = "5spot-kubeconfigs"
+_READ: Final = ("get", "list", "watch")
+
+
+@attrs.frozen
+class Right:
+    """One verb on one resource.
+
+    Attributes:
+        resource: plural, with the sub-resource behind a slash, or EVERY_KIND.
+        namespace: None for all of them.
+        name: of the only object that the right covers; empty for all.
+        loss: what happens without an optional right; empty for a required one.
+    """
+
+    group: str
+    resource: str
+    verb: str
+    namespace: str | None = None
+    name: str = ""
+    loss: str = attrs.field(default="", eq=False, repr=False)
+
+    @property
+    def label(self) -> str:
+        """The resource as kubectl writes it: `machines.cluster.x-k8s.io`, `pods/eviction`."""
+        plural, slash, sub = self.resource.partition("/")
+        return f"{plural}{f'.{self.group}' if self.group else ''}{slash}{sub}"
+
+
+def _rights(group: str, resource: str, *verbs: str, loss: str = "") -> tuple[Right, ...]:
+    return tuple(Right(group, resource, verb, loss=loss) for verb in verbs)
+
+
+def controller(
+    allowed: AllowedGroups, namespace: str = SYSTEM_NAMESPACE, lease: str = LEADER_LEASE
+) -> tuple[Right, ...]:
+    """Return the rights in the management cluster.
+
+    Args:
+        allowed: API groups of the bootstrap and infrastructure objects.
+        namespace: of the Lease.
+        lease: name of the Lease.
+    """
+    leases = Right("coordination.k8s.io", "leases", "create", namespace)
+    return (
+        *_rights(MACHINE_GROUP, "scheduledmachines", *_READ, "patch"),
+        *_rights(MACHINE_GROUP, "scheduledmachines/status", "patch"),
+        *_rights(MACHINE_GROUP, "scheduledmachines/finalizers", "update"),
+        Right(
+            "apiextensions.k8s.io",
+            "customresourcedefinitions",
+            "get",
+            name=f"scheduledmachines.{MACHINE_GROUP}",
+        ),
+        *_rights(PROVIDER_GROUP, EVERY_KIND, "list", "watch"),
+        *_rights(CAPI_GROUP, "clusters", *_READ),
+        *_rights(CAPI_GROUP, "machines", *_READ, "create", "patch", "delete"),
+        *(
+            right
+            for group in allowed.every
+            for right in _rights(group, EVERY_KIND, *_READ, "create", "patch", "delete")
+        ),
+        *_rights("events.k8s.io", "events", "create", "patch"),
+        leases,
+        *(attrs.evolve(leases, verb=verb, name=lease) for verb in ("get", "watch", "update")),
+        # In every namespace, to find out whether 5-Spot is installed twice.
+        attrs.evolve(leases, verb="list", name=lease, namespace=None),
+    )
+
+
+KUBECONFIGS: Final = _rights("", "secrets", "list", "watch")
+"""Rights on the Secrets with kubeconfigs of child clusters. `kubeconfig_roles` grants them by name."""
+IN_CHILD: Final = (
+    *_rights("", "nodes", *_READ, "patch", "delete"),
+    *_rights("", "pods", "list", "watch", "delete"),
+    *_rights("", "pods/eviction", "create"),
+    *_rights("", "persistentvolumes", "get"),
+    *_rights("storage.k8s.io", "volumeattachments", "list"),
+    *_rights("", "pods/status", "patch", loss="a Job counts a reclaim as its own failure"),
+    *_rights("events.k8s.io", "events", "create", loss="authors get no Event about their ended pods"),
+)
+"""Rights in every child cluster, for the user of its kubeconfig."""
+FOR_PLAIN_NODES: Final = tuple(right for right in IN_CHILD if right != Right("", "nodes", "delete"))
+"""Rights in a cluster whose machines all have `spec.node`, such as the controller's own."""
+AGENT_IN_CHILD: Final = tuple(
+    Right("", "configmaps", verb, SYSTEM_NAMESPACE) for verb in ("list", "watch", "create", "patch", "delete")
+)
+"""Further rights in a child cluster where a machine has a node agent."""
+
+
+def on_nodes(machines: Sequence[MachineView]) -> tuple[Right, ...]:
+    """Return the rights in the cluster that has the Nodes of these machines."""
+    rights = FOR_PLAIN_NODES if all(machine.intent.node_name for machine in machines) else IN_CHILD
+    has_agent = any(machine.spec and machine.spec.has_agent for machine in machines)
+    return rights + AGENT_IN_CHILD if has_agent else rights
+
+
+def kubeconfig_roles(secrets: Iterable[tuple[str, str]], subject: Mapping[str, str]) -> list[dict[str, Any]]:
+    """Return a Role and a RoleBinding for each namespace, which let an account read these Secrets only.
+
+    Args:
+        secrets: (namespace, name).
+        subject: of the RoleBindings.
+    """
+    names: dict[str, list[str]] = {}
+    for namespace, name in sorted(set(secrets)):
+        names.setdefault(namespace, []).append(name)
+    found: list[dict[str, Any]] = []
+    for namespace, of_namespace in names.items():
+        metadata = {"name": _KUBECONFIG_ROLE, "namespace": namespace}
+        verbs = [right.verb for right in KUBECONFIGS]
+        rule = {"apiGroups": [""], "resources": ["secrets"], "resourceNames": of_namespace, "verbs": verbs}
+        role = {"apiGroup": _RBAC, "kind": "Role", "name": _KUBECONFIG_ROLE}
+        found += [
+            {"apiVersion": f"{_RBAC}/v1", "kind": "Role", "metadata": metadata, "rules": [rule]},
+            {
+                "apiVersion": f"{_RBAC}/v1",
+                "kind": "RoleBinding",
+                "metadata": metadata,
+                "roleRef": role,
+                "subjects": [dict(subject)],
+            },
+        ]
+    return found
+
+
+def in_use(
+    rights: Iterable[Right], kinds: Iterable[tuple[str, str]], secrets: Iterable[tuple[str, str]]
+) -> list[Right]:
+    """Return the rights on the kinds and Secrets in use only, since a site may have granted no others.
+
+    Args:
+        rights: those to narrow; they may cover EVERY_KIND, or all Secrets.
+        kinds: (group, plural).
+        secrets: (namespace, name).
+    """
+    plurals, names = sorted(set(kinds)), sorted(set(secrets))
+    found: list[Right] = []
+    for right in rights:
+        if right.resource == EVERY_KIND:
+            found += [
+                attrs.evolve(right, resource=plural) for group, plural in plurals if group == right.group
+            ]
+        elif (right.group, right.resource) == ("", "secrets"):
+            found += [attrs.evolve(right, namespace=namespace, name=name) for namespace, name in names]
+        else:
+            found.append(right)
+    return found
+
+
+def denials(denied: Iterable[Right]) -> tuple[tuple[str, str], ...]:
+    """Return the denied verbs of each resource, with the loss if they are optional, and the rule to grant."""
+    grouped: dict[Right, list[str]] = {}
+    for right in denied:
+        grouped.setdefault(attrs.evolve(right, verb=""), []).append(right.verb)
+    return tuple(
+        (f"may not {', '.join(verbs)} {_shown(right)}", _grant(right, verbs))
+        for right, verbs in grouped.items()
+    )
+
+
+def _shown(right: Right) -> str:
+    where = f" in namespace {right.namespace}" if right.namespace else ""
+    loss = f", so {right.loss}" if right.loss else ""
+    return f"{right.label}{f' {right.name}' if right.name else ''}{where}{loss}"
+
+
+def _grant(right: Right, verbs: list[str]) -> str:
+    where = f"a Role in namespace {right.namespace}" if right.namespace else "a ClusterRole"
+    named = f", resourceNames: [{right.name}]" if right.name else ""
+    group = right.group or '""'
+    if right.resource == "secrets":
+        return f"run: {PRINT_ROLES}"
+    rule = f"apiGroups: [{group}], resources: [{right.resource}], verbs: [{', '.join(verbs)}]{named}"
+    return f"grant it in {where}: {rule}"

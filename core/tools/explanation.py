@@ -1,0 +1,319 @@
+"""Explain why a machine is up or down: each step of precedence, its value, and what the controller waits for.
+
+It evaluates the same chain as `decide`, with the same functions.
+"""
+
+from datetime import datetime
+from typing import Final
+
+import attrs
+
+from fivespot.core.agent.commands import EntryPattern, origins
+from fivespot.core.api import reasons
+from fivespot.core.api.common import condition
+from fivespot.core.api.machine_spec import Rejoin, ScheduleReference
+from fivespot.core.api.machine_status import Decider, ScheduledMachineStatus
+from fivespot.core.decision.actions import ChangeNode, Create, Decision, NodeStep
+from fivespot.core.decision.decide import decide
+from fivespot.core.decision.knowledge import Present
+from fivespot.core.decision.node.notice import Notice, notice_of
+from fivespot.core.decision.observation import MachineView, Observation
+from fivespot.core.decision.phase import Phase
+from fivespot.core.decision.plain_node.messages import opening
+from fivespot.core.decision.policy import DEFAULT_POLICY
+from fivespot.core.decision.reclaim.request import held, release
+from fivespot.core.decision.want.target import Step, Target, chain
+from fivespot.core.decision.want.verdict import Verdict, verdict_of
+from fivespot.core.decision.ways import way_of
+from fivespot.core.errors import InvalidSpec
+from fivespot.core.instant import require_aware
+from fivespot.core.names import FINALIZER, RECLAIM_HOLD
+from fivespot.core.reconcile.hosts import killed_by
+from fivespot.core.tools.fleet import Fleet, Machine
+from fivespot.core.tools.provider_tree import Branch, provider_tree
+from fivespot.core.tools.simulation.periods import next_window
+from fivespot.core.tools.simulation.plain_nodes import is_left_alone
+from fivespot.core.tools.simulation.schedules import ProviderKey
+from fivespot.core.tools.simulation.world import World
+
+STORED: Final = "Status"
+"""`Answer.decided_by` if only the stored status of the provider is known."""
+
+
+@attrs.frozen(kw_only=True)
+class Explanation:
+    """Why one machine is up or down at one instant. Instants are UTC.
+
+    Attributes:
+        machine: `namespace/name`.
+        at: the instant.
+        provider: `kind/name` that the spec refers to; empty if the reference is missing or cannot be used.
+        verdict: what that provider says.
+        since: when the provider began to say so, None if unknown.
+        computed: True if the answer was computed for `at`, False if it is the provider's stored status.
+        timezone: the provider's zone, UTC where it has none.
+        steps: every step of the precedence, strongest first; the first one that decides sets the target.
+        target: the desired state, the step that decided it, and the reason.
+        held: the last answer that could be read, from status; None if there never was one. `held_from` names
+            its provider.
+        phase: the stored phase, None if nothing is stored.
+        stored: the stored status of the machine.
+        waiting: what its controller does or waits for, as `status.message` says it.
+        next_transition: when the provider says its answer changes, None when it does not say.
+        programs: how the node agent matches each entry of `killIfCommands`.
+        on_unlock: `spec.reclaim.onUnlock`.
+        notice: the announced end; None without `spec.notice`, or if the machine is not wanted.
+        rejoin: `spec.reclaim.rejoin`.
+        rejoins_at: when the window opens that ends the hold; None if none does, or if it is unknown.
+        tree: the provider and its members, down to the cause of the answer. Only `explain` sets it.
+        node: `spec.node.name`; empty for a machine of Cluster API.
+    """
+
+    machine: str
+    at: datetime
+    provider: str
+    verdict: Verdict
+    since: datetime | None = None
+    computed: bool = False
+    timezone: str = "UTC"
+    steps: tuple[Step, ...]
+    target: Target
+    held: bool | None
+    held_from: str | None
+    phase: Phase | None
+    stored: ScheduledMachineStatus
+    waiting: str
+    next_transition: datetime | None
+    programs: tuple[EntryPattern, ...] = ()
+    on_unlock: bool = False
+    notice: Notice | None = None
+    rejoin: Rejoin | None = None
+    rejoins_at: datetime | None = None
+    tree: Branch | None = None
+    node: str = ""
+
+    @property
+    def until(self) -> datetime | None:
+        """When the deciding answer ends by itself; None if it lasts until a person or provider acts."""
+        if self.target.decider is Decider.PROVIDER:
+            return self.next_transition
+        if self.target.decider is Decider.OVERRIDE:
+            return self.target.until
+        if self.target.decider is Decider.RECLAIM and self.stored.reclaim is not None:
+            return self.rejoins_at or self.stored.reclaim.hold_until
+        return None
+
+
+@attrs.frozen(kw_only=True)
+class Answer:
+    """What one provider says at one instant.
+
+    Attributes:
+        kind: of the provider.
+        namespace: of the provider.
+        name: of the provider.
+        at: the instant.
+        verdict: the answer as a machine reads it.
+        decided_by: the reason of its `Ready`, such as `WindowOpen`, if the answer was computed for `at`;
+            `Status` if it is the provider's stored status.
+        since: when the provider began to say so, None if unknown.
+        timezone: the provider's zone, UTC if it has none.
+        machines: how many machines refer to it.
+        why: the message of its `Ready`; empty if the answer was not computed.
+    """
+
+    kind: str
+    namespace: str
+    name: str
+    at: datetime
+    verdict: Verdict
+    decided_by: str
+    since: datetime | None
+    timezone: str
+    machines: int
+    why: str = ""
+
+    @property
+    def until(self) -> datetime | None:
+        """When the answer changes; None if it never does, or if the provider does not say."""
+        return self.verdict.next_transition
+
+
+def explain_observation(obs: Observation, now: datetime) -> Explanation:
+    """Explain one machine from everything that was read about it; TypeError when `now` is naive."""
+    now = require_aware(now)
+    context = way_of(obs.machine).context_of(obs, now, DEFAULT_POLICY)
+    status, meta, schedule = obs.machine.status, obs.machine.metadata, obs.machine.intent.schedule
+    spot, node = status.spot_schedule, obs.machine.intent.node_name
+    return Explanation(
+        machine=meta.key,
+        at=now,
+        provider=schedule.label if schedule is not None else "",
+        verdict=context.verdict,
+        since=context.verdict.last_transition,
+        steps=tuple(
+            it for it in chain(context.facts) if not node or it.decider is not Decider.CLUSTER_DELETING
+        ),
+        target=context.target,
+        held=spot.active if spot is not None else None,
+        held_from=spot.held_from if spot is not None else None,
+        phase=Phase(status.phase) if status.phase is not None else None,
+        stored=status,
+        waiting=_waiting(decide(_adopted(obs), now)),
+        next_transition=context.verdict.next_transition,
+        notice=notice_of(context),
+        rejoin=obs.machine.intent.rejoin,
+        programs=origins(obs.machine.spec.kill_if_commands or () if obs.machine.spec is not None else ()),
+        on_unlock=obs.machine.spec is not None and obs.machine.spec.reclaims_on_unlock,
+        node=node,
+    )
+
+
+def _adopted(obs: Observation) -> Observation:
+    """Return the observation with our finalizer, since the pass that only adds it has nothing to explain."""
+    meta = obs.machine.metadata
+    if FINALIZER in meta.finalizers or meta.deleting:
+        return obs
+    named = attrs.evolve(meta, finalizers=(*meta.finalizers, FINALIZER))
+    return attrs.evolve(obs, machine=attrs.evolve(obs.machine, metadata=named))
+
+
+def _waiting(decision: Decision) -> str:
+    """Return what the controller does next. The actions that begin a loan set no message."""
+    actions = [action for group in decision.groups for action in group.actions]
+    for action in actions:
+        if isinstance(action, ChangeNode) and action.step is NodeStep.LEND:
+            return opening(action.node)
+    created = [f"{it.manifest['kind']} {it.name}" for it in actions if isinstance(it, Create)]
+    return f"to be created: {', '.join(created)}" if created else decision.status.message or ""
+
+
+def explain(fleet: Fleet, machine: str, at: datetime, *, stored: bool = False) -> Explanation:
+    """Explain a machine of a fleet at an instant.
+
+    Args:
+        fleet: machines and providers.
+        machine: NAME or NAMESPACE/NAME.
+        at: aware instant.
+        stored: use the stored status of providers that have one, and the stored message of the machine.
+            Otherwise compute the answers for `at`.
+
+    Raises:
+        InvalidSpec: no machine has this name, or several namespaces have one.
+        TypeError: `at` is naive.
+    """
+    found = find(fleet, machine)
+    world = _world(attrs.evolve(fleet, machines=fleet.sharing_host(found)), require_aware(at), stored=stored)
+    killer = killed_by(found.view, [each.view for each in fleet.machines])
+    explanation, schedule = _placed(world, found.key, killer, stored=stored), found.view.intent.schedule
+    if schedule is None or found.provider_key not in world.providers:
+        return explanation
+    members = world.providers.members(found.view.metadata.namespace)
+    return attrs.evolve(explanation, tree=provider_tree(schedule, members, world.now))
+
+
+def verdicts(fleet: Fleet, at: datetime, *, stored: bool = False) -> tuple[Explanation, ...]:
+    """Explain a fleet's machines at one instant, by namespace and name: a dry run. `stored`: see `explain`.
+
+    Raises:
+        TypeError: `at` is naive.
+    """
+    world = _world(fleet, require_aware(at), stored=stored)
+    killed: dict[str, list[MachineView]] = {}
+    for each in fleet.machines:
+        if each.view.intent.kill_switch:
+            killed.setdefault(each.view.host, []).append(each.view)
+    return tuple(
+        _placed(world, each.key, killed_by(each.view, killed.get(each.view.host, ())), stored=stored)
+        for each in sorted(fleet.machines, key=lambda each: each.key)
+    )
+
+
+def answers(fleet: Fleet, at: datetime) -> tuple[Answer, ...]:
+    """Return each provider's answer at `at`, by namespace, name and kind. A naive `at` raises TypeError."""
+    at = require_aware(at)
+    world = World.of(fleet, at)
+    for key in world.providers.members_first():
+        world.providers.state(key, at)
+    found = (_answer(world, key, at) for key in world.providers)
+    return tuple(sorted(found, key=lambda it: (it.namespace, it.name, it.kind)))
+
+
+def _answer(world: World, key: ProviderKey, at: datetime) -> Answer:
+    answering = world.providers[key]
+    provider = answering.provider
+    reference = ScheduleReference(api_version=provider.api_version, kind=provider.kind, name=provider.name)
+    verdict = verdict_of(Present(answering.view), reference)
+    ready = condition(answering.status.conditions, reasons.READY) if answering.logic is not None else None
+    return Answer(
+        kind=provider.kind,
+        namespace=provider.namespace,
+        name=provider.name,
+        at=at,
+        verdict=verdict,
+        decided_by=(ready.reason if ready is not None else None) or STORED,
+        since=world.providers.since(key, at) if answering.logic is not None else verdict.last_transition,
+        timezone=world.providers.timezone(key),
+        machines=len(world.references.get(key, ())),
+        why=(ready.message if ready is not None else None) or "",
+    )
+
+
+def find(fleet: Fleet, name: str) -> Machine:
+    """Return the machine NAME or NAMESPACE/NAME. Raise InvalidSpec if there is none, or more than one."""
+    matches = fleet.called(name)
+    if not matches:
+        raise InvalidSpec("machine", name, fleet.suggest_names(name))
+    if len(matches) > 1:
+        raise InvalidSpec("machine", name, f"say which: {', '.join(sorted(m.key for m in matches))}")
+    return matches[0]
+
+
+def _world(fleet: Fleet, at: datetime, *, stored: bool) -> World:
+    world = World.of(fleet, at)
+    for key in world.providers.members_first():
+        if not (stored and world.providers[key].view.status is not None):
+            world.providers.state(key, at)
+    return world
+
+
+def _placed(world: World, key: str, killer: str, *, stored: bool) -> Explanation:
+    """Explain one machine, with the zone and the start of its provider's answer."""
+    place = world.places[key]
+    rejoins_at = _advance_hold(world, key, stored=stored)
+    obs = attrs.evolve(place.fake.observe(world.seen_by(key)), host_killed_by=killer)
+    found = explain_observation(obs, world.now)
+    found = attrs.evolve(found, rejoins_at=rejoins_at)
+    said = place.fake.machine.status.message
+    if said and (stored or is_left_alone(place.fake.machine)):
+        # The documents have no pods or Nodes. The controller saw them when it wrote this message.
+        found = attrs.evolve(found, waiting=said)
+    answering = world.providers.get(place.provider) if place.provider is not None else None
+    if answering is None or place.provider is None:
+        return found
+    computed = answering.logic is not None and bool(answering.flips)
+    since = world.providers.since(place.provider, world.now) if computed else found.since
+    zone = world.providers.timezone(place.provider)
+    return attrs.evolve(found, since=since, computed=computed, timezone=zone)
+
+
+def _advance_hold(world: World, key: str, *, stored: bool) -> datetime | None:
+    """Return when a window ends the machine's hold. Release the hold if the computed answers say it has."""
+    place = world.places[key]
+    machine, provider = place.fake.machine, place.provider
+    hold = machine.status.reclaim
+    if hold is None or not held(hold) or machine.intent.rejoin is not Rejoin.NEXT_WINDOW:
+        return None
+    if provider is None or provider not in world.providers:
+        return None
+    since = None if stored else hold.inactive_since or hold.observed_at
+    opens = next_window(world.providers, provider, since or world.now)
+    if opens is None or opens > world.now:
+        return opens
+    annotations = {name: text for name, text in machine.metadata.annotations.items() if name != RECLAIM_HOLD}
+    place.fake.machine = attrs.evolve(
+        machine,
+        metadata=attrs.evolve(machine.metadata, annotations=annotations),
+        status=attrs.evolve(machine.status, reclaim=release(hold)),
+    )
+    return None

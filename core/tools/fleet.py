@@ -1,0 +1,356 @@
+"""A fleet that was read from documents: machines, providers, and the problems of refused documents.
+
+A machine or provider with a problem is not part of the fleet.
+"""
+
+import difflib
+from collections import Counter
+from collections.abc import Callable, Iterable, Mapping
+from typing import Any, Final
+
+import attrs
+
+from fivespot.core.api import reasons
+from fivespot.core.api.admission import problems_of_document
+from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
+from fivespot.core.api.common import condition
+from fivespot.core.api.kinds import KINDS, SCHEDULED_MACHINE, kind_of, scheduled_machine
+from fivespot.core.api.machine_status import Decider
+from fivespot.core.api.manifest import ManifestMetadata
+from fivespot.core.api.pruning import without_nulls
+from fivespot.core.api.schema import schema_of
+from fivespot.core.api.validate import problems_of
+from fivespot.core.decision.observation import ClusterView, MachineView
+from fivespot.core.decision.phase import Phase
+from fivespot.core.decision.reading import read_machine
+from fivespot.core.errors import InvalidSpec, shown
+from fivespot.core.names import CAPI_GROUP, MACHINE_GROUP, PAUSED, PROVIDER_GROUP, group_of
+from fivespot.core.text import listed
+from fivespot.core.tools.pauses import Pauses
+
+DEFAULT_NAMESPACE = "default"
+_OURS: Final = (MACHINE_GROUP, PROVIDER_GROUP)
+_OUR_KINDS: Final = frozenset(kind.name for kind in KINDS)
+_PHASES: Final = tuple(phase.value for phase in Phase)
+_NAMED: Final = 10
+"""Machines that a message names at most."""
+
+
+@attrs.frozen(kw_only=True)
+class Origin:
+    """Where a document was read: the file, and a function that returns the line of a field, 0 if unknown."""
+
+    file: str = ""
+    line_of: Callable[[str], int] = attrs.field(default=lambda _: 0, eq=False, repr=False)
+
+    def problem(self, label: str, error: InvalidSpec) -> "Problem":
+        """Return the error of the object `label`, with its file and line."""
+        line = self.line_of(error.field)
+        return Problem(
+            file=self.file, line=line, object=label, field=error.field, value=error.value, remedy=error.remedy
+        )
+
+
+@attrs.frozen
+class Document:
+    """A decoded document, and where it was read."""
+
+    body: Mapping[str, Any]
+    origin: Origin = Origin()
+
+
+def located(file: str, line: int, *parts: str) -> str:
+    """Return `file:line` and the parts, joined by colons. Empty parts are left out, and so is line 0."""
+    place = f"{file}:{line}" if line else file
+    return ": ".join(part for part in (place, *parts) if part)
+
+
+@attrs.frozen(kw_only=True)
+class Problem:
+    """A field that admission would refuse, or a file or document that cannot be read.
+
+    Attributes:
+        file: path as given or found; empty for documents that came from no file.
+        line: from 1; 0 if unknown.
+        object: kind, namespace and name, as far as the document has them.
+        field: path of the field, such as `spec.windows[0].start`; empty for the whole document.
+        value: the refused value, None if it is missing.
+        remedy: what to do about it.
+    """
+
+    file: str
+    line: int
+    object: str
+    field: str
+    value: Any
+    remedy: str
+
+    def __str__(self) -> str:
+        # The value of an unreadable file is its path, which the line already begins with.
+        nothing = self.value is None or self.value == self.file
+        said = self.remedy if nothing else f"{shown(self.value)} is refused: {self.remedy}"
+        return located(self.file, self.line, self.object, self.field, said)
+
+
+@attrs.frozen(kw_only=True)
+class Provider:
+    """A provider object of any kind in the provider group."""
+
+    kind: str
+    api_version: str
+    namespace: str
+    name: str
+    body: Mapping[str, Any] = attrs.field(eq=False, repr=False)
+    origin: Origin = Origin()
+
+    @property
+    def label(self) -> str:
+        """Name for messages: `TimeBasedSpotSchedule floor-2/nights`."""
+        return f"{self.kind} {self.namespace}/{self.name}"
+
+    @property
+    def key(self) -> tuple[str, str, str]:
+        """Kind, namespace, name."""
+        return self.kind, self.namespace, self.name
+
+
+@attrs.frozen(kw_only=True)
+class Machine:
+    """A ScheduledMachine and where it was read.
+
+    `cluster` is its Cluster as the documents have it, else as its status reports it; None if neither does.
+    `machine_paused` says that its Machine has the annotation for a pause; None if that is unknown. It has the
+    effect of a paused Cluster, so `cluster` is paused then, too.
+    """
+
+    view: MachineView
+    origin: Origin = Origin()
+    cluster: ClusterView | None = attrs.field()
+    machine_paused: bool | None = None
+
+    @cluster.default
+    def _reported_cluster(self) -> ClusterView | None:
+        if self.view.intent.node_name:
+            return None
+        if self.view.status.decided_by == Decider.CLUSTER_DELETING.value:
+            return ClusterView(deleting=True)
+        return ClusterView(paused=True) if self._reports_pause() else None
+
+    def _reports_pause(self) -> bool:
+        """Whether the status says that another object pauses the machine."""
+        ready = condition(self.view.status.conditions, reasons.READY)
+        return ready is not None and ready.reason == reasons.PAUSED and not self._has_annotation()
+
+    def _has_annotation(self) -> bool:
+        return PAUSED in self.view.metadata.annotations
+
+    def with_pauses(self, pauses: Pauses) -> "Machine":
+        """Return the machine with its Cluster and Machine. For one that was not read, the status counts."""
+        namespace, lent = self.view.metadata.namespace, self.view.status.machine_ref
+        cluster = pauses.clusters.get((namespace, self.view.intent.cluster_name))
+        paused = lent is not None and pauses.machines.get((namespace, lent.name), self.machine_paused)
+        if paused is None and cluster is not None:
+            paused = self._reports_pause() and not cluster.paused
+        if cluster is None and (lent is None or paused is self.machine_paused):
+            return self
+        cluster = cluster or (ClusterView() if self.machine_paused else self.cluster)
+        cluster = attrs.evolve(cluster or ClusterView(), paused=True) if paused else cluster
+        return attrs.evolve(self, cluster=cluster, machine_paused=paused)
+
+    @property
+    def paused_by(self) -> str:
+        """What pauses the machine, for a message; empty if nothing is known to."""
+        if self._has_annotation():
+            return f"the annotation {PAUSED} on the ScheduledMachine"
+        of_machine = f"the annotation {PAUSED} on its Machine"
+        if self.machine_paused:
+            return of_machine
+        if self.cluster is None or not self.cluster.paused:
+            return ""
+        of_cluster = f"spec.paused of Cluster {self.view.intent.cluster_name}"
+        may_be_machine = self.machine_paused is None and self.view.status.machine_ref is not None
+        return f"{of_cluster} or {of_machine}" if may_be_machine else of_cluster
+
+    @property
+    def key(self) -> str:
+        """`namespace/name`."""
+        return self.view.metadata.key
+
+    @property
+    def host_key(self) -> tuple[str, str]:
+        """Namespace and host. All namespaces share the Nodes of the controller's own cluster."""
+        return "" if self.view.intent.in_own_cluster else self.view.metadata.namespace, self.view.host
+
+    @property
+    def provider_key(self) -> tuple[str, str, str] | None:
+        """Kind, namespace and name of the machine's provider; None without a usable reference."""
+        schedule = self.view.intent.schedule
+        return (schedule.kind, self.view.metadata.namespace, schedule.name) if schedule is not None else None
+
+
+@attrs.frozen(kw_only=True)
+class Fleet:
+    """Machines and providers that a cluster would accept, and the problems of the other documents.
+
+    Attributes:
+        skipped: number of objects of each kind that 5-Spot does not define.
+        skipped_files: files of folders that are no manifests, such as a chart's values.
+        ignored_kustomizations: kustomization files that were found, but not applied.
+    """
+
+    # On Python 3.11, asyncio.run calls repr on its result. With all machines, that takes 100 MB and seconds.
+    machines: tuple[Machine, ...] = attrs.field(default=(), repr=lambda found: f"<{len(found)}>")
+    providers: tuple[Provider, ...] = ()
+    problems: tuple[Problem, ...] = ()
+    skipped: Mapping[str, int] = attrs.field(factory=dict)
+    skipped_files: tuple[str, ...] = ()
+    ignored_kustomizations: tuple[str, ...] = ()
+
+    @classmethod
+    def from_documents(
+        cls,
+        documents: Iterable[Mapping[str, Any] | Document],
+        problems: Iterable[Problem] = (),
+        allowed: AllowedGroups = DEFAULT_GROUPS,
+    ) -> "Fleet":
+        """Sort decoded documents into machines, providers, problems and skipped kinds.
+
+        `problems`, from reading the documents, come first. Objects without a namespace are in `default`.
+        `allowed` are the API groups from which the cluster accepts bootstrap and infrastructure objects.
+        """
+        reader = _Reader(problems=list(problems), allowed=allowed)
+        for document in documents:
+            reader.add(document if isinstance(document, Document) else Document(document))
+        return cls(
+            machines=tuple(each.with_pauses(reader.pauses) for each in reader.machines),
+            providers=tuple(reader.providers),
+            problems=tuple(reader.problems),
+            skipped=dict(sorted(reader.skipped.items())),
+        )
+
+    def with_pauses(self, pauses: Pauses) -> "Fleet":
+        """Return the fleet with the Clusters and Machines that were read for it."""
+        return attrs.evolve(self, machines=tuple(each.with_pauses(pauses) for each in self.machines))
+
+    def only(self, names: Iterable[str]) -> "Fleet":
+        """Return the fleet with all providers, but only the named machines (`name` or `namespace/name`).
+
+        Raises:
+            InvalidSpec: no machine has one of the names.
+        """
+        wanted = {name: self.called(name) for name in names}
+        for name, found in wanted.items():
+            if not found:
+                raise InvalidSpec("machine", name, self.suggest_names(name))
+        kept = {machine.key for found in wanted.values() for machine in found}
+        return attrs.evolve(self, machines=tuple(m for m in self.machines if m.key in kept))
+
+    def called(self, name: str) -> tuple[Machine, ...]:
+        """Return the machines with this name: NAME in any namespace, or NAMESPACE/NAME."""
+        return tuple(m for m in self.machines if name in (m.key, m.view.metadata.name))
+
+    def sharing_host(self, machine: Machine) -> tuple[Machine, ...]:
+        """Return a machine of this fleet, and the others that name its host."""
+        host = machine.host_key
+        return tuple(m for m in self.machines if m.host_key == host) if machine.view.host else (machine,)
+
+    def suggest_names(self, name: str) -> str:
+        """Return the remedy for a name that no machine has."""
+        known = sorted(machine.key for machine in self.machines)
+        near = difflib.get_close_matches(name, [*known, *(key.partition("/")[2] for key in known)], n=1)
+        if near:
+            return f"no machine is called so; did you mean {near[0]}?"
+        return f"no machine is called so; there are {listed(known, _NAMED) or 'none'}"
+
+    whom_else = suggest_names
+    """Deprecated name of `suggest_names`."""
+
+
+def _defines_ours(body: Mapping[str, Any], kind: str) -> bool:
+    """Return whether the document is a CustomResourceDefinition in one of our groups."""
+    spec = body.get("spec")
+    return kind == "CustomResourceDefinition" and isinstance(spec, Mapping) and spec.get("group") in _OURS
+
+
+@attrs.define(kw_only=True)
+class _Reader:
+    problems: list[Problem]
+    allowed: AllowedGroups
+    machines: list[Machine] = attrs.field(factory=list)
+    providers: list[Provider] = attrs.field(factory=list)
+    skipped: Counter[str] = attrs.field(factory=Counter)
+    seen: dict[tuple[str, str, str], Origin] = attrs.field(factory=dict)
+    pauses: Pauses = attrs.field(factory=Pauses)
+
+    def add(self, document: Document) -> None:
+        body, origin = document.body, document.origin
+        kind, api_version = body.get("kind"), body.get("apiVersion")
+        if not isinstance(kind, str) or not isinstance(api_version, str):
+            field = "apiVersion" if not isinstance(api_version, str) else "kind"
+            self._refuse(
+                body,
+                origin,
+                [InvalidSpec(field, body.get(field), "every document needs apiVersion and kind")],
+            )
+            return
+        group = group_of(api_version)
+        if group not in _OURS and kind not in _OUR_KINDS:
+            # CRDs of our groups are often kept beside the objects. They are not reported as skipped.
+            if not _defines_ours(body, kind):
+                self.skipped[kind] += 1
+            if group == CAPI_GROUP:
+                self.pauses.add(kind, body, DEFAULT_NAMESPACE)
+            return
+        strange = group == PROVIDER_GROUP and kind_of(api_version, kind) is None
+        errors = problems_of_stranger(body) if strange else problems_of_document(body, self.allowed)
+        if errors:
+            self._refuse(body, origin, errors)
+            return
+        self._accept(body, origin, kind, api_version)
+
+    def _accept(self, body: Mapping[str, Any], origin: Origin, kind: str, api_version: str) -> None:
+        meta = body["metadata"]
+        namespace, name = meta.get("namespace") or DEFAULT_NAMESPACE, meta["name"]
+        before = self.seen.setdefault((kind, namespace, name), origin)
+        if before is not origin:
+            where = (
+                f"{before.file}:{before.line_of('metadata.name')}" if before.file else "an earlier document"
+            )
+            remedy = f"{where} already defines this object; rename one of the two, or leave one out"
+            self._refuse(body, origin, [InvalidSpec("metadata.name", name, remedy)])
+            return
+        if kind == SCHEDULED_MACHINE.name:
+            placed = {**body, "metadata": {**meta, "namespace": namespace}}
+            if (status := body.get("status")) and status.get("phase") not in _PHASES:
+                # Like every other invalid field of status, it counts as absent.
+                placed["status"] = {**status, "phase": None}
+            known = scheduled_machine(self.allowed)
+            try:
+                self.machines.append(
+                    Machine(view=read_machine(placed, kind=known, admitted=True), origin=origin)
+                )
+            except InvalidSpec as error:
+                self._refuse(body, origin, [error])
+            return
+        self.providers.append(
+            Provider(
+                kind=kind, api_version=api_version, namespace=namespace, name=name, body=body, origin=origin
+            )
+        )
+
+    def _refuse(self, body: Mapping[str, Any], origin: Origin, errors: Iterable[InvalidSpec]) -> None:
+        self.problems += (origin.problem(object_label(body), error) for error in errors)
+
+
+def problems_of_stranger(body: Mapping[str, Any]) -> tuple[InvalidSpec, ...]:
+    """Return the problems of a third party's provider. Only its metadata can be checked."""
+    schema = schema_of(ManifestMetadata)
+    return problems_of(schema, without_nulls(schema, body.get("metadata") or {}), "metadata")
+
+
+def object_label(body: Mapping[str, Any]) -> str:
+    """Return `Kind namespace/name` of a document, without the parts that it lacks."""
+    meta = body.get("metadata")
+    meta = meta if isinstance(meta, Mapping) else {}
+    name = "/".join(str(meta[part]) for part in ("namespace", "name") if meta.get(part))
+    return " ".join(part for part in (str(body.get("kind") or ""), name) if part)

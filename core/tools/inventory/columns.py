@@ -1,0 +1,99 @@
+"""The columns of a sheet of hosts: the field that each one sets, and how its cells are read."""
+
+import ipaddress
+import re
+from collections.abc import Callable
+from typing import Any, Final
+
+import attrs
+
+from fivespot.core.api.common import OBJECT_NAME
+from fivespot.core.tools.inventory.spelling import as_name
+
+HOST: Final = "spec.infrastructureSpec.spec"
+REQUIRED: Final = ("name", "address")
+EXPORTED: Final = {
+    "name": ("asset_name", "cn", "hostname", "host_name"),
+    "address": (
+        *("dnshostname", "ip_address", "ipv4_address", "ipv4address", "primary_ip", "primary_ipv4", "ip"),
+        *("ipv6_address", "ipv6address"),
+    ),
+}
+"""The headings of NetBox, Active Directory and Snipe-IT for the required columns, best first."""
+_NO_ADDRESS: Final = ("dhcp", "dynamic", "static", "auto", "pending", "offline", "0.0.0.0")  # noqa: S104
+_HOST_NAME: Final = re.compile(
+    r"(?=.{1,253}$)([a-z0-9_][a-z0-9_-]{0,62}\.)*[a-z][a-z0-9_-]{0,62}|(?=.*[a-z])[0-9][a-z0-9_-]{1,62}"
+)
+_LAST_PORT: Final = 65_535
+
+
+def _address(text: str) -> str:
+    if (name := text.lower().removesuffix(".")) in _NO_ADDRESS:
+        raise ValueError("it is a placeholder; write the host's IP address or full name, or delete the row")
+    if _HOST_NAME.fullmatch(name):
+        return name
+    try:
+        interface = ipaddress.ip_interface(text)
+    except ValueError:
+        raise ValueError(
+            "write an IP address or a host name, without port and user; "
+            "--column address=HEADING reads another column"
+        ) from None
+    # In a network of one or two addresses, the first one is a host, too (RFC 3021).
+    if interface.network.num_addresses > 2 and interface.ip == interface.network.network_address:  # noqa: PLR2004
+        raise ValueError("it is a network; write the address of one host")
+    return str(ipaddress.ip_address(text.partition("/")[0]))
+
+
+def _number(text: str) -> int:
+    if (match := re.fullmatch("([0-9]{1,9})([.,]00?)?", text)) is None:
+        raise ValueError("write a whole number")
+    return int(match[1])
+
+
+def _port(text: str) -> int:
+    if not 0 < (port := _number(text)) <= _LAST_PORT:
+        raise ValueError(f"write a port from 1 to {_LAST_PORT}")
+    return port
+
+
+def _secret(text: str) -> str:
+    if not re.fullmatch(str(OBJECT_NAME.pattern), text.lower()):
+        raise ValueError("write the name of a Secret: letters, digits, '-' and '.'")
+    return text.lower()
+
+
+def _entries(text: str) -> list[str]:
+    return list(dict.fromkeys(filter(None, map(str.strip, re.split("[,;\n]", text)))))
+
+
+def label_pairs(text: str) -> dict[str, str]:
+    """Return the keys and values of a cell such as `floor=2; team=rates`, or raise ValueError."""
+    pairs = [entry.partition("=") for entry in _entries(text)]
+    if not all(equals for _, equals, _ in pairs):
+        raise ValueError("write key=value, several with commas or semicolons")
+    labels = {key.strip(): value.strip() for key, _, value in pairs}
+    if any(labels[key.strip()] != value.strip() for key, _, value in pairs):
+        raise ValueError("a key has two values; delete one")
+    return labels
+
+
+@attrs.frozen
+class SheetColumn:
+    """The field that a column sets, and the reader of its cells. Its ValueError says what to write."""
+
+    field: str
+    read: Callable[[str], Any]
+
+
+COLUMNS: Final = {
+    "name": SheetColumn("metadata.name", as_name),
+    "address": SheetColumn(f"{HOST}.address", _address),
+    "namespace": SheetColumn("metadata.namespace", as_name),
+    "labels": SheetColumn("metadata.labels", label_pairs),
+    "programs": SheetColumn("spec.killIfCommands", _entries),
+    "priority": SheetColumn("spec.priority", _number),
+    "port": SheetColumn(f"{HOST}.port", _port),
+    "ssh_user": SheetColumn(f"{HOST}.user", str),
+    "ssh_secret": SheetColumn(f"{HOST}.sshKeyRef.name", _secret),
+}

@@ -1,0 +1,94 @@
+"""The labels of a row, and those that a row inherits from the pattern."""
+
+import contextlib
+import re
+from collections.abc import Collection, Mapping, Sequence
+from typing import Any, Final
+
+import attrs
+
+from fivespot.core.text import listed
+from fivespot.core.tools.inventory.columns import COLUMNS, label_pairs
+from fivespot.core.tools.inventory.pattern import FleetPattern, value_at, without
+from fivespot.core.tools.inventory.sheet import SheetRow, column_name, filled_columns
+from fivespot.core.tools.inventory.spelling import as_label, is_placeholder, label_key
+
+_PLACES: Final = (
+    "metadata.labels",
+    "spec.machineTemplate.labels",
+    "spec.machineTemplate.annotations",
+    *(
+        f"spec.{part}Spec.metadata.{kind}"
+        for part in ("bootstrap", "infrastructure")
+        for kind in ("labels", "annotations")
+    ),
+)
+_NEVER_SHARED: Final = re.compile(
+    r"(.*/)?(floor|room|desk|seat|rack|location|owner|user|serial|asset-tag|hostname)"
+    r"|.*(fluxcd\.io|argoproj\.io|helm\.sh|applyset\.kubernetes\.io)/.*",
+    re.IGNORECASE,
+)
+"""Keys that describe one desk, or the tool that applied it. A file of one machine cannot show that."""
+
+
+def label_cells(row: SheetRow, label_columns: Sequence[str]) -> list[tuple[str, str]]:
+    """Return the key and the text of each label of a row. Of two with one key, the last counts."""
+    pairs = [(label_key(name), row.cells[name]) for name in label_columns if name in row.cells]
+    with contextlib.suppress(ValueError):  # reported with the other refused cells
+        pairs += label_pairs(row.cells.get("labels", "")).items()
+    return pairs
+
+
+def is_label(text: str) -> bool:
+    """Return whether a text becomes a label. `none` does, since it may be meant; `#N/A` does not."""
+    return not is_placeholder(text) or (text.isascii() and text.isalpha())
+
+
+def labels_of(row: SheetRow, label_columns: Sequence[str]) -> dict[str, str]:
+    """Return the labels that the cells of a row set."""
+    return {key: as_label(text) for key, text in label_cells(row, label_columns) if is_label(text)}
+
+
+def inherited_columns(pattern: FleetPattern, rows: Sequence[SheetRow]) -> list[str]:
+    """Return the columns that are called like a label of the pattern."""
+    keys = pattern.machine["metadata"].get("labels", {})
+    filled = filled_columns(rows).difference(COLUMNS)
+    return sorted(name for name in filled if label_key(name) in keys)
+
+
+def without_own_labels(
+    pattern: FleetPattern, rows: Sequence[SheetRow], label_columns: Sequence[str]
+) -> tuple[FleetPattern, list[str]]:
+    """Return the pattern with only the labels that hold for every host, and notes that name them."""
+    of_sheet = {key for row in rows for key, _ in label_cells(row, label_columns)}
+    columns = filled_columns(rows)
+    machine, dropped, own = pattern.machine, set(), set()
+    for place in _PLACES:
+        for key, value in (value_at(pattern.machine, *place.split(".")) or {}).items():
+            path = (*place.split("."), key)
+            if key in of_sheet or _is_own(pattern, path, value, columns):
+                machine = without(machine, *path)
+                own.add(f"{key}={value}")
+                if key not in of_sheet or place != _PLACES[0]:
+                    dropped.add(f"{key}={value}" + ("" if place == _PLACES[0] else f" in {place}"))
+    remedy = "; set labels with --label or the column labels" if rows else ""
+    notes = [f"not copied: {listed(dropped, 20)}{remedy}"] if dropped else []
+    spec = str(machine["spec"])
+    if left := [pair for pair in own if re.search(rf"\b{re.escape(pair)}(?![\w.-])", spec)]:
+        notes.append(f"its spec contains {listed(left)}, and so do the copies; remove that from the pattern")
+    if kept := _pairs(machine["metadata"].get("labels", {})):
+        notes.append(f"every machine gets the pattern's labels {listed(kept, 20)}")
+    return attrs.evolve(pattern, machine=machine), notes
+
+
+def _is_own(pattern: FleetPattern, path: Sequence[str], value: str, columns: Collection[str]) -> bool:
+    return (
+        _NEVER_SHARED.fullmatch(path[-1]) is not None
+        or column_name(path[-1].rpartition("/")[2]) in set(columns).difference(COLUMNS)
+        or value in pattern.identity
+        or any(value_at(other, *path) != value for other in pattern.others)
+    )
+
+
+def _pairs(labels: Mapping[str, Any]) -> list[str]:
+    return [f"{key}={value}" for key, value in labels.items()]

@@ -1,0 +1,79 @@
+"""Make a machine of each plain Node, and say what these Nodes still need."""
+
+import hashlib
+from collections.abc import Mapping, Sequence
+from typing import Any, Final
+
+from fivespot.core.api.allowed import AllowedGroups
+from fivespot.core.decision.observation import NodeView
+from fivespot.core.decision.plain_node import messages
+from fivespot.core.decision.plain_node.consent import why_never_lent
+from fivespot.core.errors import FivespotError
+from fivespot.core.names import CLAIMED_BY, CLOSED_TAINT, CONSENT
+from fivespot.core.text import listed
+from fivespot.core.tools.fleet import Document, Fleet, Origin
+from fivespot.core.tools.inventory.pattern import FleetPattern, with_value
+from fivespot.core.tools.linting.findings import Finding, Level, lint
+
+_LONGEST: Final = 63
+"""The CRD refuses longer machine names."""
+
+
+def machine_name(node: str) -> str:
+    """Return the name of a Node's machine. A shortened one ends with a digest, so that it stays unique."""
+    if len(node) <= _LONGEST:
+        return node
+    digest = hashlib.sha256(node.encode()).hexdigest()[:8]
+    return f"{node[: _LONGEST - len(digest) - 1].rstrip('.-')}-{digest}"
+
+
+def lendable(nodes: Sequence[NodeView], selector: str) -> tuple[list[NodeView], list[str]]:
+    """Return the Nodes that a machine may lend, by name, and a note for each other one.
+
+    Raises:
+        FivespotError: there is no such Node.
+    """
+    if not nodes:
+        raise FivespotError(f"no Node has the labels {selector}; see `kubectl get nodes --show-labels`")
+    ordered = sorted(nodes, key=lambda node: node.name)
+    refused = [why for node in ordered if (why := why_never_lent(node))]
+    if len(refused) == len(nodes):
+        raise FivespotError(f"no Node with the labels {selector} can be lent: {refused[0]}")
+    return [node for node in ordered if not why_never_lent(node)], [f"left out: {why}" for why in refused]
+
+
+def node_manifests(
+    nodes: Sequence[NodeView], pattern: FleetPattern, namespace: str
+) -> list[Mapping[str, Any]]:
+    """Return the providers and then the machines. Each names its namespace, since the consent does."""
+    machines = [
+        with_value(
+            with_value(pattern.machine, "metadata.name", machine_name(node.name)), "spec.node.name", node.name
+        )
+        for node in nodes
+    ]
+    return [with_value(body, "metadata.namespace", namespace) for body in (*pattern.providers, *machines)]
+
+
+def program_mistake(machine: Mapping[str, Any], allowed: AllowedGroups) -> Finding | None:
+    """Return the first error or warning of `lint` about the programs of a machine."""
+    findings = lint(Fleet.from_documents([Document(machine, Origin(file=""))], allowed=allowed))
+    about = (it for it in findings if it.field.startswith("spec.killIfCommands"))
+    return next((it for it in about if it.level is not Level.NOTE), None)
+
+
+def consent_notes(nodes: Sequence[NodeView], namespace: str) -> list[str]:
+    """Return what the Nodes need. The last line is the command for the consent, unless all have given it."""
+    flag = f"--register-with-taints={CLOSED_TAINT}:NoSchedule"
+    notes = [f"start each kubelet with {flag}, or a Node that registers anew is open"]
+    for node in nodes:
+        first = node.annotations.get(CLAIMED_BY, "")
+        if first.startswith(f"{namespace}/") and first != f"{namespace}/{machine_name(node.name)}":
+            notes.append(messages.claimed(node.name, first))
+    consents = {node.name: node.labels.get(CONSENT) for node in nodes}
+    if taken := [f"{name} ({other})" for name, other in consents.items() if other and other != namespace]:
+        notes.append(f"the next command takes these Nodes from another namespace: {listed(taken, 20)}")
+    if missing := [name for name, consent in consents.items() if consent != namespace]:
+        notes.append("5-Spot drains and closes a Node outside its hours, but only after this consent:")
+        notes.append(f"  {messages.consent_command(missing, namespace)}")
+    return notes

@@ -1,0 +1,212 @@
+"""The machine and the schedules from which `5spot init` makes a fleet."""
+
+import re
+from collections.abc import Mapping, Sequence
+from typing import Any, Final
+
+import attrs
+
+from fivespot.core.api.kinds import COMPOSITE, SCHEDULED_MACHINE, TIME_BASED
+from fivespot.core.errors import FivespotError
+from fivespot.core.names import CALENDAR, OVERRIDE_OF
+from fivespot.core.provider.composite import read_composite
+from fivespot.core.tools.fleet import DEFAULT_NAMESPACE, Fleet
+from fivespot.core.tools.inventory.columns import COLUMNS, HOST
+
+_SCHEDULE: Final = "out-of-hours"
+_STATE: Final = {"spec.killSwitch": False, "spec.enabled": True, f"{HOST}.providerID": ""}
+"""The fields that hold the present state of one host, with their defaults."""
+
+
+@attrs.frozen
+class FleetPattern:
+    """The manifest of one machine, those of the providers that it depends on, and the others of its file."""
+
+    machine: Mapping[str, Any]
+    providers: tuple[Mapping[str, Any], ...]
+    others: tuple[Mapping[str, Any], ...] = ()
+
+    @property
+    def identity(self) -> tuple[str, str]:
+        """The name of the machine, and its address or the name of its Node."""
+        host = value_at(self.machine, "spec", "node", "name")
+        host = host or value_at(self.machine, *HOST.split("."), "address")
+        return self.machine["metadata"]["name"], str(host)
+
+    @property
+    def repeated(self) -> list[str]:
+        """The name and the address, if the spec has them in another field. Then every copy has them, too."""
+        spec = str(with_value(self.machine, COLUMNS["address"].field, "")["spec"])
+        return [
+            word
+            for word in dict.fromkeys(self.identity)
+            if word and re.search(rf"\b{re.escape(word)}\b", spec)
+        ]
+
+    @property
+    def unshared(self) -> list[str]:
+        """The fields of the spec, but for the host, in which another machine of the file differs."""
+        paths = [("spec", key) for key in self.machine["spec"] if key not in ("infrastructureSpec", "node")]
+        host = tuple(HOST.split("."))
+        paths += [(*host, key) for key in value_at(self.machine, *host) or () if key != "address"]
+        return [
+            ".".join(path)
+            for path in paths
+            if any(not _contains(value_at(one, *path), value_at(self.machine, *path)) for one in self.others)
+        ]
+
+
+def _contains(whole: Any, part: Any) -> bool:
+    if isinstance(whole, Mapping) and isinstance(part, Mapping):
+        return all(_contains(whole.get(key), value) for key, value in part.items())
+    return bool(whole == part)
+
+
+def default_pattern(cluster: str | None, timezone: str) -> FleetPattern:
+    """Return a host that is lent from 19:00 to 07:00, and at weekends.
+
+    It joins `cluster` through k0smotron. Without a cluster, it is a plain Node.
+    """
+    of_schedule = {"apiVersion": TIME_BASED.api_version, "kind": TIME_BASED.name}
+    windows = [
+        {"days": ["mon-fri"], "start": "19:00", "end": "07:00"},
+        {"days": ["sat-sun"], "start": "07:00", "end": "07:00"},
+    ]
+    schedule = {**of_schedule, "name": _SCHEDULE}
+    joining = {
+        "clusterName": cluster,
+        "schedule": schedule,
+        "bootstrapSpec": {
+            "apiVersion": "bootstrap.cluster.x-k8s.io/v1beta2",
+            "kind": "K0sWorkerConfig",
+            "spec": {},
+        },
+        "infrastructureSpec": {
+            "apiVersion": "infrastructure.cluster.x-k8s.io/v1beta2",
+            "kind": "RemoteMachine",
+            "spec": {"address": "", "port": 22, "user": "root", "sshKeyRef": {"name": f"{cluster}-ssh"}},
+        },
+    }
+    return FleetPattern(
+        {
+            "apiVersion": SCHEDULED_MACHINE.api_version,
+            "kind": SCHEDULED_MACHINE.name,
+            "metadata": {"name": "desk"},
+            "spec": joining if cluster is not None else {"node": {"name": "desk"}, "schedule": schedule},
+        },
+        (
+            {
+                **of_schedule,
+                "metadata": {"name": _SCHEDULE},
+                "spec": {"timezone": timezone, "windows": windows},
+            },
+        ),
+    )
+
+
+def pattern_in(
+    documents: Sequence[Mapping[str, Any]], fleet: Fleet, file: str, *, for_nodes: bool = False
+) -> FleetPattern:
+    """Return the first machine of valid documents, with those of its providers that they contain.
+
+    Raises:
+        FivespotError: there is no machine, or it lacks what the copies replace: its Node, or its address.
+    """
+    machines = [body for body in documents if body["kind"] == SCHEDULED_MACHINE.name]
+    if not machines:
+        raise FivespotError(f"{file} has no ScheduledMachine; --like needs one as the pattern")
+    machine, *others = machines
+    if bool(machine["spec"].get("node")) != for_nodes:
+        remedy = (
+            "has no spec.node; with --nodes, --like needs a machine that has it"
+            if for_nodes
+            else "has spec.node, so its copies need Nodes; replace the sheet with --nodes SELECTOR"
+        )
+        raise FivespotError(f"{file}: {machine['metadata']['name']} {remedy}")
+    if not for_nodes and "address" not in machine["spec"]["infrastructureSpec"]["spec"]:
+        raise FivespotError(
+            f"{file}: {machine['metadata']['name']} has no spec.infrastructureSpec.spec.address; "
+            "--like needs a machine that names its host there"
+        )
+    namespace, schedule = (
+        machine["metadata"].get("namespace") or DEFAULT_NAMESPACE,
+        machine["spec"]["schedule"],
+    )
+    unused = {(one.kind, one.name): one for one in fleet.providers if one.namespace == namespace}
+    wanted, providers = [(schedule["kind"], schedule["name"])], []
+    while wanted:
+        if (provider := unused.pop(wanted.pop(), None)) is not None:
+            providers.append(_manifest(provider.body))
+            if provider.kind == COMPOSITE.name:
+                wanted += [(one.kind, one.name) for one in read_composite(provider.body["spec"]).references]
+    if any(OVERRIDE_OF in one["metadata"].get("labels", {}) for one in providers):
+        raise FivespotError(
+            f"{file}: {machine['metadata']['name']}: spec.schedule names its own override; "
+            "name the usual schedule there, or put another machine first"
+        )
+    return FleetPattern(_manifest(machine), tuple(providers), tuple(others))
+
+
+def without_state(pattern: FleetPattern) -> tuple[FleetPattern, list[str]]:
+    """Return the pattern without the present state of its host, and the fields that it had."""
+    machine = pattern.machine
+    fields = [
+        path for path, usual in _STATE.items() if value_at(machine, *path.split(".")) not in (None, usual)
+    ]
+    for path in fields:
+        machine = without(machine, *path.split("."))
+    return attrs.evolve(pattern, machine=machine), fields
+
+
+def for_cluster(pattern: FleetPattern, cluster: str) -> FleetPattern:
+    """Return the pattern for a cluster. With another's kubeconfig, the Nodes would be sought there."""
+    spec = {**pattern.machine["spec"], "clusterName": cluster}
+    if cluster != pattern.machine["spec"]["clusterName"]:
+        spec.pop("kubeconfigSecretRef", None)
+    return attrs.evolve(pattern, machine={**pattern.machine, "spec": spec})
+
+
+def _manifest(body: Mapping[str, Any]) -> dict[str, Any]:
+    """Return an object without its state in a cluster, such as a status, an override or a hold."""
+    metadata = {
+        key: body["metadata"][key] for key in ("name", "namespace", "labels") if body["metadata"].get(key)
+    }
+    annotations = (body["metadata"].get("annotations") or {}).items()
+    if of_calendar := {key: value for key, value in annotations if key.startswith(CALENDAR)}:
+        metadata["annotations"] = of_calendar
+    return {
+        "apiVersion": body["apiVersion"],
+        "kind": body["kind"],
+        "metadata": metadata,
+        "spec": body.get("spec", {}),
+    }
+
+
+def with_value(body: Mapping[str, Any], path: str, value: Any) -> dict[str, Any]:
+    """Return a manifest with a value at a path such as `spec.priority`."""
+    key, _, rest = path.partition(".")
+    return {**body, key: with_value(body.get(key) or {}, rest, value) if rest else value}
+
+
+def value_at(body: Any, *keys: str) -> Any:
+    """Return the value below these keys; None if it is missing."""
+    for key in keys:
+        body = body.get(key) if isinstance(body, Mapping) else None
+    return body
+
+
+def without(body: Mapping[str, Any], key: str, *below: str) -> dict[str, Any]:
+    """Return a manifest without the value below these keys, and without the mappings that held only it."""
+    if below and (rest := without(body[key], *below)):
+        return {**body, key: rest}
+    return {name: value for name, value in body.items() if name != key}
+
+
+def list_at(body: Any, path: str) -> list[Any] | None:
+    """Return the list at a path, which is empty if it is missing; None if another value is in its way."""
+    for key in path.split("."):
+        if not isinstance(body, Mapping):
+            return None
+        if (body := body.get(key)) is None:
+            return []
+    return body if isinstance(body, list) else None

@@ -1,0 +1,82 @@
+"""The memory and disk that `5spot init` keeps for the owner, with the kubelet's `--system-reserved`."""
+
+import re
+from collections.abc import Mapping
+from typing import Any, Final
+
+from fivespot.core.errors import FivespotError
+from fivespot.core.tools.inventory.pattern import list_at, with_value
+
+MEMORY: Final = "memory"
+DISK: Final = "ephemeral-storage"
+SIZE: Final = re.compile(r"(?=[0.]*[1-9])[0-9]{1,7}(\.[0-9]{1,3})?[MGT]i?")
+"""The quantities of Kubernetes that make sense here. It would read `8` as bytes, and `8m` as less."""
+
+_FLAG: Final = "system-reserved"
+_K0S_FLAG: Final = "--kubelet-extra-args"
+_LISTS: Final = {
+    "K0sWorkerConfig": "args",
+    "KubeadmConfig": "joinConfiguration.nodeRegistration.kubeletExtraArgs",
+    "RKE2Config": "agentConfig.kubelet.extraArgs",
+    "KThreesConfig": "agentConfig.kubeletArgs",
+}
+"""For each bootstrap kind, the field of its spec with the kubelet's flags."""
+_PRESENT: Final = re.compile(rf"{_FLAG}=([\w=,.-]*)")
+
+
+def with_reservation(machine: Mapping[str, Any], sizes: Mapping[str, str]) -> Mapping[str, Any]:
+    """Return a valid manifest whose kubelet reserves these sizes, by resource. Other reservations stay.
+
+    Raises:
+        FivespotError: the place of the kubelet's flags is unknown.
+    """
+    bootstrap = machine["spec"]["bootstrapSpec"]
+    kind = bootstrap["kind"]
+    path = f"spec.bootstrapSpec.spec.{_LISTS.get(kind)}"
+    if kind == "KubeadmConfig" and bootstrap["apiVersion"].endswith("/v1beta1"):
+        flags = _with_key(machine, path, sizes)
+    elif kind in _LISTS and (present := list_at(machine, path)) is not None:
+        flags = _with_entry(kind, present, sizes)
+    else:
+        flags = None
+    # A flag would replace the reservations in a file of the kubelet.
+    if flags is None or "systemReserved" in str(bootstrap):
+        raise FivespotError(
+            f"{machine['metadata']['name']}: spec.bootstrapSpec: cannot add a reservation to this {kind}; "
+            f"in the file of --like, give the kubelet --{_FLAG}={_merged('', sizes)}, "
+            "and remove --reserve-memory and --reserve-disk"
+        )
+    return with_value(machine, path, flags)
+
+
+def _merged(present: object, sizes: Mapping[str, str]) -> str:
+    kept = [pair for pair in str(present or "").split(",") if pair and pair.partition("=")[0] not in sizes]
+    return ",".join([*kept, *(f"{resource}={size}" for resource, size in sizes.items())])
+
+
+def _with_key(body: Any, path: str, sizes: Mapping[str, str]) -> Any:
+    """Return the mapping at a path with the flag; None if another value is in its way."""
+    for key in path.split("."):
+        if not isinstance(body := body.get(key) or {}, Mapping):
+            return None
+    return {**body, _FLAG: _merged(body.get(_FLAG), sizes)}
+
+
+def _with_entry(kind: str, entries: list[Any], sizes: Mapping[str, str]) -> list[Any] | None:
+    """Return the list with the flag. Of repeated flags only the last counts, so that one is changed."""
+    for index, entry in reversed(list(enumerate(entries))):
+        changed: object
+        if isinstance(entry, Mapping) and entry.get("name") == _FLAG:
+            changed = {**entry, "value": _merged(entry.get("value"), sizes)}
+        elif isinstance(entry, str) and (found := _PRESENT.search(entry)):
+            changed = f"{entry[: found.start(1)]}{_merged(found[1], sizes)}{entry[found.end() :]}"
+        else:
+            continue
+        return [*entries[:index], changed, *entries[index + 1 :]]
+    value = _merged("", sizes)
+    if kind == "KubeadmConfig":
+        return [*entries, {"name": _FLAG, "value": value}]
+    if kind != "K0sWorkerConfig":
+        return [*entries, f"{_FLAG}={value}"]
+    # k0smotron joins repeated --kubelet-extra-args, but not with a value in the next entry.
+    return None if _K0S_FLAG in entries else [*entries, f"{_K0S_FLAG}=--{_FLAG}={value}"]

@@ -1,0 +1,64 @@
+"""The taint of `5spot init --taint`, which keeps pods off a lent Node unless they tolerate it."""
+
+import re
+from collections.abc import Mapping
+from typing import Any, Final
+
+from fivespot.core.errors import FivespotError
+from fivespot.core.names import LENT, LENT_VALUE
+from fivespot.core.tools.inventory.pattern import list_at, value_at, with_value
+from fivespot.core.tools.linting.startup_taint import KUBELET_TAINTS, has_taint
+
+TAINT: Final = f"{LENT}={LENT_VALUE}:NoSchedule"
+_OBJECT: Final = {"key": LENT, "value": LENT_VALUE, "effect": "NoSchedule"}
+_BOOTSTRAP: Final = "spec.bootstrapSpec.spec"
+_KUBELET_FLAG: Final = "register-with-taints"
+
+
+def is_tainted(machine: Mapping[str, Any]) -> bool:
+    """Return whether `nodeTaints` of a valid manifest has the taint."""
+    return has_taint(machine["spec"].get("nodeTaints"), LENT, LENT_VALUE)
+
+
+def is_registered(machine: Mapping[str, Any]) -> bool:
+    """Return whether the kubelet of a valid manifest registers with the taint."""
+    return has_taint(machine["spec"].get("bootstrapSpec"), LENT, LENT_VALUE)
+
+
+def with_taint(machine: Mapping[str, Any]) -> Mapping[str, Any]:
+    """Return a valid manifest with the taint in `nodeTaints`, and for the kubelet if its place is known.
+
+    Raises:
+        FivespotError: the manifest has the taint with another value. A Node cannot have both.
+    """
+    spec = machine["spec"]
+    for field in ("nodeTaints", "bootstrapSpec"):
+        if has_taint(spec.get(field), LENT) and not has_taint(spec.get(field), LENT, LENT_VALUE):
+            raise FivespotError(
+                f"{machine['metadata']['name']}: spec.{field} has the taint {LENT} with another value; "
+                f"change it to {TAINT}, or remove --taint"
+            )
+    if not is_tainted(machine):
+        machine = with_value(machine, "spec.nodeTaints", [*(spec.get("nodeTaints") or []), dict(_OBJECT)])
+    kind = value_at(spec, "bootstrapSpec", "kind")
+    if kind not in KUBELET_TAINTS or is_registered(machine):
+        return machine
+    path = f"{_BOOTSTRAP}.{KUBELET_TAINTS[kind]}"
+    if (present := list_at(machine, path)) is None:
+        return machine
+    if kind == "K0sWorkerConfig":
+        return with_value(machine, path, _k0s_arguments(present))
+    if _KUBELET_FLAG in str(spec["bootstrapSpec"]):
+        return machine  # the flag would replace the list
+    return with_value(machine, path, [*present, dict(_OBJECT) if kind == "KubeadmConfig" else TAINT])
+
+
+def _k0s_arguments(arguments: list[Any]) -> list[Any]:
+    """Add the taint to a flag's list, which has commas. The kubelet's own flag replaces `--taints` of k0s."""
+    for flag in (_KUBELET_FLAG, "taints"):
+        for index, argument in enumerate(arguments):
+            if isinstance(argument, str) and (found := re.search(rf"--{flag}[= ][\"']?(?=\w)", argument)):
+                merged = f"{argument[: found.end()]}{TAINT},{argument[found.end() :]}"
+                return [*arguments[:index], merged, *arguments[index + 1 :]]
+    # k0s adds up repeated flags, so this is also right after a flag with its value in the next argument.
+    return [*arguments, f"--taints={TAINT}"]

@@ -1,0 +1,47 @@
+"""Composites that never have an answer, and those whose members leave a short gap."""
+
+from collections.abc import Iterator
+from datetime import datetime, timedelta
+from itertools import takewhile
+from typing import Final
+
+from fivespot.core.api import reasons
+from fivespot.core.instant import format_instant
+from fivespot.core.provider.composite import Composite
+from fivespot.core.provider.nesting import refusal_of
+from fivespot.core.schedule.gaps import SHORT_GAP, gap_effect
+from fivespot.core.tools.fleet import Fleet, Provider
+from fivespot.core.tools.simulation.periods import periods
+from fivespot.core.tools.simulation.schedules import Providers
+
+_AHEAD: Final = timedelta(days=7)
+_REMEDIES: Final = {
+    reasons.REFERENCE_CYCLE: "remove the last of these references",
+    reasons.REFERENCES_TOO_DEEP: "move members of the lower composites into higher ones",
+}
+
+
+def composite_pitfalls(
+    fleet: Fleet, providers: Providers, at: datetime | None
+) -> Iterator[tuple[Provider, str, str]]:
+    """Yield composite, field and advice. Without `at`, gaps are not searched."""
+    used = {machine.provider_key for machine in fleet.machines}
+    for provider in fleet.providers:
+        logic = providers[provider.key].logic
+        if not isinstance(logic, Composite):
+            continue
+        field = f"spec.{logic.operator}"
+        if refusal := refusal_of(logic.references, providers.members(provider.namespace)):
+            effect = "it never has an answer, and its machines stay as they are"
+            yield provider, field, f"{effect}: {refusal.message}; {_REMEDIES[refusal.reason]}"
+        elif at is not None and provider.key in used and (text := _first_gap(providers, provider, at)):
+            yield provider, field, text
+
+
+def _first_gap(providers: Providers, provider: Provider, at: datetime) -> str | None:
+    for period in takewhile(lambda it: it.start - at <= _AHEAD, periods(providers, provider.key, at)):
+        seconds = period.length.total_seconds()
+        if period.start > at and not period.active and seconds <= SHORT_GAP:
+            remedy = 'let the windows of its members touch, as with end: "24:00" and start: "00:00"'
+            return f"from {format_instant(period.start)} it is {gap_effect(seconds)}; {remedy}"
+    return None

@@ -1,0 +1,312 @@
+"""Check a fleet: what admission would refuse, and what it accepts although it may surprise people."""
+
+import difflib
+import functools
+from collections.abc import Iterable, Iterator, Mapping
+from datetime import datetime
+from enum import Enum
+from typing import Any, Final
+
+import attrs
+
+from fivespot.core.agent.mistakes import mistakes
+from fivespot.core.api.kinds import (
+    CAPITAL_MARKETS,
+    COMPOSITE,
+    MANUAL,
+    PROMETHEUS,
+    SCHEDULE_KINDS,
+    SCHEDULED_MACHINE,
+)
+from fivespot.core.api.providers import OnEmpty
+from fivespot.core.decision.want.override import FIELD, override_of
+from fivespot.core.errors import InvalidSpec, shown
+from fivespot.core.instant import require_aware
+from fivespot.core.provider.kinds import BY_KIND
+from fivespot.core.schedule import lint_schedule
+from fivespot.core.schedule.calendar_end import calendar_end, missing_holidays
+from fivespot.core.tools.fleet import Fleet, Machine, Problem, Provider, located
+from fivespot.core.tools.linting.composites import composite_pitfalls
+from fivespot.core.tools.linting.embedded import pitfalls
+from fivespot.core.tools.linting.queries import query_advice
+from fivespot.core.tools.linting.reservation import memory_advice
+from fivespot.core.tools.linting.startup_taint import closed_taint_advice, startup_taint_pitfalls
+from fivespot.core.tools.linting.timing import timing_pitfalls
+from fivespot.core.tools.simulation.schedules import Providers
+
+
+class Level(Enum):
+    """Admission refuses an error. It accepts a warning, which may surprise. A note explains a value."""
+
+    ERROR = "error"
+    WARNING = "warning"
+    NOTE = "note"
+
+
+@attrs.frozen(kw_only=True)
+class Finding:
+    """One remark about one field of one object.
+
+    Attributes:
+        level: how bad it is.
+        file: path as given or found; empty for documents that came from no file.
+        line: from 1; 0 if unknown.
+        object: kind, namespace and name.
+        field: path of the field, such as `spec.windows[0].start`.
+        value: the value of the field, None if it is missing.
+        text: what it means, and what to do about it.
+    """
+
+    level: Level
+    file: str
+    line: int
+    object: str
+    field: str
+    value: Any
+    text: str
+
+    def concerns(self, namespace: str | None) -> bool:
+        """Whether the finding may be about this namespace. That of a broken document is unknown."""
+        return namespace is None or "/" not in self.object or f" {namespace}/" in self.object
+
+    def __str__(self) -> str:
+        # The value of an unreadable file is its path, which the line already begins with.
+        nothing = self.value is None or self.value == self.file
+        said = self.text if nothing else f"{shown(self.value)}: {self.text}"
+        return located(self.file, self.line, self.level.value, self.object, self.field, said)
+
+
+_ORDER: Final = tuple(Level)
+
+
+def lint(fleet: Fleet, *, at: datetime | None = None) -> tuple[Finding, ...]:
+    """Return the findings about a fleet: errors, then warnings, then notes, each by file and line.
+
+    Args:
+        fleet: machines, providers, and the problems of refused documents.
+        at: dates before this aware instant are past; without it no finding depends on the present.
+
+    Raises:
+        TypeError: `at` is naive.
+    """
+    at = require_aware(at) if at is not None else None
+    providers = Providers(fleet.providers)
+    findings = [
+        *(_error(problem) for problem in fleet.problems),
+        *_schedules(fleet, at),
+        *_queries(fleet),
+        *_references(fleet),
+        *_hosts(fleet),
+        *_embedded(fleet),
+        *_programs(fleet),
+        *_composites(fleet, providers, at),
+        *_timing(fleet, providers, at),
+        *_overrides(fleet),
+        *_providers(fleet),
+    ]
+    return tuple(sorted(findings, key=lambda it: (_ORDER.index(it.level), it.file, it.line)))
+
+
+def _error(problem: Problem) -> Finding:
+    return Finding(
+        level=Level.ERROR,
+        file=problem.file,
+        line=problem.line,
+        object=problem.object,
+        field=problem.field,
+        value=problem.value,
+        text=problem.remedy,
+    )
+
+
+def _advice(
+    of: Machine | Provider, field: str, value: Any, text: str, level: Level = Level.WARNING
+) -> Finding:
+    label = of.label if isinstance(of, Provider) else f"ScheduledMachine {of.key}"
+    file, line = of.origin.file, of.origin.line_of(field)
+    return Finding(level=level, file=file, line=line, object=label, field=field, value=value, text=text)
+
+
+def _schedules(fleet: Fleet, at: datetime | None) -> Iterator[Finding]:
+    for provider in fleet.providers:
+        if provider.kind in SCHEDULE_KINDS:
+            ending = _ending(provider, at) if at is not None else None
+            if ending is not None:
+                yield ending
+            for advice in lint_schedule(provider.kind, provider.body["spec"], at=at):
+                field = f"spec.{advice.field}" if advice.field else "spec"
+                level = Level.NOTE if advice.usual else Level.WARNING
+                if ending is None or field != ending.field:
+                    yield _advice(provider, field, advice.value, advice.text, level)
+
+
+def _ending(provider: Provider, at: datetime) -> Finding | None:
+    """Return the finding about a calendar that has ended, or ends soon."""
+    field, level, text = "spec.holidays", Level.NOTE, None
+    if end := calendar_end(provider.body):
+        field, level, text = end.field, Level.WARNING, end.warning(at)
+    elif provider.kind == CAPITAL_MARKETS.name:
+        text = missing_holidays(provider.body["spec"].get("holidays") or (), at)
+    return _advice(provider, field, None, text, level) if text else None
+
+
+def _queries(fleet: Fleet) -> Iterator[Finding]:
+    for provider in fleet.providers:
+        if provider.kind == PROMETHEUS.name:
+            spec = provider.body["spec"]
+            if text := query_advice(spec["query"], hold_if_empty=spec.get("onEmpty") == OnEmpty.HOLD.value):
+                yield _advice(provider, "spec.query", spec["query"], text)
+
+
+def _composites(fleet: Fleet, providers: Providers, at: datetime | None) -> Iterator[Finding]:
+    for provider, field, text in composite_pitfalls(fleet, providers, at):
+        yield _advice(provider, field, None, text)
+
+
+def _programs(fleet: Fleet) -> Iterator[Finding]:
+    for machine in fleet.machines:
+        if machine.view.spec is not None and (entries := machine.view.spec.kill_if_commands):
+            for index, text in mistakes(entries):
+                field = f"spec.killIfCommands[{index}]"
+                yield _advice(machine, field, entries[index], text)
+
+
+def _references(fleet: Fleet) -> Iterator[Finding]:
+    providers = {provider.key: provider for provider in fleet.providers}
+    refused = {problem.object for problem in fleet.problems}
+
+    @functools.cache
+    def missing(key: tuple[str, str, str]) -> str | None:
+        return (
+            _missing(key, providers) if key not in providers and refused.isdisjoint(_labels(*key)) else None
+        )
+
+    for machine in fleet.machines:
+        if (key := machine.provider_key) is None:
+            continue
+        text = missing(key)
+        if key in providers and _abstains(providers[key]):
+            text = (
+                "it has no answer after `until`, and then the machine stays as it is; "
+                "refer to a CompositeSpotSchedule that has it in firstOf, before another schedule"
+            )
+        if text:
+            yield _advice(machine, "spec.schedule.name", key[2], text)
+    for composite, field, member in _members(fleet):
+        if text := missing(member):
+            yield _advice(composite, f"{field}.name", member[2], text)
+
+
+def _hosts(fleet: Fleet) -> Iterator[Finding]:
+    """Find machines that share a host."""
+    users: dict[tuple[str, str], list[Machine]] = {}
+    for machine in fleet.machines:
+        view = machine.view
+        # Secrets of one name in two namespaces may lead to two clusters.
+        scope = view.metadata.namespace if view.intent.node_name and not view.intent.in_own_cluster else ""
+        if view.host:
+            users.setdefault((view.host, scope), []).append(machine)
+    for (host, _), machines in users.items():
+        for machine in machines if len(machines) > 1 else ():
+            other = next(each for each in machines if each is not machine)
+            if node := machine.view.intent.node_name:
+                text = f"{other.key} names the same Node, and only one machine can lend it; remove one"
+                yield _advice(machine, "spec.node.name", node, text)
+                continue
+            text = (
+                f"{other.key} has the same host; only machines of one namespace take turns on a host, "
+                "so correct the address unless you want that"
+            )
+            field = "spec.infrastructureSpec.spec.address"
+            yield _advice(machine, field, host, text)
+
+
+def _embedded(fleet: Fleet) -> Iterator[Finding]:
+    for machine in fleet.machines:
+        if (spec := machine.view.spec) is None:
+            continue
+        for found in (*pitfalls(spec), *startup_taint_pitfalls(spec)) if spec.node is None else ():
+            text = f"{found.effect}; {found.remedy}"
+            yield _advice(machine, found.field, found.value, text)
+        if text := closed_taint_advice(spec):
+            yield _advice(machine, "spec.reclaim.requireAgent", None, text, Level.NOTE)
+        if text := memory_advice(spec):
+            yield _advice(machine, "spec.node" if spec.node else "spec.bootstrapSpec", None, text, Level.NOTE)
+
+
+def _timing(fleet: Fleet, providers: Providers, at: datetime | None) -> Iterator[Finding]:
+    for machine, field, value, text in timing_pitfalls(fleet, providers, at):
+        yield _advice(machine, field, value, text)
+
+
+def _overrides(fleet: Fleet) -> Iterator[Finding]:
+    """Find overrides that the controller ignores, and those that replace a provider's answer."""
+    for machine in fleet.machines:
+        override = override_of(machine.view.metadata.annotations)
+        if isinstance(override, InvalidSpec):
+            text = f"the override is ignored; {override.remedy}"
+            yield _advice(machine, override.field, override.value, text)
+        elif override is not None:
+            text = "during this override, the answer of the provider is ignored"
+            yield _advice(machine, FIELD, str(override), text, Level.NOTE)
+
+
+def _labels(kind: str, namespace: str, name: str) -> tuple[str, str]:
+    """Return the labels that a problem of this provider may have: with and without the namespace."""
+    return f"{kind} {namespace}/{name}", f"{kind} {name}"
+
+
+def _missing(key: tuple[str, str, str], providers: Iterable[tuple[str, str, str]]) -> str:
+    kind, namespace, name = key
+    text = (
+        f"{kind} {name} is not in these files for namespace {namespace}; until it exists, "
+        "the machine stays as it is"
+    )
+    elsewhere = sorted(other for of, other, called in providers if (of, called) == (kind, name))
+    if elsewhere:
+        return (
+            f"{text}; the one in namespace {elsewhere[0]} does not count, "
+            "because a machine uses the schedules of its own namespace"
+        )
+    if kinds := [of for of, other, called in providers if (other, called) == (namespace, name)]:
+        return f"{text}; there is a {kinds[0]} of this name, so correct one of the two kinds"
+    near = difflib.get_close_matches(
+        name, [called for of, other, called in providers if (of, other) == (kind, namespace)], n=1
+    )
+    return f"{text}; did you mean {near[0]}?" if near else text
+
+
+def _abstains(provider: Provider) -> bool:
+    return provider.kind == MANUAL.name and (provider.body.get("spec") or {}).get("then") == "Abstain"
+
+
+def _providers(fleet: Fleet) -> Iterator[Finding]:
+    """Find providers without a reference, and those whose answer only their own controller can compute."""
+    used = {machine.provider_key for machine in fleet.machines} | {key for _, _, key in _members(fleet)}
+    # A refused object may have the reference. Deleting the provider would then be wrong.
+    complete = not any(
+        it.object.startswith((SCHEDULED_MACHINE.name, COMPOSITE.name)) for it in fleet.problems
+    )
+    for provider in fleet.providers:
+        if provider.key not in used:
+            text = "no machine refers to it" + ("" if complete else ", unless one with an error does")
+            yield _advice(provider, "metadata.name", provider.name, text)
+        elif provider.kind not in BY_KIND:
+            status = provider.body.get("status")
+            active = status.get("active") if isinstance(status, Mapping) else None
+            what = (
+                f"status.active: {str(active).lower()}"
+                if isinstance(active, bool)
+                else "without status.active, its machines stay as they are"
+            )
+            text = f"5-Spot cannot compute this kind, so simulations use its status: {what}"
+            yield _advice(provider, "kind", provider.kind, text, Level.NOTE)
+
+
+def _members(fleet: Fleet) -> Iterator[tuple[Provider, str, tuple[str, str, str]]]:
+    """Yield each reference of a composite: the composite, the field, and the key of the member."""
+    for provider in fleet.providers:
+        for operator, members in provider.body["spec"].items() if provider.kind == COMPOSITE.name else ():
+            for index, member in enumerate(members or ()):
+                key = (member["kind"], provider.namespace, member["name"])
+                yield provider, f"spec.{operator}[{index}]", key

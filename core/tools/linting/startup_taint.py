@@ -1,0 +1,70 @@
+"""With `spec.reclaim.requireAgent`, the kubelet must register with a taint: ours would race the scheduler."""
+
+import re
+from collections.abc import Iterator
+from typing import Any, Final
+
+from fivespot.core.api.machine_spec import ScheduledMachineSpec
+from fivespot.core.names import AGENT_TAINT, CLOSED_TAINT
+from fivespot.core.tools.linting.embedded import Pitfall
+
+KUBELET_TAINTS: Final = {
+    "K0sWorkerConfig": "args",
+    "KubeadmConfig": "joinConfiguration.nodeRegistration.taints",
+    "RKE2Config": "agentConfig.nodeTaints",
+    "KThreesConfig": "agentConfig.nodeTaints",
+}
+"""For each bootstrap kind, the list in its spec that gives the kubelet its taints."""
+_TAINT: Final = f"{AGENT_TAINT}:NoSchedule"
+_ENTRIES: Final = {
+    "K0sWorkerConfig": f"--taints={_TAINT}",
+    "KubeadmConfig": f"{{key: {AGENT_TAINT}, effect: NoSchedule}}",
+}
+
+
+def startup_taint_pitfalls(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
+    """Find a machine that requires its agent, and whose bootstrap object lacks the taint."""
+    bootstrap, kind = spec.bootstrap_spec.spec, spec.bootstrap_spec.kind
+    if spec.reclaim is not None and spec.reclaim.require_agent and not has_taint(bootstrap, AGENT_TAINT):
+        yield Pitfall(
+            field="spec.reclaim.requireAgent",
+            value=True,
+            effect="the kubelet registers without the start-up taint, "
+            "so pods may start before the node agent",
+            remedy=f"add {_ENTRIES.get(kind, _TAINT)} to spec.bootstrapSpec.spec.{KUBELET_TAINTS[kind]}"
+            if kind in KUBELET_TAINTS
+            else f"start the kubelet with --register-with-taints={_TAINT}",
+        )
+
+
+def closed_taint_advice(spec: ScheduledMachineSpec) -> str:
+    """Return the note for a plain Node that requires its agent. The controller taints it before it opens."""
+    if spec.node is None or spec.reclaim is None or not spec.reclaim.require_agent:
+        return ""
+    return (
+        "if the Node registers anew, pods may start before the node agent, "
+        f"unless its kubelet has --register-with-taints={CLOSED_TAINT}:NoSchedule"
+    )
+
+
+def has_taint(spec: object, key: str, value: str | None = None) -> bool:
+    """Return whether any field has a NoSchedule taint: as an object, in a flag, or in a file.
+
+    Providers have many ways. `value` is None for any value; in a file, it is not compared.
+    """
+    valued = r"(=[\w.-]*)?" if value is None else f"={re.escape(value)}"
+    as_flag = rf"(?<![\w.-]){re.escape(key)}{valued}:NoSchedule(?![\w-])"
+    in_file = rf"""key["']?:\s*["']?{re.escape(key)}(?![\w.-])"""
+    left: list[Any] = [spec]
+    while left:
+        match left.pop():
+            case {"key": found, "effect": "NoSchedule", **rest} if found == key:
+                if value in (None, rest.get("value", "")):
+                    return True
+            case {**fields}:
+                left.extend(fields.values())
+            case [*items]:
+                left.extend(items)
+            case str(text) if "NoSchedule" in text and (re.search(as_flag, text) or re.search(in_file, text)):
+                return True
+    return False

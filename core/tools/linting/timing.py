@@ -1,0 +1,52 @@
+"""Values of `spec.notice` and `spec.reclaim.rejoin` that cannot work with a machine's provider."""
+
+import functools
+from collections.abc import Iterator
+from datetime import datetime, timedelta
+
+from fivespot.core.api.kinds import PROMETHEUS
+from fivespot.core.decision.reclaim.next_window import LEAST_GAP
+from fivespot.core.tools.fleet import Fleet, Machine
+from fivespot.core.tools.simulation.periods import periods
+from fivespot.core.tools.simulation.schedules import ProviderKey, Providers
+
+
+def timing_pitfalls(
+    fleet: Fleet, providers: Providers, at: datetime | None
+) -> Iterator[tuple[Machine, str, str, str]]:
+    """Yield machine, field, value and advice. Without `at`, windows are not examined."""
+
+    @functools.cache
+    def too_short(key: ProviderKey, needed: timedelta, *, active: bool) -> timedelta | None:
+        """Return the longest coming window or gap; None if one lasts as long as needed, or may."""
+        lengths = []
+        for period in periods(providers, key, at) if at is not None else ():
+            lengths.append(period.length if period.active is active else timedelta())
+            # Only for a schedule does an open period last for ever. A person or a query may end the others.
+            if lengths[-1] >= needed or (period.end is None and providers[key].schedule is None):
+                return None
+        return max(lengths, default=None)
+
+    for machine in fleet.machines:
+        spec, key, rejoin = machine.view.spec, machine.provider_key, machine.view.intent.rejoin
+        if spec is None or key is None or key not in providers:
+            continue
+        name = spec.schedule.label
+        if spec.notice is not None:
+            if key[0] == PROMETHEUS.name:
+                text = (
+                    f"{name} announces no end, so the Node gets neither label nor taint; remove spec.notice"
+                )
+                yield machine, "spec.notice", spec.notice.text, text
+            elif window := too_short(key, timedelta(seconds=spec.notice.seconds + 1), active=True):
+                text = (
+                    f"no window of {name} is longer, so the Node is always tainted and gets no pods; "
+                    f"shorten spec.notice to less than {window // timedelta(minutes=1)}m"
+                )
+                yield machine, "spec.notice", spec.notice.text, text
+        if rejoin is not None and too_short(key, LEAST_GAP, active=False) is not None:
+            text = (
+                f"{name} is never inactive for an hour, so no window ends the hold; "
+                "replace rejoin with spec.reclaim.rejoinAfter"
+            )
+            yield machine, "spec.reclaim.rejoin", rejoin.value, text

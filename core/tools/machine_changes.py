@@ -1,0 +1,185 @@
+"""What the commands `override`, `reclaim request` and `uninstall` change on a machine.
+
+For `uninstall`, a machine is the stored object: one that cannot be decoded must be deleted, too.
+"""
+
+from collections.abc import Mapping, Sequence
+from datetime import datetime
+from typing import Any, Literal
+
+from fivespot.core.api import reasons
+from fivespot.core.api.codec import encode
+from fivespot.core.api.common import condition
+from fivespot.core.api.machine_spec import ScheduleReference
+from fivespot.core.api.machine_status import Decider
+from fivespot.core.decision.lending import is_lent
+from fivespot.core.decision.observation import MachineView, NodeView, Observation
+from fivespot.core.decision.plain_node.consent import LEFT_ALONE
+from fivespot.core.decision.plain_node.messages import close_command, open_command
+from fivespot.core.decision.plain_node.steps import is_closed
+from fivespot.core.decision.policy import DEFAULT_POLICY
+from fivespot.core.decision.reading.fields import condition_in, part, text_of
+from fivespot.core.decision.reclaim.manual import node_to_ask, reclaimed
+from fivespot.core.decision.status import messages
+from fivespot.core.decision.want.override import Override, override_of
+from fivespot.core.decision.ways import way_of
+from fivespot.core.errors import FivespotError
+from fivespot.core.names import CLAIMED_BY, FINALIZER, ORPHAN, OVERRIDE
+
+
+def override_patch(
+    machine: MachineView, override: Override | None, schedule: ScheduleReference | None
+) -> tuple[dict[str, Any], bool]:
+    """Return the merge patch that sets or removes the override, and whether it changes the machine.
+
+    It also sets `schedule`, to undo an override of the first release: between two patches, the machine could
+    join or leave.
+    """
+    value = str(override) if override else None
+    patch: dict[str, Any] = {"metadata": {"annotations": {OVERRIDE: value}}}
+    if schedule is not None:
+        patch["spec"] = {"schedule": encode(schedule)}
+    return patch, schedule is not None or machine.metadata.annotations.get(OVERRIDE) != value
+
+
+def current_override(machine: MachineView, now: datetime) -> Override | None:
+    """Return the override that is in effect; None if there is none, or it is invalid or has ended."""
+    found = override_of(machine.metadata.annotations)
+    return found if isinstance(found, Override) and found.applies(now) else None
+
+
+def shortens_off(old: Override, new: Override | None) -> bool:
+    """Whether both are `off`, and the new one ends earlier."""
+    if new is None or new.until is None or old.active or new.active:
+        return False
+    return old.applies(new.until)
+
+
+def needs_request(machine: MachineView) -> bool:
+    """Whether a machine is in its cluster or joins it, and no reclaim removes it yet."""
+    return reclaimed(machine) is None and bool(machine.status.node_ref or is_lent(machine.status))
+
+
+def node_for_request(machine: MachineView) -> tuple[str, str]:
+    """Return name and uid of the Node for a reclaim request, or raise FivespotError if it had no effect."""
+    meta, node = machine.metadata, machine.intent.node_name
+    ready = condition(machine.status.conditions, reasons.READY)
+    if not node:
+        return node_to_ask(machine)
+    if (reclaim := reclaimed(machine)) is not None:
+        problem = f"is reclaimed already: {reclaim.reason}"
+    elif ready is not None and ready.reason in LEFT_ALONE:
+        problem = f"cannot close its Node: {ready.message}"
+    elif machine.status.node_ref is None:
+        keep = f"5spot override {meta.key} off"
+        problem = f"is not lent, so there is nothing to take back; to keep Node {node} closed: {keep}"
+    else:
+        return node_to_ask(machine)
+    raise FivespotError(f"sm/{meta.name} in namespace {meta.namespace} {problem}")
+
+
+def plain_node(machine: Mapping[str, Any]) -> str:
+    """Return `spec.node.name`; empty for a machine of Cluster API."""
+    return text_of(part(part(machine, "spec"), "node"), "name")
+
+
+def secret_of(machine: Mapping[str, Any]) -> str:
+    """Return `namespace/name` of `spec.kubeconfigSecretRef`; empty without it."""
+    name = text_of(part(part(machine, "spec"), "kubeconfigSecretRef"), "name")
+    return name and f"{machine['metadata']['namespace']}/{name}"
+
+
+def closed_node_notes(
+    machines: Sequence[Mapping[str, Any]], seen: Mapping[str, NodeView] | None
+) -> list[str]:
+    """Return how to open the Nodes that deleted machines leave closed, and which Nodes are open instead.
+
+    `seen` has the Nodes of the controller's cluster after the deletion. Without it, the status counts.
+    """
+    closed: dict[str, set[str]] = {}
+    opened: set[str] = set()
+    keys = {f"{each['metadata']['namespace']}/{each['metadata']['name']}" for each in machines}
+    for machine in filter(plain_node, machines):
+        name, secret = plain_node(machine), secret_of(machine)
+        if seen is None or secret:
+            if _closes(machine):
+                closed.setdefault(secret, set()).add(name)
+        # Skip a Node that another machine lends.
+        elif name in seen and seen[name].annotations.get(CLAIMED_BY) in {None, *keys}:
+            (closed.setdefault("", set()) if is_closed(seen[name]) else opened).add(name)
+    notes = [
+        f"5-Spot leaves these Nodes{f' of the cluster in Secret {secret}' if secret else ''} closed. "
+        f"To open them for good:\n  {open_command(sorted(names))}"
+        for secret, names in sorted(closed.items())
+    ]
+    if opened:
+        notes.append(
+            "These Nodes are NOT closed: they had no consent, or no controller has seen their machines. "
+            "Their pods keep running. To keep new pods off:\n"
+            f"  {close_command(sorted(opened))}"
+        )
+    return notes
+
+
+def _closes(machine: Mapping[str, Any]) -> bool:
+    """Whether the controller closes the Node of a machine with `spec.node` before it lets the machine go."""
+    reason = condition_in(part(machine, "status"), reasons.READY).get("reason")
+    return FINALIZER in (machine["metadata"].get("finalizers") or ()) and reason not in LEFT_ALONE
+
+
+def propagation(machine: Mapping[str, Any]) -> Literal["Background", "Orphan"]:
+    """Return the policy of the deletion. It replaces an earlier one, and a leaving machine must not stay."""
+    meta = machine["metadata"]
+    leaving = meta.get("deletionTimestamp") and ORPHAN not in meta.get("finalizers", ())
+    return "Background" if leaving or plain_node(machine) else "Orphan"
+
+
+def finalizer_patch(machine: Mapping[str, Any]) -> dict[str, Any] | None:
+    """Return the merge patch that removes our finalizer; None if the machine does not have it.
+
+    A machine with `spec.node` keeps it: without the finalizer, its Node would be lent for ever.
+    """
+    meta = machine["metadata"]
+    if FINALIZER not in (meta.get("finalizers") or ()) or plain_node(machine):
+        return None
+    # Kubernetes' own finalizer stays until no dependent names the object as its owner.
+    kept = [entry for entry in meta["finalizers"] if entry != FINALIZER]
+    return {"metadata": {"resourceVersion": meta["resourceVersion"], "finalizers": kept}}
+
+
+def reset_warning(machine: Mapping[str, Any]) -> str:
+    """Return why the host may keep its kubelet; empty if there is no sign of that.
+
+    Without its ScheduledMachine, no next join resets the host, and no condition reports a missed reset.
+    """
+    spec, status = part(machine, "spec"), part(machine, "status")
+    kind = text_of(part(spec, "bootstrapSpec"), "kind")
+    reset, ready = (condition_in(status, each) for each in (reasons.HOST_RESET, reasons.READY))
+    if reset.get("status") == "False":
+        return messages.reset_missed(text_of(reset, "message") or "the host has missed its reset", kind)
+    if not status.get("machineRef"):
+        return ""
+    if ready.get("reason") == reasons.NODE_NOT_READY:
+        return messages.reset_at_risk("its Node is not Ready", kind)
+    leaves = machine["metadata"].get("deletionTimestamp") or spec.get("killSwitch") or status.get("shutdown")
+    return messages.reset_at_risk("its removal has not finished", kind) if leaves else ""
+
+
+def what_stays(machine: Mapping[str, Any]) -> str:
+    """Return which objects of a machine stay when its ScheduledMachine is deleted."""
+    if name := plain_node(machine):
+        return f"Node {name}, " + ("drained and closed" if _closes(machine) else "as it is, and maybe open")
+    status = machine.get("status") or {}
+    capi, node = status.get("machineRef"), status.get("nodeRef")
+    if machine["metadata"].get("deletionTimestamp"):
+        return "nothing, unless its earlier deletion had --cascade=orphan"
+    if not capi:
+        return "nothing: it is not in a cluster"
+    return f"Machine {capi['name']}" + (f" with Node {node['name']}" if node else "")
+
+
+def why_overruled(machine: MachineView, now: datetime) -> str | None:
+    """Return why a machine stays out, whatever its override and its provider say; None if they decide."""
+    ordinary = (Decider.OVERRIDE, Decider.PROVIDER, Decider.HELD, Decider.NEVER_RESOLVED)
+    target = way_of(machine).context_of(Observation(machine=machine), now, DEFAULT_POLICY).target
+    return None if target.decider in ordinary else target.why

@@ -1,0 +1,80 @@
+"""Which machines a user means: name, namespace and labels. The rules are the same for files and clusters."""
+
+import attrs
+
+from fivespot.core.errors import FivespotError
+from fivespot.core.text import listed
+from fivespot.core.tools.fleet import Fleet, Machine
+from fivespot.core.tools.labels import parse_selector
+from fivespot.core.tools.simulation.schedules import Providers
+
+
+class UnknownMachine(FivespotError):  # noqa: N818 - a fact about the name
+    """No machine has a name, or machines in several namespaces have it."""
+
+
+@attrs.frozen(kw_only=True)
+class Selection:
+    """Some machines. Without any field set: all in files, and those of the context's namespace in a cluster.
+
+    Attributes:
+        names: each is `NAME` or `NAMESPACE/NAME`.
+        selector: a label selector.
+    """
+
+    names: tuple[str, ...] = ()
+    namespace: str | None = None
+    all_namespaces: bool = False
+    selector: str | None = None
+
+    def scope(self, default: str | None = None) -> str | None:
+        """Return the namespace to look in; None for all. As for kubectl, `all_namespaces` has precedence."""
+        return None if self.all_namespaces else self.namespace or default
+
+    def full_names(self, default: str | None = None) -> list[str]:
+        """Return each name once, with its namespace if that is known."""
+        scope = self.scope(default)
+        return list(
+            dict.fromkeys(name if "/" in name or not scope else f"{scope}/{name}" for name in self.names)
+        )
+
+    def of(self, fleet: Fleet) -> Fleet:
+        """Return the fleet with the selected machines, and with the providers of the selected namespace.
+
+        Raises:
+            UnknownMachine: no machine has one of the names.
+        """
+        scope, wanted = self.scope(), parse_selector(self.selector) if self.selector else []
+        named = {machine.key for name in self.full_names() for machine in _called(fleet, name)}
+        machines = tuple(
+            machine
+            for machine in fleet.machines
+            if (machine.key in named if self.names else scope in (None, machine.view.metadata.namespace))
+            and all(requirement.holds(machine.view.metadata.labels) for requirement in wanted)
+        )
+        kept = {scope, *(key.partition("/")[0] for key in named)}
+        providers = tuple(one for one in fleet.providers if scope is None or one.namespace in kept)
+        return attrs.evolve(fleet, machines=machines, providers=providers)
+
+
+def one_called(fleet: Fleet, name: str) -> Machine:
+    """Return the machine `NAME` or `NAMESPACE/NAME`. Raise UnknownMachine if there is none, or several."""
+    machines = _called(fleet, name)
+    if len(machines) > 1:
+        message = f"{name!r} is in several namespaces; say which: {listed([one.key for one in machines], 10)}"
+        raise UnknownMachine(message)
+    return machines[0]
+
+
+def _called(fleet: Fleet, name: str) -> tuple[Machine, ...]:
+    machines = fleet.called(name)
+    if not machines:
+        raise UnknownMachine(f"{name!r}: {fleet.suggest_names(name)}")
+    return machines
+
+
+def zones_of(fleet: Fleet) -> set[str]:
+    """Return the time zones of the machines' schedules; without machines, those of all schedules."""
+    providers = Providers(fleet.providers)
+    keys = {machine.provider_key for machine in fleet.machines} or set(providers)
+    return providers.timezones(key for key in keys if key is not None and key in providers)

@@ -1,0 +1,69 @@
+"""Compare the phases of machines on a cluster with a simulation of the same manifests."""
+
+from collections.abc import Mapping, Sequence
+from datetime import datetime, timedelta
+
+import attrs
+
+from fivespot.core.decision.phase import Phase
+from fivespot.core.instant import format_instant, later
+from fivespot.core.tools.simulation.results import Run
+
+
+@attrs.frozen
+class Deviation:
+    """A machine was in another phase than in the simulation.
+
+    Attributes:
+        since: the first instant at which that is sure.
+        found: None if it had no phase yet.
+    """
+
+    machine: str
+    since: datetime
+    expected: Phase
+    found: Phase | None
+
+    def __str__(self) -> str:
+        found = self.found.value if self.found is not None else "without a phase"
+        at = format_instant(self.since)
+        return f"{self.machine} was {found} at {at}; its schedule says {self.expected.value}"
+
+
+def deviations(
+    run: Run,
+    seen: Mapping[str, Sequence[tuple[datetime, Phase]]],
+    *,
+    settled: datetime,
+    tolerance: timedelta,
+) -> tuple[Deviation, ...]:
+    """Return the first deviation of each machine; empty if all machines did what their schedules say.
+
+    Args:
+        run: the simulation.
+        seen: the phases of each machine, `namespace/name`, with the instants at which they began, in order.
+        settled: do not compare earlier phases. A simulation begins with machines that have joined long ago.
+        tolerance: how much earlier or later than in the simulation a phase may begin.
+    """
+    found = []
+    for story in run.machines:
+        machine = f"{story.namespace}/{story.name}"
+        for interval in story.intervals:
+            since = max(later(interval.start, tolerance), settled)
+            until = later(interval.end, -tolerance)
+            if since >= until:
+                continue
+            phases = _phases(seen.get(machine, ()), since, until)
+            wrong = next(((at, phase) for at, phase in phases if phase is not interval.phase), None)
+            if wrong is not None:
+                found.append(Deviation(machine, wrong[0], interval.phase, wrong[1]))
+                break
+    return tuple(found)
+
+
+def _phases(
+    seen: Sequence[tuple[datetime, Phase]], start: datetime, end: datetime
+) -> list[tuple[datetime, Phase | None]]:
+    """Return the phase at `start`, and the later ones before `end`."""
+    before = [phase for at, phase in seen if at <= start]
+    return [(start, before[-1] if before else None), *((at, phase) for at, phase in seen if start < at < end)]

@@ -1,0 +1,112 @@
+"""The ports of the reconcile on a cluster in memory. No method waits, so they need no event loop."""
+
+from collections.abc import Coroutine, Sequence
+from datetime import UTC, datetime, timedelta
+from typing import Any, TypeVar
+
+import attrs
+
+from fivespot.core.decision.actions import Action, Decision, Group, Part
+from fivespot.core.decision.cluster_api.spec_check import result_of
+from fivespot.core.decision.knowledge import Absent, Known, Present
+from fivespot.core.decision.observation import MachineView, Observation, ProviderView
+from fivespot.core.decision.policy import Policy
+from fivespot.core.instant import later
+from fivespot.core.reconcile.caps import SlotTable
+from fivespot.core.reconcile.hosts import Hosts
+from fivespot.core.reconcile.memory import Memory
+from fivespot.core.reconcile.outcome import Outcome
+from fivespot.core.reconcile.reconciler import Reconciler, confirmed
+from fivespot.core.tools.simulation.fake_cluster import FakeCluster
+
+T = TypeVar("T")
+
+
+def complete(step: Coroutine[Any, Any, T]) -> T:
+    """Return the result of a step of a Reconciler on these ports."""
+    try:
+        step.send(None)
+    except StopIteration as end:
+        result: T = end.value
+        return result
+    raise RuntimeError("a port of the simulation has waited")
+
+
+@attrs.define(kw_only=True, eq=False)
+class FakePorts:
+    """The clock, the Observer, the Performer and the StatusWriter of one machine at the instant `at`.
+
+    Attributes:
+        origin: of the monotonic clock. Within 100 years of it, its readings are exact to a microsecond.
+        stored: each decision whose status was written.
+        performed: each action that has changed something.
+    """
+
+    fake: FakeCluster
+    provider: Known[ProviderView]
+    at: datetime
+    hosts: Hosts
+    origin: datetime = datetime(2000, 1, 1, tzinfo=UTC)
+    stored: list[Decision] = attrs.field(factory=list)
+    performed: list[Action] = attrs.field(factory=list)
+
+    def reconciler(self, policy: Policy) -> Reconciler:
+        """Return the controller's reconcile on these ports, without caps and metrics."""
+        return Reconciler(
+            observer=self,
+            performer=self,
+            writer=self,
+            clock=self,
+            hosts=self.hosts,
+            slots=SlotTable({}, policy),
+            policy=policy,
+        )
+
+    def now(self) -> datetime:
+        return self.at
+
+    def monotonic(self) -> float:
+        return (self.at - self.origin).total_seconds()
+
+    def instant(self, when: datetime | float) -> datetime:
+        """Return a time of a `Result` as an instant."""
+        return when if isinstance(when, datetime) else later(self.origin, timedelta(seconds=when))
+
+    def follow(self, machine: MachineView, memory: Memory) -> bool:
+        return False
+
+    def observe(self, machine: MachineView, memory: Memory) -> Observation:
+        return self.fake.observe(self.provider, self.hosts.other(machine.metadata.key))
+
+    async def confirm(self, obs: Observation, parts: Sequence[Part]) -> Observation:
+        return confirmed(obs, {part: self.read(obs, part) for part in parts})
+
+    def read(self, obs: Observation, part: Part) -> Known[Any]:
+        """Return one part as a live read finds it. No read is stale, and every dry run passes."""
+        if part is Part.SPEC_CHECK:
+            return Present(result_of(obs.machine, (), self.at))
+        seen: Known[Any] | None = getattr(obs, part.value)
+        return seen or Absent(live=True)
+
+    async def perform(self, machine: MachineView, groups: tuple[Group, ...]) -> Outcome:
+        outcome = Outcome()
+        for group in groups:
+            if not outcome.add(group, [self.attempt(action, outcome) for action in group.actions]):
+                break
+        return outcome
+
+    def attempt(self, action: Action, outcome: Outcome) -> Exception | None:
+        """Perform one action, and return its error as `Outcome.add` takes it. None fails here."""
+        if self.fake.perform(action, self.at):
+            self.performed.append(action)
+        return None
+
+    def next_report(self, view: MachineView, now: float) -> float:
+        return now
+
+    async def write(self, view: MachineView, decision: Decision, memory: Memory) -> bool:
+        if not self.fake.gone:
+            self.fake.machine = attrs.evolve(self.fake.machine, status=decision.status)
+            self.stored.append(decision)
+            memory.status_written_at = self.at
+        return not self.fake.gone

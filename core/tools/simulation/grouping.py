@@ -1,0 +1,226 @@
+"""Group the machines that have the same future, so that one representative is simulated for each group.
+
+A representative has placeholders for all that tells the members apart in a message: names, host, Node and
+stored message. Machines with one host take turns, so hosts are compared, each with all its machines.
+"""
+
+import re
+from collections.abc import Hashable, Iterator, Mapping, Sequence
+from datetime import UTC, datetime
+from operator import attrgetter
+from typing import Any, Final
+
+import attrs
+
+from fivespot.core.api import reasons
+from fivespot.core.api.common import Condition
+from fivespot.core.api.machine_spec import ScheduledMachineSpec
+from fivespot.core.api.machine_status import ScheduledMachineStatus, Shutdown
+from fivespot.core.decision.cluster_api.spec_check import blocks_creation
+from fivespot.core.decision.observation import MachineView
+from fivespot.core.names import CAPI_GROUP, MACHINE_GROUP
+from fivespot.core.tools.fleet import Machine
+from fivespot.core.tools.simulation.history import reason_of
+from fivespot.core.tools.simulation.plain_nodes import is_left_alone
+from fivespot.core.tools.simulation.script.effects import edited_hosts
+from fivespot.core.tools.simulation.script.events import ScriptEvent, Verb
+
+MESSAGE: Final = "{MESSAGE#}"
+_NODE: Final = "{NODE#}"
+_PLAIN: Final = re.compile(r"[\w.:-]*", re.ASCII)
+"""A word that can replace a placeholder in a table, in JSON and in YAML, without quotes or escapes."""
+_FOR_CLUSTER_API: Final = ("bootstrap_spec", "infrastructure_spec", "machine_template")
+"""Addresses, versions and labels. Decisions depend only on the kinds of the embedded objects."""
+_DECIDING: Final = attrgetter(
+    *(name for name in attrs.fields_dict(ScheduledMachineSpec) if name not in (*_FOR_CLUSTER_API, "node")),
+    *(f"{embedded}.{field}" for embedded in _FOR_CLUSTER_API[:2] for field in ("api_version", "kind")),
+)
+_OF_THE_PAST: Final = (
+    "last_node", "last_join", "last_scheduled_time", "failed_joins", "provider_id", "spec_check",
+    "observed_generation", "return_deadline",
+)  # fmt: skip
+"""Fields of status that differ from machine to machine, but change no phase of a simulated one."""
+_REFERENCES: Final = ("machine_ref", "bootstrap_ref", "infrastructure_ref", "node_ref")
+_LONG_AGO: Final = datetime(2000, 1, 1, tzinfo=UTC)
+
+Script = Mapping[str, Sequence[ScriptEvent]]
+"""The events of each machine, by `namespace/name`."""
+_Rows = list[list[Machine]]
+"""The machines of one host, in the order of their names. Those of one row have the same future."""
+
+
+@attrs.frozen(kw_only=True)
+class Member:
+    """A machine of a group.
+
+    Attributes:
+        words: its text for each placeholder but MESSAGE.
+        message: its stored message, with placeholders.
+        reason: of its stored condition Ready. The representative may lack it.
+    """
+
+    machine: Machine
+    words: Mapping[str, str] = attrs.field(factory=dict)
+    message: str = ""
+    reason: str = ""
+
+
+@attrs.frozen(kw_only=True)
+class MachineGroup:
+    """Machines with the same future, and the representative that is simulated for them.
+
+    Attributes:
+        events: of the script, for the representative: those of the member that has them first.
+        shares_host: whether another machine has its host, or may get it by an edit.
+    """
+
+    representative: Machine
+    members: tuple[Member, ...]
+    events: tuple[ScriptEvent, ...]
+    shares_host: bool
+
+
+def is_one_reclaim(events: Sequence[ScriptEvent]) -> bool:
+    """Return whether a machine's only event is a reclaim. Then its time may differ within a group."""
+    return len(events) == 1 and events[0].verb is Verb.RECLAIM
+
+
+def filled(text: str, words: Mapping[str, str]) -> str:
+    """Return a text about a representative with the words of a member."""
+    if "{" in text:
+        for placeholder, word in words.items():
+            text = text.replace(placeholder, word)
+    return text
+
+
+def group_machines(machines: Sequence[Machine], script: Script) -> list[MachineGroup]:
+    """Return the groups of these machines. A machine that is like no other one represents itself."""
+    by_host: dict[Hashable, list[Machine]] = {}
+    for machine in sorted(machines, key=attrgetter("key")):
+        by_host.setdefault(_host(machine, machine.view.host), []).append(machine)
+    edited = {_host(it, host) for it in machines for host in edited_hosts(it.view, script.get(it.key, ()))}
+    alike: dict[Hashable, list[_Rows]] = {}
+    for host, sharing in by_host.items():
+        if host in edited or any(_has_own_future(it.view) for it in sharing):
+            alike[host] = [[[it] for it in sharing]]
+        else:
+            fingerprints, rows = _rows(sharing, script)
+            alike.setdefault(fingerprints, []).append(rows)
+    groups = []
+    for index, (key, hosts) in enumerate(alike.items()):
+        shares = len(hosts[0]) > 1 or key in edited
+        for representative, members in _represented(hosts, index):
+            scripts = (script.get(it.machine.key, ()) for it in members)
+            events = min(scripts, key=lambda own: [it.at for it in own])
+            name = representative.view.metadata.name
+            named = tuple(attrs.evolve(it, target=(*it.target[:2], name)) for it in events)
+            groups.append(
+                MachineGroup(representative=representative, members=members, events=named, shares_host=shares)
+            )
+    return groups
+
+
+def _host(machine: Machine, host: str) -> Hashable:
+    return (machine.host_key[0], host) if host else machine.key
+
+
+def _rows(sharing: Sequence[Machine], script: Script) -> tuple[Hashable, _Rows]:
+    """Return the fingerprints and rows of one host. Of equal machines, all but the first wait together."""
+    rows: dict[Hashable, list[Machine]] = {}
+    for machine in sharing:
+        events = script.get(machine.key, ())
+        # `reclaim_times.py` handles the time of a single reclaim.
+        times = () if len(sharing) == 1 and is_one_reclaim(events) else tuple([it.at for it in events])
+        fingerprint = (_fingerprint(machine, events), times)
+        waits = (fingerprint, False) in rows
+        rows.setdefault((fingerprint, waits), []).append(machine)
+    return tuple(rows), list(rows.values())
+
+
+def _represented(hosts: Sequence[_Rows], index: int) -> Iterator[tuple[Machine, tuple[Member, ...]]]:
+    """Yield a representative with its members for each row of these equal hosts."""
+    if len(hosts) == 1 and all(len(row) == 1 for row in hosts[0]):
+        yield from ((row[0], (Member(machine=row[0]),)) for row in hosts[0])
+        return
+    # If machines want one host at once, the first name gets it. So the placeholders have the same order.
+    names, host = [f"{{NAME#{index}.{place:06}}}" for place in range(len(hosts[0]))], f"{{HOST#{index}}}"
+    words = [
+        {name: row[0].view.metadata.name for name, row in zip(names, rows, strict=True)}
+        | {host: rows[0][0].view.host}
+        for rows in hosts
+    ]
+    for name, rows in zip(names, zip(*hosts, strict=True), strict=True):
+        first = rows[0][0].view
+        status = attrs.evolve(_status_as(first, name), message=MESSAGE)
+        metadata = attrs.evolve(first.metadata, name=name, uid=f"uid-{name}")
+        intent = attrs.evolve(first.intent, node_name=first.intent.node_name and _NODE)
+        view = attrs.evolve(first, metadata=metadata, intent=intent, status=status, host=first.host and host)
+        members = [
+            _member(machine, {**of_host, name: machine.view.metadata.name})
+            for row, of_host in zip(rows, words, strict=True)
+            for machine in row
+        ]
+        yield attrs.evolve(rows[0][0], view=view), tuple(members)
+
+
+def _member(machine: Machine, words: Mapping[str, str]) -> Member:
+    status = machine.view.status
+    node = machine.view.intent.node_name or (status.node_ref.name if status.node_ref is not None else "")
+    if node and _PLAIN.fullmatch(node):
+        words = {_NODE: node, **words}
+    placeholders = {word: placeholder for placeholder, word in words.items() if word}
+    message = " ".join([placeholders.get(word, word) for word in (status.message or "").split(" ")])
+    return Member(machine=machine, words=words, message=message, reason=reason_of(status))
+
+
+def _has_own_future(view: MachineView) -> bool:
+    """Return whether a machine has timers or faults of its own, or a host that is no plain word."""
+    status = view.status
+    return bool(
+        view.spec is None
+        or view.metadata.deleting
+        or (status.reclaim and status.reclaim.state)
+        or (status.provisioning and status.provisioning.not_before)
+        or (status.spot_schedule and status.spot_schedule.ignored_answer is not None)
+        or blocks_creation(status.spec_check)
+        or not _PLAIN.fullmatch(view.host)
+    )
+
+
+def _fingerprint(machine: Machine, events: Sequence[ScriptEvent]) -> Hashable:
+    """Return all that the phases of a machine depend on, except its name and the times of its events."""
+    view, meta = machine.view, machine.view.metadata
+    annotations = frozenset(
+        it for it in meta.annotations.items() if MACHINE_GROUP in it[0] or CAPI_GROUP in it[0]
+    )
+    # Earlier reclaims lengthen the hold after a new one.
+    script = (view.status.reclaim, *[(it.verb, it.reason, repr(it.spec)) for it in events])
+    return (
+        (meta.namespace, meta.finalizers, annotations, machine.cluster, bool(view.host)),
+        (_DECIDING(view.spec), _status_as(view, "", reclaim=None), script if events else None),
+    )
+
+
+def _status_as(view: MachineView, name: str, **changes: Any) -> ScheduledMachineStatus:
+    """Return the status of a machine with another name, and without its uids and its past."""
+    status = view.status
+    if status.phase is None:
+        return status
+    changes |= dict.fromkeys(_OF_THE_PAST)
+    for field in _REFERENCES:
+        if reference := getattr(status, field):
+            changes[field] = attrs.evolve(reference, name=name, uid=field)
+    if spot := status.spot_schedule:
+        # Each machine has seen a change of its provider at another microsecond.
+        times = tuple(at.replace(second=0, microsecond=0) for at in spot.changed_at or ())
+        changes["spot_schedule"] = attrs.evolve(spot, last_transition_time=None, changed_at=times or None)
+    if status.provisioning is not None:
+        changes["provisioning"] = attrs.evolve(status.provisioning, started_at=None)
+    if status.shutdown is not None:
+        # A simulated Node has no pods, so no drain comes near its deadline.
+        changes["shutdown"] = Shutdown(cause=status.shutdown.cause, manner=status.shutdown.manner)
+    if status.lent_since is not None:
+        changes["lent_since"] = _LONG_AGO
+    # Only a refusal is read from the conditions.
+    ready = (Condition(type=reasons.READY, status="False", reason=reason_of(status)),)
+    return attrs.evolve(status, conditions=ready if is_left_alone(view) else (), message=None, **changes)

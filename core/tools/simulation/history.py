@@ -1,0 +1,193 @@
+"""The history of a machine, as episodes. An episode is everything that follows one answer of its provider.
+
+Most machines start and stop in the same way every day. Their equal episodes are stored once.
+"""
+
+from datetime import datetime, timedelta
+from typing import NamedTuple, TypeAlias
+
+import attrs
+
+from fivespot.core.api import reasons
+from fivespot.core.api.common import condition
+from fivespot.core.api.machine_status import ScheduledMachineStatus
+from fivespot.core.decision.phase import Phase
+from fivespot.core.instant import format_instant
+from fivespot.core.tools.simulation.fake_cluster import FakeCluster
+
+
+@attrs.frozen(kw_only=True)
+class Change:
+    """A machine changed its phase.
+
+    Attributes:
+        at: the instant.
+        machine: `namespace/name`.
+        before: the phase before, None when the run begins with it.
+        after: the phase from now on, None when the object is gone.
+        cause: reason and message, as in the status.
+        decided_by: `decidedBy` of the status.
+        verdict: what the provider said: Active, Inactive or Unresolved(reason).
+        summary: the cause without what the phase says already; empty if all of it matters.
+        reason: of the condition Ready, such as `HostShared`; empty if there is none.
+    """
+
+    at: datetime
+    machine: str
+    before: Phase | None
+    after: Phase | None
+    cause: str
+    decided_by: str
+    verdict: str
+    summary: str = ""
+    reason: str = ""
+
+
+@attrs.frozen(kw_only=True)
+class GivenNotice:
+    """A Node got the taint of `spec.notice` at `at`, for the announced end `leaves_at`."""
+
+    at: datetime
+    leaves_at: datetime
+
+
+class Transition(NamedTuple):
+    """A Change without its time and its machine."""
+
+    before: Phase | None
+    after: Phase | None
+    cause: str
+    decided_by: str
+    verdict: str
+    summary: str = ""
+    reason: str = ""
+
+
+def reason_of(status: ScheduledMachineStatus) -> str:
+    """Return the reason of the condition Ready; empty without one."""
+    ready = condition(status.conditions, reasons.READY)
+    return ready.reason if ready is not None else ""
+
+
+def cause_of(status: ScheduledMachineStatus) -> tuple[str, str]:
+    """Return `cause` and `summary` for the change to this status."""
+    scheduled = condition(status.conditions, reasons.SCHEDULED)
+    reason, summary = reason_of(status), status.message or ""
+    if reason == reasons.GRACE_PERIOD_ACTIVE and scheduled is not None:
+        summary = scheduled.message
+    return f"{reason}: {status.message}", "" if status.phase == Phase.ERROR.value else summary
+
+
+Steps: TypeAlias = list[tuple[datetime, Transition]]
+
+
+@attrs.frozen
+class Shift:
+    """A reclaim is at `to` instead of `at`. So the steps with the indexes in `moved` are later, too."""
+
+    at: datetime
+    to: datetime
+    moved: frozenset[int]
+
+    def of(self, steps: Steps) -> Steps:
+        """Return the steps after the shift. The command that releases a hold has the time of its reclaim."""
+        shifted, old, new = list(steps), format_instant(self.at), format_instant(self.to)
+        for index in self.moved:
+            at, step = steps[index]
+            step = step._replace(cause=step.cause.replace(old, new), summary=step.summary.replace(old, new))
+            shifted[index] = at + (self.to - self.at), step
+        return shifted
+
+
+Episode: TypeAlias = tuple[tuple[timedelta, Transition], ...]
+"""Changes of phase, each with the time since the episode began."""
+Turn: TypeAlias = tuple[bool | None, bool | None]
+"""The provider's previous answer and its present one."""
+
+
+@attrs.define
+class _Habit:
+    """How a machine reacts to a turn, and its cluster afterwards. `repeated` if it did so twice in a row."""
+
+    episode: Episode
+    fake: FakeCluster
+    repeated: bool = False
+
+
+@attrs.define
+class History:
+    """The episodes of one machine. The last one ends when the provider gives another answer."""
+
+    begun: datetime
+    turn: Turn
+    notices: list[GivenNotice] = attrs.field(factory=list, kw_only=True)
+    moves: list[tuple[datetime, tuple[str, str, str]]] = attrs.field(factory=list, kw_only=True)
+    """Each time that a script gave the machine another provider, and that provider."""
+    totals: dict[tuple[datetime, Shift | None], tuple[float, int]] = attrs.field(
+        factory=dict, kw_only=True, eq=False
+    )
+    """Active hours and transitions until an end, computed once for all machines with this history."""
+    _steps: list[tuple[timedelta, Transition]] = attrs.field(factory=list)
+    _repeats: _Habit | None = None
+    _episodes: list[tuple[datetime, Episode]] = attrs.field(factory=list)
+    _habits: dict[Turn, _Habit] = attrs.field(factory=dict)
+
+    def add(self, at: datetime, change: Transition) -> None:
+        """Record a change of phase."""
+        self._steps.append((at - self.begun, change))
+
+    def begin_with_last(self) -> None:
+        """Keep only the present phase, as the beginning of the history."""
+        self._steps = [(delay, step._replace(before=None)) for delay, step in self._steps[-1:]]
+
+    def answered(
+        self,
+        now: datetime,
+        fake: FakeCluster,
+        *,
+        active: bool | None,
+        settled: bool,
+        until: datetime | None,
+    ) -> FakeCluster | None:
+        """Begin an episode with a new answer. Return the cluster at its end, None if that is unknown.
+
+        It is known once the machine has reacted to this turn twice in the same way: no decision depends on
+        the answers before an announced one.
+
+        Args:
+            now: the instant of the answer.
+            fake: the machine and its cluster now.
+            active: the answer.
+            settled: whether only the next answer can change the machine.
+            until: when the provider gives its next answer; None if unknown.
+        """
+        self._close(fake, settled=settled)
+        self.begun, self.turn, self._steps, self._repeats = now, (self.turn[1], active), [], None
+        habit = self._habits.get(self.turn)
+        if habit is None or not habit.repeated or not settled or until is None:
+            return None
+        if habit.episode and until - now <= habit.episode[-1][0]:
+            return None
+        self._repeats, self._steps = habit, list(habit.episode)
+        return habit.fake
+
+    def _close(self, fake: FakeCluster, *, settled: bool) -> None:
+        """Store the episode that ends, and update how the machine reacts to its turn."""
+        episode, habit = tuple(self._steps), self._repeats or self._habits.get(self.turn)
+        if habit is not None and habit.episode == episode:
+            episode = habit.episode  # equal episodes are stored once
+        self._episodes.append((self.begun, episode))
+        if self._repeats is not None:
+            return
+        if not settled:
+            self._habits.pop(self.turn, None)
+        elif habit is not None and habit.episode is episode:
+            habit.fake, habit.repeated = fake, True
+        else:
+            self._habits[self.turn] = _Habit(episode, fake)
+
+    def steps(self, end: datetime) -> Steps:
+        """Return every change of phase before `end`."""
+        episodes = (*self._episodes, (self.begun, self._steps))
+        timed = [(begun + delay, step) for begun, episode in episodes for delay, step in episode]
+        return [entry for entry in timed if entry[0] < end]

@@ -1,0 +1,50 @@
+"""The coming windows of a provider and the gaps between them, as far as its spec shows them."""
+
+from collections.abc import Iterator
+from datetime import datetime, timedelta
+from typing import Final
+
+import attrs
+
+from fivespot.core.decision.reclaim.next_window import LEAST_GAP
+from fivespot.core.provider.forecast import Forecast
+from fivespot.core.tools.simulation.schedules import ProviderKey, Providers
+
+_MOST: Final = 500
+"""Periods to look at. A weekly schedule repeats itself long before."""
+
+
+@attrs.frozen(kw_only=True)
+class AnswerPeriod:
+    """A provider gives one answer from `start` up to `end`, which is None for never or unknown."""
+
+    active: bool
+    start: datetime
+    end: datetime | None
+
+    @property
+    def length(self) -> timedelta:
+        """How long it lasts; the longest possible time without an end."""
+        return self.end - self.start if self.end is not None else timedelta.max
+
+
+def periods(providers: Providers, key: ProviderKey, at: datetime) -> Iterator[AnswerPeriod]:
+    """Yield the period that contains `at`, and the following ones; none if they cannot be computed."""
+    logic, members = providers[key].logic, providers.members(key[1])
+    look = logic.look(at, Forecast(members, at)) if logic is not None else None
+    if logic is None or look is None or look.active is None:
+        return
+    active = look.active
+    start = Forecast(members, at, back=True).change(logic, active) or at
+    for _ in range(_MOST):
+        end = Forecast(members, max(start, at)).change(logic, active)
+        yield AnswerPeriod(active=active, start=start, end=end)
+        if end is None:
+            return
+        active, start = not active, end
+
+
+def next_window(providers: Providers, key: ProviderKey, after: datetime) -> datetime | None:
+    """Return the first opening after an instant that ends a hold with NextWindow; None if unknown."""
+    gaps = (period for period in periods(providers, key, after) if not period.active)
+    return next((gap.end for gap in gaps if gap.length >= LEAST_GAP), None)

@@ -1,0 +1,105 @@
+"""One machine of a simulation, and the recording of its history."""
+
+from datetime import UTC, datetime
+
+import attrs
+
+from fivespot.core.api import reasons
+from fivespot.core.api.machine_status import ScheduledMachineStatus
+from fivespot.core.decision.actions import Decision
+from fivespot.core.decision.phase import Phase, may_follow
+from fivespot.core.errors import FivespotError
+from fivespot.core.names import LEAVES_AT, OVERRIDE
+from fivespot.core.reconcile.memory import Memory
+from fivespot.core.tools.simulation.fake_cluster import FakeCluster
+from fivespot.core.tools.simulation.history import GivenNotice, History, Transition, cause_of, reason_of
+from fivespot.core.tools.simulation.schedules import ProviderKey, SimulatedProvider
+
+
+class InvariantBroken(FivespotError):  # noqa: N818 - a fact about a run
+    """The decision code broke one of its own rules. This is a bug, never a user's mistake."""
+
+
+@attrs.define(kw_only=True)
+class Place:
+    """A machine in the simulation: its cluster, its provider, its history, and when to reconcile it next.
+
+    Attributes:
+        under_way: the number of pending events of Cluster API for it.
+        shares_host: whether its phases depend on another machine's.
+        same_node: the keys of the machines that name its Node in `spec.node`.
+        ignored: for each event of the script so far, why it had no effect; empty if it had one.
+    """
+
+    key: str
+    fake: FakeCluster
+    provider: ProviderKey | None
+    history: History
+    wake: datetime | None = None
+    under_way: int = 0
+    shares_host: bool = False
+    same_node: tuple[str, ...] = ()
+    ignored: list[str] = attrs.field(factory=list)
+    memory: Memory = attrs.field(factory=Memory)
+
+    def stored(self, now: datetime, before: ScheduledMachineStatus, decision: Decision) -> None:
+        """Record the notice and the change of phase of a decision whose status was written."""
+        node = self.fake.node
+        if node is not None and any(event.reason == reasons.LEAVING_SOON for event in decision.events):
+            leaves_at = datetime.fromtimestamp(int(node.labels[LEAVES_AT]), UTC)
+            self.history.notices.append(GivenNotice(at=now, leaves_at=leaves_at))
+        if decision.status.phase != before.phase:
+            cause, summary = cause_of(decision.status)
+            self.note(now, before.phase, decision.status.phase, cause, decision.status.decided_by, summary)
+
+    def note(
+        self,
+        now: datetime,
+        before: str | None,
+        after: str | None,
+        cause: str,
+        decided_by: str | None,
+        summary: str = "",
+        *,
+        check: bool = True,
+    ) -> None:
+        """Record a change of phase. With `check`, raise InvariantBroken if `may_follow` forbids it."""
+        old = Phase(before) if before is not None else None
+        new = Phase(after) if after is not None else None
+        if check and new is not None and not may_follow(old, new):
+            message = f"{self.key}: phase {before} must never become {after}"
+            raise InvariantBroken(message)
+        verdict, reason = self._verdict_text(), reason_of(self.fake.machine.status) if new else ""
+        self.history.add(now, Transition(old, new, cause, decided_by or "", verdict, summary, reason))
+
+    def repeats(self, now: datetime, answering: SimulatedProvider, *, scripted: bool) -> bool:
+        """Return whether the machine reacts to this answer as before, so that it needs no reconcile.
+
+        `scripted`: the script has further events for the machine or its provider.
+        """
+        machine = self.fake.machine
+        # An override, or a hold after a reclaim, ends independently of the provider's answers.
+        settled = not (self.under_way or OVERRIDE in machine.metadata.annotations or machine.status.reclaim)
+        # A notice is timed from the end of a window, and the windows differ in length.
+        noticed = machine.spec is not None and machine.spec.notice is not None
+        known = self.history.answered(
+            now,
+            self.fake,
+            active=answering.status.active,
+            settled=settled and not (noticed or scripted or self.shares_host or answering.outages),
+            until=answering.wake_at if answering.schedule is not None else None,
+        )
+        if known is None:
+            # Copy the cluster, since the history keeps the present one.
+            self.fake = attrs.evolve(self.fake)
+            return False
+        self.fake, self.wake, self.memory = known, None, Memory()
+        return True
+
+    def _verdict_text(self) -> str:
+        spot = self.fake.machine.status.spot_schedule
+        if spot is None or spot.reason is None:
+            return ""
+        if not spot.resolved:
+            return f"Unresolved({spot.reason})"
+        return "Active" if spot.active else "Inactive"

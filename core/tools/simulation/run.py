@@ -1,0 +1,169 @@
+"""Simulate a fleet: one representative of each group, and from it the story of each machine."""
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from datetime import datetime, timedelta
+from typing import Final
+
+import attrs
+
+from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
+from fivespot.core.errors import InvalidSpec
+from fivespot.core.instant import format_instant, require_aware
+from fivespot.core.tools.fleet import Fleet, Machine
+from fivespot.core.tools.simulation.delays import Delays
+from fivespot.core.tools.simulation.grouping import MachineGroup, Script, group_machines, is_one_reclaim
+from fivespot.core.tools.simulation.history import Shift
+from fivespot.core.tools.simulation.place import Place
+from fivespot.core.tools.simulation.reclaim_times import ReclaimSeries
+from fivespot.core.tools.simulation.results import AnswerInterval, MachineStory, ProviderStory, Run
+from fivespot.core.tools.simulation.script.events import ScriptEvent, Verb
+from fivespot.core.tools.simulation.script.reading import read_script
+from fivespot.core.tools.simulation.unknown_answers import unknown_answers
+from fivespot.core.tools.simulation.world import World
+
+MAX_LENGTH: Final = timedelta(days=3660)
+"""Of a simulation: ten years."""
+
+
+def simulate(
+    fleet: Fleet,
+    *,
+    start: datetime,
+    end: datetime,
+    policy: Policy = DEFAULT_POLICY,
+    delays: Delays | None = None,
+    script: Sequence[object] = (),
+    pace: Delays | None = None,
+) -> Run:
+    """Run a fleet from `start` up to, but without, `end`, in virtual time.
+
+    Args:
+        fleet: machines and providers; the run begins with their stored status.
+        start: aware instant, where the run begins.
+        end: aware instant, where it ends, not included.
+        policy: the operator's bounds.
+        delays: how long hosts take to start and stop.
+        script: events such as `{"at": "tuesday 22:00", "reclaim": "desk-7"}`; see docs/simulating.md.
+        pace: deprecated name of `delays`.
+
+    Raises:
+        TypeError: a naive datetime.
+        InvalidSpec: `end` is not after `start` or more than ten years after it, or `script` is refused.
+    """
+    start, end = require_aware(start), require_aware(end)
+    if end <= start:
+        raise InvalidSpec("end", format_instant(end), f"it must be after the start, {format_instant(start)}")
+    if end - start > MAX_LENGTH:
+        raise InvalidSpec("end", format_instant(end), f"simulate at most {MAX_LENGTH.days} days (ten years)")
+    events = read_script(script or (), fleet, start)
+    scripted: dict[str, list[ScriptEvent]] = {}
+    for event in events:
+        if event.at < end:
+            scripted.setdefault(event.machine or "", []).append(event)
+    groups = group_machines(fleet.machines, scripted)
+
+    def run_world(scripts: Sequence[tuple[MachineGroup, Sequence[ScriptEvent]]]) -> World:
+        representatives = attrs.evolve(fleet, machines=tuple(group.representative for group, _ in scripts))
+        world = World.of(representatives, start, policy=policy, delays=delays or pace)
+        for group, _ in scripts:
+            world.places[group.representative.key].shares_host = group.shares_host
+        world.run(end, [*scripted.get("", ()), *(event for _, own in scripts for event in own)])
+        return world
+
+    world = run_world([(group, group.events) for group in groups])
+    outcomes = _outcomes(groups, scripted, world, run_world)
+    places = {key: place for key, (place, _) in outcomes.items()}
+    answered = {it.target for it in scripted.get("", ()) if it.verb is Verb.ANSWER}
+    warnings = unknown_answers(fleet, answered)
+    if events:
+        # An edit may refer to another provider.
+        machines = tuple(Machine(view=places[it.key].fake.machine) for it in fleet.machines)
+        providers = tuple(it.provider for it in world.providers.values())
+        warnings += unknown_answers(Fleet(machines=machines, providers=providers), answered)
+    stories = [
+        MachineStory(
+            namespace=member.machine.view.metadata.namespace,
+            name=member.machine.view.metadata.name,
+            provider=member.machine.provider_key,
+            end=end,
+            group=group,
+            member=member,
+            history=places[member.machine.key].history,
+            shift=outcomes[member.machine.key][1],
+        )
+        for group in groups
+        for member in group.members
+    ]
+    return Run(
+        start=start,
+        end=end,
+        machines=tuple(sorted(stories, key=lambda story: (story.namespace, story.name))),
+        providers=tuple(
+            ProviderStory(
+                kind=kind,
+                namespace=namespace,
+                name=name,
+                timezone=world.providers.timezone((kind, namespace, name)),
+                intervals=_answers(answering.flips, end),
+            )
+            for (kind, namespace, name), answering in sorted(world.providers.items(), key=_place)
+        ),
+        problems=fleet.problems,
+        warnings=tuple(dict.fromkeys(warnings)),
+        script=tuple(_with_effects(events, places, end)),
+    )
+
+
+def _outcomes(
+    groups: Sequence[MachineGroup],
+    script: Script,
+    world: World,
+    run_world: Callable[[Sequence[tuple[MachineGroup, Sequence[ScriptEvent]]]], World],
+) -> dict[str, tuple[Place, Shift | None]]:
+    """Return the simulated machine of each machine. Run further worlds for reclaims at other times."""
+    outcomes: dict[str, tuple[Place, Shift | None]] = {
+        it.machine.key: (world.places[group.representative.key], None)
+        for group in groups
+        for it in group.members
+    }
+    series = [
+        (group, ReclaimSeries((script[it.machine.key][0].at for it in group.members), world.now))
+        for group in groups
+        if is_one_reclaim(group.events)
+    ]
+    due = [(group, times, group.events[0].at) for group, times in series]
+    while due:
+        for group, times, at in due:
+            times.add(at, world.places[group.representative.key])
+        if due := [(group, times, times.next) for group, times, _ in due if times.next is not None]:
+            world = run_world([(group, [attrs.evolve(group.events[0], at=at)]) for group, _, at in due])
+    for group, times in series:
+        outcomes |= {it.machine.key: times[script[it.machine.key][0].at] for it in group.members}
+    return outcomes
+
+
+def _with_effects(
+    events: Sequence[ScriptEvent], places: Mapping[str, Place], end: datetime
+) -> Iterator[ScriptEvent]:
+    """Yield the events of a script, each with why it had no effect."""
+    ignored = {key: iter(place.ignored) for key, place in places.items()}
+    for event in events:
+        if event.at < end:
+            why = next(ignored[event.machine]) if event.machine else ""
+            yield event if why == event.ignored else attrs.evolve(event, ignored=why)
+        elif event.verb is not Verb.READABLE:
+            yield attrs.evolve(event, ignored="the simulation ends before it")
+
+
+def _place(entry: tuple[tuple[str, str, str], object]) -> tuple[str, str, str]:
+    kind, namespace, name = entry[0]
+    return namespace, name, kind
+
+
+def _answers(flips: Sequence[tuple[datetime, bool | None]], end: datetime) -> tuple[AnswerInterval, ...]:
+    ends = [*(at for at, _ in flips[1:]), end]
+    return tuple(
+        AnswerInterval(start=at, end=until, active=active)
+        for (at, active), until in zip(flips, ends, strict=False)
+        if until > at
+    )

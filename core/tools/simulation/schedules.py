@@ -1,0 +1,248 @@
+"""Providers in virtual time: the status that a provider's controller would publish, and when it changes.
+
+The code of production computes the answers of 5-Spot's own kinds. Other kinds, and those that send queries,
+keep the `status` that they have in the documents.
+"""
+
+import heapq
+from collections.abc import Iterable, Iterator, Mapping
+from datetime import datetime
+from typing import Any
+
+import attrs
+
+from fivespot.core.api import reasons
+from fivespot.core.api.codec import encode
+from fivespot.core.api.machine_spec import ScheduleReference
+from fivespot.core.api.providers import ProviderStatus
+from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown
+from fivespot.core.decision.observation import ProviderView
+from fivespot.core.errors import InvalidSpec
+from fivespot.core.provider.answer import Logic, Members
+from fivespot.core.provider.forecast import Forecast
+from fivespot.core.provider.kinds import BY_KIND
+from fivespot.core.provider.publish import publish, stored_status
+from fivespot.core.provider.timed import Timed
+from fivespot.core.schedule import Schedule
+from fivespot.core.tools.fleet import Provider
+from fivespot.core.zones import names as zone_names
+
+ProviderKey = tuple[str, str, str]
+"""Kind, namespace, name."""
+
+
+@attrs.define(kw_only=True)
+class SimulatedProvider:
+    """One provider and its present answer.
+
+    Attributes:
+        logic: of its spec; None for a kind whose answer only its own controller can compute.
+        wake_at: when to compute the answer again, None for never.
+        flips: every instant at which `active` changed, with the new value; None while it is unknown.
+        outages: the outages of a script that last now. During one, the provider cannot be read.
+        disturbed: a script has changed the provider since its last update.
+    """
+
+    provider: Provider
+    logic: Logic | None = None
+    status: ProviderStatus = attrs.field(factory=ProviderStatus)
+    generation: int = 1
+    wake_at: datetime | None = None
+    flips: list[tuple[datetime, bool | None]] = attrs.field(factory=list)
+    outages: int = 0
+    disturbed: bool = False
+    _view: ProviderView | None = None
+
+    @property
+    def seen(self) -> Known[ProviderView]:
+        """The result of reading the provider now."""
+        return (
+            Unknown(reasons.PROVIDER_UNREADABLE, "an outage in the script")
+            if self.outages
+            else Present(self.view)
+        )
+
+    @property
+    def view(self) -> ProviderView:
+        """What a machine reads now."""
+        if self._view is None:
+            self._view = ProviderView(generation=self.generation, status=encode(self.status))
+        return self._view
+
+    @property
+    def schedule(self) -> Schedule | None:
+        """The compiled schedule; None for kinds that have none."""
+        return self.logic.schedule if isinstance(self.logic, Timed) else None
+
+    @property
+    def references(self) -> tuple[ScheduleReference, ...]:
+        """The providers whose answers it combines."""
+        return self.logic.references if self.logic is not None else ()
+
+    def advance(self, now: datetime, members: Members) -> bool:
+        """Publish the answer for `now`. Return whether the published status changed."""
+        disturbed, self.disturbed = self.disturbed, False
+        if self.logic is None:
+            self._note(now, _active(self.view.status))
+            return disturbed
+        made = publish(self.logic, members, self.generation, self.status, now)
+        self.wake_at = made.wake_at
+        if made.status == self.status and not disturbed:
+            return False
+        self.status, self._view = made.status, None
+        self._note(now, made.answer)
+        return True
+
+    def set_answer(self, now: datetime, *, active: bool | None) -> None:
+        """Publish the answer of a provider without logic."""
+        since = self.status.last_transition_time if self.status.active is active else now
+        self.status, self._view = ProviderStatus(active=active, last_transition_time=since), None
+
+    def _note(self, now: datetime, active: bool | None) -> None:  # noqa: FBT001 - a value, not a flag
+        active = None if self.outages else active
+        if not self.flips or self.flips[-1][1] is not active:
+            self.flips.append((now, active))
+
+
+class Providers(Mapping[ProviderKey, SimulatedProvider]):
+    """All providers of a fleet, and the composites that refer to each of them."""
+
+    def __init__(self, providers: Iterable[Provider]) -> None:
+        self._answering = {provider.key: answering(provider) for provider in providers}
+        self._updated: set[ProviderKey] = set()
+        self.link()
+
+    def link(self) -> None:
+        """Find the members of the composites. Call it again after a change of a provider's logic."""
+        self._members = {namespace: self._in_namespace(namespace) for _, namespace, _ in self._answering}
+        self._users: dict[ProviderKey, list[ProviderKey]] = {}
+        self._ranks = {key: rank for rank, key in enumerate(self.members_first())}
+        self._zones: dict[ProviderKey, frozenset[str]] = {}
+        for key in self._ranks:
+            schedule, status = self._answering[key].schedule, self._answering[key].view.status
+            own = schedule.timezone if schedule is not None else stored_status(status).effective_timezone
+            self._zones[key] = zone_names() & {own}
+            for member in self._members_of(key):
+                self._users.setdefault(member, []).append(key)
+                self._zones[key] |= self._zones.get(member, frozenset())
+
+    def __getitem__(self, key: ProviderKey) -> SimulatedProvider:
+        return self._answering[key]
+
+    def __iter__(self) -> Iterator[ProviderKey]:
+        return iter(self._answering)
+
+    def __len__(self) -> int:
+        return len(self._answering)
+
+    def advance(self, key: ProviderKey, now: datetime) -> list[ProviderKey]:
+        """Update a provider for `now`, and the composites above it. Return those whose status changed."""
+        if self._answering[key].disturbed:
+            self._members[key[1]] = self._in_namespace(key[1])
+        # Members come first, so a composite is updated once, however many of them change.
+        changed, due, queued = [], [(self._ranks[key], key)], {key}
+        while due:
+            _, at = heapq.heappop(due)
+            if self.state(at, now):
+                changed.append(at)
+                # A composite that has had no update yet gets its first one after all its members.
+                for user in self._updated.intersection(self._users.get(at, ())) - queued:
+                    queued.add(user)
+                    heapq.heappush(due, (self._ranks[user], user))
+        return changed
+
+    def state(self, key: ProviderKey, now: datetime) -> bool:
+        """Update one provider for `now`, but no composite above it. Return whether its status changed."""
+        self._updated.add(key)
+        return self._answering[key].advance(now, self._members[key[1]])
+
+    def since(self, key: ProviderKey, now: datetime) -> datetime | None:
+        """Return since when a provider has had its answer for `now`; None if unknown."""
+        logic, active = self._answering[key].logic, self._answering[key].status.active
+        if logic is None or active is None:
+            return None
+        return Forecast(self._members[key[1]], now, back=True).change(logic, active)
+
+    def members(self, namespace: str) -> Members:
+        """Return the providers that a composite in this namespace can refer to."""
+        return self._members[namespace]
+
+    def _in_namespace(self, namespace: str) -> Members:
+        """Return the providers of a namespace, for the composites in it."""
+
+        def find(reference: ScheduleReference) -> SimulatedProvider | None:
+            return self._answering.get((reference.kind, namespace, reference.name))
+
+        def seen(reference: ScheduleReference) -> Known[ProviderView]:
+            found = find(reference)
+            missing = Absent(live=True, why=reasons.PROVIDER_NOT_FOUND)
+            return found.seen if found is not None else missing
+
+        def logic(reference: ScheduleReference) -> Logic | None:
+            found = find(reference)
+            return found.logic if found is not None and not found.outages else None
+
+        return Members(seen, logic)
+
+    def timezone(self, key: ProviderKey) -> str:
+        """Return the time zone of a provider and its members; UTC if they have none, or several."""
+        zones = self.timezones([key])
+        return zones.pop() if len(zones) == 1 else "UTC"
+
+    def timezones(self, keys: Iterable[ProviderKey]) -> set[str]:
+        """Return the known time zones of these providers and their members."""
+        return {zone for key in keys for zone in self._zones[key]}
+
+    def members_first(self) -> list[ProviderKey]:
+        """Return every key after those of its members. The order within a reference cycle is arbitrary."""
+        placed: dict[ProviderKey, None] = {}
+        entered: set[ProviderKey] = set()
+        for first in self._answering:
+            pending = [first]
+            while pending:
+                key = pending[-1]
+                below = (
+                    []
+                    if key in entered
+                    else [member for member in self._members_of(key) if member not in entered]
+                )
+                entered.add(key)
+                if below:
+                    pending += below
+                else:
+                    placed[pending.pop()] = None
+        return list(placed)
+
+    def _members_of(self, key: ProviderKey) -> list[ProviderKey]:
+        found = self._answering[key].references
+        keys = [(reference.kind, key[1], reference.name) for reference in found]
+        return [member for member in keys if member in self._answering]
+
+
+def answering(provider: Provider) -> SimulatedProvider:
+    """Return a provider with its stored status, before its first update."""
+    body = provider.body
+    status = body.get("status")
+    generation = (body.get("metadata") or {}).get("generation") or 1
+    known = status if isinstance(status, Mapping) else None
+    kind = BY_KIND.get(provider.kind)
+    try:
+        logic = kind.read(body.get("spec") or {}) if kind is not None else None
+    except InvalidSpec:
+        # A cluster stores some invalid specs, such as an unknown time zone. The stored status says so.
+        logic = None
+    if logic is not None and logic.query is not None:
+        # A simulation sends no queries.
+        logic = None
+    return SimulatedProvider(
+        provider=provider,
+        view=ProviderView(generation=generation, status=known),
+        logic=logic,
+        status=stored_status(known) if logic is not None else ProviderStatus(),
+        generation=generation,
+    )
+
+
+def _active(status: Mapping[str, Any] | None) -> bool | None:
+    active = (status or {}).get("active")
+    return active if isinstance(active, bool) else None

@@ -1,0 +1,135 @@
+"""Apply an event as a user, the node agent or a provider would: change an object, and decide nothing."""
+
+import contextlib
+from collections.abc import Iterable, Iterator, Mapping
+from typing import Any
+
+import attrs
+
+from fivespot.core.api.admission import problems_of_document, problems_of_update
+from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
+from fivespot.core.api.codec import encode
+from fivespot.core.api.kinds import scheduled_machine
+from fivespot.core.api.merge_patch import merged
+from fivespot.core.decision.cluster_api.manifest import host_of
+from fivespot.core.decision.knowledge import Present
+from fivespot.core.decision.observation import ClusterView, MachineView
+from fivespot.core.decision.reading import read_machine
+from fivespot.core.decision.reclaim.manual import reclaimed
+from fivespot.core.errors import InvalidSpec
+from fivespot.core.instant import format_instant
+from fivespot.core.names import (
+    RECLAIM_REASON,
+    RECLAIM_RELEASE,
+    RECLAIM_REQUESTED,
+    RECLAIM_REQUESTED_AT,
+    group_of,
+)
+from fivespot.core.tools.simulation.fake_cluster import FakeCluster
+from fivespot.core.tools.simulation.schedules import SimulatedProvider, answering
+from fivespot.core.tools.simulation.script.events import ScriptEvent, Verb
+
+
+def change_machine(fake: FakeCluster, event: ScriptEvent) -> str:
+    """Apply an event to the cluster of a machine. Return why it has no effect; empty if it has one.
+
+    Raises:
+        InvalidSpec: a cluster would refuse the edit.
+    """
+    machine = fake.machine
+    if fake.gone:
+        return "the machine is deleted"
+    if event.verb is Verb.RECLAIM:
+        return _request(fake, event)
+    if event.verb is Verb.EDIT:
+        fake.machine = _edited(machine, event)
+        if fake.machine.intent.cluster_name != machine.intent.cluster_name:
+            fake.cluster = Present(ClusterView())
+    elif hold := reclaimed(machine):
+        annotations = {**machine.metadata.annotations, RECLAIM_RELEASE: hold.release}
+        fake.machine = attrs.evolve(machine, metadata=attrs.evolve(machine.metadata, annotations=annotations))
+    else:
+        return "no reclaim keeps the machine out at this time"
+    return ""
+
+
+def _request(fake: FakeCluster, event: ScriptEvent) -> str:
+    if reclaimed(fake.machine):
+        return "the machine is reclaimed already"
+    if not fake.machine.intent.reclaim_enabled:
+        return "the machine ignores requests; give it spec.reclaim or spec.killIfCommands"
+    if fake.machine.intent.node_name and fake.machine.status.lent_since is None:
+        return "its Node is not lent at this time"
+    if fake.node is None:
+        return "the machine is not in its cluster at this time"
+    request = {
+        RECLAIM_REQUESTED: "true",
+        RECLAIM_REASON: event.reason,
+        RECLAIM_REQUESTED_AT: format_instant(event.at),
+    }
+    fake.node = attrs.evolve(fake.node, annotations={**fake.node.annotations, **request})
+    return ""
+
+
+def edited_hosts(machine: MachineView, events: Iterable[ScriptEvent]) -> Iterator[str]:
+    """Yield the host of a machine before and after each edit of an embedded object, or of `spec.node`."""
+    for event in events:
+        if any(field.endswith("Spec") or field == "node" for field in map(str, event.spec)):
+            yield machine.host
+            with contextlib.suppress(InvalidSpec):  # the run reports it
+                machine = _edited(machine, event)
+            yield machine.host
+
+
+def _edited(machine: MachineView, event: ScriptEvent) -> MachineView:
+    spec, meta, allowed = machine.spec, machine.metadata, DEFAULT_GROUPS
+    if spec is not None and spec.node is None:
+        # The cluster has accepted the present groups.
+        allowed = AllowedGroups(
+            bootstrap=tuple(sorted({*allowed.bootstrap, group_of(spec.bootstrap_spec.api_version)})),
+            infrastructure=tuple(
+                sorted({*allowed.infrastructure, group_of(spec.infrastructure_spec.api_version)})
+            ),
+        )
+    kind = scheduled_machine(allowed)
+    old = {
+        "apiVersion": kind.api_version,
+        "kind": kind.name,
+        "metadata": {"name": "edited"},
+        "spec": encode(spec) if spec is not None else {},
+        "status": encode(machine.status),
+    }
+    new = _patched(old, event, allowed)
+    if problems := problems_of_update(kind, new, old):
+        raise problems[0]
+    metadata = attrs.evolve(meta, generation=meta.generation + 1)
+    view = read_machine(new, kind=kind)
+    # Host and Node of a representative are placeholders.
+    intent = attrs.evolve(view.intent, node_name=machine.intent.node_name)
+    host = machine.host if spec is not None and view.host == host_of(spec) else view.host
+    return attrs.evolve(view, metadata=metadata, intent=intent, status=machine.status, host=host)
+
+
+def _patched(document: Mapping[str, Any], event: ScriptEvent, allowed: AllowedGroups) -> Any:
+    patched = merged(document, {"spec": event.spec})
+    if problems := problems_of_document(patched, allowed):
+        raise problems[0]
+    return patched
+
+
+def change_provider(simulated: SimulatedProvider, event: ScriptEvent) -> None:
+    """Apply an event to a provider.
+
+    Raises:
+        InvalidSpec: a cluster would refuse the edit.
+    """
+    if event.verb is Verb.EDIT:
+        body = _patched(simulated.provider.body, event, DEFAULT_GROUPS)
+        simulated.provider = attrs.evolve(simulated.provider, body=body)
+        simulated.logic = answering(simulated.provider).logic
+        simulated.generation += 1
+    elif event.verb is Verb.ANSWER:
+        simulated.set_answer(event.at, active=event.active)
+    else:
+        simulated.outages += 1 if event.verb is Verb.UNREADABLE else -1
+    simulated.disturbed = True

@@ -1,0 +1,213 @@
+"""Check the entries of a script (docs/simulating.md), and find their objects and instants."""
+
+import difflib
+from collections.abc import Iterator, Mapping
+from datetime import date, datetime, timedelta
+from typing import Any, Final
+
+import attrs
+
+from fivespot.core.api.kinds import KINDS
+from fivespot.core.errors import InvalidSpec
+from fivespot.core.instant import format_instant, later, require_aware
+from fivespot.core.names import MACHINE_KIND
+from fivespot.core.text import listed
+from fivespot.core.tools.fleet import Fleet
+from fivespot.core.tools.simulation.schedules import Providers
+from fivespot.core.tools.simulation.script.events import ScriptEvent, Verb
+from fivespot.core.tools.typed_time import parse_span, parse_time
+
+MAX_EVENTS: Final = 100_000
+
+_Key = tuple[str, str, str]
+_EXAMPLE: Final = "{at: tuesday 22:00, reclaim: desk-7}"
+_FIELDS: Final = {
+    "reclaim": ("reason",),
+    "release": (),
+    "edit": ("spec",),
+    "unreadable": ("for", "until"),
+    "answer": ("active",),
+}
+"""The fields of each verb, besides `at`."""
+_KIND_NAMES: Final = {word: kind.name.lower() for kind in KINDS for word in (kind.short, kind.plural)}
+
+
+def read_script(script: object, fleet: Fleet, start: datetime) -> tuple[ScriptEvent, ...]:
+    """Return the events of a script in order of time. Its entries are mappings, or events.
+
+    Raises:
+        InvalidSpec: naming the first field that is refused, such as `script[2].at`.
+    """
+    if not isinstance(script, list | tuple):
+        raise InvalidSpec("script", script, f"write a list of events, such as `- {_EXAMPLE}`")
+    if not script:
+        return ()
+    reader, events = _Reader(fleet, start), list[ScriptEvent]()
+    for index, entry in enumerate(script):
+        try:
+            events += reader.events(index, entry)
+        except InvalidSpec as error:
+            raise error.below(f"script[{index}]") from error
+        if max(len(script), len(events)) > MAX_EVENTS:
+            raise InvalidSpec("script", "...", f"write at most {MAX_EVENTS:,} events")
+    return tuple(sorted(events, key=lambda event: event.at))
+
+
+class _Reader:
+    def __init__(self, fleet: Fleet, start: datetime) -> None:
+        self._start = self._previous = start
+        self._providers = Providers(fleet.providers)
+        self._provider_of: dict[_Key, _Key | None] = {key: key for key in self._providers}
+        for machine in fleet.machines:
+            meta = machine.view.metadata
+            self._provider_of[MACHINE_KIND, meta.namespace, meta.name] = machine.provider_key
+        self._by_name: dict[str, list[_Key]] = {}
+        for key in self._provider_of:
+            self._by_name.setdefault(key[2], []).append(key)
+
+    def events(self, index: int, entry: Any) -> Iterator[ScriptEvent]:
+        if isinstance(entry, ScriptEvent):
+            if entry.target not in self._provider_of or entry.at < self._start:
+                raise InvalidSpec(
+                    "", str(entry), "this event belongs to another fleet, or to an earlier start"
+                )
+            yield entry
+            return
+        verb = _verb(entry)
+        names = entry[verb.value]
+        targets = [
+            self._target(verb, name)
+            for name in (names if isinstance(names, list | tuple) and names else [names])
+        ]
+        keys = {self._provider_of[target] for target in targets}
+        zones = self._providers.timezones(key for key in keys if key is not None and key in self._providers)
+        # A query has no time zone. Its author thinks in that of the other schedules.
+        zones = zones or self._providers.timezones(self._providers)
+        at = self._previous = self._instant(entry, "at", zones, self._start)
+        if at < self._start:
+            raise InvalidSpec(
+                "at",
+                entry["at"],
+                f"the simulation starts later, at {format_instant(self._start)}; start it earlier",
+            )
+        end, details = self._end(entry, zones, at), _details(verb, entry)
+        timezone = min(zones) if len(zones) == 1 else "UTC"
+        for target in dict.fromkeys(targets):
+            event = ScriptEvent(index=index, at=at, verb=verb, target=target, timezone=timezone, **details)
+            yield event
+            if end is not None:
+                yield attrs.evolve(event, at=end, verb=Verb.READABLE)
+
+    def _instant(self, entry: Mapping[str, Any], field: str, zones: set[str], since: datetime) -> datetime:
+        """Return a field's instant. Durations and weekdays count from `since`, hours from the last `at`."""
+        value = entry.get(field)
+        if isinstance(value, datetime):
+            return require_aware(value)
+        if isinstance(value, timedelta):
+            return later(since, value)
+        try:
+            typed = parse_time(str(value) if isinstance(value, str | int | date) else "")
+            if typed.span is None:
+                # `resolve` searches strictly after an instant, but events may share one.
+                since = later(since if typed.weekday is not None else self._previous, -timedelta.resolution)
+            return typed.resolve(self._start, zones, after=since)
+        except InvalidSpec as error:
+            raise InvalidSpec(field, value, error.remedy) from error
+
+    def _end(self, entry: Mapping[str, Any], zones: set[str], at: datetime) -> datetime | None:
+        """Return the end of an outage; None if it has none."""
+        if "until" in entry:
+            if "for" in entry:
+                raise InvalidSpec("for", entry["for"], "write either `for` or `until`")
+            field, end = "until", self._instant(entry, "until", zones, at)
+        elif "for" in entry:
+            field, length = "for", entry["for"]
+            try:
+                end = later(at, length if isinstance(length, timedelta) else parse_span(str(length)))
+            except InvalidSpec as error:
+                raise error.below(field) from error
+        else:
+            return None
+        if end <= at:
+            raise InvalidSpec(
+                field, entry[field], f"the outage must end after its start, {format_instant(at)}"
+            )
+        return end
+
+    def _target(self, verb: Verb, text: Any) -> _Key:
+        """Return the object that `[KIND/][NAMESPACE/]NAME` names."""
+        if not isinstance(text, str):
+            raise InvalidSpec(
+                verb.value,
+                text,
+                "write a name such as desk-7, floor-2/desk-7 or tbss/nights, or a list of names",
+            )
+        *before, name = text.split("/")
+        named = [key for key in self._by_name.get(name, ()) if _is_named(key, before)]
+        found = [key for key in named if not self._misfit(verb, key)]
+        if len(found) == 1:
+            return found[0]
+        if found:
+            remedy = f"say which: {listed(['/'.join(key) for key in found])}"
+        elif named:
+            remedy = self._misfit(verb, named[0])
+        else:
+            near = difflib.get_close_matches(name, self._by_name, n=1)
+            advice = f"did you mean {'/'.join(self._by_name[near[0]][0])}?" if near else "add its manifest"
+            remedy = f"no object is called so; {advice}"
+        raise InvalidSpec(verb.value, text, remedy)
+
+    def _misfit(self, verb: Verb, key: _Key) -> str:
+        """Return why a verb does not apply to an object; empty if it does."""
+        if key not in self._providers:
+            return "this is a machine; name a provider" if verb in (Verb.UNREADABLE, Verb.ANSWER) else ""
+        if verb in (Verb.RECLAIM, Verb.RELEASE):
+            return "this is a provider; name a machine"
+        if self._providers[key].logic is None:
+            return (
+                f"a simulation does not use the spec of this {key[0]}; use `answer`"
+                if verb is Verb.EDIT
+                else ""
+            )
+        return f"the answer of a {key[0]} follows from its spec; use `edit`" if verb is Verb.ANSWER else ""
+
+
+def _is_named(key: _Key, before: list[str]) -> bool:
+    """Return whether the parts before a name are the object's kind, its namespace, both, or none."""
+    kind, namespace, _ = key
+    if before in ([], [namespace]):
+        return True
+    word = before[0].lower().partition(".")[0]
+    return _KIND_NAMES.get(word, word) == kind.lower() and before[1:] in ([], [namespace])
+
+
+def _verb(entry: Any) -> Verb:
+    """Return the verb of an entry, after checking the names of its fields."""
+    if not isinstance(entry, Mapping):
+        raise InvalidSpec("", entry, f"write an event, such as {_EXAMPLE}")
+    verbs = [name for name in _FIELDS if name in entry]
+    if len(verbs) != 1:
+        raise InvalidSpec(
+            "", entry, f"write exactly one of {', '.join(_FIELDS)} in each event, such as {_EXAMPLE}"
+        )
+    known = ("at", verbs[0], *_FIELDS[verbs[0]])
+    for name, value in entry.items():
+        if name not in known:
+            raise InvalidSpec(str(name), value, f"unknown field; known here: {', '.join(known)}")
+    return Verb(verbs[0])
+
+
+def _details(verb: Verb, entry: Mapping[str, Any]) -> dict[str, Any]:
+    if verb is Verb.RECLAIM:
+        if not isinstance(reason := entry.get("reason", "requested by the script"), str):
+            raise InvalidSpec("reason", reason, "write a text: quote it")
+        return {"reason": reason}
+    if verb is Verb.EDIT:
+        if not isinstance(spec := entry.get("spec"), Mapping) or not spec:
+            raise InvalidSpec("spec", spec, "write the fields that change, such as `spec: {enabled: false}`")
+        return {"spec": spec}
+    if verb is Verb.ANSWER:
+        if not isinstance(active := entry.get("active"), bool):
+            raise InvalidSpec("active", active, "write `active: true` or `active: false`")
+        return {"active": active}
+    return {}

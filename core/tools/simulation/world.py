@@ -1,0 +1,311 @@
+"""A discrete-event simulation: a queue of timed events, the providers, and the machines with their reconcile.
+
+Nothing happens between events, so the cost of a simulated year depends only on the number of transitions. At
+each instant, every affected machine is reconciled until nothing changes any more. Every run checks that this
+ends, and that phases change only as `may_follow` permits.
+"""
+
+import heapq
+from collections import Counter
+from collections.abc import Iterable, Sequence
+from datetime import datetime, timedelta
+from typing import Any, Final
+
+import attrs
+
+from fivespot.core.decision.actions import Create, Delete, Role
+from fivespot.core.decision.knowledge import Absent, Known, value_of
+from fivespot.core.decision.observation import MachineView, ProviderView
+from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
+from fivespot.core.errors import InvalidSpec
+from fivespot.core.instant import later
+from fivespot.core.reconcile.hosts import Hosts
+from fivespot.core.tools.fleet import Fleet, Machine
+from fivespot.core.tools.simulation.delays import Delays
+from fivespot.core.tools.simulation.fake_cluster import cluster_from_status
+from fivespot.core.tools.simulation.fake_ports import FakePorts, complete
+from fivespot.core.tools.simulation.history import History
+from fivespot.core.tools.simulation.place import InvariantBroken, Place
+from fivespot.core.tools.simulation.plain_nodes import by_node, node_of
+from fivespot.core.tools.simulation.schedules import ProviderKey, Providers
+from fivespot.core.tools.simulation.script.effects import change_machine, change_provider
+from fivespot.core.tools.simulation.script.events import ScriptEvent, Verb
+
+_AT_ONCE: Final = Delays(provision=timedelta(), join=timedelta(), remove=timedelta())
+_PASSES: Final = 64
+"""Reconciles of one machine at one instant. A machine that still changes after so many would never stop."""
+
+
+@attrs.define(kw_only=True)
+class World:
+    """A fleet in virtual time. Only `run` advances `now`."""
+
+    start: datetime
+    now: datetime
+    policy: Policy
+    delays: Delays
+    providers: Providers
+    places: dict[str, Place]
+    references: dict[ProviderKey, list[str]]
+    _queue: list[tuple[datetime, int, str, Any, str]] = attrs.field(factory=list)
+    _count: int = 0
+    _views: dict[str, MachineView] = attrs.field(factory=dict)
+    _due: dict[str, None] = attrs.field(factory=dict)
+    _hosts: Hosts = attrs.field()
+    _boundaries: dict[ProviderKey, datetime] = attrs.field(factory=dict)
+    _unplayed: Counter[str | ProviderKey] = attrs.field(factory=Counter)
+
+    @_hosts.default
+    def _no_hosts_yet(self) -> Hosts:
+        return Hosts(
+            self._views, lambda it: self.places[it.metadata.key].fake.capi is not None, self._enqueue
+        )
+
+    @classmethod
+    def of(
+        cls, fleet: Fleet, start: datetime, *, policy: Policy = DEFAULT_POLICY, delays: Delays | None = None
+    ) -> "World":
+        """Return the fleet at `start`, before the first reconcile."""
+        providers = Providers(fleet.providers)
+        places: dict[str, Place] = {}
+        references: dict[ProviderKey, list[str]] = {}
+        for machine in fleet.machines:
+            key = machine.provider_key
+            view = attrs.evolve(
+                machine.view,
+                metadata=attrs.evolve(
+                    machine.view.metadata, uid=machine.view.metadata.uid or f"uid-{machine.key}"
+                ),
+            )
+            places[machine.key] = Place(
+                key=machine.key,
+                fake=cluster_from_status(view, machine.cluster, start),
+                provider=key,
+                history=History(start, (None, None)),
+            )
+            if key is not None:
+                references.setdefault(key, []).append(machine.key)
+        for sharing in by_node(fleet.machines):
+            node, keys = node_of(sharing[0].view), tuple(it.key for it in sharing)
+            for each in keys:
+                places[each].fake.node, places[each].same_node = node, keys
+        return cls(
+            start=start,
+            now=start,
+            # A simulated agent confirms its list once, and never fails.
+            policy=attrs.evolve(policy, agent_silent_after=None, label_hours=False),
+            delays=delays or Delays(),
+            providers=providers,
+            places=places,
+            references=references,
+        )
+
+    def run(self, end: datetime, script: Sequence[ScriptEvent] = ()) -> None:
+        """Simulate from `now` up to, but without, `end`. Raise InvalidSpec if an edit is refused."""
+        for event in script:
+            if event.verb is Verb.ANSWER and event.at == self.now:
+                # As for a schedule, the answer at the start has been the same for long.
+                change_provider(self.providers[event.target], event)
+        self._unplayed.update(event.machine or event.target for event in script)
+        for key in self.providers.members_first():
+            self._advance_provider(key)
+        for place in self.places.values():
+            self._note_start(place)
+            self._index(place)
+        self._due.clear()
+        self._begin_up()
+        self._settle(self.places)
+        for event in script:
+            self._at(event.at, "script", event)
+        while self._queue and self._queue[0][0] < end:
+            self._step()
+        self.now = end
+
+    def _begin_up(self) -> None:
+        """Start machines whose window opened long ago in their present phase, without a transition."""
+        delays, self.delays = self.delays, _AT_ONCE
+        settled = later(self.now, -(delays.provision + delays.join))
+        keys = [place.key for place in self.places.values() if self._has_been_open(place, settled)]
+        self._settle(keys)
+        while self._queue and self._queue[0][0] == self.now:
+            self._step()
+        self.delays = delays
+        for key in keys:
+            self.places[key].history.begin_with_last()
+
+    def _has_been_open(self, place: Place, settled: datetime) -> bool:
+        """Return whether the machine has no stored status, and has had one answer since `settled`."""
+        if (
+            place.fake.machine.status.phase is not None
+            or place.provider is None
+            or place.provider not in self.providers
+        ):
+            return False
+        since = self.providers.since(place.provider, self.now)
+        # A plain Node needs no time for a join.
+        return since is None or since <= settled or bool(place.same_node)
+
+    def seen_by(self, place_key: str) -> Known[ProviderView]:
+        """Return what the provider of a machine publishes now."""
+        key = self.places[place_key].provider
+        found = self.providers.get(key) if key is not None else None
+        return found.seen if found is not None else Absent(live=True)
+
+    def _step(self) -> None:
+        """Run all events of the next instant, then reconcile the machines that they affect."""
+        self.now = self._queue[0][0]
+        touched: list[str] = []
+        while self._queue and self._queue[0][0] == self.now:
+            _, _, what, key, uid = heapq.heappop(self._queue)
+            touched += self._happen(what, key, uid)
+        self._settle(touched)
+
+    def _happen(self, what: str, key: Any, uid: str) -> Iterable[str]:
+        if what == "boundary":
+            return self._advance_provider(key)
+        if what == "script":
+            try:
+                return self._play(key)
+            except InvalidSpec as error:
+                raise error.below(f"script[{key.index}]") from error
+        place = self.places[key]
+        if what == "wake":
+            if place.wake != self.now:
+                return ()
+            place.wake = None
+            return (key,)
+        place.under_way -= 1
+        if (cluster := value_of(place.fake.cluster)) is not None and cluster.paused:
+            return ()
+        if what == "provision":
+            place.fake.provision(uid)
+            self._cluster_api(later(self.now, self.delays.join), "join", place, uid)
+        elif what == "join":
+            place.fake.join(uid)
+        else:
+            place.fake.remove(uid)
+        return (key,)
+
+    def _play(self, event: ScriptEvent) -> Iterable[str]:
+        """Apply an event of the script. Return the machines that it affects."""
+        if event.machine is None:
+            change_provider(self.providers[event.target], event)
+            if event.verb is Verb.EDIT:
+                self.providers.link()
+            touched = self._advance_provider(event.target)
+        else:
+            place = self.places[event.machine]
+            touched = [place.key]
+            place.ignored.append(change_machine(place.fake, event))
+            self._index(place)
+            provider = Machine(view=place.fake.machine).provider_key
+            if provider is not None and provider != place.provider:
+                if place.provider is not None:
+                    self.references[place.provider].remove(place.key)
+                self.references.setdefault(provider, []).append(place.key)
+                place.provider = provider
+                place.history.moves.append((self.now, provider))
+        self._unplayed[event.machine or event.target] -= 1
+        return touched
+
+    def _advance_provider(self, key: ProviderKey) -> Iterable[str]:
+        changed = self.providers.advance(key, self.now)
+        wake_at = self.providers[key].wake_at
+        if wake_at is not None and wake_at != self._boundaries.get(key):
+            self._boundaries[key] = wake_at
+            self._at(wake_at, "boundary", key)
+        return [
+            machine
+            for provider in changed
+            for machine in self.references.get(provider, ())
+            if not self.places[machine].repeats(
+                self.now,
+                self.providers[provider],
+                scripted=bool(self._unplayed[provider] or self._unplayed[machine]),
+            )
+        ]
+
+    def _enqueue(self, keys: Iterable[str]) -> None:
+        self._due.update(dict.fromkeys(sorted(keys)))
+
+    def _index(self, place: Place) -> None:
+        """Report a changed machine to the hosts, as the controller's watch does."""
+        self._views[place.key] = place.fake.machine
+        if place.fake.gone:
+            del self._views[place.key]
+        self._hosts.changed(place.key)
+
+    def _settle(self, keys: Iterable[str]) -> None:
+        """Reconcile these machines, and those that wait for their hosts, until nothing changes."""
+        self._enqueue(keys)
+        while due := list(self._due):
+            for key in due:
+                place = self.places[key]
+                del self._due[key]
+                if all(not place.fake.gone and self._reconcile(place) for _ in range(_PASSES)):
+                    message = f"{key} did not come to rest at {self.now.isoformat()}"
+                    raise InvariantBroken(message)
+
+    def _reconcile(self, place: Place) -> bool:
+        """Run the controller's reconcile once, and record what it did. Return whether another one is due."""
+        fake, before, node = place.fake, place.fake.machine, place.fake.node
+        ports = FakePorts(
+            fake=fake, provider=self.seen_by(place.key), at=self.now, origin=self.start, hosts=self._hosts
+        )
+        result = complete(ports.reconciler(self.policy).reconcile(place.key, before, place.memory))
+        for decision in ports.stored:
+            place.stored(self.now, before.status, decision)
+        for action in ports.performed:
+            self._follow(place, action)
+        if fake.node is not node:
+            self._share_node(place)
+        if fake.gone:
+            status = fake.machine.status
+            text = "nothing is left"
+            place.note(self.now, status.phase, None, f"Deleted: {text}", status.decided_by, text)
+        if ports.stored or ports.performed or result.again:
+            self._index(place)
+            return True
+        self._wake(place, min(map(ports.instant, result.at), default=None))
+        return False
+
+    def _share_node(self, place: Place) -> None:
+        """Show a changed Node to the other machines that name it."""
+        for other in map(self.places.__getitem__, place.same_node):
+            if other.fake.node != place.fake.node:
+                other.fake.node, other.fake.agent_config = place.fake.node, place.fake.agent_config
+                self._enqueue([other.key])
+
+    def _follow(self, place: Place, action: object) -> None:
+        """Schedule what Cluster API does after an action."""
+        capi = place.fake.capi
+        if capi is None:
+            return
+        if isinstance(action, Create) and action.role is Role.MACHINE:
+            self._cluster_api(later(self.now, self.delays.provision), "provision", place, capi.metadata.uid)
+        elif isinstance(action, Delete) and action.role is Role.MACHINE:
+            self._cluster_api(later(self.now, self.delays.remove), "remove", place, capi.metadata.uid)
+
+    def _note_start(self, place: Place) -> None:
+        """Record the stored phase, and continue what Cluster API was doing when the status was stored."""
+        status, capi = place.fake.machine.status, place.fake.capi
+        if status.phase is not None:
+            place.note(self.now, None, status.phase, status.message or "", status.decided_by, check=False)
+        if capi is not None and place.fake.node is None:
+            self._cluster_api(later(self.now, self.delays.provision), "provision", place, capi.metadata.uid)
+        elif capi is not None and place.fake.node is not None and not place.fake.node.ready:
+            self._cluster_api(later(self.now, self.delays.join), "join", place, capi.metadata.uid)
+
+    def _wake(self, place: Place, at: datetime | None) -> None:
+        if at is not None and at != place.wake:
+            place.wake = at
+            self._at(at, "wake", place.key)
+
+    def _cluster_api(self, when: datetime, what: str, place: Place, uid: str) -> None:
+        """Schedule an event of Cluster API for a machine."""
+        place.under_way += 1
+        self._at(when, what, place.key, uid)
+
+    def _at(self, when: datetime, what: str, key: str | ProviderKey | ScriptEvent, uid: str = "") -> None:
+        self._count += 1
+        heapq.heappush(self._queue, (when, self._count, what, key, uid))

@@ -1,0 +1,166 @@
+"""The fleet after `kubectl apply`, from the answers of a dry run, or by kubectl's rules without a server.
+
+A stored object keeps its status, and the fields that neither this manifest nor the last applied one sets. So
+a kill switch, an override or a reclaim outlasts the change, as it does in a cluster.
+"""
+
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from functools import partial
+from typing import Any, Final
+
+import attrs
+
+from fivespot.core.api.admission import problems_of_update
+from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
+from fivespot.core.api.codec import decode, encode
+from fivespot.core.api.kinds import SCHEDULED_MACHINE, kind_of
+from fivespot.core.api.merge_patch import merged
+from fivespot.core.errors import InvalidSpec
+from fivespot.core.names import CAPI_GROUP, MACHINE_KIND
+from fivespot.core.tools.fleet import Document, Fleet, Machine, Problem, Provider, object_label
+from fivespot.core.tools.pauses import Pauses
+from fivespot.core.tools.views.apply_patch import apply_patch, last_applied
+
+_SWITCHES: Final = ("enabled", "killSwitch")
+
+
+def in_namespace(document: Document, namespace: str) -> Document:
+    """Return the document with this namespace, unless it has one."""
+    meta = document.body.get("metadata")
+    if not isinstance(meta, Mapping) or meta.get("namespace"):
+        return document
+    return attrs.evolve(document, body={**document.body, "metadata": {**meta, "namespace": namespace}})
+
+
+def namespaces_of(documents: Iterable[Document], allowed: AllowedGroups) -> list[str]:
+    """Return the namespaces that have a valid machine or provider. It decodes only the first of each."""
+    found: set[str] = set()
+    for document in documents:
+        meta = document.body.get("metadata")
+        if isinstance(meta, Mapping) and (namespace := str(meta.get("namespace"))) not in found:
+            alone = Fleet.from_documents([document], allowed=allowed)
+            if alone.machines or alone.providers:
+                found.add(namespace)
+    return sorted(found)
+
+
+def applied(
+    documents: Iterable[Document],
+    old: Fleet,
+    *,
+    prune: bool,
+    allowed: AllowedGroups = DEFAULT_GROUPS,
+    answers: Mapping[str, Mapping[str, Any]] | None = None,
+    client_side: bool = False,
+) -> Fleet:
+    """Return the fleet after the documents are applied. Each must have a namespace.
+
+    Objects of `old` without a uid are manifests, and are replaced. `prune` removes those without a document.
+    `answers` has the results of dry runs, by `object_label`. Without one, a spec that kubectl has not
+    recorded is replaced, but `client_side` removes none of its fields.
+    """
+    machines = {_label(each): each for each in old.machines if each.view.metadata.uid}
+    providers = {each.label: each for each in old.providers if each.body["metadata"].get("uid")}
+
+    def result(document: Document) -> Document:
+        label = object_label(document.body)
+        if answers and label in answers:
+            return attrs.evolve(document, body=answers[label])
+        if label in machines:
+            return _merged_with(document, _manifest(machines[label]), client_side=client_side)
+        if label in providers:
+            return _merged_with(document, providers[label].body, client_side=client_side)
+        return document
+
+    new = Fleet.from_documents(map(result, documents), allowed=allowed)
+    kept = Fleet() if prune else old
+    all_machines = (*kept.machines, *(_machine(each, machines.get(_label(each))) for each in new.machines))
+    all_providers = (*kept.providers, *(_provider(each, providers.get(each.label)) for each in new.providers))
+    return attrs.evolve(
+        new,
+        problems=(*new.problems, *_refused_edits(new, old)),
+        machines=tuple({each.key: each for each in all_machines}.values()),
+        providers=tuple({each.key: each for each in all_providers}.values()),
+    )
+
+
+def stored_objects(fleet: Fleet) -> dict[str, Callable[[], Mapping[str, Any]]]:
+    """Return a function for each `object_label` that returns the object. All at once take much memory."""
+    machines = {_label(each): partial(_manifest, each) for each in fleet.machines}
+    return {**machines, **{each.label: partial(dict, each.body) for each in fleet.providers}}
+
+
+def applied_pauses(documents: Iterable[Document]) -> Pauses:
+    """Return the Clusters whose manifests set `spec.paused`. Other manifests do not change a pause."""
+    found = Pauses()
+    for body in (each.body for each in documents):
+        spec, of_capi = body.get("spec"), str(body.get("apiVersion")).startswith(f"{CAPI_GROUP}/")
+        if of_capi and body.get("kind") == "Cluster" and isinstance(spec, Mapping) and "paused" in spec:
+            found.add("Cluster", body)
+    return found
+
+
+def provider_spec(provider: Provider) -> object:
+    """Return the spec with its defaults, so that a manifest equals the stored object."""
+    kind, spec = kind_of(provider.api_version, provider.kind), provider.body.get("spec") or {}
+    try:
+        return decode(spec, kind.model) if kind is not None else spec
+    except InvalidSpec:
+        return spec
+
+
+def _refused_edits(new: Fleet, old_fleet: Fleet) -> Iterator[Problem]:
+    machines = {each.key: each for each in old_fleet.machines}
+    for machine in new.machines:
+        old = machines.get(machine.key)
+        if old is None or old.view.spec in (None, machine.view.spec):
+            continue
+        # The rules of `spec.node` need no status, so they hold for two manifests, too.
+        if old.view.metadata.uid or old.view.intent.node_name or machine.view.intent.node_name:
+            before = {**_manifest(old), "status": encode(old.view.status)}
+            for error in problems_of_update(SCHEDULED_MACHINE, _manifest(machine), before):
+                yield machine.origin.problem(_label(machine), error)
+
+
+def _label(machine: Machine) -> str:
+    return f"{MACHINE_KIND} {machine.key}"
+
+
+def _manifest(machine: Machine) -> Mapping[str, Any]:
+    view = machine.view
+    switches = dict(zip(_SWITCHES, (view.intent.enabled, view.intent.kill_switch), strict=True))
+    return {
+        "metadata": {"labels": dict(view.metadata.labels), "annotations": dict(view.metadata.annotations)},
+        "spec": encode(view.spec) if view.spec is not None else switches,
+    }
+
+
+def _merged_with(document: Document, stored: Mapping[str, Any], *, client_side: bool) -> Document:
+    last = last_applied(stored)
+    if last is None and not client_side:
+        # Server-side apply, Flux and Helm write none. Assume that people set only the switches by hand.
+        spec = stored.get("spec")
+        fields = spec.items() if isinstance(spec, Mapping) else ()
+        last = {"spec": {key: value for key, value in fields if key not in _SWITCHES}}
+    return attrs.evolve(document, body=merged(stored, apply_patch(last, document.body)))
+
+
+def _machine(new: Machine, stored: Machine | None) -> Machine:
+    if stored is None:
+        return new
+    meta = attrs.evolve(
+        stored.view.metadata, labels=new.view.metadata.labels, annotations=new.view.metadata.annotations
+    )
+    view = attrs.evolve(new.view, metadata=meta, status=stored.view.status)
+    return attrs.evolve(
+        new, view=view, cluster=new.cluster or stored.cluster, machine_paused=stored.machine_paused
+    )
+
+
+def _provider(new: Provider, stored: Provider | None) -> Provider:
+    if stored is None:
+        return new
+    if provider_spec(new) == provider_spec(stored):
+        return stored
+    meta = {**new.body["metadata"], "generation": (stored.body["metadata"].get("generation") or 1) + 1}
+    return attrs.evolve(new, body={**new.body, "metadata": meta, "status": stored.body.get("status")})

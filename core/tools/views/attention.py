@@ -1,0 +1,94 @@
+"""What needs attention in a fleet from a cluster: the checks of `doctor` that need no other objects."""
+
+from collections.abc import Iterator, Sequence
+from datetime import datetime
+
+from fivespot.core.api import reasons
+from fivespot.core.decision.knowledge import Absent, Known, Present
+from fivespot.core.decision.lending import is_switched_off
+from fivespot.core.decision.observation import MachineView, ProviderView
+from fivespot.core.decision.reclaim.manual import release_command
+from fivespot.core.decision.want.verdict import verdict_of
+from fivespot.core.text import listed
+from fivespot.core.tools.doctor import checks, fleet_health
+from fivespot.core.tools.doctor.checks import Diagnosis, Grade, warning
+from fivespot.core.tools.fleet import Fleet
+from fivespot.core.tools.simulation.schedules import answering
+
+
+def needs_attention(fleet: Fleet, now: datetime) -> tuple[Diagnosis, ...]:
+    """Return the findings with their remedies, failures first. None quotes a refused value, such as a key."""
+    machines, known = [each.view for each in fleet.machines], _providers(fleet)
+    providers = [each for each in checks.providers(known, now) if each.level is not Grade.OK]
+    # A provider without an answer is one finding, not also one for its machines.
+    repeated = _unresolved_reasons(machines) if providers else set()
+    repeated.add(fleet_health.HELD)  # `_awaiting_release` has a shorter text
+    found = [
+        *(
+            warning(
+                each.object, f"{each.field} cannot be read, so the forecast may be wrong".strip(), each.remedy
+            )
+            for each in fleet.problems
+        ),
+        *providers,
+        *_invalid(machines),
+        *(each for each in fleet_health.problems(fleet.machines, known, now) if each.subject not in repeated),
+        *_awaiting_release(machines),
+    ]
+    return tuple(sorted(checks.shortened(found), key=lambda each: each.level is not Grade.FAILED))
+
+
+def holdups(fleet: Fleet, now: datetime) -> tuple[Diagnosis, ...]:
+    """Return the findings that a machine does not follow its target, or a schedule not its clock."""
+    known = _providers(fleet)
+    answering_now = {key: each for key, each in known.items() if verdict_of(each, key[1]).resolved}
+    late = (each for each in checks.providers(answering_now, now) if each.level is not Grade.OK)
+    subjects = (fleet_health.OUTDATED, reasons.LENT_TOO_LONG, reasons.PAUSED)
+    found = fleet_health.problems(fleet.machines, known, now)
+    return (*late, *(each for each in found if each.subject in subjects))
+
+
+def _providers(fleet: Fleet) -> checks.Providers:
+    """Return the providers that machines need, without the kinds that the user may not read."""
+    views: dict[object, Known[ProviderView]] = {
+        each.key: Present(answering(each).view) for each in fleet.providers
+    }
+    unreadable = {problem.object for problem in fleet.problems}
+    return {
+        (machine.view.metadata.namespace, reference): views.get(machine.provider_key, Absent(live=True))
+        for machine in fleet.machines
+        if (reference := machine.view.intent.schedule) is not None and reference.kind not in unreadable
+        if not is_switched_off(machine.view)
+    }
+
+
+def _unresolved_reasons(machines: Sequence[MachineView]) -> set[str | None]:
+    spots = (each.status.spot_schedule for each in machines)
+    # The controller may be unable to read a provider that the user can read.
+    return {spot.reason for spot in spots if spot and not spot.resolved} - {reasons.PROVIDER_UNREADABLE}
+
+
+def _grade(reason: str) -> Grade:
+    return checks.level_of(reasons.row_of(reason).severity)
+
+
+def _invalid(machines: Sequence[MachineView]) -> Iterator[Diagnosis]:
+    for machine in machines:
+        for problem in machine.problems[:1]:
+            yield Diagnosis(
+                _grade(reasons.REFERENCES_INVALID),
+                machine.metadata.key,
+                f"{problem.field} is invalid",
+                problem.remedy,
+            )
+
+
+def _awaiting_release(machines: Sequence[MachineView]) -> Iterator[Diagnosis]:
+    """Yield one finding for the reclaims that only a person can end."""
+    if held := [*filter(None, map(fleet_health.awaiting_release, machines))]:
+        first, others = held[0], [f"{each.namespace}/{each.name}" for each in held[1:]]
+        also = f" (also {listed(others)})" if others else ""
+        message = f"{first.namespace}/{first.name} stays out until it is released: {first.reason}{also}"
+        yield Diagnosis(
+            _grade(fleet_health.HELD), "Reclaimed", message, release_command(first.namespace, first.name)
+        )

@@ -1,0 +1,279 @@
+"""Compare two fleets: the machines that would leave or join at once, and the hours gained and lost."""
+
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from datetime import datetime, timedelta
+from typing import Any, Final
+
+import attrs
+
+from fivespot.core.text import listed
+from fivespot.core.tools.calendar.intervals import Interval, hours_of, merged, within, without
+from fivespot.core.tools.explanation import verdicts
+from fivespot.core.tools.fleet import Fleet, Machine
+from fivespot.core.tools.simulation.delays import Delays
+from fivespot.core.tools.simulation.run import simulate
+from fivespot.core.tools.simulation.unknown_answers import unknown_answers
+from fivespot.core.tools.views.activity import Activity
+from fivespot.core.tools.views.applying import provider_spec
+from fivespot.core.tools.views.days import Day, local_days
+from fivespot.core.tools.views.possible_answers import MOST_COMBINED, scenarios
+from fivespot.core.tools.views.right_now import Explained, held_answers, leaving, with_answers
+from fivespot.core.tools.views.timelines import Timeline, machine_hours, main_zone, timelines
+
+_NO_DELAYS: Final = Delays(provision=timedelta(), join=timedelta(), remove=timedelta())
+"""With these, the times of a difference are the times in the schedules."""
+_NOW: Final = "right now"
+
+
+@attrs.frozen(kw_only=True)
+class GainAndLoss:
+    """The time that each of some machines gains and loses."""
+
+    machines: tuple[str, ...]
+    gained: tuple[Interval, ...]
+    lost: tuple[Interval, ...]
+
+
+@attrs.frozen(kw_only=True)
+class ChangedDay:
+    """The machine-hours that a day gains and loses, and when at least one machine does so."""
+
+    day: Day
+    machines: int
+    hours_gained: float
+    hours_lost: float
+    gained: tuple[Interval, ...]
+    lost: tuple[Interval, ...]
+
+
+@attrs.frozen(kw_only=True)
+class Difference:
+    """What changes if the new fleet replaces the old one at `start`. Machines are `namespace/name`.
+
+    Attributes:
+        timezone: of the days.
+        leaving, joining: the machines that do so at `start`, each with the reason.
+        after_pause: the machines for which a pause delays the change, each with the paused object.
+        possible: the machines that change otherwise with another answer of a provider, each with the effect.
+        relabelled: the machines whose labels differ, each with the changes.
+        guesses: why the new fleet may not be what an apply stores.
+        added, removed: the machines that only one fleet has.
+        edited: `Kind namespace/name` of the objects whose specs differ, with or without an effect.
+        warnings: about the providers of the new fleet that are missing, or cannot be computed.
+    """
+
+    start: datetime
+    end: datetime
+    timezone: str
+    leaving: Mapping[str, str]
+    joining: Mapping[str, str]
+    added: tuple[str, ...]
+    removed: tuple[str, ...]
+    edited: tuple[str, ...]
+    warnings: tuple[str, ...]
+    hours_before: float
+    hours_after: float
+    shifts: tuple[GainAndLoss, ...]
+    days: tuple[ChangedDay, ...]
+    after_pause: Mapping[str, str] = attrs.field(factory=dict)
+    possible: Mapping[str, str] = attrs.field(factory=dict)
+    relabelled: Mapping[str, str] = attrs.field(factory=dict)
+    guesses: tuple[str, ...] = ()
+
+    @property
+    def hours_gained(self) -> float:
+        """Machine-hours that only the new fleet lends."""
+        return sum((day.hours_gained for day in self.days), 0.0)
+
+    @property
+    def hours_lost(self) -> float:
+        """Machine-hours that only the old fleet lends."""
+        return sum((day.hours_lost for day in self.days), 0.0)
+
+    @property
+    def differs(self) -> bool:
+        """Whether a machine is added, removed, or lent at other times: now, after a pause, or possibly."""
+        certain = (self.leaving, self.joining, self.added, self.removed, self.shifts)
+        return any((*certain, self.after_pause, self.possible))
+
+
+def compare(
+    old: Fleet, new: Fleet, start: datetime, end: datetime, timezone: str | None = None
+) -> Difference:
+    """Simulate both fleets. The default zone is that of most machines that change."""
+    found = _compare(old, new, start, end, timezone)
+    found = attrs.evolve(found, possible=_possible(old, new, found), relabelled=dict(_relabelled(old, new)))
+    machines = {each.key: each for each in (*old.machines, *new.machines)}
+    paused = {key: each.paused_by for key, each in sorted(machines.items()) if each.paused_by}
+    # A pause does not keep the kill switch from closing a plain Node.
+    intents = {key: machines[key].view.intent for key in paused}
+    paused = {
+        key: by for key, by in paused.items() if not (intents[key].node_name and intents[key].kill_switch)
+    }
+    if not paused:
+        return found
+    later = _compare(_unpaused(old), _unpaused(new), start, end, timezone)
+    changed = {*later.leaving, *later.joining, *(key for shift in later.shifts for key in shift.machines)}
+    leaves = {key: why for key, why in found.leaving.items() if key not in paused}
+    for key in found.leaving.keys() & paused.keys():
+        if intents[key].kill_switch:
+            leaves[key] = f"{found.leaving[key]}; its pods stop, but its Node stays until the pause ends"
+    return attrs.evolve(
+        found,
+        leaving=dict(sorted(leaves.items())),
+        after_pause={key: f"paused by {by}" for key, by in paused.items() if key in changed},
+    )
+
+
+def shared_hosts(machines: Iterable[Machine], compared: Collection[str]) -> Iterator[str]:
+    """Yield a warning for each host that a compared machine and another one name."""
+    by_host: dict[tuple[str, str], set[str]] = {}
+    for machine in machines:
+        by_host.setdefault((machine.view.host, machine.view.intent.node_name), set()).add(machine.key)
+    for (host, node), keys in sorted(by_host.items()):
+        if not host or len(keys) == 1 or not any(key in compared for key in keys):
+            continue
+        if node:
+            shared, effect = f"Node {node}", "one lends it, and the others are refused"
+        else:
+            shared = f"host {host}"
+            effect = (
+                "one waits while another has it"
+                if len({key.partition("/")[0] for key in keys}) == 1
+                else "machines of different namespaces do not take turns, so both may install it at once"
+            )
+        yield f"{listed(sorted(keys))} name the same {shared}: {effect}; correct or delete one"
+
+
+def _possible(old: Fleet, new: Fleet, found: Difference) -> dict[str, str]:
+    """Return the effects that `found` lacks, because it knows at most one answer of some providers."""
+    known, possible = _effects(found), dict[str, str]()
+    for each in scenarios(_unpaused(old), _unpaused(new)):
+        for key, effect in _effects(_compare(each.old, each.new, found.start, found.end, "UTC")).items():
+            if effect != known.get(key) and (
+                key not in possible or (_NOW in effect and _NOW not in possible[key])
+            ):
+                possible[key] = f"if {each.condition(key)}: {effect}"
+        if found.edited:
+            many = (key for key, unknowns in each.unknowns.items() if len(unknowns) > MOST_COMBINED)
+            possible = dict.fromkeys(many, "too many unknown answers to compare all combinations") | possible
+    return dict(sorted(possible.items()))
+
+
+def _effects(found: Difference) -> dict[str, str]:
+    parts = {key: [f"leaves {_NOW}"] for key in found.leaving} | {
+        key: [f"joins {_NOW}"] for key in found.joining
+    }
+    for shift in found.shifts:
+        spans = (("gains", shift.gained), ("loses", shift.lost))
+        hours = [f"{verb} {hours_of(each):,.1f} h" for verb, each in spans if each]
+        for key in shift.machines:
+            parts.setdefault(key, []).extend(hours)
+    return {key: ", ".join(each) for key, each in parts.items()}
+
+
+def _relabelled(old: Fleet, new: Fleet) -> Iterator[tuple[str, str]]:
+    labels = {each.key: each.view.metadata.labels for each in old.machines}
+    for machine in new.machines:
+        after = machine.view.metadata.labels
+        if (before := labels.get(machine.key, after)) != after:
+            changed = [(*it, "-") for it in before.items() - after.items()]
+            changed += [(*it, "+") for it in after.items() - before.items()]
+            changed.sort(key=lambda it: it[0])
+            yield machine.key, " ".join(f"{sign}{key}={value}" for key, value, sign in changed)
+
+
+def _unpaused(fleet: Fleet) -> Fleet:
+    """Return the fleet without the pauses of Cluster API's objects."""
+    machines = (
+        attrs.evolve(each, cluster=each.cluster and attrs.evolve(each.cluster, paused=False))
+        for each in fleet.machines
+    )
+    return attrs.evolve(fleet, machines=tuple(machines))
+
+
+def _compare(old: Fleet, new: Fleet, start: datetime, end: datetime, timezone: str | None) -> Difference:
+    before, was = _outcome(old, start, end)
+    after, will_be = _outcome(new, start, end)
+    if held := held_answers(was, will_be):
+        after, will_be = _outcome(with_answers(new, held), start, end)
+    # A wanted machine may wait for its host, and a paused one stays as it is.
+    lent, will_be_lent = _lent_at(start, before), _lent_at(start, after)
+    stays = {key for key, it in was.items() if key in will_be_lent or (it.target.up and key not in lent)}
+    pairs: dict[tuple[Timeline | None, Timeline | None], list[str]] = {}
+    for key in sorted(before.keys() | after.keys()):
+        pairs.setdefault((before.get(key), after.get(key)), []).append(key)
+    shifts = {pair: shift for pair, keys in pairs.items() if (shift := _shift(*pair, keys))}
+    timezone = timezone or main_zone(each for pair in shifts or pairs for each in pair if each is not None)
+    return Difference(
+        start=start,
+        end=end,
+        timezone=timezone,
+        leaving={key: why for key, why in leaving(was, will_be).items() if key not in stays},
+        joining={key: will_be[key].target.why for key in sorted(will_be_lent - lent)},
+        added=tuple(sorted(after.keys() - before.keys())),
+        removed=tuple(sorted(before.keys() - after.keys())),
+        edited=edited_specs(old, new),
+        warnings=unknown_answers(new),
+        hours_before=machine_hours(dict.fromkeys(before.values())),
+        hours_after=machine_hours(dict.fromkeys(after.values())),
+        shifts=tuple(shifts.values()),
+        days=tuple(_changed_days(list(shifts.values()), local_days(start, end, timezone))),
+    )
+
+
+def _outcome(fleet: Fleet, start: datetime, end: datetime) -> tuple[dict[str, Timeline], Explained]:
+    """Return the timeline of each machine, and whether and why it is wanted at `start`."""
+    run = simulate(fleet, start=start, end=end, delays=_NO_DELAYS)
+    groups = {
+        keys[0]: keys for group in run.groups if (keys := [f"{it.namespace}/{it.name}" for it in group])
+    }
+    first = attrs.evolve(fleet, machines=tuple(it for it in fleet.machines if it.key in groups))
+    wanted = {key: verdict for verdict in verdicts(first, start) for key in groups[verdict.machine]}
+    return {key: group for group in timelines(run) for key in group.machines}, dict(sorted(wanted.items()))
+
+
+def _lent_at(at: datetime, machines: Mapping[str, Timeline]) -> set[str]:
+    lent = {it for it in set(machines.values()) if any(start == at for start, _ in it.spans(Activity.LENT))}
+    return {key for key, timeline in machines.items() if timeline in lent}
+
+
+def _shift(before: Timeline | None, after: Timeline | None, machines: Sequence[str]) -> GainAndLoss | None:
+    old, new = (each.spans(Activity.LENT) if each is not None else () for each in (before, after))
+    if old == new:
+        return None
+    return GainAndLoss(
+        machines=tuple(machines), gained=tuple(without(new, old)), lost=tuple(without(old, new))
+    )
+
+
+def _changed_days(shifts: Sequence[GainAndLoss], days: Sequence[Day]) -> Iterator[ChangedDay]:
+    for day in days:
+        parts = [
+            (
+                len(each.machines),
+                within(each.gained, day.start, day.end),
+                within(each.lost, day.start, day.end),
+            )
+            for each in shifts
+        ]
+        if machines := sum(count for count, gained, lost in parts if gained or lost):
+            yield ChangedDay(
+                day=day,
+                machines=machines,
+                hours_gained=sum(count * hours_of(gained) for count, gained, _ in parts),
+                hours_lost=sum(count * hours_of(lost) for count, _, lost in parts),
+                gained=tuple(merged(span for _, gained, _ in parts for span in gained)),
+                lost=tuple(merged(span for _, _, lost in parts for span in lost)),
+            )
+
+
+def edited_specs(old: Fleet, new: Fleet) -> tuple[str, ...]:
+    """Return `Kind namespace/name` of the objects that both fleets have, with different specs."""
+    before, after = _specs(old), _specs(new)
+    return tuple(sorted(label for label, spec in after.items() if before.get(label, spec) != spec))
+
+
+def _specs(fleet: Fleet) -> dict[str, Any]:
+    machines = {f"ScheduledMachine {each.key}": each.view.spec for each in fleet.machines}
+    return machines | {each.label: provider_spec(each) for each in fleet.providers}

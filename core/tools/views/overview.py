@@ -1,0 +1,132 @@
+"""A fleet at a glance: its totals, its timelines with their explanations, and its next changes."""
+
+from collections import Counter
+from collections.abc import Iterator, Mapping
+from datetime import datetime, timedelta
+from itertools import accumulate
+from typing import Final
+
+import attrs
+
+from fivespot.core.tools.doctor.checks import Diagnosis, Grade
+from fivespot.core.tools.explanation import Explanation, verdicts
+from fivespot.core.tools.fleet import Fleet
+from fivespot.core.tools.simulation.results import Run
+from fivespot.core.tools.simulation.run import simulate
+from fivespot.core.tools.views.activity import WANTED, Activity, activity_of
+from fivespot.core.tools.views.attention import needs_attention
+from fivespot.core.tools.views.obstacles import Obstacles
+from fivespot.core.tools.views.timelines import Timeline, timelines
+
+FORECAST: Final = timedelta(days=7)
+_AT_REST: Final = (Activity.LENT, Activity.NOT_LENT)
+
+
+@attrs.frozen(kw_only=True)
+class NextChange:
+    """Machines of one namespace begin to join, or to leave."""
+
+    at: datetime
+    joins: bool
+    machines: tuple[str, ...]
+
+
+@attrs.frozen(kw_only=True)
+class Overview:
+    """A fleet from `start` up to, but without, `end`.
+
+    Attributes:
+        live: whether `start` is the present of a cluster. Otherwise everything is simulated.
+        totals: the number of machines with each activity at `start`.
+        unchecked: what could not be read in the cluster, so that `attention` may be incomplete.
+        scripted: whether a script has added events to the simulation.
+        warnings: those of a simulation of manifests.
+    """
+
+    fleet: Fleet
+    start: datetime
+    end: datetime
+    live: bool
+    totals: Mapping[Activity, int]
+    groups: tuple[Timeline, ...]
+    attention: tuple[Diagnosis, ...] = ()
+    unchecked: tuple[Diagnosis, ...] = ()
+    scripted: bool = False
+    warnings: tuple[str, ...] = ()
+
+    def explanations(self) -> Mapping[Timeline, Explanation]:
+        """Explain the first machine of each group at `start`."""
+        groups = {group.machines[0]: group for group in self.groups if group.names}
+        first = attrs.evolve(
+            self.fleet, machines=tuple(each for each in self.fleet.machines if each.key in groups)
+        )
+        return {groups[found.machine]: found for found in verdicts(first, self.start, stored=self.live)}
+
+    def capacity(self) -> list[tuple[datetime, int]]:
+        """Return the number of lent machines at `start`, and at each instant at which it may change."""
+        steps = Counter({self.start: 0})
+        for group in self.groups:
+            for start, end in group.spans(Activity.LENT):
+                steps[start] += len(group.names)
+                steps[end] -= len(group.names)
+        instants = sorted(steps)
+        return list(zip(instants, accumulate(steps[at] for at in instants), strict=True))
+
+    def next_changes(self) -> Iterator[NextChange]:
+        """Yield the joins and removals after `start`, in order of time. A paused machine has none."""
+        paused = {each.key for each in self.fleet.machines if each.paused_by}
+        found: dict[tuple[datetime, bool, str], list[Timeline]] = {}
+        for group in self.groups:
+            for span in group.spans(*WANTED) if group.names else ():
+                for at, joins in zip(span, (True, False), strict=True):
+                    if self.start < at < self.end:
+                        found.setdefault((at, joins, group.namespace), []).append(group)
+        for (at, joins, _), groups in sorted(found.items()):
+            if machines := sorted({key for group in groups for key in group.machines} - paused):
+                yield NextChange(at=at, joins=joins, machines=tuple(machines))
+
+
+def of_run(fleet: Fleet, run: Run) -> Overview:
+    """Return the overview of a simulation of this fleet."""
+    groups = timelines(run, {})
+    totals = Counter(group.periods[0].activity for group in groups if group.periods for _ in group.names)
+    return Overview(
+        fleet=fleet,
+        start=run.start,
+        end=run.end,
+        live=False,
+        totals=totals,
+        groups=groups,
+        scripted=bool(run.script),
+        warnings=run.warnings,
+    )
+
+
+def _reported_causes(fleet: Fleet) -> Iterator[tuple[str, tuple[str, ...]]]:
+    """Yield why each machine waits, without its own names. A machine that is at rest has no entry."""
+    for machine in fleet.machines:
+        status = machine.view.status
+        if machine.paused_by or activity_of(status.phase, status.decided_by) not in _AT_REST:
+            message = status.message or ""
+            # One name may be a part of the other.
+            for name in sorted((machine.view.metadata.name, machine.view.intent.node_name), key=len)[::-1]:
+                message = message.replace(name, "")
+            yield machine.key, (status.phase or "", message, machine.paused_by)
+
+
+def of_cluster(fleet: Fleet, now: datetime, obstacles: Obstacles | None = None) -> Overview:
+    """Return the present as the statuses have it, and a forecast that begins with them."""
+    obstacles = obstacles or Obstacles()
+    fleet = fleet.with_pauses(obstacles.pauses)
+    statuses = (each.view.status for each in fleet.machines)
+    findings = (*obstacles.no_leader, *needs_attention(fleet, now))
+    return Overview(
+        fleet=fleet,
+        start=now,
+        end=now + FORECAST,
+        live=True,
+        totals=Counter(activity_of(status.phase, status.decided_by) for status in statuses),
+        groups=timelines(simulate(fleet, start=now, end=now + FORECAST), dict(_reported_causes(fleet))),
+        attention=tuple(sorted(findings, key=lambda each: each.level is not Grade.FAILED)),
+        unchecked=obstacles.unchecked,
+    )

@@ -1,0 +1,52 @@
+"""The machines that leave at the instant of a change, also if manifests lack a provider's answer."""
+
+from collections.abc import Mapping
+from typing import TypeAlias
+
+import attrs
+
+from fivespot.core.api.machine_status import Decider, SpotScheduleStatus
+from fivespot.core.tools.explanation import Explanation
+from fivespot.core.tools.fleet import Fleet, Machine
+
+Explained: TypeAlias = Mapping[str, Explanation]
+"""By `namespace/name` of the machine."""
+
+
+def leaving(old: Explained, new: Explained) -> dict[str, str]:
+    """Return the machines that leave, each with the reason. A manifest without an answer may be lent."""
+    found = {}
+    for key, was in old.items():
+        if key in new and (new[key].target.up or (_is_unknown(was) and _is_unknown(new[key]))):
+            continue
+        why = new[key].target.why if key in new else "the ScheduledMachine is removed"
+        if was.target.up:
+            found[key] = why
+        elif _is_unknown(was):
+            found[key] = f"if it is lent: {why}"
+    return found
+
+
+def held_answers(old: Explained, new: Explained) -> dict[str, SpotScheduleStatus]:
+    """Return the last answers that keep machines lent after the change. Only a cluster stores them."""
+    return {
+        key: SpotScheduleStatus(resolved=True, active=True, held_from=was.provider)
+        for key, was in old.items()
+        if was.verdict.active and key in new and _is_unknown(new[key])
+    }
+
+
+def with_answers(fleet: Fleet, answers: Mapping[str, SpotScheduleStatus]) -> Fleet:
+    """Return the fleet with these last answers in the statuses of its machines."""
+
+    def answered(machine: Machine) -> Machine:
+        status = attrs.evolve(machine.view.status, spot_schedule=answers[machine.key])
+        return attrs.evolve(machine, view=attrs.evolve(machine.view, status=status))
+
+    return attrs.evolve(
+        fleet, machines=tuple(answered(it) if it.key in answers else it for it in fleet.machines)
+    )
+
+
+def _is_unknown(found: Explanation) -> bool:
+    return found.phase is None and found.target.decider is Decider.NEVER_RESOLVED

@@ -1,0 +1,173 @@
+"""Merge the machines of a run into groups with the same provider and the same timeline."""
+
+from collections import Counter
+from collections.abc import Hashable, Iterable, Iterator, Mapping
+from datetime import datetime
+from typing import Final, NamedTuple
+
+import attrs
+
+from fivespot.core.api import reasons
+from fivespot.core.decision.phase import Phase
+from fivespot.core.tools.calendar.intervals import Interval, clipped, hours_of, merged
+from fivespot.core.tools.simulation.history import Change
+from fivespot.core.tools.simulation.results import MachineStory, ProviderStory, Run
+from fivespot.core.tools.simulation.schedules import ProviderKey
+from fivespot.core.tools.views.activity import WANTED, Activity, activity_of
+
+_OWN_CAUSE: Final = (Phase.EMERGENCY_REMOVE, Phase.DISABLED, Phase.ERROR)
+"""In these phases, two machines of one schedule may have different causes."""
+
+
+class Period(NamedTuple):
+    """One activity from `start` up to, but without, `end`. `cause` is why; empty for a usual join."""
+
+    start: datetime
+    end: datetime
+    activity: Activity
+    cause: str = ""
+
+
+@attrs.frozen(kw_only=True, eq=False)
+class Timeline:
+    """What each machine of a group does.
+
+    Attributes:
+        names: of the machines. The causes are those of the first one. Empty for a provider without machines.
+        timezone: of the provider.
+        periods: in order. They end early if the machines are deleted.
+        unanswered: when the provider has no answer, so that the machines stay as they are.
+    """
+
+    namespace: str
+    names: tuple[str, ...]
+    provider: ProviderKey | None
+    timezone: str
+    periods: tuple[Period, ...]
+    unanswered: tuple[Interval, ...] = ()
+
+    @property
+    def machines(self) -> list[str]:
+        """`namespace/name` of each machine."""
+        return [f"{self.namespace}/{name}" for name in self.names]
+
+    @property
+    def schedule(self) -> str:
+        """`namespace/name` of the provider."""
+        return f"{self.namespace}/{self.provider[2] if self.provider else '(no schedule)'}"
+
+    @property
+    def hours(self) -> float:
+        """The hours for which one machine is lent."""
+        return hours_of(self.spans(Activity.LENT))
+
+    def spans(self, *activities: Activity) -> tuple[Interval, ...]:
+        """Return when the machines have one of the activities."""
+        return tuple(merged((each.start, each.end) for each in self.periods if each.activity in activities))
+
+
+def timelines(run: Run, causes: Mapping[str, Hashable] | None = None) -> tuple[Timeline, ...]:
+    """Return the groups by schedule, the largest first. Without machines, each provider has one.
+
+    A view that shows why machines wait gives `causes`: those that a cluster reports, by `namespace/name`.
+    Then only machines with the same causes, reported or simulated, share a group.
+    """
+    if not run.machines:
+        return tuple(_of_provider(story) for story in run.providers)
+    groups: dict[Hashable, tuple[MachineStory, list[str]]] = {}
+    courses: dict[Hashable, int] = {}
+    for stories in run.groups:
+        course = courses.setdefault(_course(stories[0]), len(courses))
+        waits = causes is not None and any(map(_waits_for_host, stories[0].changes))
+        for story in stories:
+            hosts = tuple(each.cause for each in story.changes if _waits_for_host(each)) if waits else ()
+            reported = causes.get(f"{story.namespace}/{story.name}") if causes else None
+            groups.setdefault((course, hosts, reported), (story, []))[1].append(story.name)
+    providers = {(story.kind, story.namespace, story.name): story for story in run.providers}
+    found = []
+    for story, names in groups.values():
+        provider = providers.get(story.provider) if story.provider else None
+        found.append(
+            Timeline(
+                namespace=story.namespace,
+                names=tuple(sorted(names)),
+                provider=story.provider,
+                timezone=provider.timezone if provider else "UTC",
+                periods=tuple(_periods(story)),
+                unanswered=tuple(merged(_without_answer(story, providers, run))),
+            )
+        )
+    return tuple(sorted(found, key=lambda each: (each.schedule, -len(each.names))))
+
+
+def machine_hours(groups: Iterable[Timeline]) -> float:
+    """Return the hours lent, summed over all machines."""
+    return sum((group.hours * len(group.names) for group in groups), 0.0)
+
+
+def main_zone(groups: Iterable[Timeline]) -> str:
+    """Return the time zone of most machines."""
+    zones = Counter[str]()
+    for group in groups:
+        zones[group.timezone] += len(group.names)
+    return max(zones, key=zones.__getitem__, default="UTC")
+
+
+def _course(story: MachineStory) -> Hashable:
+    """Return a value that is equal for the machines of one group."""
+    changes = story.changes
+    steps = tuple((each.at, each.after, each.decided_by) for each in changes)
+    causes = tuple(each.cause.replace(story.name, "") for each in changes if each.after in _OWN_CAUSE)
+    return story.namespace, story.provider, story.moves, steps, causes
+
+
+def _waits_for_host(change: Change) -> bool:
+    return change.after is Phase.PENDING and change.reason == reasons.HOST_SHARED
+
+
+def _periods(story: MachineStory) -> Iterator[Period]:
+    changes = story.changes
+    ends = [*(change.at for change in changes[1:]), story.end]
+    for change, end in zip(changes, ends, strict=False):
+        if change.after is not None and end > change.at:
+            activity = activity_of(change.after.value, change.decided_by)
+            key = next((key for at, key in reversed(story.moves) if at <= change.at), story.provider)
+            provider = f"{key[0]}/{key[2]}" if key else "no provider"
+            # The message of a wanted machine only names its Node.
+            usual = activity in WANTED and not _waits_for_host(change)
+            yield Period(change.at, end, activity, "" if usual else short_cause(change, provider))
+
+
+def _without_answer(
+    story: MachineStory, providers: Mapping[ProviderKey, ProviderStory], run: Run
+) -> Iterator[Interval]:
+    """Yield when the provider that the machine has at the time gives no answer."""
+    turns = [(run.start, story.provider), *story.moves]
+    for (start, key), end in zip(turns, [*(at for at, _ in story.moves), run.end], strict=True):
+        provider = providers.get(key) if key else None
+        if start < end:
+            yield from clipped(_unanswered(provider), start, end) if provider else [(start, end)]
+
+
+def _unanswered(story: ProviderStory) -> tuple[Interval, ...]:
+    return tuple(merged((each.start, each.end) for each in story.intervals if each.active is None))
+
+
+def _of_provider(story: ProviderStory) -> Timeline:
+    return Timeline(
+        namespace=story.namespace,
+        names=(),
+        provider=(story.kind, story.namespace, story.name),
+        timezone=story.timezone,
+        periods=tuple(
+            Period(each.start, each.end, Activity.LENT if each.active else Activity.NOT_LENT)
+            for each in story.intervals
+        ),
+        unanswered=_unanswered(story),
+    )
+
+
+def short_cause(change: Change, provider: str) -> str:
+    """Return the cause of a change, without words that its line or heading has already."""
+    text = (change.summary or change.cause).replace(provider, "its schedule")
+    return f"{text} [{change.verdict}]" if change.verdict.startswith("Unresolved") else text

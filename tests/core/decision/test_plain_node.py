@@ -1,0 +1,327 @@
+"""What users see of a plain Node. Each step also checks every law of the model."""
+
+from datetime import timedelta
+
+import attrs
+import pytest
+
+from fivespot.core import names
+from fivespot.core.api.common import Condition, condition
+from fivespot.core.decision import actions as act
+from fivespot.core.decision.decide import decide
+from fivespot.core.decision.knowledge import Present, Unknown
+from fivespot.core.decision.observation import FoundTaint, MachineView, Observation, PodView
+from fivespot.core.decision.policy import Policy
+from fivespot.core.decision.reading import read_machine
+from fivespot.core.reconcile.memory import Memory
+from fivespot.core.tools.simulation.fake_cluster import FakeCluster
+from tests.model import model, moves
+from tests.model.life import DAEMON, Life, edited
+from tests.model.moves import ACTIVE, INACTIVE, NOT_FOUND, UNREADABLE, Move, time_passes
+from tests.model.plain_node import moves as desk
+from tests.model.plain_node import states
+from tests.model.plain_node.worlds import STARTS
+from tests.model.scenarios import Told, goes_on, happens
+from tests.model.worlds import life_after
+
+OPEN_COMMAND = "kubectl taint node desk-7 5spot.finos.org/closed:NoSchedule-"
+CONSENT_COMMAND = "kubectl label node desk-7 --overwrite node-restriction.kubernetes.io/5spot-namespace=desks"
+
+
+def at(start: str, *events: Move) -> Told:
+    """Return the scenario at a start of `worlds.py`, at rest after these moves."""
+    told = Told()
+    told.life = life_after(*STARTS[start]).copy()
+    happens(*events)(told)
+    told.settle()
+    return told
+
+
+def found(life: Life, of_type: str) -> Condition | None:
+    return condition(life.view.status.conditions, of_type)
+
+
+def state(life: Life, of_type: str) -> tuple[str, str]:
+    return found(life, of_type).status, found(life, of_type).reason
+
+
+def working(life: Life) -> list[PodView]:
+    return [pod for pod in life.fake.pods if states.works(pod)]
+
+
+def settled(fake: FakeCluster, same_host: str = "") -> list[act.Event]:
+    """Reconcile a wanted machine until nothing changes. Return its Events."""
+    events: list[act.Event] = []
+    for _ in range(16):
+        decision = decide(fake.observe(model.VERDICTS["active"], same_host), model.NOW)
+        actions = [action for group in decision.groups for action in group.actions]
+        if fake.gone or (not actions and decision.status == fake.machine.status):
+            return events
+        fake.machine = attrs.evolve(fake.machine, status=decision.status)
+        events += decision.events
+        for action in actions:
+            fake.perform(action, model.NOW)
+    raise AssertionError("no rest")
+
+
+def named(name: str) -> MachineView:
+    machine = edited(frozenset({"node"}))
+    return attrs.evolve(machine, metadata=attrs.evolve(machine.metadata, name=name))
+
+
+# Consent and claims
+
+
+def test_node_without_consent_is_untouched_and_reported() -> None:
+    life = at("new and open", desk.toggle_consent, ACTIVE, INACTIVE).life
+    assert life.fake.node == states.registered(closed=False, consent=False)
+    assert state(life, "AsWanted") == ("False", "NoConsent")
+    assert life.view.status.message.endswith(CONSENT_COMMAND)
+
+
+@pytest.mark.parametrize(
+    ("labels", "annotations", "reason", "words"),
+    [
+        *(({role: ""}, {}, "NodeRefused", role) for role in names.CONTROL_PLANE_LABELS),
+        ({}, {names.NODE_MACHINE: "worker-1"}, "NodeRefused", "Machine worker-1 of Cluster API"),
+        ({names.K0SMOTRON_MACHINE: "worker-1"}, {}, "NodeRefused", "Machine worker-1 of Cluster API"),
+        ({names.CONSENT: "labs"}, {}, "NoConsent", "lets only the namespace labs lend it"),
+    ],
+)
+def test_node_of_others_is_refused(labels, annotations, reason, words) -> None:
+    node = states.registered()
+    node = attrs.evolve(node, labels={**node.labels, **labels}, annotations=annotations)
+    fake = FakeCluster(machine=named("desk"), node=node)
+    settled(fake)
+    ready = condition(fake.machine.status.conditions, "Ready")
+    assert (fake.node, ready.reason) == (node, reason)
+    assert words in ready.message
+
+
+def test_first_of_two_claims_stays_until_its_machine_is_deleted() -> None:
+    first = FakeCluster(machine=named("b"), node=states.registered())
+    settled(first, "desks/a")
+    second = FakeCluster(machine=named("a"), node=first.node)
+    settled(second, "desks/b")
+    assert (second.node, second.machine.status.lent_since) == (first.node, None)
+    assert "ScheduledMachine desks/b lends Node desk-7 already" in second.machine.status.message
+    assert condition(first.machine.status.conditions, "HostUnique").message == (
+        "desks/b and desks/a name the same Node desk-7: only the one that has claimed it first lends it; "
+        "delete the one that reports NodeRefused"
+    )
+    meta = attrs.evolve(first.machine.metadata, deleting_since=model.NOW)
+    first.machine = attrs.evolve(first.machine, metadata=meta)
+    settled(first)
+    second.node = first.node
+    settled(second)
+    assert (second.machine.status.phase, second.node.annotations[names.CLAIMED_BY]) == ("Active", "desks/a")
+
+
+def test_claim_of_a_namespace_without_consent_is_void() -> None:
+    node = attrs.evolve(states.registered(), annotations={names.CLAIMED_BY: "labs/desk"})
+    fake = FakeCluster(machine=named("desk"), node=node)
+    settled(fake)
+    assert fake.node.annotations[names.CLAIMED_BY] == "desks/desk"
+
+
+def test_loan_without_consent_is_reported_and_ends_with_it() -> None:
+    told = at("busy", desk.toggle_consent, INACTIVE, moves.an_hour_passes)
+    life = told.life
+    assert life.view.status.message.startswith("the host is still lent")
+    assert (state(life, "AsWanted"), len(working(life))) == (("False", "LentTooLong"), 1)
+    happens(desk.toggle_consent, moves.pods_end)(told)
+    assert (states.is_closed(life.fake.node), state(life, "AsWanted")[0]) == (True, "True")
+
+
+def test_node_that_registers_again_waits_for_its_consent() -> None:
+    told = at("open", desk.node_registers_closed)
+    assert (state(told.life, "Ready")[1], told.life.view.status.lent_since) == ("NoConsent", None)
+    happens(desk.toggle_consent, desk.agent_scans)(told)
+    assert told.life.view.status.node_ref.uid == told.life.fake.node.uid
+    assert told.life.view.status.ready
+
+
+# Opening
+
+
+def test_node_opens_when_its_agent_has_scanned() -> None:
+    told = at("closed", ACTIVE)
+    assert (states.is_open(told.life.fake.node), told.life.view.status.phase) == (False, "Pending")
+    happens(desk.agent_scans)(told)
+    assert states.is_open(told.life.fake.node)
+
+
+@pytest.mark.parametrize("required", [False, True])
+def test_node_waits_30_seconds_for_a_silent_agent(required: bool) -> None:
+    told = at("closed", moves.toggle_agent, *[desk.AGENT_REQUIRED] * required, ACTIVE)
+    life, began = told.life, told.life.now
+    happens(time_passes)(told)
+    assert (states.is_open(life.fake.node), life.now - began) == (True, timedelta(seconds=30))
+    assert any(taint.key == names.AGENT_TAINT for taint in life.fake.node.taints) == required
+
+
+def test_node_without_an_agent_opens_in_one_patch() -> None:
+    life = at("new, without an agent").life
+    writes = life.writes
+    assert ACTIVE(life)
+    life.step()
+    assert (states.is_open(life.fake.node), life.writes) == (True, writes + 1)
+
+
+def test_program_that_the_scan_finds_keeps_the_node_closed() -> None:
+    told = at("scanning", desk.owner_asks)
+    assert (states.is_closed(told.life.fake.node), told.life.view.status.phase) == (True, "Disabled")
+
+
+def test_request_of_the_owners_day_is_cleared_in_the_evening() -> None:
+    life = at("closed", desk.owner_asks, ACTIVE, desk.agent_scans).life
+    assert (life.view.status.ready, life.view.status.reclaim) == (True, None)
+
+
+@pytest.mark.parametrize("start", ["closed", "draining"])
+@pytest.mark.parametrize(
+    ("obstacle", "reason"),
+    [
+        (desk.INVALID, "ReferencesInvalid"),
+        (moves.toggle_pause, "Paused"),
+        (moves.lose_node, "NodeNotReady"),
+        (UNREADABLE[act.Part.PODS], "ChildClusterUnreachable"),
+    ],
+)
+def test_node_keeps_its_taint_and_says_why(start: str, obstacle: Move, reason: str) -> None:
+    life = at(start, obstacle, ACTIVE).life
+    assert (states.is_open(life.fake.node), state(life, "Ready")) == (False, ("False", reason))
+
+
+def test_only_an_open_node_stays_open_without_any_answer() -> None:
+    assert at("busy", NOT_FOUND, moves.restore).life.view.status.ready
+    assert at("draining", NOT_FOUND, moves.restore).life.view.status.phase == "ShuttingDown"
+
+
+def test_drain_that_is_called_off_ends_in_one_patch() -> None:
+    life = at("draining").life
+    assert ACTIVE(life)
+    life.step()
+    assert (states.is_open(life.fake.node), life.fake.node.unschedulable) == (True, False)
+
+
+def test_foreign_cordon_outlasts_a_day_and_is_reported() -> None:
+    life = at("open", desk.toggle_cordon, INACTIVE, moves.an_hour_passes, ACTIVE, desk.agent_scans).life
+    assert (life.fake.node.unschedulable, state(life, "NodeUndisturbed")) == (
+        True,
+        ("False", "ForeignCordon"),
+    )
+
+
+# Closing
+
+
+def test_node_with_an_invalid_spec_is_still_closed() -> None:
+    assert states.is_closed(at("open", desk.INVALID, INACTIVE).life.fake.node)
+
+
+def test_unknown_field_of_a_later_release_keeps_the_nodes_name() -> None:
+    spec = {"node": {"name": "desk-7", "wake": True}}
+    machine = read_machine({"metadata": {"name": "desk"}, "spec": spec})
+    assert (machine.spec, machine.intent.node_name) == (None, "desk-7")
+
+
+def test_hold_keeps_a_protected_pod_until_the_owner_asks() -> None:
+    told = at("draining", desk.HOLD, moves.an_hour_passes)
+    assert (len(working(told.life)), state(told.life, "Ready")[1]) == (1, "NodeDrainTimedOut")
+    happens(desk.owner_asks)(told)
+    assert working(told.life) == []
+
+
+def test_hold_after_a_reclaim_outlasts_a_removed_taint() -> None:
+    life = at("held", desk.pod_arrives, desk.taint_is_removed).life
+    assert (states.is_closed(life.fake.node), working(life)) == (True, [])
+
+
+def test_sleeping_desk_is_closed_and_names_its_pods() -> None:
+    told = at("busy", moves.lose_node, INACTIVE)
+    life = told.life
+    assert (life.view.status.phase, state(life, "NodeUndisturbed")[1]) == ("Inactive", "PodsWaitForHost")
+    assert "default/web-1" in found(life, "NodeUndisturbed").message
+    happens(moves.pods_end)(told)
+    assert (found(life, "NodeUndisturbed"), state(life, "AsWanted")[0]) == (None, "True")
+
+
+# A closed Node
+
+
+@pytest.mark.parametrize("edits", [(), (desk.HOLD,)], ids=["Force", "Hold"])
+def test_protected_pod_on_a_closed_node_ends_at_the_time_out(edits: tuple[Move, ...]) -> None:
+    told = at("closed", *edits, moves.toggle_budget, desk.pod_arrives)
+    life, began = told.life, told.life.now
+    assert "default/web-1" in found(life, "NodeUndisturbed").message
+    unreadable = UNREADABLE[act.Part.PODS]
+    life.wait_until(began + timedelta(minutes=1))
+    happens(unreadable, moves.controller_restarts, unreadable, time_passes)(told)
+    assert (life.fake.pods, life.now - began) == ((DAEMON,), timedelta(minutes=2))
+
+
+@pytest.mark.parametrize("start", ["closed", "held"])
+def test_only_the_kill_switch_ends_a_pod_that_skips_drains(start: str) -> None:
+    told = at(start, desk.pod_that_skips_drains_arrives)
+    assert (len(working(told.life)), state(told.life, "NodeUndisturbed")[1]) == (1, "PodsSpared")
+    happens(moves.toggle_kill)(told)
+    assert told.life.fake.pods == (DAEMON,)
+
+
+def test_memory_of_a_closed_nodes_pods_is_bounded() -> None:
+    memory, machine = Memory(), named("desk")
+    for first in range(0, 10_000, 100):
+        pods = tuple(attrs.evolve(DAEMON, uid=str(number)) for number in range(first, first + 100))
+        memory.recall(Observation(machine=machine, pods=Present(pods)), model.NOW, 0.0)
+    assert 100 <= len(memory.drain.owners) <= 2500
+
+
+# Deletion
+
+
+def test_deleted_machine_leaves_only_the_taint() -> None:
+    told = at("with notice", desk.AGENT_REQUIRED, desk.pod_arrives, moves.delete_object)
+    goes_on(told)
+    life = told.life
+    assert (life.fake.gone, life.fake.node, life.fake.agent_config) == (True, states.registered(), None)
+    assert life.view.status.message.endswith(OPEN_COMMAND)
+    assert "NodeLeftClosed" in life.history.events
+
+
+def test_deleted_machine_spares_what_an_administrator_has_set() -> None:
+    node = states.registered()
+    labels = {**node.labels, names.EXCLUDE_DISRUPTION: ""}
+    taints = (*node.taints, FoundTaint(key="lent", value="yes", effect="NoSchedule"))
+    told = Told()
+    told.life = life = life_after(*STARTS["new"]).copy()
+    life.fake.node = attrs.evolve(node, labels=labels, taints=taints)
+    happens(desk.toggle_cordon, ACTIVE, desk.agent_scans, moves.delete_object)(told)
+    left = life.fake.node
+    assert (life.fake.gone, left.labels, set(left.taints), left.unschedulable) == (
+        True,
+        labels,
+        {*taints},
+        True,
+    )
+
+
+def test_deletion_warns_of_a_lent_node_without_consent() -> None:
+    life = at("busy", desk.toggle_consent, moves.delete_object).life
+    assert (life.fake.gone, states.is_open(life.fake.node)) == (True, True)
+    assert "NodeLeftOpen" in life.history.events
+
+
+def test_machine_that_never_had_access_can_be_deleted() -> None:
+    meta = attrs.evolve(named("desk").metadata, deleting_since=model.NOW)
+    obs = Observation(machine=attrs.evolve(named("desk"), metadata=meta), node=Unknown("PermissionDenied"))
+    (group,) = decide(obs, model.NOW).groups
+    assert [type(action) for action in group.actions] == [act.RemoveFinalizer]
+
+
+@pytest.mark.parametrize(("start", "goes"), [("open", False), ("closed", True)])
+def test_finalizer_is_forced_only_if_the_node_was_closed(start: str, goes: bool) -> None:
+    life = at(start, moves.toggle_child, moves.delete_object, moves.an_hour_passes).life
+    assert state(life, "Ready")[1] == "FinalizerCleanupTimedOut"
+    obs = Observation(machine=life.view, node=model.OUT_OF_REACH)
+    assert bool(decide(obs, life.now, Policy(force_finalizer_on_timeout=True)).groups) == goes

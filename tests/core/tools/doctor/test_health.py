@@ -1,0 +1,94 @@
+"""What `5spot doctor` says about the Deployments and the conditions of machines."""
+
+from typing import Any
+
+import pytest
+import yaml
+
+from fivespot.core.api.machine_status import SpecCheck
+from fivespot.core.decision.observation import MachineView
+from fivespot.core.decision.reading import read_machine
+from fivespot.core.tools.doctor.checks import Grade
+from fivespot.core.tools.doctor.deployments import Deployment, controller_account, read_deployment, replicas
+from fivespot.core.tools.doctor.fleet_health import dry_run_problem, problems
+from tests.cli.running import ROOT
+from tests.support.builders import changed, scheduled_machine
+from tests.support.desks import EVENING
+
+RUNNING = {"status.availableReplicas": 2}
+
+
+def shipped(folder: str, changes: dict[str, Any]) -> Deployment:
+    first = next(yaml.safe_load_all((ROOT / "deploy" / folder / "deployment.yaml").read_text()))
+    return read_deployment(changed(first, changes))
+
+
+def machine(changes: dict[str, Any], name: str = "desk-1") -> MachineView:
+    current = {"metadata.namespace": "floor", "metadata.generation": 1, "status.observedGeneration": 1}
+    return read_machine(changed(scheduled_machine(name), current | changes))
+
+
+def false(reason: str, *types: str) -> dict[str, Any]:
+    found = [{"type": each, "status": "False", "reason": reason, "message": "why"} for each in types]
+    return {"status.conditions": found}
+
+
+def test_deployment_without_replicas_fails(subtests: pytest.Subtests) -> None:
+    rows: list[tuple[dict[str, Any], Grade, str]] = [
+        (RUNNING, Grade.OK, "2 of 2"),
+        ({"status.availableReplicas": 1}, Grade.WARNING, "1 of 2"),
+        (RUNNING | false("ProgressDeadlineExceeded", "Progressing"), Grade.WARNING, "available: why"),
+        ({}, Grade.FAILED, "0 of 2"),
+        ({"spec.replicas": 0}, Grade.FAILED, "scaled to 0"),
+    ]
+    for changes, level, words in rows:
+        with subtests.test(words):
+            both = [shipped("controller", changes), shipped("providers", changes)]
+            found = replicas(both, "5spot-system", has_leader=True)
+            assert [each.level for each in found if words in each.message] == [level, level]
+
+
+def test_missing_deployment_fails_only_without_a_leader() -> None:
+    assert {each.level for each in replicas([], "ns", has_leader=False)} == {Grade.FAILED}
+    assert {each.level for each in replicas([], "ns", has_leader=True)} == {Grade.WARNING}
+
+
+def test_account_of_a_renamed_installation_is_found() -> None:
+    renamed = shipped("controller", {"metadata.name": "a", "spec.template.spec.serviceAccountName": "b"})
+    assert controller_account([shipped("providers", {}), renamed]) == "b"
+
+
+def test_only_problems_of_machines_are_reported(subtests: pytest.Subtests) -> None:
+    rows: list[tuple[dict[str, Any], list[Grade]]] = [
+        (false("ScheduleInactive", "Ready", "Scheduled"), []),
+        (false("Broken", "OfAnotherController"), []),
+        (false("ProvisioningTimedOut", "Ready", "MachineReady"), [Grade.WARNING]),
+        (false("EmergencyReclaimDisabledSchedule", "Scheduled"), [Grade.WARNING]),
+        (false("PermissionDenied", "ChildClusterReachable"), [Grade.FAILED]),
+        (false("PatchFailed", "Ready", "MachineReady") | {"status.phase": "Error"}, [Grade.FAILED]),
+        (false("ReferencesInvalid", "Ready") | {"metadata.generation": 2}, [Grade.WARNING]),
+        ({"spec.infrastructureSpec.spec.useSudo": False}, [Grade.WARNING]),
+    ]
+    for changes, levels in rows:
+        with subtests.test(str(changes)):
+            assert [each.level for each in problems([machine(changes)], {}, EVENING)] == levels
+
+
+def test_problem_of_many_machines_is_one_finding() -> None:
+    (found,) = problems([machine(false("NodeNotReady", "Ready"), f"d{n}") for n in range(9)], {}, EVENING)
+    assert found.message == "floor/d0: why (also floor/d1, floor/d2, floor/d3 and 5 more)"
+    assert found.fix.endswith("kubectl describe sm d0 -n floor")
+
+
+def test_dry_run_fails_only_if_the_machine_cannot_join(subtests: pytest.Subtests) -> None:
+    new, from_before_the_upgrade = machine({}), machine({"status.phase": "Inactive"})
+    for view, reason, level in (
+        (new, "DryRunPassed", None),
+        (new, "DryRunUnanswered", Grade.WARNING),
+        (new, "DryRunRefused", Grade.FAILED),
+        (new, "UnknownFields", Grade.FAILED),
+        (from_before_the_upgrade, "UnknownFields", Grade.WARNING),
+    ):
+        with subtests.test(reason):
+            found = dry_run_problem(view, SpecCheck(digest=view.digest, reason=reason))
+            assert (found and found.level) == level

@@ -1,0 +1,68 @@
+"""What `override`, `reclaim request` and `uninstall` change on a machine."""
+
+from typing import Any
+
+from fivespot.core.api.machine_spec import ScheduleReference
+from fivespot.core.decision.reading import read_machine
+from fivespot.core.decision.want.override import Override
+from fivespot.core.names import FINALIZER, ORPHAN, OVERRIDE
+from fivespot.core.tools.machine_changes import (
+    finalizer_patch,
+    needs_request,
+    override_patch,
+    propagation,
+    what_stays,
+)
+from tests.support import builders
+
+NOON = "2026-03-02T12:00:00Z"
+JOINING = {"machineRef": {"name": "desk"}}
+JOINED = JOINING | {"nodeRef": {"name": "node"}}
+
+
+def machine(status: dict[str, Any] | None = None, **metadata: Any) -> dict[str, Any]:
+    made = builders.scheduled_machine()
+    return made | {"metadata": made["metadata"] | metadata, "status": status}
+
+
+def test_override_changes_only_a_machine_that_differs() -> None:
+    on = read_machine(machine(annotations={OVERRIDE: "on"}))
+    assert override_patch(on, Override(active=True), None) == (
+        {"metadata": {"annotations": {OVERRIDE: "on"}}},
+        False,
+    )
+    assert override_patch(on, None, None) == ({"metadata": {"annotations": {OVERRIDE: None}}}, True)
+
+
+def test_one_patch_also_restores_the_own_schedule() -> None:
+    own = ScheduleReference(api_version="g/v1", kind="Kind", name="own")
+    patch, changes = override_patch(read_machine(machine()), None, own)
+    assert (patch["spec"], changes) == (
+        {"schedule": {"apiVersion": "g/v1", "kind": "Kind", "name": "own"}},
+        True,
+    )
+
+
+def test_only_a_lent_machine_needs_a_request() -> None:
+    leaving = JOINED | {"reclaim": {"state": "InProgress", "observedAt": NOON}}
+    needs = [needs_request(read_machine(machine(status))) for status in (JOINING, JOINED, leaving, None)]
+    assert needs == [True, True, False, False]
+
+
+def test_uninstall_does_not_keep_a_leaving_machine() -> None:
+    assert propagation(machine()) == "Orphan"
+    assert propagation(machine(deletionTimestamp=NOON, finalizers=[FINALIZER])) == "Background"
+    assert propagation(machine(deletionTimestamp=NOON, finalizers=[FINALIZER, ORPHAN])) == "Orphan"
+
+
+def test_uninstall_removes_only_our_finalizer() -> None:
+    patch = finalizer_patch(machine(resourceVersion="7", finalizers=[FINALIZER, ORPHAN]))
+    assert patch == {"metadata": {"resourceVersion": "7", "finalizers": [ORPHAN]}}
+    assert finalizer_patch(machine(finalizers=[ORPHAN])) is finalizer_patch(machine()) is None
+
+
+def test_uninstall_names_what_stays() -> None:
+    assert what_stays(machine(JOINED)) == "Machine desk with Node node"
+    assert what_stays(machine(JOINING)) == "Machine desk"
+    assert what_stays(machine()) == "nothing: it is not in a cluster"
+    assert what_stays(machine(JOINED, deletionTimestamp=NOON)).startswith("nothing, unless")

@@ -1,0 +1,112 @@
+"""Laws that every decision about a plain Node must keep, beside those of `laws.py`."""
+
+from typing import TYPE_CHECKING, Final
+
+from fivespot.core.api.machine_spec import DrainTimeout
+from fivespot.core.decision import actions as act
+from fivespot.core.decision.knowledge import Present, Unknown, value_of
+from fivespot.core.decision.node.drain import owner_of
+from fivespot.core.decision.phase import RESTING_VALUES
+from fivespot.core.names import CORDONED_BY
+from tests.model.plain_node import states
+
+if TYPE_CHECKING:
+    from tests.model.laws import Seen
+
+
+def the_node_is_never_deleted(seen: "Seen") -> str | None:
+    """Its kubelet would not register again. Nothing of Cluster API is created or deleted either."""
+    return repr(seen.actions) if seen.some(act.DeleteNode, act.Delete, act.Create) else None
+
+
+def only_a_node_that_consents_is_touched(seen: "Seen") -> str | None:
+    touching = [action for action in seen.actions if not isinstance(action, act.ManagementAction)]
+    return repr(touching) if touching and not states.may_touch(value_of(seen.obs.node)) else None
+
+
+def only_our_cordon_is_lifted_or_marked(seen: "Seen") -> str | None:
+    node = value_of(seen.obs.node)
+    if node is None or not node.unschedulable or CORDONED_BY in node.annotations:
+        return None
+    changes = [a for a in seen.actions if isinstance(a, act.ChangeNode)]
+    touched = any(a.cordoned is not None or CORDONED_BY in a.annotations for a in changes)
+    return repr(seen.actions) if touched or seen.some(act.Cordon, act.Uncordon) else None
+
+
+def no_taint_evicts_and_those_of_others_stay(seen: "Seen") -> str | None:
+    """NoExecute would ignore disruption budgets. The model's spec has no such taint."""
+    for action in seen.actions:
+        if (taints := getattr(action, "taints", None)) is None:
+            continue
+        if states.ADMINISTRATORS not in taints or any(taint.effect == "NoExecute" for taint in taints):
+            return repr(action)
+    return None
+
+
+def a_request_on_a_closed_node_starts_no_reclaim(seen: "Seen") -> str | None:
+    before, after = seen.stored.reclaim, seen.status.reclaim
+    begins = after is not None and after.node is not None and (before is None or before.state is None)
+    return "begins" if begins and not states.is_lent(value_of(seen.obs.node)) else None
+
+
+def status_says_whether_the_node_is_lent(seen: "Seen") -> str | None:
+    node, status = value_of(seen.obs.node), seen.status
+    if status.conditions is seen.stored.conditions and (status == seen.stored or seen.obs.failure is None):
+        return None  # no report; `node_laws.py` checks the status at rest
+    if isinstance(seen.obs.node, Unknown):
+        return None if status.lent_since == seen.stored.lent_since else "guesses"
+    if states.is_lent(node) and (status.lent_since is None or status.phase in RESTING_VALUES):
+        return f"not lent, {status.phase}"
+    lent = status.lent_since or status.node_ref or status.shutdown or status.ready
+    return f"lent, {status.phase}" if lent and (node is None or states.is_closed(node)) else None
+
+
+def a_loan_ends_only_on_a_tainted_and_drained_node(seen: "Seen") -> str | None:
+    """No reset follows, so each pod has been told to end, or waits for its back-off."""
+    node, pods = value_of(seen.obs.node), seen.obs.pods
+    if not any(map(states.ends_loan, seen.actions)):
+        return None
+    if states.is_open(node) or not isinstance(pods, Present):
+        return f"with {node} and {pods}"
+    if seen.urgent and seen.obs.pods_cached:
+        return "believes a cache"
+    waiting = {entry.owner for entry in seen.obs.returning}
+    left = [pod for pod in pods.value if states.works(pod) and (seen.urgent or not pod.skips_drain)]
+    holds = seen.obs.machine.intent.on_drain_timeout is DrainTimeout.HOLD and not seen.urgent
+    return next((pod.name for pod in left if holds or owner_of(pod) not in waiting), None)
+
+
+def only_the_owner_overrules_hold(seen: "Seen") -> str | None:
+    """Hold is for the drain. On a closed Node, the owner could not end the wait."""
+    node = value_of(seen.obs.node)
+    holds = seen.obs.machine.intent.on_drain_timeout is DrainTimeout.HOLD and not states.is_closed(node)
+    return repr(seen.actions) if holds and not seen.urgent and seen.some(act.DeletePod) else None
+
+
+def a_pause_neither_opens_nor_closes(seen: "Seen") -> str | None:
+    steps = {a.step for a in seen.actions if isinstance(a, act.ChangeNode)} - {act.NodeStep.LEAVE}
+    allowed = {act.NodeStep.CLOSE, act.NodeStep.RETURN} if seen.urgent else set()
+    return str(steps) if seen.paused and not steps <= allowed else None
+
+
+def a_deleted_machine_leaves_its_node_closed(seen: "Seen") -> str | None:
+    """While the Node cannot be read, only a machine that has never seen it may go."""
+    if not seen.some(act.RemoveFinalizer):
+        return None
+    if isinstance(seen.obs.node, Unknown):
+        return "unseen" if seen.stored.last_node is not None else None
+    return "still lent" if states.is_lent(value_of(seen.obs.node)) else None
+
+
+LAWS: Final = (
+    the_node_is_never_deleted,
+    only_a_node_that_consents_is_touched,
+    only_our_cordon_is_lifted_or_marked,
+    no_taint_evicts_and_those_of_others_stay,
+    a_request_on_a_closed_node_starts_no_reclaim,
+    status_says_whether_the_node_is_lent,
+    a_loan_ends_only_on_a_tainted_and_drained_node,
+    only_the_owner_overrules_hold,
+    a_pause_neither_opens_nor_closes,
+    a_deleted_machine_leaves_its_node_closed,
+)

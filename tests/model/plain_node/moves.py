@@ -1,0 +1,177 @@
+"""What can happen to a plain Node, beside the moves of `moves.py`."""
+
+from collections.abc import Mapping
+from typing import Any, Final
+
+import attrs
+
+from fivespot.core import names
+from fivespot.core.agent.heartbeat import confirmation
+from fivespot.core.api.machine_status import ReclaimState
+from fivespot.core.decision.actions import Part
+from tests.model import moves
+from tests.model.life import DAEMON, POD, Life
+from tests.model.moves import Move
+from tests.model.plain_node import states
+
+
+def _change(life: Life, **changes: Any) -> bool:
+    """Change the Node. Its changes leave no time from which a deadline could count."""
+    before = life.fake.node
+    life.fake.node = attrs.evolve(before, **changes)
+    life.history.untimed = True
+    if life.lent and names.RECLAIM_REQUESTED in before.annotations:
+        life.history.reclaimed = True
+    return True
+
+
+def _toggled(found: Mapping[str, str], key: str, value: str) -> dict[str, str]:
+    return (
+        {name: text for name, text in found.items() if name != key} if key in found else {**found, key: value}
+    )
+
+
+def _edit(name: str) -> Move:
+    def move(life: Life) -> bool:
+        return moves.toggle(life, name)
+
+    move.__name__ = f"the spec: {name}, or not"
+    return move
+
+
+INVALID, HOLD, NO_AGENT, AGENT_REQUIRED = map(_edit, ("invalid", "hold", "no agent", "agent required"))
+
+
+# Who may touch the Node
+
+
+def toggle_consent(life: Life) -> bool:
+    node = life.fake.node
+    return node is not None and _change(life, labels=_toggled(node.labels, names.CONSENT, states.NAMESPACE))
+
+
+def toggle_control_plane(life: Life) -> bool:
+    node = life.fake.node
+    return node is not None and _change(life, labels=_toggled(node.labels, states.CONTROL_PLANE, ""))
+
+
+def toggle_rival(life: Life) -> bool:
+    """Let another machine claim a Node without a claim, or give it up."""
+    node = life.fake.node
+    if node is None or node.annotations.get(names.CLAIMED_BY, states.RIVAL) != states.RIVAL:
+        return False
+    return _change(life, annotations=_toggled(node.annotations, names.CLAIMED_BY, states.RIVAL))
+
+
+def node_is_deleted(life: Life) -> bool:
+    found = life.fake.node is not None
+    life.fake.node, life.fake.pods, life.fake.agent_config, life.foreign_cordon = None, (), None, False
+    return found
+
+
+def _registers(life: Life, *, closed: bool) -> bool:
+    """Replace the Node by a new object, which has no consent."""
+    node_is_deleted(life)
+    life.serial += 1
+    life.fake.node = states.registered(f"uid-node-{life.serial}", closed=closed, consent=False)
+    life.scanned = False
+    return True
+
+
+def node_registers_closed(life: Life) -> bool:
+    return _registers(life, closed=True)
+
+
+def node_registers_open(life: Life) -> bool:
+    return _registers(life, closed=False)
+
+
+# An administrator
+
+
+def toggle_cordon(life: Life) -> bool:
+    """Run `kubectl cordon` or `uncordon`. Beside our mark, no controller could tell a cordon from ours."""
+    node = life.fake.node
+    if node is None or (not node.unschedulable and names.CORDONED_BY in node.annotations):
+        return False
+    life.foreign_cordon = not node.unschedulable
+    return _change(life, unschedulable=life.foreign_cordon)
+
+
+def taint_is_removed(life: Life) -> bool:
+    node = life.fake.node
+    if node is None or states.is_open(node):
+        return False
+    return _change(life, taints=tuple(taint for taint in node.taints if taint != states.CLOSED))
+
+
+# The host
+
+
+def host_wakes(life: Life) -> bool:
+    node = life.fake.node
+    return node is not None and not node.ready and _change(life, ready=True, reachable=True)
+
+
+def wanted_host_wakes(life: Life) -> bool:
+    return life.wanted == "Active" and host_wakes(life)
+
+
+def agent_scans(life: Life) -> bool:
+    """Write the first heartbeat of a loan. The agent rests while its Node is closed."""
+    node, config = life.fake.node, life.fake.agent_config
+    if node is None or config is None or life.silent or states.is_closed(node):
+        return False
+    if not node.reachable or names.AGENT_HEARTBEAT in node.annotations:
+        return False
+    beat = confirmation(config.text, owner_first=False)
+    life.fake.node = attrs.evolve(node, annotations={**node.annotations, names.AGENT_HEARTBEAT: beat})
+    life.scanned = True
+    return True
+
+
+def owner_asks(life: Life) -> bool:
+    """Write a request. On a closed Node only an older agent does, and that is no reclaim."""
+    before, record = life.history.reclaimed, life.view.status.reclaim
+    if record is not None and record.state is ReclaimState.IN_PROGRESS:
+        return False  # on a Node that has registered again; the reclaim still counts from the first request
+    asked = moves.request_reclaim(life)
+    life.history.reclaimed = before or (asked and life.lent)
+    return asked
+
+
+def _pod_arrives(life: Life, **fields: Any) -> bool:
+    """Start a pod that tolerates everything."""
+    if life.fake.node is None or any(map(states.works, life.fake.pods)):
+        return False
+    life.serial += 1
+    life.fake.pods = (attrs.evolve(POD, uid=f"uid-pod-{life.serial}", **fields), DAEMON)
+    return True
+
+
+def pod_arrives(life: Life) -> bool:
+    return _pod_arrives(life)
+
+
+def pod_that_skips_drains_arrives(life: Life) -> bool:
+    return _pod_arrives(life, skips_drain=True)
+
+
+NODE_LAGS: Final = moves.lags(Part.NODE)
+GOES_ON: Final = (agent_scans, wanted_host_wakes)
+"""The moves that happen without a user."""
+
+
+def mend(life: Life) -> None:
+    """Give the machine a valid spec, and a Node that it may touch. Its host may go on sleeping."""
+    if life.fake.node is None:
+        node_registers_closed(life)
+    node = life.fake.node
+    for applies, move in (
+        ("invalid" in life.edits, INVALID),
+        (names.CONSENT not in node.labels, toggle_consent),
+        (states.CONTROL_PLANE in node.labels, toggle_control_plane),
+        (node.annotations.get(names.CLAIMED_BY) == states.RIVAL, toggle_rival),
+    ):
+        if applies:
+            move(life)

@@ -1,0 +1,220 @@
+"""A plain Node, for machines with `spec.node`, and its invariants."""
+
+from __future__ import annotations
+
+import asyncio
+import copy
+from collections.abc import Callable
+from typing import Any
+
+from fivespot.adapters.apiserver.store import Revision, Store
+from fivespot.adapters.kube.client.resources import Object
+from fivespot.core import names
+from fivespot.core.agent.config import AgentConfig
+from fivespot.core.agent.heartbeat import heartbeat, list_digest
+from tests.support import builders
+from tests.support.faultyapi import FakeApi
+from tests.support.site.lab import Lab
+from tests.support.site.scenario import DESK, NAMESPACE
+from tests.support.site.site import MACHINES, SECRET
+
+CLOSED = {"key": names.CLOSED_TAINT, "effect": "NoSchedule"}
+PROGRAM = "game"
+"""The program that the agent looks for."""
+_SCAN = 3.0
+
+
+class PlainNode:
+    """A Node in the controller's `own` cluster, or else in the child cluster. It registers at once.
+
+    Attributes:
+        cluster: the site, with the cluster of this Node as its `child`.
+        employs: whether a pod is scheduled each time that the Node opens.
+        pod_labels: the labels of those pods.
+        scans: whether an agent writes a heartbeat soon after each loan begins.
+        foreign_cordon: whether an administrator has cordoned it.
+        report: called with each violated invariant.
+    """
+
+    def __init__(
+        self, here: Lab, name: str = DESK, *, own: bool = True, consent: str = NAMESPACE, closed: bool = True
+    ) -> None:
+        self.here, self.name, self.own = here, name, own
+        self.server: FakeApi = here.management if own else here.child
+        self.cluster = copy.copy(here)
+        self.cluster.child = here.children["own" if own else "other"] = self.server
+        self.employs = True
+        self.pod_labels: dict[str, str] = {}
+        self.scans = self.foreign_cordon = False
+        self.report: Callable[[str], None] = here.broken.append
+        self._by_user = False
+        if self.server.world.namespace(names.SYSTEM_NAMESPACE) is None:
+            self.server.create("v1", "namespaces", {"metadata": {"name": names.SYSTEM_NAMESPACE}})
+        body = {
+            "metadata": {"name": name, "labels": {names.CONSENT: consent} if consent else {}},
+            "spec": {"taints": [CLOSED] if closed else []},
+            "status": {"conditions": [{"type": "Ready", "status": "True"}]},
+        }
+        self.server.create("v1", "nodes", body)
+        self.server.world.store.listen(self._changed)
+
+    def add_machine(self, name: str = "", **spec: Any) -> None:
+        """Create a machine for this Node; by default, it has the Node's name."""
+        spec = {"node": {"name": self.name}, "schedule": builders.reference(), **spec}
+        spec = spec if self.own else {"kubeconfigSecretRef": {"name": SECRET}, **spec}
+        body = builders.scheduled_machine(name or self.name) | {"spec": spec}
+        self.here.management.create(body["apiVersion"], "scheduledmachines", body, NAMESPACE)
+
+    # Facts
+
+    @property
+    def body(self) -> Object:
+        return self.server.world.store.get("nodes", ("", self.name)) or {"metadata": {}, "spec": {}}
+
+    @property
+    def consents(self) -> bool:
+        return _consents(self.body)
+
+    @property
+    def is_open(self) -> bool:
+        return _is_open(self.body)
+
+    @property
+    def is_lent(self) -> bool:
+        """Whether the Node is open, about to open, or in a drain."""
+        return _is_lent(self.body)
+
+    @property
+    def is_requested(self) -> bool:
+        return names.RECLAIM_REQUESTED in _annotations(self.body)
+
+    def pods(self) -> list[str]:
+        """Return the pods that run on the Node, and that are not being deleted."""
+        return [
+            key[1]
+            for key, pod in self.server.world.store.items("pods")
+            if pod["spec"]["nodeName"] == self.name and "deletionTimestamp" not in pod["metadata"]
+        ]
+
+    def is_at(self, *, wanted: bool) -> bool:
+        """Whether the Node is open, or else closed and empty. It has no cordon of ours."""
+        cordoned = bool(self.body["spec"].get("unschedulable")) and not self.foreign_cordon
+        return not cordoned and (self.is_open if wanted else not (self.is_lent or self.pods()))
+
+    def untrue(self) -> str:
+        """Return what the status of a machine at rest gets wrong about its Node; empty if nothing."""
+        status, since = self.here.status(self.name), _annotations(self.body).get(names.LENT_SINCE)
+        said = {
+            "lentSince": (status.get("lentSince"), since),
+            "nodeRef": ("nodeRef" in status, self.is_lent),
+            "phase": (status.get("phase") == "Active", self.is_open),
+            "shutdown": (status.get("shutdown"), None),
+        }
+        return ", ".join(f"{field}: {a}, not {b}" for field, (a, b) in said.items() if a != b)
+
+    # Users
+
+    def change(self, *, labels: Object | None = None, annotations: Object | None = None, **spec: Any) -> None:
+        """Change the Node as a user does. None removes a label or an annotation."""
+        found = self.body
+        meta = dict(found["metadata"])
+        for part, more in (("labels", labels), ("annotations", annotations)):
+            merged = (meta.get(part) or {}) | (more or {})
+            meta[part] = {key: value for key, value in merged.items() if value is not None}
+        self._by_user = True
+        changed = found | {"metadata": meta, "spec": found["spec"] | spec}
+        self.server.world.store.put("nodes", ("", self.name), changed)
+        self._by_user = False
+
+    def consent(self, namespace: str | None = NAMESPACE) -> None:
+        self.change(labels={names.CONSENT: namespace})
+
+    def cordon(self) -> None:
+        """Cordon the Node as an administrator, unless it has our cordon: then that would change nothing."""
+        if not self.body["spec"].get("unschedulable"):
+            self.change(unschedulable=True)
+            self.foreign_cordon = True
+
+    def uncordon(self) -> None:
+        self.foreign_cordon = False
+        self.change(unschedulable=False)
+
+    def request(self) -> None:
+        """Ask for the host, as the agent does."""
+        at = self.server.world.now()
+        self.change(annotations={names.RECLAIM_REQUESTED: "true", names.RECLAIM_REQUESTED_AT: at})
+
+    def repeat_changes(self, before: Store) -> None:
+        """Let the users write again what a restore has lost. The controller's changes stay lost."""
+        meta = (before.get("nodes", ("", self.name)) or self.body)["metadata"]
+        request = {key: value for key, value in _annotations({"metadata": meta}).items() if "reclaim" in key}
+        self.change(labels={names.CONSENT: meta["labels"].get(names.CONSENT)}, annotations=request)
+        if self.foreign_cordon:
+            self.foreign_cordon = names.CORDONED_BY not in _annotations(self.body)
+            self.cordon()
+
+    def add_pod(self, name: str = "", **labels: str) -> str:
+        """Create a running pod that names the Node, and return its name."""
+        name = name or f"{self.name}-{self.server.world.store.revision}"
+        self.cluster.add_pod(name, self.name, labels=labels)
+        return name
+
+    # Invariants, checked at every change
+
+    def _changed(self, change: Revision) -> None:
+        if (change.resource, change.key[1]) != ("nodes", self.name) or not (old := change.old):
+            return
+        if not (new := change.new):
+            self.report(f"plain Node: Node {self.name} is deleted")
+        elif not self._by_user:
+            self._look(old, new)
+            if _is_open(new) and not _is_open(old):
+                asyncio.get_running_loop().call_soon(self._schedule)
+            if self.scans and begins_a_loan(change):
+                asyncio.get_running_loop().call_later(_SCAN, self._scan)
+
+    def _schedule(self) -> None:
+        if self.employs and self.is_open and not self.body["spec"].get("unschedulable"):
+            self.add_pod(**self.pod_labels)
+
+    def _scan(self) -> None:
+        if self.is_lent:
+            beat = heartbeat(list_digest(AgentConfig(match_commands=(PROGRAM,))), self.here.clock.now())
+            self.change(annotations={names.AGENT_HEARTBEAT: beat})
+
+    def _look(self, old: Object, new: Object) -> None:
+        if not _consents(old):
+            self.report(f"plain Node: Node {self.name} is changed without consent")
+        if self.foreign_cordon and old["spec"].get("unschedulable") and not new["spec"].get("unschedulable"):
+            self.report(f"plain Node: the foreign cordon of Node {self.name} is lifted")
+        machine = self.here.management.world.store.get(MACHINES, (NAMESPACE, self.name))
+        if machine and _is_lent(new) and not _is_lent(old) and not machine["metadata"].get("finalizers"):
+            self.report(f"plain Node: Node {self.name} is lent before its machine has the finalizer")
+
+
+def begins_a_loan(change: Revision) -> bool:
+    """Whether a change ends the state closed of a Node."""
+    old, new = change.old, change.new
+    return change.resource == "nodes" and bool(old and new and _is_lent(new) and not _is_lent(old))
+
+
+def ends_a_loan(change: Revision) -> bool:
+    """Whether a change gives a Node back to its owner."""
+    old, new = change.old, change.new
+    return change.resource == "nodes" and bool(old and new and _is_lent(old) and not _is_lent(new))
+
+
+def _annotations(node: Object) -> dict[str, str]:
+    return node["metadata"].get("annotations") or {}
+
+
+def _consents(node: Object) -> bool:
+    return (node["metadata"].get("labels") or {}).get(names.CONSENT) == NAMESPACE
+
+
+def _is_open(node: Object) -> bool:
+    return CLOSED not in (node["spec"].get("taints") or ())
+
+
+def _is_lent(node: Object) -> bool:
+    return _is_open(node) or names.LENT_SINCE in _annotations(node)
