@@ -17,6 +17,7 @@ from fivespot.adapters.kube.client.errors import ApiError, Forbidden, Unauthoriz
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.kubeconfig import KubeconfigRejected
 from fivespot.adapters.kube.control.machine.authors import Authors
+from fivespot.adapters.kube.control.machine.pacing import Pacing
 from fivespot.adapters.kube.control.machine.running_writes import RunningWrites
 from fivespot.adapters.kube.control.machine.secrets import ChildKey, SecretMissing, Secrets
 from fivespot.adapters.kube.control.streams import NODES, cached_view
@@ -147,9 +148,11 @@ class Children:
     _closed: bool = attrs.field(init=False, default=False)
     _secrets: Secrets = attrs.field(init=False)
     writes: RunningWrites = attrs.field(init=False, factory=RunningWrites)
+    pacing: Pacing = attrs.field(init=False)
 
     def __attrs_post_init__(self) -> None:
         self._secrets = Secrets(self._gateway, self._clock, on_news=self._secret_news, metrics=self._metrics)
+        self.pacing = Pacing(self._clock, self._enqueue)
 
     def want(self, user: str, key: ChildKey | None) -> None:
         """Set the child cluster that a machine needs; None releases it."""
@@ -193,13 +196,19 @@ class Children:
         self._entries.clear()
         self._by_user.clear()
         await self.writes.cancel()
+        await self.pacing.close()
         await self._secrets.close()
         stopping = (self._stop(key, entry) for key, entry in entries)
         await asyncio.gather(*stopping, *self._ending, return_exceptions=True)
 
+    def _enqueue(self, user: str) -> None:
+        if (key := self._by_user.get(user)) is not None:
+            self._on_state(key, frozenset({user}))
+
     def _leave(self, user: str, key: ChildKey) -> None:
         entry = self._entries[key]
         entry.users.discard(user)
+        self.pacing.forget(user)
         if entry.child is not None:
             entry.child.watches.want(user, ())
         if not entry.users:

@@ -2,6 +2,9 @@
 
 The response of every write updates the cache, so that the next reconcile sees the change. An action that
 fails raises `StepFailed`. The next observation contains it as its `Failure`.
+
+A write to a Node that another program keeps undoing is left out until it is due. The later groups run as if
+it had been written and undone, so pods are still evicted.
 """
 
 import asyncio
@@ -14,13 +17,15 @@ from fivespot.adapters.kube.client.resources import Resource
 from fivespot.adapters.kube.control.machine.child_writes import ChildWrites
 from fivespot.adapters.kube.control.machine.children import Child, Children, child_key
 from fivespot.adapters.kube.control.machine.management_writes import ManagementWrites
+from fivespot.adapters.kube.control.machine.running_writes import Send
 from fivespot.adapters.kube.runtime.watches import Watches
 from fivespot.adapters.telemetry.metrics import Metrics
 from fivespot.core.api import reasons
 from fivespot.core.decision import actions as act
-from fivespot.core.decision.knowledge import Unknown
+from fivespot.core.decision.knowledge import Unknown, value_of
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.reconcile.outcome import Outcome, StepFailed
+from fivespot.core.reconcile.repeats import NodeWrite, changes_of
 from fivespot.core.reconcile.urgency import BORROWERS_PATIENCE, URGENT_PATIENCE, Urgency, urgency_of
 
 
@@ -47,7 +52,12 @@ class KubePerformer:
             )
             if not outcome.add(group, results):
                 break
+        paced = self._children.pacing.failure(machine.metadata.key, urgent=self._is_urgent(machine))
+        outcome.failed = outcome.failed or paced
         return outcome
+
+    def _is_urgent(self, machine: MachineView) -> bool:
+        return self._urgent or urgency_of(machine) is Urgency.NOW
 
     async def _one(self, machine: MachineView, action: act.Action, outcome: Outcome) -> None:
         child = None
@@ -57,18 +67,17 @@ class KubePerformer:
                 await ManagementWrites(client, self._watches, self._machines).perform(machine, action)
             elif isinstance(child := self._children.get(child_key(machine)), Unknown):
                 raise StepFailed(action, child.reason, child.why)
-            else:
-                writes = ChildWrites(child, child.gateway.operations(urgent=self._urgent), self._metrics)
+            elif (send := self._paced(machine, action, child)) is not None:
                 if isinstance(action, act.SetLabels):
-                    await self._label(machine, action, writes, outcome)
-                elif self._urgent or urgency_of(machine) is Urgency.NOW:
+                    await self._label(machine, action, send, outcome)
+                elif self._is_urgent(machine):
                     # The clean-up after a reclaim is not urgent, but must not wait for a silent cluster.
                     async with asyncio.timeout(URGENT_PATIENCE):
-                        done = await self._children.writes.perform(child_key(machine), action, writes.perform)
+                        done = await self._children.writes.perform(child_key(machine), action, send)
                     outcome.evicted |= done.evicted
                     outcome.blocked += done.blocked
                 else:
-                    await writes.perform(action, outcome)
+                    await send(action, outcome)
         except Conflict:
             raise
         except TimeoutError as error:
@@ -80,12 +89,27 @@ class KubePerformer:
             message = f"{error}{child.remedy(error) if isinstance(child, Child) else ''}"
             raise StepFailed(action, reason or type(error).__name__, message, after) from error
 
-    async def _label(
-        self, machine: MachineView, action: act.SetLabels, writes: ChildWrites, outcome: Outcome
-    ) -> None:
+    def _paced(self, machine: MachineView, action: act.Action, child: Child) -> Send | None:
+        """Return the function that sends an action to the child cluster; None if the action has to wait."""
+        send = ChildWrites(child, child.gateway.operations(urgent=self._urgent), self._metrics).perform
+        if not isinstance(action, NodeWrite) or (node := value_of(child.named(action.node))) is None:
+            return send
+        pacing, key, urgent = self._children.pacing, machine.metadata.key, self._is_urgent(machine)
+        writes, changes = pacing.of(key, node), changes_of(action, node)
+        if (due := writes.waits_until(action, changes, pacing.now(), urgent=urgent)) is not None:
+            pacing.wake(key, due)
+            return None
+
+        async def recorded(action: act.Action, outcome: Outcome) -> None:
+            await send(action, outcome)
+            writes.wrote(changes, pacing.now(), urgent=urgent)
+
+        return recorded
+
+    async def _label(self, machine: MachineView, action: act.SetLabels, send: Send, outcome: Outcome) -> None:
         """Wait only briefly, because a reclaim of the machine waits for this reconcile. The write goes on."""
         try:
             async with asyncio.timeout(BORROWERS_PATIENCE):
-                await self._children.writes.perform(child_key(machine), action, writes.perform)
+                await self._children.writes.perform(child_key(machine), action, send)
         except TimeoutError:
             outcome.outdated = True

@@ -17,7 +17,7 @@ from fivespot.core.errors import FivespotError, Outdated
 from fivespot.core.reconcile.outcome import Outcome, step_of
 
 _LOG: Final = logging.getLogger(__name__)
-_Send: TypeAlias = Callable[[Action, Outcome], Awaitable[None]]
+Send: TypeAlias = Callable[[Action, Outcome], Awaitable[None]]
 
 
 @attrs.define(eq=False)
@@ -32,7 +32,7 @@ class RunningWrites:
 
     _writes: dict[tuple[ChildKey, Action], _Write] = attrs.field(init=False, factory=dict)
 
-    async def perform(self, child: ChildKey, action: Action, send: _Send) -> Outcome:
+    async def perform(self, child: ChildKey, action: Action, send: Send) -> Outcome:
         """Start a write unless it is in progress, and await it. Cancelling this call does not cancel it."""
         if (write := self._writes.get((child, action))) is None:
             task = asyncio.create_task(_outcome_of(action, send), name=step_of(action)[1])
@@ -66,7 +66,7 @@ class RunningWrites:
             _LOG.warning("could not %s: %s", step_of(action)[1], error, exc_info=trace)
 
 
-async def _outcome_of(action: Action, send: _Send) -> Outcome:
+async def _outcome_of(action: Action, send: Send) -> Outcome:
     outcome = Outcome()
     await send(action, outcome)
     return outcome

@@ -1,0 +1,63 @@
+"""Applies `core/reconcile/repeats.py` to the Nodes of all machines."""
+
+import asyncio
+from collections.abc import Callable
+
+import attrs
+
+from fivespot.core.decision.observation import NodeView
+from fivespot.core.ports import Clock
+from fivespot.core.reconcile.outcome import StepFailed
+from fivespot.core.reconcile.repeats import NodeHistory
+
+
+@attrs.define(eq=False, repr=False)
+class Pacing:
+    """The recent writes of each machine to its Node, and the timers of the machines that wait.
+
+    The work queue cannot end such a wait: the back-off of a machine that keeps failing grows to five minutes.
+    """
+
+    _clock: Clock
+    _enqueue: Callable[[str], None]
+    _writes: dict[str, NodeHistory] = attrs.field(init=False, factory=dict)
+    _timers: dict[tuple[str, float], asyncio.Task[None]] = attrs.field(init=False, factory=dict)
+
+    def now(self) -> float:
+        """Return the monotonic time."""
+        return self._clock.monotonic()
+
+    def of(self, machine: str, node: NodeView) -> NodeHistory:
+        """Return a machine's writes to this Node. A Node that has joined again has none."""
+        if (found := self._writes.get(machine)) is None or found.uid != node.uid:
+            found = self._writes[machine] = NodeHistory(node.uid)
+        return found
+
+    def failure(self, machine: str, *, urgent: bool) -> StepFailed | None:
+        """Return what a machine has to report. Enqueue it when the report ends."""
+        found = self._writes.get(machine)
+        if found is None or (report := found.report(self.now(), urgent=urgent)) is None:
+            return None
+        self.wake(machine, report[1])
+        return report[0]
+
+    def wake(self, machine: str, at: float) -> None:
+        """Enqueue a machine at a monotonic time."""
+        if (machine, at) not in self._timers:
+            self._timers[machine, at] = asyncio.create_task(self._wake(machine, at), name=f"pace {machine}")
+
+    def forget(self, machine: str) -> None:
+        """Drop the writes of a machine that is gone."""
+        self._writes.pop(machine, None)
+
+    async def close(self) -> None:
+        """End all timers."""
+        timers = list(self._timers.values())
+        for timer in timers:
+            timer.cancel()
+        await asyncio.gather(*timers, return_exceptions=True)
+
+    async def _wake(self, machine: str, at: float) -> None:
+        await self._clock.sleep_until(at)
+        del self._timers[machine, at]
+        self._enqueue(machine)

@@ -1,0 +1,145 @@
+"""Slow down a write that another program undoes each time. The two would write hundreds of times a second."""
+
+import math
+from collections.abc import Iterable, Mapping
+from typing import Final, TypeAlias
+
+import attrs
+
+from fivespot.core.decision import actions as act
+from fivespot.core.decision.observation import FoundTaint, NodeView
+from fivespot.core.names import AGENT_HEARTBEAT, AGENT_LABEL, AGENT_LABEL_VALUE
+from fivespot.core.reconcile.outcome import StepFailed
+
+TOLERATED: Final = 3
+"""This many times in a row, an undone write is repeated at once."""
+_LONGEST: Final = 60.0
+_LONGEST_IF_URGENT: Final = 1.0
+_FORGOTTEN: Final = 5 * _LONGEST
+"""Seconds after which a write does not count any more."""
+_CALM: Final = 20.0
+"""Seconds for which a write has to last before its report ends."""
+_OF_THE_AGENT: Final = frozenset({AGENT_HEARTBEAT, *act.NO_REQUEST})
+"""The agent writes these annotations in each loan, and we remove them."""
+
+NodeWrite: TypeAlias = (
+    act.Cordon | act.Uncordon | act.SetTaints | act.SetLabels | act.LabelNode | act.ChangeNode
+)
+"""The actions that may have to wait. Those on pods never do."""
+Changes: TypeAlias = Mapping[tuple[str, str], str | None]
+"""The new values of a Node, by kind and key, such as `("label", "a")`. None removes one."""
+
+
+@attrs.define
+class Repeats:
+    """How often in a row one write was undone, and when it was last made. All times are monotonic."""
+
+    times: int = 0
+    at: float = -math.inf
+
+    def due(self, now: float, longest: float = _LONGEST) -> float:
+        """Return when the write may be repeated, now that it is undone again."""
+        if self.times < TOLERATED:
+            return now
+        return max(now, self.at + min(2.0 ** min(self.times - TOLERATED, 10), longest))
+
+    def wrote(self, now: float, *, undone: bool) -> None:
+        """Record a successful write. `undone`: it repeats the last one."""
+        self.times, self.at = self.times + 1 if undone and self.is_recent(now) else 0, now
+
+    def is_recent(self, now: float) -> bool:
+        """Whether the last write still counts."""
+        return now - self.at < _FORGOTTEN
+
+
+def changes_of(action: NodeWrite, node: NodeView) -> Changes:
+    """Return what an action changes on a Node."""
+    taints: tuple[FoundTaint, ...] | None = None
+    cordoned: bool | None = None
+    labels: Mapping[str, str | None] = {}
+    annotations: Mapping[str, str | None] = {}
+    match action:
+        case act.Cordon() | act.Uncordon():
+            cordoned = isinstance(action, act.Cordon)
+        case act.SetTaints():
+            taints = action.taints
+        case act.SetLabels():
+            labels = action.labels
+        case act.LabelNode():
+            labels = {AGENT_LABEL: AGENT_LABEL_VALUE if action.agent else None}
+        case act.ChangeNode():
+            taints, cordoned = action.taints, action.cordoned
+            labels, annotations = action.labels, action.annotations
+    changes = {("label", key): value for key, value in labels.items()}
+    changes |= {("annotation", key): value for key, value in annotations.items() if key not in _OF_THE_AGENT}
+    if cordoned is not None:
+        changes["cordon", ""] = "true" if cordoned else None
+    if taints is not None:
+        old, new = _values(node.taints), _values(taints)
+        changes |= {("taint", key): new.get(key) for key in old | new if old.get(key) != new.get(key)}
+    return changes
+
+
+def _values(taints: Iterable[FoundTaint]) -> dict[str, str]:
+    return {f"{taint.key}:{taint.effect}": taint.value or "" for taint in taints}
+
+
+@attrs.define
+class NodeHistory:
+    """The recent writes of one machine to the Node with this uid.
+
+    A write is undone if it sets a value that our last write of this key has set already. So a loan that
+    begins and ends undoes nothing. Each combination of keys is counted alone, so an undone label does not
+    delay a patch that also closes the Node.
+
+    A reclaim or the kill switch makes a write `urgent`: it is counted anew, and waits for at most a second.
+    """
+
+    uid: str
+    _written: dict[tuple[str, str], str | None] = attrs.field(init=False, factory=dict)
+    _repeats: dict[int, Repeats] = attrs.field(init=False, factory=dict)
+    _report: StepFailed | None = attrs.field(init=False, default=None)
+    _report_is_urgent: bool = attrs.field(init=False, default=False)
+    _report_until: float = attrs.field(init=False, default=-math.inf)
+
+    def waits_until(self, action: NodeWrite, changes: Changes, now: float, *, urgent: bool) -> float | None:
+        """Return until when an action has to wait, and begin to report that; None to perform it now."""
+        repeats, undone = self._repeats.get(_signature(changes, urgent=urgent)), self._undone(changes)
+        if repeats is None or not undone:
+            return None
+        if (due := repeats.due(now, _LONGEST_IF_URGENT if urgent else _LONGEST)) <= now:
+            return None
+        if self.report(now, urgent=urgent) is None:
+            self._report = StepFailed(action, "Undone", _message(undone), retry_after=due - now)
+            self._report_is_urgent, self._report_until = urgent, due
+        self._report_until = max(self._report_until, due + _CALM)
+        return due
+
+    def wrote(self, changes: Changes, now: float, *, urgent: bool) -> None:
+        """Record a successful write."""
+        self._repeats = {key: each for key, each in self._repeats.items() if each.is_recent(now)}
+        repeats = self._repeats.setdefault(_signature(changes, urgent=urgent), Repeats())
+        repeats.wrote(now, undone=bool(self._undone(changes)))
+        self._written |= changes
+
+    def report(self, now: float, *, urgent: bool) -> tuple[StepFailed, float] | None:
+        """Return the failure to report, and until when. It outlasts each repeat, or status would flap."""
+        if self._report is None or now >= self._report_until or urgent is not self._report_is_urgent:
+            return None
+        return self._report, self._report_until
+
+    def _undone(self, changes: Changes) -> list[tuple[str, str]]:
+        return [key for key, value in changes.items() if (key, value) in self._written.items()]
+
+
+def _signature(changes: Changes, *, urgent: bool) -> int:
+    """Return which keys a write sets and removes, hashed to save memory. A value may be a new time."""
+    return hash((urgent, frozenset((key, value is None) for key, value in changes.items())))
+
+
+def _message(undone: Iterable[tuple[str, str]]) -> str:
+    what = ", ".join(f"the {kind} {key}".strip() for kind, key in sorted(undone))
+    return (
+        f"another program keeps undoing the change of {what}, so each repeat waits, for up to a minute; "
+        "find that program in the audit log of the cluster, and make it leave this change alone"
+    )
