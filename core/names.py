@@ -14,6 +14,8 @@ PROVIDER_GROUP: Final = "spotschedules.5spot.finos.org"
 PROVIDER_VERSION: Final = "v1alpha1"
 
 CAPI_GROUP: Final = "cluster.x-k8s.io"
+CAPI_MACHINE_KIND: Final = "Machine"
+V1BETA2: Final = "v1beta2"
 
 BOOTSTRAP_GROUPS: Final = ("bootstrap.cluster.x-k8s.io", "k0smotron.io")
 """Groups of embedded bootstrap kinds that are allowed by default."""

@@ -16,7 +16,6 @@ from fivespot.core.decision.lending import is_lent, is_switched_off
 from fivespot.core.decision.node.agent_readiness import AGENT_PROBLEMS
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.phase import Phase
-from fivespot.core.decision.plain_node.consent import REFUSED
 from fivespot.core.decision.status.judge import Trouble, due_back, is_joining, judge
 from fivespot.core.ports import Clock
 from fivespot.core.reconcile.memory import Memory
@@ -157,7 +156,7 @@ def _is_ready(status: ScheduledMachineStatus) -> bool:
 def _is_out_of_reach(status: ScheduledMachineStatus) -> bool:
     reachable = condition(status.conditions, reasons.CHILD_CLUSTER_REACHABLE)
     ready = condition(status.conditions, reasons.READY)
-    forbidden = ready is not None and ready.reason in REFUSED
+    forbidden = ready is not None and ready.reason in (reasons.NO_CONSENT, reasons.NODE_REFUSED)
     return is_lent(status) and (forbidden or (reachable is not None and reachable.status != "True"))
 
 

@@ -2,7 +2,7 @@
 
 from datetime import datetime
 from operator import attrgetter
-from typing import Final
+from typing import Any, Final
 
 import attrs
 
@@ -10,7 +10,8 @@ from fivespot.core.api.machine_status import Manner, ScheduledMachineStatus, Shu
 from fivespot.core.api.reasons import HOST_UNREACHABLE, LENT_TOO_LONG, NODE_LEFT_CLOSED, NODE_LEFT_OPEN
 from fivespot.core.decision.actions import UPKEEP, AddFinalizer, Decision, Event, EventType, Group
 from fivespot.core.decision.context import ReconcileContext
-from fivespot.core.decision.observation import Observation
+from fivespot.core.decision.lending import is_let_go
+from fivespot.core.decision.observation import NodeView, Observation
 from fivespot.core.decision.plan import Plan, best_effort, required
 from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
 from fivespot.core.decision.reclaim.hold_copy import copy_hold, has_outdated_copy, restored_hold
@@ -18,11 +19,13 @@ from fivespot.core.decision.reclaim.request import hold_until
 from fivespot.core.decision.status.report import report
 from fivespot.core.decision.want import verdict as verdicts
 from fivespot.core.decision.want.override import Override
-from fivespot.core.decision.ways import way_of
+from fivespot.core.decision.ways import Way, way_of
 from fivespot.core.instant import later, require_aware
-from fivespot.core.names import FINALIZER
+from fivespot.core.names import FINALIZER, ORPHAN
 
 _LEFT_BEHIND: Final = (HOST_UNREACHABLE, NODE_LEFT_CLOSED, NODE_LEFT_OPEN)
+_PASSING: Final = frozenset({FINALIZER, ORPHAN, "foregroundDeletion"})
+"""Our finalizer, and those of the garbage collector."""
 _REPORTS: Final = frozenset(
     {"phase", "ready", "in_schedule", "message", "observed_generation", "conditions"}
     | {"next_activation", "next_cleanup", "next_transition", "last_join", "failed_joins", "spec_check"}
@@ -57,13 +60,16 @@ def decide(observation: Observation, now: datetime, policy: Policy = DEFAULT_POL
         return plan
     if plan.confirm:
         return Decision(status=context.status, confirm=plan.confirm)
-    return _with_hold_copied(context, _to_decision(context, plan))
+    return _with_hold_copied(context, _to_decision(way, context, plan))
+
+
+def node_to_stop(context: ReconcileContext) -> NodeView | None:
+    """Return the Node on which no work may run any more, by the same target as the decision."""
+    return None if is_let_go(context.machine) else way_of(context.machine).node_to_stop(context)
 
 
 def _let_go(context: ReconcileContext) -> Decision | None:
-    """Do nothing about a deleted object that no longer has our finalizer."""
-    meta = context.machine.metadata
-    return Decision(status=context.status) if meta.deleting and FINALIZER not in meta.finalizers else None
+    return Decision(status=context.status) if is_let_go(context.machine) else None
 
 
 def _take_ownership(context: ReconcileContext) -> Decision | None:
@@ -106,15 +112,22 @@ def _copy_must_wait(context: ReconcileContext) -> bool:
     )
 
 
-def _to_decision(context: ReconcileContext, plan: Plan) -> Decision:
+def _to_decision(way: Way[Any], context: ReconcileContext, plan: Plan) -> Decision:
     if not plan.write_status:
         # The plan creates objects. The next reconcile sees them, and reports.
         wake_at = _earliest(context, plan, (verdicts.stale_until(context.verdict, context.now),))
         return Decision(status=context.status, intent=False, groups=plan.groups, wake_at=wake_at)
-    made = report(context, plan)
+    found = way.findings_of(context, plan)
+    made = report(context, plan, found)
     # Save a write if the object is about to be deleted, unless it leaves a host behind that needs a person.
+    # If another finalizer keeps the object, its last status must not say that the host is lent.
     last = plan.clear and context.machine.metadata.deleting and context.obs.failure is None
-    warns = last and any(event.reason in _LEFT_BEHIND for event in made.events)
+    kept = (
+        last
+        and not _PASSING.issuperset(context.machine.metadata.finalizers)
+        and made.status != context.status
+    )
+    warns = last and (kept or any(event.reason in _LEFT_BEHIND for event in made.events))
     quiet = last and not warns
     status = context.status if quiet else made.status
     # If the last reconcile failed, `_take_ownership` has let the plan pass: retry both.
@@ -124,9 +137,9 @@ def _to_decision(context: ReconcileContext, plan: Plan) -> Decision:
         intent=warns or _store_status_first(context, plan, status, made.events),
         groups=retried + plan.groups,
         events=() if quiet else made.events,
-        wake_at=_earliest(context, plan, (*made.wakes, context.check_at)),
+        wake_at=_earliest(context, plan, (*made.wakes, found.check_at)),
         late_at=made.late_at,
-        check_spec=context.check_at is not None and context.check_at <= context.now,
+        check_spec=found.check_at is not None and found.check_at <= context.now,
     )
 
 

@@ -11,11 +11,17 @@
 from fivespot.core.api.machine_status import Decider, Manner, ScheduledMachineStatus
 from fivespot.core.decision.observation import MachineView, NodeView
 from fivespot.core.decision.reclaim import request as reclaims
+from fivespot.core.names import FINALIZER
 
 
 def is_lent(status: ScheduledMachineStatus) -> bool:
     """Whether status records that the host is lent: it has a Machine, or its plain Node is not drained."""
     return status.machine_ref is not None or status.lent_since is not None
+
+
+def is_let_go(machine: MachineView) -> bool:
+    """Whether a machine is deleted, and only the finalizers of others keep it. It has no host any more."""
+    return machine.metadata.deleting and FINALIZER not in machine.metadata.finalizers
 
 
 def is_switched_off(machine: MachineView) -> bool:

@@ -4,8 +4,10 @@ Each text says what happened, to which object, and what to do. It begins in lowe
 joined: `why` is the text that follows a colon. The reasons beside these texts are in `core/api/reasons.py`.
 """
 
+from datetime import datetime
 from typing import Final
 
+from fivespot.core.instant import format_instant
 from fivespot.core.names import PAUSED
 
 RUN_DOCTOR: Final = "To find the cause: 5spot doctor"
@@ -18,6 +20,7 @@ LEND_NODES: Final = (
 """How to grant the rights in the controller's own cluster."""
 PAUSED_ITSELF: Final = f"the annotation {PAUSED} on this object"
 KILLED: Final = "removed by the kill switch; to use the machine again, set spec.killSwitch to false"
+INVALID_SPEC: Final = "the spec is invalid"
 DISABLED: Final = "disabled: spec.enabled is false"
 
 
@@ -59,3 +62,11 @@ def stuck(command: str) -> str:
 def remove_finalizers(resource: str, namespace: str, name: str) -> str:
     patch = '{"metadata":{"finalizers":null}}'
     return f"kubectl patch {resource} -n {namespace} {name} --type merge -p '{patch}'"
+
+
+def answer_expired(provider: str | None, end: datetime) -> str:
+    return f"not lending the host: the last answer of {provider} ended at {format_instant(end)}"
+
+
+def no_access(why: str) -> str:
+    return f"not joining without access to the child cluster, which reclaims and taints need: {why}"

@@ -21,7 +21,7 @@ from fivespot.core.api.machine_spec import (
     SecretKeyReference,
 )
 from fivespot.core.api.machine_status import ScheduledMachineStatus, SpecCheck
-from fivespot.core.decision.knowledge import Absent, Known
+from fivespot.core.decision.knowledge import Absent, Known, Unknown
 from fivespot.core.deprecated.fields import DeprecatedObservationFields, kind_of_phrase
 from fivespot.core.errors import InvalidSpec
 
@@ -49,6 +49,11 @@ class Intent:
     rejoin: Rejoin | None = None
     kubeconfig_secret_ref: SecretKeyReference | None = None
     node_name: str = ""
+
+    @property
+    def names_cluster(self) -> bool:
+        """Whether the spec says where the Node is. An invalid one may not."""
+        return bool(self.cluster_name or self.node_name)
 
     @property
     def in_own_cluster(self) -> bool:
@@ -376,6 +381,7 @@ class Observation(DeprecatedObservationFields):
         pods_cached: whether `pods` come from a cache, which may lack some.
         pods_stopped_at: when pods were deleted apart from the plan (`node/stop_work.py`); None if none were.
         machine_confirmed: whether `capi_machine` was read live for this decision.
+        access_lost: why the kubeconfig cannot be read any more, while its connection serves to end the loan.
         heartbeat: None if the caller does not measure its age; then each heartbeat counts as new.
     """
 
@@ -415,6 +421,7 @@ class Observation(DeprecatedObservationFields):
     pods_cached: bool = False
     pods_stopped_at: datetime | None = None
     heartbeat: HeartbeatAge | None = None
+    access_lost: Unknown | None = None
 
 
 def owned_by(metadata: Metadata, machine: Metadata) -> OwnerReference | None:
@@ -444,3 +451,16 @@ def machine_named_by(node: NodeView) -> str:
 def names_of(machine: Metadata) -> tuple[str, str]:
     """Return the two values that `machine_named_by` can have for this machine's Node."""
     return f"{machine.namespace}/{machine.name}", f"/{machine.name}"
+
+
+def tokens_of(node: NodeView) -> list[str]:
+    """Return by what a Node is found beside its name: its provider id, and the machine that it names."""
+    return [token for token in (node.provider_id, machine_named_by(node)) if token]
+
+
+def last_node_name(machine: MachineView) -> str:
+    """Return the name of the Node that may be left over, else of the Node with the reclaim request."""
+    last, reclaim = machine.status.last_node, machine.status.reclaim
+    if last is not None:
+        return last.name
+    return reclaim.node.name if reclaim is not None and reclaim.node is not None else ""

@@ -5,7 +5,16 @@ from typing import NamedTuple
 
 import attrs
 
-from fivespot.core.api.machine_status import LastNode, NodeReference, Provisioning, Reclaim, Shutdown, Taint
+from fivespot.core.api.common import ObjectReference
+from fivespot.core.api.machine_status import (
+    LastNode,
+    NodeReference,
+    Provisioning,
+    Reclaim,
+    Shutdown,
+    SpecCheck,
+    Taint,
+)
 from fivespot.core.decision.actions import Action, Event, Group, Part
 from fivespot.core.decision.phase import Presence
 
@@ -24,6 +33,35 @@ class Taints:
 
     applied: tuple[Taint, ...]
     condition: ConditionState | None
+
+
+@attrs.frozen(kw_only=True)
+class Findings:
+    """What only the way of lending knows, for the report. The defaults fit a way without such things.
+
+    Attributes:
+        machine_ref, bootstrap_ref, infrastructure_ref, provider_id, lent_since, spec_check: for status.
+        check_at: when the spec needs a dry run.
+        references: the condition ReferencesValid, if an object that the spec names has a problem.
+        host_shared: why another machine or object has the same host; empty if none has.
+        spec_accepted, host_reset: these conditions; None for no condition.
+        node_stays: whether a Node is in the cluster although the host is not lent.
+        has_cluster: whether the cluster exists, so that missing access to it matters between two loans.
+    """
+
+    machine_ref: ObjectReference | None = None
+    bootstrap_ref: ObjectReference | None = None
+    infrastructure_ref: ObjectReference | None = None
+    provider_id: str | None = None
+    lent_since: datetime | None = None
+    spec_check: SpecCheck | None = None
+    check_at: datetime | None = None
+    references: ConditionState | None = None
+    host_shared: str = ""
+    spec_accepted: ConditionState | None = None
+    host_reset: ConditionState | None = None
+    node_stays: bool = False
+    has_cluster: bool = False
 
 
 @attrs.define(kw_only=True, eq=False)

@@ -11,9 +11,9 @@ from fivespot.core.decision.reclaim.next_window import follow_provider
 
 
 def node_reference(context: ReconcileContext, node: NodeView | None) -> NodeReference | None:
-    """Return the new `status.nodeRef`. It waits while a request is stale: with it, all requests count."""
+    """Return the new `status.nodeRef`."""
     stored = context.status.node_ref
-    if node is None or context.stale is not None:
+    if node is None or not context.may_record_node:
         return stored
     cluster = context.machine.intent.cluster_name
     if stored is not None and (stored.uid, stored.name, stored.cluster) == (node.uid, node.name, cluster):

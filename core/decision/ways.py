@@ -2,69 +2,83 @@
 
 from collections.abc import Callable
 from datetime import datetime
-from typing import Final
+from typing import Any, Final, Generic, TypeVar
 
 import attrs
 
 from fivespot.core.decision.actions import Decision
-from fivespot.core.decision.cluster_api import build_context, lend, nodes
+from fivespot.core.decision.cluster_api import build_context, findings, lend, nodes
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Known
 from fivespot.core.decision.observation import CapiMachineView, MachineView, Nodes, NodeView, Observation
 from fivespot.core.decision.plain_node import build_context as plain_context
 from fivespot.core.decision.plain_node import lend as plain_lend
-from fivespot.core.decision.plan import Plan
+from fivespot.core.decision.plan import Findings, Plan
 from fivespot.core.decision.policy import Policy
+
+C = TypeVar("C", bound=ReconcileContext)
 
 
 @attrs.frozen(kw_only=True)
-class Way:
+class Way(Generic[C]):
     """All that a reconcile asks of a way of lending.
 
     Attributes:
+        has_objects: whether a machine has a Cluster and the three objects of `Role`, which must be watched.
         tokens_for: the names and tokens of the Nodes whose changes concern a machine.
         find_nodes: `node` and `last_node` of the observation.
         recorded_node: the Node of a machine, as far as it is known without Cluster API's objects.
         needs_pods: whether the pods of that Node matter now.
+        is_idle: whether these pods are only guarded, so that their watch is not urgent.
         plan_for: the plan; a decision if something has to be stored before anything else happens.
+        findings_of: what the report needs beside the plan.
         node_to_stop: the Node on which no work may run any more.
         needs_proof: whether `node_to_stop` depends on a live read of the Machine.
     """
 
+    has_objects: bool
     tokens_for: Callable[[MachineView, CapiMachineView | None, str], set[str]]
     find_nodes: Callable[
         [MachineView, CapiMachineView | None, Nodes, str], tuple[Known[NodeView], Known[NodeView]]
     ]
     recorded_node: Callable[[MachineView, Nodes], NodeView | None]
     needs_pods: Callable[[MachineView, NodeView], bool]
-    context_of: Callable[[Observation, datetime, Policy], ReconcileContext]
-    plan_for: Callable[[ReconcileContext], Plan | Decision]
-    node_to_stop: Callable[[ReconcileContext], NodeView | None]
-    needs_proof: Callable[[ReconcileContext], bool]
+    is_idle: Callable[[MachineView, NodeView], bool]
+    context_of: Callable[[Observation, datetime, Policy], C]
+    plan_for: Callable[[C], Plan | Decision]
+    findings_of: Callable[[C, Plan], Findings]
+    node_to_stop: Callable[[C], NodeView | None]
+    needs_proof: Callable[[C], bool]
 
 
 CLUSTER_API: Final = Way(
+    has_objects=True,
     tokens_for=nodes.tokens_for,
     find_nodes=nodes.find_nodes,
     recorded_node=nodes.recorded_node,
     needs_pods=nodes.needs_pods,
+    is_idle=lambda _machine, _node: False,
     context_of=build_context.context_of,
     plan_for=lend.plan_for,
+    findings_of=findings.findings_of,
     node_to_stop=lend.node_to_stop,
     needs_proof=lend.needs_proof,
 )
 PLAIN_NODE: Final = Way(
+    has_objects=False,
     tokens_for=lambda machine, _capi, _provider_id: {machine.intent.node_name},
     find_nodes=lambda machine, _capi, known, _provider_id: plain_context.find_nodes(machine, known),
     recorded_node=plain_context.recorded_node,
     needs_pods=plain_context.needs_pods,
+    is_idle=plain_context.is_idle,
     context_of=plain_context.context_of,
     plan_for=plain_lend.plan_for,
+    findings_of=plain_lend.findings_of,
     node_to_stop=plain_lend.node_to_stop,
     needs_proof=lambda _: False,
 )
 
 
-def way_of(machine: MachineView) -> Way:
+def way_of(machine: MachineView) -> Way[Any]:
     """Return how a machine lends its host."""
     return PLAIN_NODE if machine.intent.node_name else CLUSTER_API

@@ -4,9 +4,11 @@ from bisect import insort
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from typing import Generic, TypeVar
 
+import attrs
+
 from fivespot.core.api.machine_status import Decider
 from fivespot.core.decision import messages
-from fivespot.core.decision.lending import is_lent
+from fivespot.core.decision.lending import is_lent, is_let_go
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reclaim.hold_copy import has_copy
 
@@ -20,6 +22,8 @@ def use_of_host(machine: MachineView, host: str, *, created: bool) -> str:
     objects do not count: they leave the host alone, and two interrupted creates would block each other.
     """
     meta, status = machine.metadata, machine.status
+    if is_let_go(machine) and not created:
+        return ""
     if has_copy(machine) or (status.reclaim is not None and status.reclaim.state is not None):
         return messages.host_reclaimed(host, meta.name)
     lent = created or is_lent(status) or status.return_deadline is not None
@@ -96,6 +100,12 @@ class Hosts:
         killed = self._killed.having(self._sharing.get(key))
         return next((self._views.get(other) for other in killed if other != key), None)
 
+    def with_kill_switch(self, view: MachineView) -> MachineView:
+        """Return a machine with the kill switch of its host, for the estimates that precede a decision."""
+        if self.other_with_kill_switch(view.metadata.key) is None:
+            return view
+        return attrs.evolve(view, intent=attrs.evolve(view.intent, kill_switch=True))
+
     def claim(self, key: str) -> str:
         """Reserve the host for a create. If it is taken, return why, and requeue this key on a change."""
         self._index(key)
@@ -114,7 +124,11 @@ class Hosts:
 
     def _index(self, key: str) -> None:
         view = self._views.get(key)
-        host = (view.metadata.namespace, view.host) if view is not None and view.host else None
+        host = (
+            (view.metadata.namespace, view.host)
+            if view is not None and view.host and not is_let_go(view)
+            else None
+        )
         self._enqueue(self._sharing.put(key, host))
 
     def _index_kill_switch(self, key: str) -> None:

@@ -8,7 +8,7 @@ import attrs
 
 from fivespot.core.decision.actions import Decision, Part
 from fivespot.core.decision.cluster_api.spec_check import current_check, next_check
-from fivespot.core.decision.decide import decide
+from fivespot.core.decision.decide import decide, node_to_stop
 from fivespot.core.decision.knowledge import Known, Unknown, value_of
 from fivespot.core.decision.node.stop_work import HEAD_START, stop_work
 from fivespot.core.decision.observation import MachineView, Observation, Slot
@@ -116,7 +116,7 @@ class Reconciler:
         if way.needs_proof(context):
             obs = await self.observer.confirm(context.obs, [Part.MACHINE])
             context = way.context_of(obs, self.clock.now(), self.policy)
-        node, followed = way.node_to_stop(context), memory.stops_work
+        node, followed = node_to_stop(context), memory.stops_work
         if (
             until := memory.head_start_until(self.clock.monotonic(), owner_waits=node is not None)
         ) is not None:

@@ -12,6 +12,7 @@ from fivespot.core.api.codec import encode
 from fivespot.core.api.common import condition
 from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.api.machine_status import Decider
+from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.observation import MachineView, NodeView, Observation
 from fivespot.core.decision.plain_node.consent import LEFT_ALONE
@@ -20,7 +21,6 @@ from fivespot.core.decision.plain_node.steps import is_closed
 from fivespot.core.decision.policy import DEFAULT_POLICY
 from fivespot.core.decision.reading.fields import condition_in, part, text_of
 from fivespot.core.decision.reclaim.manual import node_to_ask, reclaimed
-from fivespot.core.decision.status import messages
 from fivespot.core.decision.want.override import Override, override_of
 from fivespot.core.decision.ways import way_of
 from fivespot.core.errors import FivespotError

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from fivespot.core.api.kinds import SCHEDULED_MACHINE
-from fivespot.core.decision.status.messages import host_unreachable
+from fivespot.core.decision.cluster_api.messages import host_unreachable
 from fivespot.core.names import FINALIZER, MACHINE_API_VERSION
 from tests.cli.running import one_line, run
 from tests.support import builders

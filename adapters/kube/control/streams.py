@@ -22,9 +22,6 @@ from fivespot.core.api.kinds import scheduled_machine
 from fivespot.core.api.packed import packed
 from fivespot.core.decision import reading
 from fivespot.core.decision.actions import Role
-from fivespot.core.decision.cluster_api.manifest import V1BETA2
-from fivespot.core.decision.cluster_api.nodes import tokens_of
-from fivespot.core.decision.cluster_api.ownership import CAPI_MACHINE_KIND
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, value_of
 from fivespot.core.decision.observation import (
     AgentConfigView,
@@ -35,10 +32,19 @@ from fivespot.core.decision.observation import (
     NodeView,
     PodView,
     ProviderView,
+    tokens_of,
 )
-from fivespot.core.decision.ways import CLUSTER_API, way_of
+from fivespot.core.decision.ways import way_of
 from fivespot.core.errors import FivespotError, InvalidSpec
-from fivespot.core.names import AGENT_LABEL, CAPI_GROUP, K0SMOTRON_KIND, MACHINE_LABEL, SYSTEM_NAMESPACE
+from fivespot.core.names import (
+    AGENT_LABEL,
+    CAPI_GROUP,
+    CAPI_MACHINE_KIND,
+    K0SMOTRON_KIND,
+    MACHINE_LABEL,
+    SYSTEM_NAMESPACE,
+    V1BETA2,
+)
 
 _LOG: Final = logging.getLogger(__name__)
 T = TypeVar("T")
@@ -171,7 +177,7 @@ def _unlabelled(stream: WatchSpec[Known[DependentView]]) -> WatchSpec[Known[Depe
 
 def streams_of(machine: MachineView) -> frozenset[WatchSpec[Any]]:
     """Return every stream of the management cluster that a machine needs."""
-    if way_of(machine) is not CLUSTER_API:
+    if not way_of(machine).has_objects:
         return _needed(provider_stream(machine))
     return _needed(
         CLUSTERS,

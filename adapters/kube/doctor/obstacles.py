@@ -13,9 +13,8 @@ from fivespot.adapters.kube.client.resources import LEASES, Object
 from fivespot.adapters.kube.client.sandbox_time import sandbox_time
 from fivespot.adapters.kube.doctor.access import unread
 from fivespot.adapters.kube.runtime.election.lease import read_lease
-from fivespot.core.decision.cluster_api.manifest import V1BETA2
 from fivespot.core.decision.lending import is_lent
-from fivespot.core.names import CAPI_GROUP, LEADER_LEASE, MACHINE_LABEL
+from fivespot.core.names import CAPI_GROUP, LEADER_LEASE, MACHINE_LABEL, V1BETA2
 from fivespot.core.tools.doctor import checks
 from fivespot.core.tools.doctor.checks import Diagnosis
 from fivespot.core.tools.fleet import Machine

@@ -6,10 +6,11 @@ from fivespot.core.api.common import ObjectReference
 from fivespot.core.api.machine_status import ScheduledMachineStatus
 from fivespot.core.decision.actions import Role
 from fivespot.core.decision.cluster_api import ownership
+from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.nodes import joined_node, our_node
 from fivespot.core.decision.cluster_api.ownership import V
 from fivespot.core.decision.cluster_api.spec_check import current_check, next_check
-from fivespot.core.decision.context import ReconcileContext, decided_by_override
+from fivespot.core.decision.context import decided_by_override
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, value_of
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.messages import PAUSED_ITSELF
@@ -26,7 +27,7 @@ from fivespot.core.decision.want import target as targets
 from fivespot.core.names import PAUSED
 
 
-def context_of(obs: Observation, now: datetime, policy: Policy) -> ReconcileContext:
+def context_of(obs: Observation, now: datetime, policy: Policy) -> CapiContext:
     """Return the context of an observation."""
     obs = targets.with_kill_switch_of_host(obs, now)
     machine = obs.machine
@@ -62,7 +63,7 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> ReconcileCont
     infrastructure = _without_unserved(infrastructure, status.infrastructure_ref, capi, up=target.up)
     capi = _without_unserved(capi, status.machine_ref, None, up=target.up)
     cluster, check = value_of(obs.cluster), current_check(obs, seen)
-    return ReconcileContext(
+    return CapiContext(
         obs=obs,
         now=now,
         policy=policy,

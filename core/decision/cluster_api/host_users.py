@@ -7,15 +7,15 @@ installation that has failed. So a RemoteMachine of ours that exists already los
 import attrs
 
 from fivespot.core.decision.actions import ForgetHost
+from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.ownership import has_capi_owner, reference
-from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.observation import DependentView, owned_by
 from fivespot.core.decision.plan import Plan, required
 from fivespot.core.names import HOST_IN_USE, K0SMOTRON_KIND, MACHINE_KIND, MACHINE_LABEL
 
 
-def host_user(context: ReconcileContext) -> DependentView | None:
+def host_user(context: CapiContext) -> DependentView | None:
     """Return an object that has the host of the spec, or is about to get it."""
     # A ScheduledMachine's object without a Machine does not count: two such would block each other.
     return next(
@@ -34,7 +34,7 @@ def kind_of_user(user: DependentView) -> str:
     return MACHINE_KIND if owned_by(user.metadata, user.metadata) is not None else user.kind
 
 
-def displaced_by(context: ReconcileContext) -> str:
+def displaced_by(context: CapiContext) -> str:
     """Return the name of the object that has installed the host which ours names; empty if none has."""
     ours = value_of(context.infrastructure)
     if ours is None or ours.kind != K0SMOTRON_KIND or ours.done:
@@ -46,7 +46,7 @@ def displaced_by(context: ReconcileContext) -> str:
     return next((other.metadata.name for other in _others(context, ours.host) if other.done), "")
 
 
-def with_host_spared(context: ReconcileContext, plan: Plan) -> Plan:
+def with_host_spared(context: CapiContext, plan: Plan) -> Plan:
     """Extend a plan, so that none of its actions resets a host that another object has installed."""
     ours, user = value_of(context.infrastructure), displaced_by(context)
     if ours is None or not user or not ours.host or (context.paused_by is not None and not plan.groups):
@@ -55,7 +55,7 @@ def with_host_spared(context: ReconcileContext, plan: Plan) -> Plan:
     return attrs.evolve(plan, groups=(required(forget), *plan.groups))
 
 
-def _others(context: ReconcileContext, host: str) -> list[DependentView]:
+def _others(context: CapiContext, host: str) -> list[DependentView]:
     name = context.machine.metadata.name
     users = value_of(context.obs.host_users) or ()
     return [view for view in users if host and view.host == host and view.metadata.name != name]

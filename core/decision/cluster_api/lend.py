@@ -3,6 +3,7 @@
 import attrs
 
 from fivespot.core.decision.actions import Cordon, Decision, DeleteNode, Part
+from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.down.common import with_unmounts_limited
 from fivespot.core.decision.cluster_api.down.finalize import machine_stays
 from fivespot.core.decision.cluster_api.down.removal import plan_down, plan_replacement
@@ -10,7 +11,6 @@ from fivespot.core.decision.cluster_api.host_users import with_host_spared
 from fivespot.core.decision.cluster_api.leftovers import orphaned_node
 from fivespot.core.decision.cluster_api.leftovers.stray_nodes import with_stray_nodes_cordoned
 from fivespot.core.decision.cluster_api.up.provisioning import plan_up
-from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Absent, Present, value_of
 from fivespot.core.decision.lending import is_due_back_now, is_lent
 from fivespot.core.decision.node.labels import withdraw_hours
@@ -20,7 +20,7 @@ from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.records import new_reclaim, reclaim_events
 
 
-def plan_for(context: ReconcileContext) -> Plan | Decision:
+def plan_for(context: CapiContext) -> Plan | Decision:
     """Return the plan; a decision if a reclaim has to be stored before anything else happens."""
     if (begun := _reclaim_without_machine(context)) is not None:
         return begun
@@ -33,7 +33,7 @@ def plan_for(context: ReconcileContext) -> Plan | Decision:
     return with_host_spared(context, _with_hours_withdrawn(context, plan))
 
 
-def _with_hours_withdrawn(context: ReconcileContext, plan: Plan) -> Plan:
+def _with_hours_withdrawn(context: CapiContext, plan: Plan) -> Plan:
     """Extend a plan for an open Node whose Machine is gone, or whose deletion is paused: it has no hours."""
     node, orphaned = value_of(context.obs.last_node), isinstance(context.capi, Absent)
     if not orphaned:
@@ -49,7 +49,7 @@ def _with_hours_withdrawn(context: ReconcileContext, plan: Plan) -> Plan:
     return attrs.evolve(plan, groups=(*plan.groups, best_effort(*withdrawal)))
 
 
-def _reclaim_without_machine(context: ReconcileContext) -> Decision | None:
+def _reclaim_without_machine(context: CapiContext) -> Decision | None:
     """Store a request that is first seen after the Machine has gone, or it would be deleted with its Node.
 
     Between two windows such a request begins no hold: the host is not lent then.
@@ -67,7 +67,7 @@ def _reclaim_without_machine(context: ReconcileContext) -> Decision | None:
     return Decision(status=attrs.evolve(status, reclaim=record), events=reclaim_events(context, record))
 
 
-def node_to_stop(context: ReconcileContext) -> NodeView | None:
+def node_to_stop(context: CapiContext) -> NodeView | None:
     """Return the Node on which no work may run any more; None if there is none, or if it may be a user's."""
     if context.joined is None:
         return orphaned_node.wanted_back(context) if context.name_is_free else None
@@ -77,6 +77,6 @@ def node_to_stop(context: ReconcileContext) -> NodeView | None:
     return context.joined if lent and waits else None
 
 
-def needs_proof(context: ReconcileContext) -> bool:
+def needs_proof(context: CapiContext) -> bool:
     """Whether `node_to_stop` depends on a live read of the Machine."""
     return not context.name_is_free and orphaned_node.wanted_back(context) is not None

@@ -5,9 +5,9 @@ from collections.abc import Mapping
 from fivespot.core import names
 from fivespot.core.api.machine_spec import EmbeddedMetadata
 from fivespot.core.decision.actions import Action, AnnotateMachine, LabelMachine
+from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.manifest import template_keys
 from fivespot.core.decision.cluster_api.ownership import reference
-from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.observation import CapiMachineView
 from fivespot.core.deprecated.removal import empty_marks
 
@@ -15,7 +15,7 @@ MARKS_OF_REMOVAL = (names.SKIP_REMEDIATION, names.EXCLUDE_NODE_DRAINING, names.E
 """With these, Cluster API deletes a Machine without draining its Node, and does not replace it meanwhile."""
 
 
-def unpause(context: ReconcileContext, capi: CapiMachineView) -> tuple[AnnotateMachine, ...]:
+def unpause(context: CapiContext, capi: CapiMachineView) -> tuple[AnnotateMachine, ...]:
     """Requeue a Machine that still reports a pause: Cluster API does not when its Cluster is unpaused."""
     if not capi.paused_condition or context.paused_by is not None or context.cluster is None:
         return ()
@@ -25,13 +25,13 @@ def unpause(context: ReconcileContext, capi: CapiMachineView) -> tuple[AnnotateM
     return (AnnotateMachine(target=reference(capi), annotations={names.UNPAUSED: wake}),)
 
 
-def marks_of_removal(context: ReconcileContext, capi: CapiMachineView) -> dict[str, str | None]:
+def marks_of_removal(context: CapiContext, capi: CapiMachineView) -> dict[str, str | None]:
     """Return the change that removes the annotations of a removal from the Machine. Those of a user stay."""
     ours = [key for key in MARKS_OF_REMOVAL if capi.metadata.annotations.get(key) == names.FIELD_MANAGER]
     return dict.fromkeys([*ours, *empty_marks(context, capi)])
 
 
-def machine_actions(context: ReconcileContext, capi: CapiMachineView) -> tuple[Action, ...]:
+def machine_actions(context: CapiContext, capi: CapiMachineView) -> tuple[Action, ...]:
     """Return the changes to the CAPI Machine."""
     if context.paused_by is not None:
         return ()

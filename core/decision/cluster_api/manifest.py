@@ -22,7 +22,6 @@ from fivespot.core.api.packed import unpacked
 from fivespot.core.decision.actions import Create, Role
 
 V1BETA1: Final = "v1beta1"
-V1BETA2: Final = "v1beta2"
 
 _SSH: Final = 22
 _CLUSTER: Final = "clusterName"

@@ -1,17 +1,10 @@
 """The wording of creating and removing the objects of Cluster API."""
 
 from collections.abc import Sequence
-from datetime import datetime
 from typing import Final
 
 from fivespot.core.decision.messages import paused
-from fivespot.core.instant import format_instant
 from fivespot.core.text import listed
-
-
-def answer_expired(provider: str | None, end: datetime) -> str:
-    return f"not creating the machine: the last answer of {provider} ended at {format_instant(end)}"
-
 
 # Creating the machine
 
@@ -19,7 +12,6 @@ CREATING: Final = "creating the machine"
 CREATING_AGAIN: Final = "the machine was removed; creating it again"
 CREATING_REPLACEMENT: Final = "the replaced Machine was deleted; creating a new one"
 WAITING_FOR_PROVISIONING_SLOT: Final = "waiting to be created: the limit --max-provisioning is reached"
-INVALID_SPEC: Final = "the spec is invalid"
 
 
 def unreadable(why: str) -> str:
@@ -50,10 +42,6 @@ def cluster_missing(cluster: str) -> str:
 
 def cluster_unreadable(cluster: str, why: str) -> str:
     return f"Cluster {cluster} could not be read: {why}"
-
-
-def no_access(why: str) -> str:
-    return f"not joining without access to the child cluster, which reclaims and taints need: {why}"
 
 
 def machine_failed(machine: str, failure: str) -> str:
@@ -234,3 +222,60 @@ def held_by_finalizers(what: str, finalizers: Sequence[str], ssh_key: str, comma
         f"{what} still has the finalizer {listed(finalizers)}: does its controller run{secret}? "
         f"If you have cleaned the host up yourself: {command}"
     )
+
+
+# The conditions
+
+
+def cluster_missing_for_machine(cluster: str) -> str:
+    return f"Cluster {cluster} does not exist, but the Machine still does"
+
+
+def host_shared(machine: str, other: str, host: str) -> str:
+    return f"{machine} and {other} have the same host {host}: only one of them joins at a time"
+
+
+def host_has_user(host: str, kind: str, name: str) -> str:
+    return f"{kind} {name} has the host {host}: this machine does not join while that is so"
+
+
+# A missed reset
+
+_RESETS: Final = {
+    "K0sWorkerConfig": "sudo systemctl stop k0sworker && sudo /usr/local/bin/k0s reset",
+    "KubeadmConfig": "sudo kubeadm reset",
+}
+"""The command that resets a host, by its bootstrap kind. RHEL's sudo does not search /usr/local/bin."""
+
+
+def _reset(bootstrap_kind: str) -> str:
+    command = _RESETS.get(bootstrap_kind)
+    return f"run `{command}` on the host" if command else "uninstall the kubelet on the host"
+
+
+def host_unreachable(node: str, bootstrap_kind: str) -> str:
+    effect = "its kubelet may start again until the next join resets the host"
+    return f"Node {node} was unreachable at its removal, so {effect}, or you {_reset(bootstrap_kind)}"
+
+
+def host_left_alone(node: str, bootstrap_kind: str) -> str:
+    return (
+        f"the host of Node {node} has missed its reset, and this machine is deleted: after each boot, the "
+        f"Node may take work, and ignores reclaims. To clean up, {_reset(bootstrap_kind)}, "
+        f"then `kubectl delete node {node}` in the child cluster"
+    )
+
+
+def reset_missed(reported: str, bootstrap_kind: str) -> str:
+    """For `5spot uninstall`. The condition of an earlier release names no command."""
+    remedy = _reset(bootstrap_kind)
+    return f"{reported}; no next join follows{'' if remedy in reported else f', so {remedy}'}"
+
+
+def reset_at_risk(why: str, bootstrap_kind: str) -> str:
+    risk = "if the host is off when its Machine is deleted, it misses its reset"
+    return f"{why}; {risk}: then {_reset(bootstrap_kind)}"
+
+
+def node_unseen(node: str, bootstrap_kind: str) -> str:
+    return reset_at_risk(f"Node {node} cannot be seen, and this machine is deleted", bootstrap_kind)

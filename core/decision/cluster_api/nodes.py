@@ -11,14 +11,10 @@ from fivespot.core.decision.observation import (
     Nodes,
     NodeView,
     Observation,
+    last_node_name,
     machine_named_by,
     names_of,
 )
-
-
-def tokens_of(node: NodeView) -> list[str]:
-    """Return by what a Node is found beside its name: its provider id, and the machine that it names."""
-    return [token for token in (node.provider_id, machine_named_by(node)) if token]
 
 
 def tokens_for(machine: MachineView, capi: CapiMachineView | None, former_provider_id: str) -> set[str]:
@@ -75,14 +71,6 @@ def recorded_node(machine: MachineView, nodes: Nodes) -> NodeView | None:
     if (recorded := machine.status.node_ref) is not None:
         return value_of(nodes.named(recorded.name))
     return next(iter(nodes.matching(*names_of(machine.metadata))), None)
-
-
-def last_node_name(machine: MachineView) -> str:
-    """Return the name of the Node that may be left over, else of the Node with the reclaim request."""
-    last, reclaim = machine.status.last_node, machine.status.reclaim
-    if last is not None:
-        return last.name
-    return reclaim.node.name if reclaim is not None and reclaim.node is not None else ""
 
 
 def our_node(obs: Observation, machine: Metadata, capi: Known[CapiMachineView]) -> Known[NodeView]:

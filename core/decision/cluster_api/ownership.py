@@ -1,16 +1,14 @@
 """Which CAPI Machine, bootstrap and infrastructure object belong to a machine."""
 
-from typing import Final, TypeVar
+from typing import TypeVar
 
 from fivespot.core.api.common import Metadata, ObjectReference
 from fivespot.core.decision.actions import AdoptOwner, Role
 from fivespot.core.decision.knowledge import Absent, Known, Present
 from fivespot.core.decision.observation import CapiMachineView, DependentView, MachineView, owned_by
-from fivespot.core.names import CLUSTER_LABEL, MACHINE_LABEL
+from fivespot.core.names import CAPI_MACHINE_KIND, CLUSTER_LABEL, MACHINE_LABEL
 
 V = TypeVar("V", CapiMachineView, DependentView)
-
-CAPI_MACHINE_KIND: Final = "Machine"
 
 
 def reference(view: CapiMachineView | DependentView) -> ObjectReference:

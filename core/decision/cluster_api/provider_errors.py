@@ -1,12 +1,12 @@
 """The errors that the bootstrap provider and the infrastructure provider report about a machine."""
 
 from fivespot.core.decision.cluster_api import messages
-from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.observation import CapiMachineView
 
 
-def failure_of(context: ReconcileContext, capi: CapiMachineView) -> str:
+def failure_of(context: CapiContext, capi: CapiMachineView) -> str:
     """Return why the Machine fails; empty if it does not.
 
     Cluster API never clears a failure that it has copied, and copies none from k0smotron 2.x. So the
@@ -20,7 +20,7 @@ def failure_of(context: ReconcileContext, capi: CapiMachineView) -> str:
     return reported or capi.failure
 
 
-def with_provider_error(context: ReconcileContext, message: str) -> str:
+def with_provider_error(context: CapiContext, message: str) -> str:
     """Return the message of a wait, followed by a provider's error if there is one."""
     for view in (value_of(context.infrastructure), value_of(context.bootstrap)):
         if view is not None and (error := view.failure or view.warning):

@@ -1,6 +1,6 @@
 """Keep the Node of a wanted machine, or a closed Node, up to date: its cordon, taints, labels and agent.
 
-During a pause, only stale reclaim requests are removed, and the hours that are left are lowered.
+During a pause, only the hours that are left are lowered.
 """
 
 from datetime import datetime
@@ -21,7 +21,6 @@ from fivespot.core.decision.node.notice import Notice, notice_events, notice_of,
 from fivespot.core.decision.node.taints import TaintPlan, applied_taints, plan_taints
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plan import ConditionState, Taints
-from fivespot.core.decision.reclaim.stale_request import clear_stale
 from fivespot.core.names import APPLIED_TAINTS
 
 
@@ -35,7 +34,7 @@ class NodeUpkeep:
     wakes: tuple[datetime, ...] = ()
 
 
-def node_upkeep(context: ReconcileContext, machine_uid: str = "", *, stray: bool = False) -> NodeUpkeep:
+def node_upkeep(context: ReconcileContext, *, stray: bool = False) -> NodeUpkeep:
     """Return the differences between the wanted and the observed Node. A `stray` Node has to stay closed."""
     node = context.joined
     if node is None:
@@ -62,7 +61,7 @@ def node_upkeep(context: ReconcileContext, machine_uid: str = "", *, stray: bool
     if context.paused_by is None:
         actions.extend(set_up_agent(context, node))
     return NodeUpkeep(
-        actions=(*actions, *clear_stale(context, node, machine_uid)),
+        actions=tuple(actions),
         taints=_taints_status(context, recorded, plan),
         events=notice_events(context, notice, node, recorded),
         wakes=(*wakes, notice.taint_at) if notice is not None and notice.taint_at is not None else wakes,

@@ -2,12 +2,13 @@
 
 from datetime import datetime
 
-from fivespot.core.decision.context import ReconcileContext, decided_by_override
+from fivespot.core.decision.context import decided_by_override
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, value_of
 from fivespot.core.decision.lending import is_lent, owner_waits
 from fivespot.core.decision.messages import PAUSED_ITSELF
 from fivespot.core.decision.observation import MachineView, Nodes, NodeView, Observation
 from fivespot.core.decision.plain_node.consent import refusal
+from fivespot.core.decision.plain_node.context import PlainContext
 from fivespot.core.decision.plain_node.steps import has_taint, is_closed, lent_since
 from fivespot.core.decision.policy import Policy
 from fivespot.core.decision.reclaim import request as reclaims
@@ -31,7 +32,7 @@ def needs_pods(machine: MachineView, node: NodeView) -> bool:
     return closing and refusal(machine.metadata, node) is None
 
 
-def context_of(obs: Observation, now: datetime, policy: Policy) -> ReconcileContext:
+def context_of(obs: Observation, now: datetime, policy: Policy) -> PlainContext:
     """Return the context of an observation. A Node that the machine may not touch counts as absent."""
     obs = targets.with_kill_switch_of_host(obs, now)
     machine, status, node = obs.machine, obs.machine.status, _ours(obs.machine, obs.node)
@@ -44,7 +45,7 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> ReconcileCont
     opened = is_open and node is not None and lent_since(node) is not None
     begun = opened and not (is_lent(status) or status.shutdown is not None or decided_by_override(status))
     verdict, spot, facts = targets.facts_of(obs, now, policy, requested, begun=begun, lent=is_open)
-    return ReconcileContext(
+    return PlainContext(
         obs=obs,
         now=now,
         policy=policy,
@@ -78,3 +79,10 @@ def _lent_since(obs: Observation, ours: NodeView | None, now: datetime) -> datet
         return lent_since(ours) or stored or now.replace(microsecond=0)
     # The consent was taken away during a loan. The owner still lacks the host, and must not be forgotten.
     return stored if seen.annotations.get(CLAIMED_BY) in {None, obs.machine.metadata.key} else None
+
+
+def is_idle(machine: MachineView, node: NodeView) -> bool:
+    """Return whether no drain waits for the pods. A Node that is about to open counts, which saves a list."""
+    return machine.status.shutdown is None and (
+        is_closed(node) or (has_taint(node) and not node.unschedulable)
+    )

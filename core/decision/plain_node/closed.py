@@ -7,7 +7,6 @@ import attrs
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.decision.actions import DeletePod, EvictPod
-from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.lending import is_due_back_now
 from fivespot.core.decision.node.deadlines import drain_limit
@@ -18,14 +17,13 @@ from fivespot.core.decision.node.upkeep import NodeUpkeep, node_upkeep
 from fivespot.core.decision.observation import NodeView, PodView
 from fivespot.core.decision.phase import Presence
 from fivespot.core.decision.plain_node import messages, steps
+from fivespot.core.decision.plain_node.context import PlainContext
 from fivespot.core.decision.plan import ConditionState, Plan, best_effort, groups_of
 from fivespot.core.decision.records import last_node, reclaim_record
 from fivespot.core.instant import later
 
 
-def keep_closed(
-    context: ReconcileContext, node: NodeView, state: Presence, reason: str, message: str
-) -> Plan:
+def keep_closed(context: PlainContext, node: NodeView, state: Presence, reason: str, message: str) -> Plan:
     """Return the plan. It ends the pods that have arrived, and reports them."""
     plan = keep(context, node, state, reason, message, node_upkeep(context))
     pods = _unwanted(context)
@@ -40,7 +38,7 @@ def keep_closed(
     )
 
 
-def _unwanted(context: ReconcileContext) -> list[PodView]:
+def _unwanted(context: PlainContext) -> list[PodView]:
     """Return the pods that must not stay. The label that skips drains spares a pod, but not from a kill."""
     pods = [pod for pod in value_of(context.obs.pods) or () if has_to_go(pod)]
     if context.machine.intent.kill_switch:
@@ -48,7 +46,7 @@ def _unwanted(context: ReconcileContext) -> list[PodView]:
     return [pod for pod in pods if not pod.skips_drain]
 
 
-def _deadline(context: ReconcileContext) -> datetime:
+def _deadline(context: PlainContext) -> datetime:
     """Return when a disruption budget stops to protect them. The time runs from their first report.
 
     `onDrainTimeout: Hold` does not apply: on a closed Node, the owner has no reclaim to end the wait.
@@ -60,7 +58,7 @@ def _deadline(context: ReconcileContext) -> datetime:
 
 
 def _ends(
-    context: ReconcileContext, node: NodeView, drain: Drain, deadline: datetime
+    context: PlainContext, node: NodeView, drain: Drain, deadline: datetime
 ) -> list[EvictPod] | list[DeletePod]:
     if is_due_back_now(context.target.manner, context.target.decider):
         unwanted = {pod.uid for pod in drain.remaining}
@@ -81,7 +79,7 @@ def _disturbed(node: NodeView, pods: list[PodView], drain: Drain) -> ConditionSt
     return None
 
 
-def _spared(context: ReconcileContext, node: NodeView) -> ConditionState | None:
+def _spared(context: PlainContext, node: NodeView) -> ConditionState | None:
     """Name the pods that stay by their label. Any borrower can set it, and no reset ends them."""
     pods = [pod for pod in value_of(context.obs.pods) or () if has_to_go(pod) and not pod.deleting]
     return (
@@ -90,7 +88,7 @@ def _spared(context: ReconcileContext, node: NodeView) -> ConditionState | None:
 
 
 def keep(
-    context: ReconcileContext, node: NodeView, state: Presence, reason: str, message: str, upkeep: NodeUpkeep
+    context: PlainContext, node: NodeView, state: Presence, reason: str, message: str, upkeep: NodeUpkeep
 ) -> Plan:
     """Claim the Node, and then keep its taints, labels and agent up to date."""
     claim = steps.claim(context, node) if context.paused_by is None else ()

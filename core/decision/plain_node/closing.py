@@ -12,7 +12,6 @@ from fivespot.core.api.common import condition
 from fivespot.core.api.machine_status import Shutdown
 from fivespot.core.decision import messages as shared
 from fivespot.core.decision.actions import Action, Part
-from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Present, Unknown
 from fivespot.core.decision.lending import is_due_back_now
 from fivespot.core.decision.node.deadlines import current_removal
@@ -22,6 +21,7 @@ from fivespot.core.decision.node.messages import NODE_EMPTY, drain_timed_out
 from fivespot.core.decision.node.stop_work import pod_deletions, stop_step
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plain_node import messages, steps
+from fivespot.core.decision.plain_node.context import PlainContext
 from fivespot.core.decision.plan import Plan, ask, best_effort, required
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.reclaim.messages import reclaim_in_progress
@@ -29,7 +29,7 @@ from fivespot.core.decision.records import new_reclaim, reclaim_events, reclaim_
 from fivespot.core.instant import later
 
 
-def plan_closing(context: ReconcileContext, node: NodeView) -> Plan:
+def plan_closing(context: PlainContext, node: NodeView) -> Plan:
     """Return the next step."""
     shutdown = current_removal(context)
     if is_due_back_now(context.target.manner, context.target.decider):
@@ -51,14 +51,14 @@ def plan_closing(context: ReconcileContext, node: NodeView) -> Plan:
     return evict(context, step, node, None)
 
 
-def _without_pods(context: ReconcileContext, shutdown: Shutdown, node: NodeView) -> Plan:
+def _without_pods(context: PlainContext, shutdown: Shutdown, node: NodeView) -> Plan:
     pods = context.obs.pods
     why = pods if isinstance(pods, Unknown) else Unknown(reasons.NODE_DRAINING, "they are being listed")
     plan = leaving(context, shutdown, why.reason, messages.pods_unreadable(node.name, why.why))
     return attrs.evolve(plan, if_stalled=shared.RUN_DOCTOR)
 
 
-def _empty(context: ReconcileContext, step: DrainStep, node: NodeView) -> Plan:
+def _empty(context: PlainContext, step: DrainStep, node: NodeView) -> Plan:
     ready = condition(context.status.conditions, reasons.READY)
     end = required(*steps.give_back(context, node))
     if ready is not None and ready.reason == reasons.NODE_DRAIN_TIMED_OUT:
@@ -68,7 +68,7 @@ def _empty(context: ReconcileContext, step: DrainStep, node: NodeView) -> Plan:
     return leaving(context, step.shutdown, reasons.NODE_DRAINED, messages.closing(node.name, NODE_EMPTY), end)
 
 
-def _timed_out(context: ReconcileContext, step: DrainStep, node: NodeView) -> Plan:
+def _timed_out(context: PlainContext, step: DrainStep, node: NodeView) -> Plan:
     """Delete the pods that are left, and give the kubelet time to end them and to free their volumes."""
     until = later(step.shutdown.drain_deadline or context.removal_time, context.policy.unmount_wait)
     deletions = overdue_deletions(step.drain, node)
@@ -77,7 +77,7 @@ def _timed_out(context: ReconcileContext, step: DrainStep, node: NodeView) -> Pl
     return leaving(context, step.shutdown, reasons.NODE_DRAIN_TIMED_OUT, text, actions, wakes=(until,))
 
 
-def _stop(context: ReconcileContext, shutdown: Shutdown, node: NodeView) -> Plan:
+def _stop(context: PlainContext, shutdown: Shutdown, node: NodeView) -> Plan:
     """Close the Node and delete its pods at once, even during a pause. A refused taint saves no pod."""
     request, pods, text = context.facts.requested, context.obs.pods, context.target.why
     record = new_reclaim(context, request, node) if request is not None else reclaim_record(context)

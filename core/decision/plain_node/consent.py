@@ -8,9 +8,7 @@ from fivespot.core.api.common import Metadata
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plain_node import messages
 
-REFUSED: Final = frozenset({reasons.NO_CONSENT, reasons.NODE_REFUSED})
-"""The reasons of a `refusal`."""
-LEFT_ALONE: Final = REFUSED | {reasons.NODE_NOT_FOUND}
+LEFT_ALONE: Final = frozenset({reasons.NO_CONSENT, reasons.NODE_REFUSED, reasons.NODE_NOT_FOUND})
 """The reasons of a machine that does not touch the Node of its `spec.node`."""
 
 

@@ -9,7 +9,6 @@ from fivespot.core.api import reasons
 from fivespot.core.api.machine_status import Decider
 from fivespot.core.decision import messages as shared
 from fivespot.core.decision.actions import DeleteAgentConfig
-from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import CHILD_OUT_OF_REACH, Unknown, value_of
 from fivespot.core.decision.lending import is_due_back_now
 from fivespot.core.decision.observation import NodeView
@@ -18,8 +17,9 @@ from fivespot.core.decision.plain_node import messages, steps
 from fivespot.core.decision.plain_node.closed import keep_closed
 from fivespot.core.decision.plain_node.closing import plan_closing
 from fivespot.core.decision.plain_node.consent import Refusal, refusal
+from fivespot.core.decision.plain_node.context import PlainContext
 from fivespot.core.decision.plain_node.opening import begin_loan, keep_lent
-from fivespot.core.decision.plan import ConditionState, Plan, best_effort, groups_of, required
+from fivespot.core.decision.plan import ConditionState, Findings, Plan, best_effort, groups_of, required
 from fivespot.core.decision.records import reclaim_record
 from fivespot.core.decision.returned import drop_finalizer, hold_after_reclaim, why_not_lent
 from fivespot.core.instant import later
@@ -27,7 +27,7 @@ from fivespot.core.instant import later
 _NEVER_HAD_ACCESS: Final = CHILD_OUT_OF_REACH - {reasons.CHILD_CLUSTER_UNREACHABLE}
 
 
-def plan_for(context: ReconcileContext) -> Plan:
+def plan_for(context: PlainContext) -> Plan:
     """Return the plan."""
     node = context.joined
     if isinstance(context.node, Unknown):
@@ -45,13 +45,13 @@ def plan_for(context: ReconcileContext) -> Plan:
     return _with_deletion_limited(context, plan)
 
 
-def node_to_stop(context: ReconcileContext) -> NodeView | None:
+def node_to_stop(context: PlainContext) -> NodeView | None:
     """Return the Node on which no work may run any more; None if there is none, or if it is closed."""
     waits = is_due_back_now(context.target.manner, context.target.decider)
     return context.joined if waits and context.keeps_host else None
 
 
-def _returned(context: ReconcileContext, plan: Plan) -> Plan:
+def _returned(context: PlainContext, plan: Plan) -> Plan:
     """Extend the plan for a host that its owner has: a reclaim becomes a hold."""
     record, events = hold_after_reclaim(context)
     until = record.hold_until if record is not None else None
@@ -64,7 +64,7 @@ def _returned(context: ReconcileContext, plan: Plan) -> Plan:
     )
 
 
-def _as_stored(context: ReconcileContext, state: Presence | None, reason: str, message: str) -> Plan:
+def _as_stored(context: PlainContext, state: Presence | None, reason: str, message: str) -> Plan:
     """Return a plan without actions. While the host may be lent, status keeps what it knows of the loan."""
     status, lent = context.status, context.keeps_host
     return Plan(
@@ -78,7 +78,7 @@ def _as_stored(context: ReconcileContext, state: Presence | None, reason: str, m
     )
 
 
-def _unreadable(context: ReconcileContext, why: Unknown) -> Plan:
+def _unreadable(context: PlainContext, why: Unknown) -> Plan:
     name, status = context.machine.intent.node_name, context.status
     state = None if status.phase is not None else Presence.FAILING
     plan = _as_stored(context, state, why.reason, messages.node_unreadable(name, why.why))
@@ -92,7 +92,7 @@ def _unreadable(context: ReconcileContext, why: Unknown) -> Plan:
     )
 
 
-def _left_alone(context: ReconcileContext) -> Plan:
+def _left_alone(context: PlainContext) -> Plan:
     """Report a Node that does not exist, or that the machine may not touch."""
     meta, seen = context.machine.metadata, value_of(context.obs.node)
     missing = Refusal(reasons.NODE_NOT_FOUND, messages.not_found(context.machine.intent.node_name))
@@ -109,7 +109,7 @@ def _left_alone(context: ReconcileContext) -> Plan:
     return plan if context.keeps_host else _returned(context, plan)
 
 
-def _leave(context: ReconcileContext, node: NodeView) -> Plan:
+def _leave(context: PlainContext, node: NodeView) -> Plan:
     """Remove the finalizer of a deleted machine. Its Node stays closed, or it would be lent for ever."""
     config = value_of(context.obs.agent_config)
     removal = (DeleteAgentConfig(node=node.name, uid=config.uid),) if config is not None else ()
@@ -126,7 +126,7 @@ def _leave(context: ReconcileContext, node: NodeView) -> Plan:
     )
 
 
-def _with_deletion_limited(context: ReconcileContext, plan: Plan) -> Plan:
+def _with_deletion_limited(context: PlainContext, plan: Plan) -> Plan:
     """Extend the plan of a deleted machine. After too long, remove its finalizer, or tell the user how."""
     meta, drop = context.machine.metadata, drop_finalizer(context)
     if drop is None or meta.deleting_since is None or context.paused_by is not None or plan.confirm:
@@ -142,3 +142,10 @@ def _with_deletion_limited(context: ReconcileContext, plan: Plan) -> Plan:
         return plan
     remedy = shared.stuck(shared.remove_finalizers("sm", meta.namespace, meta.name))
     return attrs.evolve(plan, reason=reasons.FINALIZER_CLEANUP_TIMED_OUT, remedy=remedy, if_stalled="")
+
+
+def findings_of(context: PlainContext, _plan: Plan) -> Findings:
+    """Return what the report needs to know about the Node."""
+    machine, other = context.machine, context.obs.same_host
+    shared_with = messages.node_shared(machine.metadata.key, other, machine.intent.node_name) if other else ""
+    return Findings(lent_since=context.lent_since, host_shared=shared_with)

@@ -126,3 +126,10 @@ def left_open(node: str) -> str:
 
 def _named(pods: Sequence[PodView]) -> str:
     return listed(sorted(f"{pod.namespace}/{pod.name}" for pod in pods))
+
+
+def node_shared(machine: str, other: str, node: str) -> str:
+    return (
+        f"{machine} and {other} name the same Node {node}: only the one that has claimed it first lends it; "
+        "delete the one that reports NodeRefused"
+    )

@@ -7,7 +7,7 @@ import attrs
 from fivespot.core.api import reasons
 from fivespot.core.decision import messages as shared
 from fivespot.core.decision.actions import SetTaints
-from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.gate import Obstacle, obstacle_to_loan
 from fivespot.core.decision.knowledge import Unknown
 from fivespot.core.decision.node.cordon import cordoned_by_us
 from fivespot.core.decision.node.upkeep import node_upkeep
@@ -15,16 +15,18 @@ from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.phase import Presence
 from fivespot.core.decision.plain_node import messages, steps
 from fivespot.core.decision.plain_node.closed import keep, keep_closed
+from fivespot.core.decision.plain_node.context import PlainContext
 from fivespot.core.decision.plan import ConditionState, Plan, required
 from fivespot.core.decision.records import node_reference
 from fivespot.core.instant import later
 from fivespot.core.names import AGENT_HEARTBEAT
 
 
-def begin_loan(context: ReconcileContext, node: NodeView) -> Plan:
+def begin_loan(context: PlainContext, node: NodeView) -> Plan:
     """Return the plan for a wanted Node that is closed."""
     if (obstacle := _obstacle(context, node)) is not None:
-        return keep_closed(context, node, Presence.JOINING, *obstacle)
+        plan = keep_closed(context, node, Presence.JOINING, obstacle.reason, obstacle.message)
+        return attrs.evolve(plan, if_stalled=obstacle.if_stalled or plan.if_stalled)
     upkeep = node_upkeep(context)
     # The scheduler must never find the Node without its other taints. With an agent, they have time.
     waits = _has_agent(context) or any(isinstance(action, SetTaints) for action in upkeep.actions)
@@ -38,27 +40,26 @@ def begin_loan(context: ReconcileContext, node: NodeView) -> Plan:
     )
 
 
-def keep_lent(context: ReconcileContext, node: NodeView) -> Plan:
+def keep_lent(context: PlainContext, node: NodeView) -> Plan:
     """Return the plan for a wanted Node that is lent: about to open, open, or still in a drain."""
     plan = _open(context, node) if steps.has_taint(node) else _keep_open(context, node)
     return attrs.evolve(plan, node_ref=node_reference(context, node))
 
 
-def _obstacle(context: ReconcileContext, node: NodeView) -> tuple[str, str] | None:
+def _obstacle(context: PlainContext, node: NodeView) -> Obstacle | None:
     """Return why the Node keeps its taint. It opens only if it can be taken back."""
-    if context.machine.problems:
-        return reasons.REFERENCES_INVALID, str(context.machine.problems[0])
-    if context.paused_by is not None:
-        return reasons.PAUSED, shared.paused(context.paused_by)
+    if (obstacle := obstacle_to_loan(context)) is not None:
+        return obstacle
     if isinstance(pods := context.obs.pods, Unknown):
-        return pods.reason, messages.pods_unreadable(node.name, pods.why)
-    return None if node.ready else (reasons.NODE_NOT_READY, messages.closed_until_ready(node.name))
+        return Obstacle(pods.reason, messages.pods_unreadable(node.name, pods.why))
+    return None if node.ready else Obstacle(reasons.NODE_NOT_READY, messages.closed_until_ready(node.name))
 
 
-def _open(context: ReconcileContext, node: NodeView) -> Plan:
+def _open(context: PlainContext, node: NodeView) -> Plan:
     upkeep = node_upkeep(context)
     if (obstacle := _obstacle(context, node)) is not None:
-        return keep(context, node, Presence.JOINING, *obstacle, upkeep)
+        plan = keep(context, node, Presence.JOINING, obstacle.reason, obstacle.message, upkeep)
+        return attrs.evolve(plan, if_stalled=obstacle.if_stalled)
     if (until := _scan_until(context, node)) is not None:
         plan = keep(context, node, Presence.JOINING, reasons.PROVISIONING, messages.scan(node.name), upkeep)
         return attrs.evolve(plan, wakes=(*plan.wakes, until))
@@ -68,7 +69,7 @@ def _open(context: ReconcileContext, node: NodeView) -> Plan:
     return attrs.evolve(plan, groups=(required(*steps.open_(context, node)),))
 
 
-def _scan_until(context: ReconcileContext, node: NodeView) -> datetime | None:
+def _scan_until(context: PlainContext, node: NodeView) -> datetime | None:
     """Return until when to wait for the agent. Only `requireAgent` waits for ever, by a taint of its own."""
     since = context.lent_since
     if since is None or not _has_agent(context) or AGENT_HEARTBEAT in node.annotations:
@@ -77,7 +78,7 @@ def _scan_until(context: ReconcileContext, node: NodeView) -> datetime | None:
     return until if since <= context.now < until else None
 
 
-def _keep_open(context: ReconcileContext, node: NodeView) -> Plan:
+def _keep_open(context: PlainContext, node: NodeView) -> Plan:
     reason, message = (
         (reasons.RECONCILE_SUCCEEDED, shared.node_ready(node.name))
         if node.ready
@@ -96,5 +97,5 @@ def _keep_open(context: ReconcileContext, node: NodeView) -> Plan:
     )
 
 
-def _has_agent(context: ReconcileContext) -> bool:
+def _has_agent(context: PlainContext) -> bool:
     return context.machine.spec is not None and context.machine.spec.has_agent

@@ -7,11 +7,11 @@ from typing import Final
 from fivespot.core import names
 from fivespot.core.agent import node as seen_by_agent
 from fivespot.core.decision.actions import NO_REQUEST, ChangeNode, NodeStep
-from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.node.cordon import cordoned_by_us
 from fivespot.core.decision.node.labels import NOT_LENT
 from fivespot.core.decision.node.taints import applied_taints, plan_taints
 from fivespot.core.decision.observation import FoundTaint, NodeView
+from fivespot.core.decision.plain_node.context import PlainContext
 from fivespot.core.instant import format_instant, parse_instant
 
 _Texts = Mapping[str, str | None]
@@ -40,12 +40,12 @@ def lent_since(node: NodeView) -> datetime | None:
         return None
 
 
-def claim(context: ReconcileContext, node: NodeView) -> tuple[ChangeNode, ...]:
+def claim(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
     """Record on the Node which machine lends it, and since when. Each other step does that, too."""
     return _change(context, node, NodeStep.CLAIM)
 
 
-def lend(context: ReconcileContext, node: NodeView, *, and_open: bool) -> tuple[ChangeNode, ...]:
+def lend(context: PlainContext, node: NodeView, *, and_open: bool) -> tuple[ChangeNode, ...]:
     """Begin a loan. From now on each request counts, and the next heartbeat proves a new scan of the host."""
     since = format_instant(context.now.replace(microsecond=0))
     return _change(
@@ -58,12 +58,12 @@ def lend(context: ReconcileContext, node: NodeView, *, and_open: bool) -> tuple[
     )
 
 
-def open_(context: ReconcileContext, node: NodeView) -> tuple[ChangeNode, ...]:
+def open_(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
     """Remove our taint, and the cordon of a drain that is no longer wanted."""
     return _change(context, node, NodeStep.OPEN, taints=_without_taint(node))
 
 
-def close(context: ReconcileContext, node: NodeView) -> tuple[ChangeNode, ...]:
+def close(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
     """Set our taint, and cordon the Node for the drain. A cordon that is there may be a user's, and stays."""
     return _change(
         context,
@@ -74,13 +74,13 @@ def close(context: ReconcileContext, node: NodeView) -> tuple[ChangeNode, ...]:
     )
 
 
-def give_back(context: ReconcileContext, node: NodeView) -> tuple[ChangeNode, ...]:
+def give_back(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
     """End the loan of a drained Node. Lift our cordon, too: all day, it would hide an administrator's."""
     ended = {names.LENT_SINCE: None, **NO_REQUEST}
     return _change(context, node, NodeStep.RETURN, labels=NOT_LENT, annotations=ended)
 
 
-def leave(context: ReconcileContext, node: NodeView) -> tuple[ChangeNode, ...]:
+def leave(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
     """Remove all that 5-Spot has put on a closed Node, but the taint that keeps it closed."""
     exclusion = node.labels.get(names.EXCLUDE_DISRUPTION)
     marks = (names.CLAIMED_BY, names.APPLIED_TAINTS, names.AGENT_HEARTBEAT, *NO_REQUEST)
@@ -106,7 +106,7 @@ def _without_taint(node: NodeView) -> tuple[FoundTaint, ...]:
     return tuple([taint for taint in node.taints if not _is_our_taint(taint)])
 
 
-def _cordoned(context: ReconcileContext, node: NodeView, step: NodeStep) -> bool | None:
+def _cordoned(context: PlainContext, node: NodeView, step: NodeStep) -> bool | None:
     """Return whether a step sets our cordon or lifts it; None if it does neither."""
     if step is NodeStep.CLOSE:
         return None if node.unschedulable else True
@@ -114,7 +114,7 @@ def _cordoned(context: ReconcileContext, node: NodeView, step: NodeStep) -> bool
 
 
 def _change(
-    context: ReconcileContext,
+    context: PlainContext,
     node: NodeView,
     step: NodeStep,
     *,

@@ -10,18 +10,14 @@ from fivespot.core.api import reasons
 from fivespot.core.api.common import MOST_CONDITIONS, Condition, condition, in_brief
 from fivespot.core.api.machine_status import Decider
 from fivespot.core.decision.actions import Event
-from fivespot.core.decision.cluster_api.host_users import host_user, kind_of_user
-from fivespot.core.decision.cluster_api.messages import cluster_missing
-from fivespot.core.decision.cluster_api.spec_check import spec_condition
 from fivespot.core.decision.context import ReconcileContext, decided_by_override
 from fivespot.core.decision.knowledge import CHILD_OUT_OF_REACH, Absent, Present, Unknown
 from fivespot.core.decision.node.agent_readiness import AGENT_PROBLEMS, Readiness
 from fivespot.core.decision.node.agent_setup import agent_condition
 from fivespot.core.decision.phase import Presence
-from fivespot.core.decision.plan import ConditionState, Plan
+from fivespot.core.decision.plan import ConditionState, Findings, Plan
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.status import messages
-from fivespot.core.decision.status.host_reset import reset_condition
 from fivespot.core.decision.status.judge import as_wanted
 from fivespot.core.decision.status.progress import progress_condition
 from fivespot.core.decision.want.messages import override as override_says
@@ -46,6 +42,7 @@ class Sources:
 
     context: ReconcileContext
     plan: Plan
+    findings: Findings
     ready: ConditionState
     late: ConditionState | None
     agent: Readiness
@@ -152,28 +149,16 @@ def _references_valid(sources: Sources) -> ConditionState:
         return ConditionState("False", reasons.REFERENCES_INVALID, str(context.machine.problems[0]))
     if obs.failure is not None and obs.failure.reason == reasons.REFERENCES_INVALID:
         return ConditionState("False", reasons.REFERENCES_INVALID, obs.failure.message)
-    no_cluster = isinstance(obs.cluster, Absent) and bool(context.machine.intent.cluster_name)
-    if no_cluster and isinstance(context.capi, Present):
-        text = messages.cluster_missing_for_machine(context.machine.intent.cluster_name)
-        return ConditionState("False", reasons.REFERENCES_INVALID, text)
-    if no_cluster and context.may_join:
-        text = cluster_missing(context.machine.intent.cluster_name)
-        return ConditionState("False", reasons.REFERENCES_INVALID, text)
-    for part in (obs.capi_machine, obs.cluster, obs.infrastructure, obs.bootstrap):
-        if isinstance(part, Unknown):
-            if not part.served:
-                return ConditionState("False", reasons.REFERENCES_INVALID, part.why)
-            # A missing permission does no harm until the machine is removed. Report it before.
-            if part.reason == reasons.PERMISSION_DENIED:
-                return ConditionState("Unknown", part.reason, part.why)
-    return _SPEC_VALID
+    return sources.findings.references or _SPEC_VALID
 
 
 def _child_reachable(sources: Sources) -> ConditionState | None:
     context = sources.context
+    if (lost := context.obs.access_lost) is not None:
+        return ConditionState("Unknown", lost.reason, lost.why)
     if sources.plan.clear:
         # Report missing access before the next window.
-        unknown = context.no_access if context.may_join and context.cluster is not None else None
+        unknown = context.no_access if context.may_join and sources.findings.has_cluster else None
         return ConditionState("Unknown", unknown.reason, unknown.why) if unknown else None
     for part in (context.node, context.obs.pods):
         if isinstance(part, Unknown) and part.reason in CHILD_OUT_OF_REACH:
@@ -200,17 +185,8 @@ def _reclaim_honoured(sources: Sources) -> ConditionState | None:
 
 
 def _host_unique(sources: Sources) -> ConditionState | None:
-    """Report a host that two machines share. Cluster API would install it for the newer one."""
-    machine = sources.context.machine
-    if (other := sources.context.obs.same_host) and machine.intent.node_name:
-        text = messages.node_shared(machine.metadata.key, other, machine.intent.node_name)
-    elif other:
-        text = messages.host_shared(machine.metadata.key, other, machine.host)
-    elif (user := host_user(sources.context)) is not None:
-        text = messages.host_has_user(machine.host, kind_of_user(user), user.metadata.name)
-    else:
-        return None
-    return ConditionState("False", reasons.HOST_SHARED, text)
+    text = sources.findings.host_shared
+    return ConditionState("False", reasons.HOST_SHARED, text) if text else None
 
 
 def _status_stored(sources: Sources) -> ConditionState | None:
@@ -279,10 +255,10 @@ _TABLE: Final = (
     _Row(reasons.OVERRIDE_VALID, _override_valid, warns=True),
     _Row(
         reasons.SPEC_ACCEPTED,
-        lambda it: spec_condition(it.context.spec_check) if it.context.machine.spec else None,
+        attrgetter("findings.spec_accepted"),
         warns=True,
     ),
-    _Row(reasons.HOST_RESET, lambda it: reset_condition(it.context, it.plan), warns=True),
+    _Row(reasons.HOST_RESET, attrgetter("findings.host_reset"), warns=True),
     _Row(reasons.NODE_REMOVED, attrgetter("plan.node_removed"), warns=True),
     _Row(reasons.NODE_UNDISTURBED, attrgetter("plan.disturbed"), _pods_are_read, warns=True),
     _Row(reasons.RETURNED_ON_TIME, attrgetter("late"), warns=True),

@@ -1,6 +1,6 @@
 """Since when a host is due back. After an outage, this is long before the controller sees the cause.
 
-A time counts only if the stored status shows that this Machine had no such cause until then.
+A time counts only if the stored status shows that this loan had no such cause until then.
 """
 
 from datetime import datetime
@@ -11,7 +11,6 @@ from fivespot.core.api.kinds import COMPOSITE
 from fivespot.core.api.machine_status import Manner
 from fivespot.core.decision.context import ReconcileContext, decided_by_override
 from fivespot.core.decision.knowledge import value_of
-from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.want.override import Override
 from fivespot.core.decision.want.verdict import is_punctual
@@ -25,7 +24,8 @@ def unwanted_since(context: ReconcileContext) -> datetime | None:
     override = context.facts.override
     off = isinstance(override, Override) and not override.active and override.applies(context.now)
     edited = machine.edited_at if off or not machine.intent.enabled else None
-    cluster_deleted = context.cluster.deleting_since if context.cluster is not None else None
+    cluster = value_of(context.obs.cluster)
+    cluster_deleted = cluster.deleting_since if cluster is not None else None
     return _first(context, machine.metadata.deleting_since, cluster_deleted, edited, _closed_at(context))
 
 
@@ -45,11 +45,9 @@ def urgent_since(context: ReconcileContext) -> datetime | None:
 
 
 def _first(context: ReconcileContext, *times: datetime | None) -> datetime | None:
-    """Return the earliest time at which the recorded Machine was lent, by the clock of the removal."""
-    status, capi = context.status, value_of(context.capi)
-    recorded, scheduled = status.machine_ref, condition(status.conditions, reasons.SCHEDULED)
-    another = capi is not None and (recorded is None or capi.metadata.uid != recorded.uid)
-    if not is_lent(status) or scheduled is None or another:
+    """Return the earliest time at which the recorded loan lasted, by the clock of the removal."""
+    status, scheduled = context.status, condition(context.status.conditions, reasons.SCHEDULED)
+    if not context.is_recorded or scheduled is None:
         return None
     starts = (context.machine.metadata.created_at, status.last_scheduled_time, scheduled.last_transition_time)
     start = max(filter(None, starts), default=context.now).replace(microsecond=0)

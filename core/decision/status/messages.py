@@ -10,50 +10,6 @@ from fivespot.core.names import OVERRIDE
 from fivespot.core.text import listed
 
 
-def cluster_missing_for_machine(cluster: str) -> str:
-    return f"Cluster {cluster} does not exist, but the Machine still does"
-
-
-_RESETS: Final = {
-    "K0sWorkerConfig": "sudo systemctl stop k0sworker && sudo /usr/local/bin/k0s reset",
-    "KubeadmConfig": "sudo kubeadm reset",
-}
-"""The command that resets a host, by its bootstrap kind. RHEL's sudo does not search /usr/local/bin."""
-
-
-def _reset(bootstrap_kind: str) -> str:
-    command = _RESETS.get(bootstrap_kind)
-    return f"run `{command}` on the host" if command else "uninstall the kubelet on the host"
-
-
-def host_unreachable(node: str, bootstrap_kind: str) -> str:
-    effect = "its kubelet may start again until the next join resets the host"
-    return f"Node {node} was unreachable at its removal, so {effect}, or you {_reset(bootstrap_kind)}"
-
-
-def host_left_alone(node: str, bootstrap_kind: str) -> str:
-    return (
-        f"the host of Node {node} has missed its reset, and this machine is deleted: after each boot, the "
-        f"Node may take work, and ignores reclaims. To clean up, {_reset(bootstrap_kind)}, "
-        f"then `kubectl delete node {node}` in the child cluster"
-    )
-
-
-def reset_missed(reported: str, bootstrap_kind: str) -> str:
-    """For `5spot uninstall`. The condition of an earlier release names no command."""
-    remedy = _reset(bootstrap_kind)
-    return f"{reported}; no next join follows{'' if remedy in reported else f', so {remedy}'}"
-
-
-def reset_at_risk(why: str, bootstrap_kind: str) -> str:
-    risk = "if the host is off when its Machine is deleted, it misses its reset"
-    return f"{why}; {risk}: then {_reset(bootstrap_kind)}"
-
-
-def node_unseen(node: str, bootstrap_kind: str) -> str:
-    return reset_at_risk(f"Node {node} cannot be seen, and this machine is deleted", bootstrap_kind)
-
-
 def request_ignored(requested_at: str | None, reason: str) -> str:
     remedy = "to honour requests, set spec.killIfCommands or spec.reclaim"
     return f"ignored a reclaim request of {requested_at or 'an unknown time'}: {reason}; {remedy}"
@@ -81,21 +37,6 @@ def lent_too_long(deadline: datetime, why: str) -> str:
 
 SPEC_VALID: Final = "the spec is valid"
 CHILD_REACHABLE: Final = "the child cluster can be reached"
-
-
-def host_shared(machine: str, other: str, host: str) -> str:
-    return f"{machine} and {other} have the same host {host}: only one of them joins at a time"
-
-
-def node_shared(machine: str, other: str, node: str) -> str:
-    return (
-        f"{machine} and {other} name the same Node {node}: only the one that has claimed it first lends it; "
-        "delete the one that reports NodeRefused"
-    )
-
-
-def host_has_user(host: str, kind: str, name: str) -> str:
-    return f"{kind} {name} has the host {host}: this machine does not join while that is so"
 
 
 def override_removed(said: str, now: str) -> str:

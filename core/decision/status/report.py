@@ -6,19 +6,17 @@ from typing import Final
 import attrs
 
 from fivespot.core.api import reasons
-from fivespot.core.api.common import ObjectReference, condition
+from fivespot.core.api.common import condition
 from fivespot.core.api.machine_status import Decider, LastJoin, ScheduledMachineStatus, Taint
 from fivespot.core.decision import messages
 from fivespot.core.decision.actions import Event
-from fivespot.core.decision.cluster_api.ownership import reference
 from fivespot.core.decision.context import ReconcileContext
-from fivespot.core.decision.knowledge import Present, Unknown, value_of
+from fivespot.core.decision.knowledge import Unknown, value_of
 from fivespot.core.decision.node.agent_readiness import agent_readiness
-from fivespot.core.decision.observation import CapiMachineView, DependentView, Failure, StepKind
+from fivespot.core.decision.observation import Failure, StepKind
 from fivespot.core.decision.phase import Phase, Presence, phase_of
-from fivespot.core.decision.plan import ConditionState, Plan
+from fivespot.core.decision.plan import ConditionState, Findings, Plan
 from fivespot.core.decision.status.conditions import Sources, conditions_of
-from fivespot.core.decision.status.host_reset import reset_condition
 from fivespot.core.decision.status.progress import stalls_at
 from fivespot.core.decision.status.return_deadline import return_of
 from fivespot.core.decision.want import verdict as verdicts
@@ -39,7 +37,7 @@ class Report:
     late_at: datetime | None
 
 
-def report(context: ReconcileContext, plan: Plan) -> Report:
+def report(context: ReconcileContext, plan: Plan, found: Findings) -> Report:
     """Return the new status. Fields whose source could not be read stay as stored."""
     failure, failed_until = context.obs.failure, None
     # A failed set-up of the agent or copy of the hold is logged and retried, but does not change the phase.
@@ -48,18 +46,17 @@ def report(context: ReconcileContext, plan: Plan) -> Report:
     stored = context.status
     phase = phase_of(context.goal, plan.state, stored.phase)
     ready = phase == Phase.ACTIVE.value and _node_ready(context, plan)
-    capi = context.capi.value if isinstance(context.capi, Present) else None
     upcoming, opens, closes = _next_changes(context)
     message = f"{plan.message}{plan.remedy}" or stored.message
     if plan.message and context.target.up and context.target.decider is Decider.OVERRIDE:
         # The message of a removal contains the override already.
         message = f"{plan.message}; {context.target.why}"
-    if plan.clear and plan.message and (missed := reset_condition(context, plan)) is not None:
+    if plan.clear and plan.message and (missed := found.host_reset) is not None:
         message = f"{missed.message}; {message}"
-    due_back, agent = return_of(context), agent_readiness(context)
+    due_back, agent = return_of(context, node_stays=found.node_stays), agent_readiness(context)
     state = ConditionState("True" if ready else "False", plan.reason, message or "")
-    conditions, told = conditions_of(Sources(context, plan, state, due_back.condition, agent), phase)
-    created = capi.metadata.created_at if capi is not None else context.lent_since
+    conditions, told = conditions_of(Sources(context, plan, found, state, due_back.condition, agent), phase)
+    created = context.loan_began
     last_join, failed_joins = _join_history(context, created, ready=ready)
     status = ScheduledMachineStatus(
         phase=phase,
@@ -69,13 +66,13 @@ def report(context: ReconcileContext, plan: Plan) -> Report:
         observed_generation=context.machine.metadata.generation,
         decided_by=context.target.decider.value,
         conditions=conditions,
-        machine_ref=_reference(plan, capi, stored.machine_ref),
-        bootstrap_ref=_reference(plan, value_of(context.bootstrap), stored.bootstrap_ref),
-        infrastructure_ref=_reference(plan, value_of(context.infrastructure), stored.infrastructure_ref),
+        machine_ref=found.machine_ref,
+        bootstrap_ref=found.bootstrap_ref,
+        infrastructure_ref=found.infrastructure_ref,
         node_ref=plan.node_ref,
-        lent_since=context.lent_since,
+        lent_since=found.lent_since,
         last_node=plan.last_node,
-        provider_id=_provider_id(plan, capi, stored.provider_id),
+        provider_id=found.provider_id,
         applied_node_taints=_taints(plan, stored),
         last_scheduled_time=created or stored.last_scheduled_time,
         last_join=last_join,
@@ -85,7 +82,7 @@ def report(context: ReconcileContext, plan: Plan) -> Report:
         next_transition=upcoming,
         return_deadline=due_back.deadline,
         spot_schedule=context.spot,
-        spec_check=context.spec_check,
+        spec_check=found.spec_check,
         shutdown=plan.shutdown,
         reclaim=plan.reclaim,
         provisioning=plan.provisioning,
@@ -141,30 +138,12 @@ def _node_ready(context: ReconcileContext, plan: Plan) -> bool:
     return node is not None and node.ready
 
 
-def _reference(
-    plan: Plan, view: CapiMachineView | DependentView | None, stored: ObjectReference | None
-) -> ObjectReference | None:
-    if plan.clear:
-        return None
-    if view is None:
-        return stored
-    if stored is not None and stored.uid == view.metadata.uid and stored.api_version == view.api_version:
-        return stored
-    return reference(view)
-
-
-def _provider_id(plan: Plan, capi: CapiMachineView | None, stored: str | None) -> str | None:
-    if plan.clear:
-        return None
-    return (capi.provider_id or None) if capi else stored
-
-
 def _join_history(
     context: ReconcileContext, created: datetime | None, *, ready: bool
 ) -> tuple[LastJoin | None, int | None]:
     """Return when the host last joined, and how often it has failed to join since then.
 
-    `created` is when the CAPI Machine was created or the plain Node was lent, and None without a loan.
+    `created` is when the loan began, and None without one.
     """
     stored = context.status
     failed = stored.failed_joins

@@ -10,10 +10,8 @@ import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.api.machine_status import Decider
-from fivespot.core.decision.cluster_api.leftovers.orphaned_node import settle
 from fivespot.core.decision.context import ReconcileContext
-from fivespot.core.decision.knowledge import Absent, Present, Unknown
-from fivespot.core.decision.lending import is_due_back_now, is_lent
+from fivespot.core.decision.lending import is_due_back_now
 from fivespot.core.decision.plan import ConditionState
 from fivespot.core.decision.status import messages
 from fivespot.core.decision.status.due_since import unwanted_since, urgent_since
@@ -21,7 +19,7 @@ from fivespot.core.decision.want.verdict import OVERDUE, announced_end
 from fivespot.core.instant import later
 
 _RESET: Final = timedelta(minutes=5)
-"""The time that Cluster API and its provider get to reset a host."""
+"""The time that a host gets after its drain, for example for its reset."""
 
 
 @attrs.frozen(kw_only=True)
@@ -42,18 +40,18 @@ class Return:
 _NOT_DUE: Final = Return()
 
 
-def return_of(context: ReconcileContext) -> Return:
+def return_of(context: ReconcileContext, *, node_stays: bool = False) -> Return:
     """Return when the host is due back, and whether it is late."""
     if context.target.up:
         return _by_announcement(context)
-    if _has_host(context):
+    if context.has_host:
         return _by_removal(context, messages.REMOVAL_UNFINISHED)
-    return _by_removal(context, messages.NODE_STAYS) if _has_orphaned_node(context) else _NOT_DUE
+    return _by_removal(context, messages.NODE_STAYS) if node_stays else _NOT_DUE
 
 
 def _by_announcement(context: ReconcileContext) -> Return:
     end = announced_end(context.verdict, context.status)
-    if end is None or context.target.decider is Decider.OVERRIDE or not _has_host(context):
+    if end is None or context.target.decider is Decider.OVERRIDE or not context.has_host:
         return _NOT_DUE
     deadline = later(end, OVERDUE)
     if context.now < deadline:
@@ -83,20 +81,3 @@ def _by_removal(context: ReconcileContext, why: str) -> Return:
 
 def _late(deadline: datetime, why: str) -> ConditionState:
     return ConditionState("False", reasons.LENT_TOO_LONG, messages.lent_too_long(deadline, why))
-
-
-def _has_host(context: ReconcileContext) -> bool:
-    """Whether the host is lent, or its infrastructure object exists. If that is unknown, status decides."""
-    recorded = is_lent(context.status)
-    return context.keeps_host or any(
-        isinstance(part, Present) or (recorded and isinstance(part, Unknown))
-        for part in (context.capi, context.infrastructure)
-    )
-
-
-def _has_orphaned_node(context: ReconcileContext) -> bool:
-    if isinstance(context.obs.last_node, Absent):
-        return False
-    settled = settle(context)
-    unreadable = settled.unknown is not None and settled.node_ref is not None
-    return settled.pending or (unreadable and context.status.return_deadline is not None)

@@ -21,7 +21,7 @@ from fivespot.core.decision.status import messages
 from fivespot.core.decision.status.judge import Trouble, judge, trouble
 from fivespot.core.decision.status.return_deadline import return_of
 from fivespot.core.decision.want.verdict import OVERDUE
-from fivespot.core.decision.ways import way_of
+from fivespot.core.decision.ways import Way, way_of
 from fivespot.core.instant import later
 from fivespot.core.reconcile.hosts import killed_by
 from fivespot.core.text import listed
@@ -114,7 +114,8 @@ def _context(placed: Machine, providers: Providers, now: datetime) -> ReconcileC
         node=_NOT_READ,
         host_killed_by=killed_by(machine),
     )
-    return way_of(machine).context_of(seen, now, DEFAULT_POLICY)
+    way: Way[ReconcileContext] = way_of(machine)
+    return way.context_of(seen, now, DEFAULT_POLICY)
 
 
 def _unhandled_change(context: ReconcileContext) -> str:

@@ -15,7 +15,6 @@ from fivespot.core.agent.heartbeat import confirmation
 from fivespot.core.api.common import OwnerReference
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.cluster_api.manifest import creations
-from fivespot.core.decision.cluster_api.ownership import CAPI_MACHINE_KIND
 from fivespot.core.decision.knowledge import Absent, Known, Present
 from fivespot.core.decision.node.taints import taints_annotation
 from fivespot.core.decision.observation import (
@@ -36,6 +35,7 @@ from fivespot.core.names import (
     AGENT_LABEL,
     AGENT_LABEL_VALUE,
     APPLIED_TAINTS,
+    CAPI_MACHINE_KIND,
     CORDONED_BY,
     FINALIZER,
     HOST_IN_USE,

@@ -7,14 +7,9 @@ from fivespot.core.api.machine_status import (
     ReclaimedNode,
     ScheduledMachineStatus,
 )
-from fivespot.core.decision.cluster_api.nodes import (
-    find_last_node,
-    find_node,
-    recorded_node,
-    tokens_for,
-    tokens_of,
-)
+from fivespot.core.decision.cluster_api.nodes import find_last_node, find_node, recorded_node, tokens_for
 from fivespot.core.decision.knowledge import Unknown
+from fivespot.core.decision.observation import tokens_of
 from fivespot.core.names import NODE_MACHINE
 from tests.model.observations import CACHED, GONE, MARK, NAME, capi, machine, node, young_capi
 

@@ -1,6 +1,7 @@
 """Which Node is the machine's, and which volumes it has to detach."""
 
-from fivespot.core.decision.cluster_api.nodes import find_last_node, find_node, tokens_of
+from fivespot.core.decision.cluster_api.nodes import find_last_node, find_node
+from fivespot.core.decision.observation import tokens_of
 from fivespot.core.decision.reading.volumes import blocking_volumes
 from fivespot.core.names import NODE_MACHINE
 from tests.model.observations import CACHED, GONE, capi, machine, node, pod, young_capi

@@ -21,7 +21,7 @@ from fivespot.adapters.telemetry.fleet import FleetGauges
 from fivespot.adapters.telemetry.health import Check
 from fivespot.adapters.telemetry.metrics import ERROR, OK, OUTDATED, Metrics
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
-from fivespot.core.decision.lending import owner_waits
+from fivespot.core.decision.lending import must_leave_now, owner_waits
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
 from fivespot.core.names import FIELD_MANAGER
@@ -165,7 +165,10 @@ class MachineController:
             # During its head start, the key has a timer.
             due = memory.stops_work
         else:
-            due = owner_waits(view, self._triggers.node_of(view) if view.intent.reclaim_enabled else None)
+            # Only an estimate, which must miss nothing: `stop_work` decides.
+            node = self._triggers.node_of(view) if view.intent.reclaim_enabled else None
+            asked = owner_waits(self._triggers.hosts.with_kill_switch(view), node)
+            due = must_leave_now(view.status, asked=asked)
         if due:
             self._stopping.enqueue([key])
 

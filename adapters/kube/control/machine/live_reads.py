@@ -14,9 +14,8 @@ from fivespot.adapters.kube.control.machine.dry_run import dry_run
 from fivespot.adapters.kube.control.streams import CLUSTERS, NODES, pods_stream, role_stream, unreadable
 from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
 from fivespot.core.decision.actions import Part, Role
-from fivespot.core.decision.cluster_api.nodes import last_node_name
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, all_of, value_of
-from fivespot.core.decision.observation import Observation
+from fivespot.core.decision.observation import Observation, last_node_name
 from fivespot.core.decision.reading import read_pooled_host
 from fivespot.core.decision.reading.volumes import attached_to, blocking_volumes
 from fivespot.core.names import K0SMOTRON_POOLED_KIND, group_of

@@ -12,7 +12,6 @@ from fivespot.adapters.kube.runtime.reflector import Reflector
 from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
 from fivespot.core.api import reasons
 from fivespot.core.decision.actions import Part, Role
-from fivespot.core.decision.cluster_api.manifest import V1BETA2
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, all_of, value_of
 from fivespot.core.decision.lending import is_reclaimed
 from fivespot.core.decision.node.agent_setup import needs_agent_config
@@ -27,9 +26,8 @@ from fivespot.core.decision.observation import (
     ProviderView,
     names_of,
 )
-from fivespot.core.decision.plain_node.steps import has_taint, is_closed
-from fivespot.core.decision.ways import CLUSTER_API, way_of
-from fivespot.core.names import AGENT_CONFIG_PREFIX, SYSTEM_NAMESPACE
+from fivespot.core.decision.ways import way_of
+from fivespot.core.names import AGENT_CONFIG_PREFIX, SYSTEM_NAMESPACE, V1BETA2
 from fivespot.core.ports import Clock
 from fivespot.core.reconcile.memory import Memory
 from fivespot.core.reconcile.reconciler import confirmed
@@ -67,8 +65,8 @@ class CacheObserver:
     def observe(self, machine: MachineView, memory: Memory) -> Observation:
         """Return all parts as they are in the caches."""
         child = _readable(self.children.get(child_key(machine)))
-        if way_of(machine) is CLUSTER_API:
-            return self._with_cluster_api(machine, child, memory)
+        if way_of(machine).has_objects:
+            return self._with_objects(machine, child, memory)
         node, _ = _nodes(machine, None, child, memory)
         return Observation(
             machine=machine,
@@ -80,7 +78,7 @@ class CacheObserver:
             same_host=self.same_host(machine.metadata.key) or "",
         )
 
-    def _with_cluster_api(self, machine: MachineView, child: Child | Unknown, memory: Memory) -> Observation:
+    def _with_objects(self, machine: MachineView, child: Child | Unknown, memory: Memory) -> Observation:
         namespace, name = machine.metadata.namespace, machine.metadata.name
         capi = self._cached(streams.CAPI_MACHINES, namespace, name)
         host = self._cached(streams.dependent_stream(machine, Role.INFRASTRUCTURE), namespace, name)
@@ -196,9 +194,7 @@ def _pods_stream(
     way = way_of(machine)
     if node is None or not (memory.stops_work or way.needs_pods(machine, node)):
         return None
-    # A drain begins with a cordon. A Node that is about to open keeps its stream, which saves a list.
-    idle = is_closed(node) or (has_taint(node) and not node.unschedulable)
-    if way is not CLUSTER_API and idle and machine.status.shutdown is None:
+    if way.is_idle(machine, node):
         return streams.closed_pods_stream(node.name)
     return streams.pods_stream(node.name, brief=is_reclaimed(machine, node) and not memory.stops_work)
 

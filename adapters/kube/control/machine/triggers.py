@@ -20,15 +20,22 @@ from fivespot.adapters.kube.control.streams import (
 )
 from fivespot.adapters.kube.runtime.controller import WorkerLoop
 from fivespot.adapters.kube.runtime.index import ReverseIndex
+from fivespot.adapters.kube.runtime.reflector import Reflector
 from fivespot.adapters.kube.runtime.rewrites import Rewrites
 from fivespot.adapters.kube.runtime.watch_state import Key
 from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
 from fivespot.adapters.telemetry.metrics import Metrics
 from fivespot.core.decision.actions import Role
-from fivespot.core.decision.cluster_api.nodes import find_node, tokens_of
 from fivespot.core.decision.knowledge import Known, Present, value_of
-from fivespot.core.decision.observation import DependentView, MachineView, NodeView, ProviderView
-from fivespot.core.decision.ways import CLUSTER_API, way_of
+from fivespot.core.decision.observation import (
+    CapiMachineView,
+    DependentView,
+    MachineView,
+    NodeView,
+    ProviderView,
+    tokens_of,
+)
+from fivespot.core.decision.ways import way_of
 from fivespot.core.names import AGENT_CONFIG_PREFIX
 from fivespot.core.ports import Clock
 from fivespot.core.reconcile.hosts import Hosts
@@ -99,7 +106,12 @@ class Triggers:
         node = self.node_of(view)
         created, released = self._capi_machine(view)
         return urgency_of(
-            view, node, changed=changed, created=created, released=released, provider=self._provider(view)
+            self.hosts.with_kill_switch(view),
+            node,
+            changed=changed,
+            created=created,
+            released=released,
+            provider=self._provider(view),
         )
 
     def _provider(self, view: MachineView) -> ProviderView | None:
@@ -110,14 +122,18 @@ class Triggers:
 
     def node_of(self, view: MachineView) -> NodeView | None:
         """Return the machine's Node. While status cannot be written, only the CAPI Machine may name it."""
-        child, machines = self.children.get(child_key(view)), self.watches.reflector(CAPI_MACHINES)
+        child, machines = self.children.get(child_key(view)), self._capi_machines(view)
         if not isinstance(child, Child):
             return None
         way = way_of(view)
-        if (node := way.recorded_node(view, child)) is not None or machines is None or way is not CLUSTER_API:
+        if (node := way.recorded_node(view, child)) is not None or machines is None:
             return node
         capi = value_of(machines.get(view.metadata.namespace, view.metadata.name))
-        return value_of(find_node(view, capi, child))
+        return value_of(way.find_nodes(view, capi, child, "")[0])
+
+    def _capi_machines(self, view: MachineView) -> Reflector[Known[CapiMachineView]] | None:
+        """Return the cache; None if the way has no Machines. An earlier machine may have left one."""
+        return self.watches.reflector(CAPI_MACHINES) if way_of(view).has_objects else None
 
     def _has_capi_machine(self, view: MachineView) -> bool:
         machines, meta = self.watches.reflector(CAPI_MACHINES), view.metadata
@@ -131,9 +147,8 @@ class Triggers:
 
     def _capi_machine(self, view: MachineView) -> tuple[bool, bool]:
         """Return whether the CAPI Machine exists, and whether it is gone or leaves without a drain."""
-        machines, meta = self.watches.reflector(CAPI_MACHINES), view.metadata
-        # An earlier machine of this name may have had one.
-        if machines is None or way_of(view) is not CLUSTER_API:
+        machines, meta = self._capi_machines(view), view.metadata
+        if machines is None:
             return False, False
         capi = value_of(machines.get(meta.namespace, meta.name))
         if capi is None:
@@ -196,9 +211,7 @@ class Triggers:
         self._index_node(key, view)
         self.hosts.changed(key)
         self.watches.want(key, streams_of(view))
-        self.children.want(
-            key, child_key(view) if view.intent.cluster_name or view.intent.node_name else None
-        )
+        self.children.want(key, child_key(view) if view.intent.names_cluster else None)
 
     def _index_node(self, key: str, view: MachineView) -> None:
         """Index the machine by the Nodes that it has, had, or will have: by their names and provider ids."""

@@ -9,12 +9,12 @@ from fivespot.core.api.machine_status import Manner, Shutdown
 from fivespot.core.decision import messages as shared
 from fivespot.core.decision.actions import AnnotateMachine, Delete, Group, Role
 from fivespot.core.decision.cluster_api import messages
+from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.down.finalize import finish
 from fivespot.core.decision.cluster_api.leftovers.orphaned_dependents import remains
 from fivespot.core.decision.cluster_api.leftovers.stuck_deletion import await_deletion
 from fivespot.core.decision.cluster_api.machine_annotations import MARKS_OF_REMOVAL, unpause
 from fivespot.core.decision.cluster_api.ownership import reference
-from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Absent, Unknown, value_of
 from fivespot.core.decision.node.leaving import leaving
 from fivespot.core.decision.observation import CapiMachineView, StepKind
@@ -33,13 +33,13 @@ def annotate(capi: CapiMachineView, *keys: str) -> Group | None:
     return best_effort(AnnotateMachine(target=reference(capi), annotations=missing)) if missing else None
 
 
-def without_drain(context: ReconcileContext, capi: CapiMachineView) -> Group | None:
+def without_drain(context: CapiContext, capi: CapiMachineView) -> Group | None:
     """Let Cluster API delete the Machine without draining its Node, and not replace it meanwhile."""
     waits = unmounts_until(context, capi) is not None
     return annotate(capi, *(key for key in MARKS_OF_REMOVAL if not waits or key != EXCLUDE_VOLUME_DETACH))
 
 
-def unmounts_until(context: ReconcileContext, capi: CapiMachineView) -> datetime | None:
+def unmounts_until(context: CapiContext, capi: CapiMachineView) -> datetime | None:
     """Return until when Cluster API keeps the kubelet, so that it reports its unmounts; None if it does not.
 
     Without that report, Kubernetes leaves the volumes attached for six minutes. A drain has waited for them.
@@ -53,7 +53,7 @@ def unmounts_until(context: ReconcileContext, capi: CapiMachineView) -> datetime
     return until if abs(context.now - since) < context.policy.unmount_wait else None
 
 
-def with_unmounts_limited(context: ReconcileContext, plan: Plan) -> Plan:
+def with_unmounts_limited(context: CapiContext, plan: Plan) -> Plan:
     """Extend a plan by the end of the wait for unmounts. That also ends if the machine is wanted again."""
     capi = value_of(context.capi)
     if capi is None or not capi.metadata.deleting or context.paused_by is not None:
@@ -68,7 +68,7 @@ def with_unmounts_limited(context: ReconcileContext, plan: Plan) -> Plan:
 
 
 def delete_machine(
-    context: ReconcileContext,
+    context: CapiContext,
     shutdown: Shutdown,
     capi: CapiMachineView,
     why: str,
@@ -89,7 +89,7 @@ def delete_machine(
     return overdue(context, plan, shutdown.deadline) if refused else plan
 
 
-def unreadable(context: ReconcileContext, shutdown: Shutdown, unknown: Unknown) -> Plan:
+def unreadable(context: CapiContext, shutdown: Shutdown, unknown: Unknown) -> Plan:
     """Wait for an object that could not be read. References stay as stored, and a phase unless it rests."""
     plan = leaving(context, shutdown, unknown.reason, messages.unreadable(unknown.why))
     if context.status.phase not in RESTING_VALUES:
@@ -97,7 +97,7 @@ def unreadable(context: ReconcileContext, shutdown: Shutdown, unknown: Unknown) 
     return overdue(context, plan, shutdown.deadline, unknown)
 
 
-def until_gone(context: ReconcileContext, shutdown: Shutdown) -> Plan:
+def until_gone(context: CapiContext, shutdown: Shutdown) -> Plan:
     """Wait for the deletion of the Machine. Then delete what Cluster API left, in its order."""
     capi = value_of(context.capi)
     if capi is not None:
@@ -118,7 +118,7 @@ def until_gone(context: ReconcileContext, shutdown: Shutdown) -> Plan:
     return ask(*left.confirm) if left.confirm else _waiting_for(context, shutdown, left.what, *left.groups)
 
 
-def _waiting_for(context: ReconcileContext, shutdown: Shutdown, what: str, *groups: Group) -> Plan:
+def _waiting_for(context: CapiContext, shutdown: Shutdown, what: str, *groups: Group) -> Plan:
     plan = leaving(context, shutdown, reasons.MACHINE_DELETED, messages.waiting_for_deletion(what), *groups)
     if plan.reclaim is not None and plan.reclaim.running_pods:
         plan = attrs.evolve(plan, message=f"{plan.message}; {running_until_reset(plan.reclaim.running_pods)}")
@@ -126,7 +126,7 @@ def _waiting_for(context: ReconcileContext, shutdown: Shutdown, what: str, *grou
 
 
 def overdue(
-    context: ReconcileContext, plan: Plan, deadline: datetime | None, unknown: Unknown | None = None
+    context: CapiContext, plan: Plan, deadline: datetime | None, unknown: Unknown | None = None
 ) -> Plan:
     """Return `plan`, which waits. After too long, remove a deleted object's finalizer, or tell the user how.
 

@@ -11,6 +11,7 @@ from fivespot.core.api.machine_status import Reclaim, Shutdown
 from fivespot.core.decision import messages as shared
 from fivespot.core.decision.actions import Delete, DeleteNode, Group, Part, Role
 from fivespot.core.decision.cluster_api import messages
+from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.down.common import (
     annotate,
     delete_machine,
@@ -19,8 +20,6 @@ from fivespot.core.decision.cluster_api.down.common import (
     without_drain,
 )
 from fivespot.core.decision.cluster_api.machine_annotations import MARKS_OF_REMOVAL
-from fivespot.core.decision.cluster_api.ownership import CAPI_MACHINE_KIND
-from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Absent, Present, Unknown, value_of
 from fivespot.core.decision.node.leaving import leaving
 from fivespot.core.decision.node.stop_work import StopState, stop_step, stop_work
@@ -28,10 +27,10 @@ from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plan import Plan, ask, best_effort, groups_of, required
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.reclaim.messages import reclaim_in_progress
-from fivespot.core.names import CAPI_GROUP
+from fivespot.core.names import CAPI_GROUP, CAPI_MACHINE_KIND
 
 
-def urgent(context: ReconcileContext, shutdown: Shutdown) -> Plan:
+def urgent(context: CapiContext, shutdown: Shutdown) -> Plan:
     """Return the next step. The intent is stored, in status or as the kill switch in the spec."""
     if isinstance(context.capi, Absent):
         return until_gone(context, shutdown)
@@ -45,7 +44,7 @@ def urgent(context: ReconcileContext, shutdown: Shutdown) -> Plan:
     return _delete(context, shutdown, context.target.why, stop)
 
 
-def _reclaim(context: ReconcileContext, shutdown: Shutdown, record: Reclaim) -> Plan:
+def _reclaim(context: CapiContext, shutdown: Shutdown, record: Reclaim) -> Plan:
     """Delete the pods on the host, wait for their end, then let Cluster API stop the host."""
     node, step = value_of(context.node), stop_step(context, shutdown, record)
     if node is None or step.state is StopState.OUT_OF_REACH:
@@ -62,7 +61,7 @@ def _reclaim(context: ReconcileContext, shutdown: Shutdown, record: Reclaim) -> 
 
 
 def _delete(
-    context: ReconcileContext,
+    context: CapiContext,
     shutdown: Shutdown,
     why: str,
     stop: Group | None = None,

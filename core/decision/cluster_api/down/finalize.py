@@ -7,10 +7,10 @@ from fivespot.core.api import reasons
 from fivespot.core.api.machine_status import Decider, Manner
 from fivespot.core.decision.actions import Action, AnnotateMachine, ClearReclaimRequest, Group, Part, Role
 from fivespot.core.decision.cluster_api import messages
+from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.leftovers.orphaned_node import Settlement, is_left_behind, settle
 from fivespot.core.decision.cluster_api.machine_annotations import marks_of_removal
 from fivespot.core.decision.cluster_api.ownership import reference
-from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Unknown, gone, value_of
 from fivespot.core.decision.node.cordon import uncordon
 from fivespot.core.decision.node.labels import withdraw_labels
@@ -23,7 +23,7 @@ from fivespot.core.decision.returned import awaits_finalizer, drop_finalizer, ho
 from fivespot.core.names import ORPHAN
 
 
-def finish(context: ReconcileContext) -> Plan:
+def finish(context: CapiContext) -> Plan:
     """Return the plan for an unwanted machine of which no object was found."""
     settled = settle(context)
     confirm = (*_unconfirmed(context), *settled.confirm)
@@ -60,7 +60,7 @@ def finish(context: ReconcileContext) -> Plan:
     )
 
 
-def leave_machine(context: ReconcileContext) -> Plan:
+def leave_machine(context: CapiContext) -> Plan:
     """Undo what a removal has begun, because the ScheduledMachine is deleted and its machine stays."""
     capi, node = value_of(context.capi), value_of(context.node)
     marks = marks_of_removal(context, capi) if capi is not None else {}
@@ -84,7 +84,7 @@ def leave_machine(context: ReconcileContext) -> Plan:
     )
 
 
-def machine_stays(context: ReconcileContext) -> bool:
+def machine_stays(context: CapiContext) -> bool:
     """Whether the object was deleted with `--cascade=orphan`, as people do to uninstall 5-Spot.
 
     Kubernetes removes the finalizer `orphan` once the dependents have no owner. Then only a Machine without
@@ -99,7 +99,7 @@ def machine_stays(context: ReconcileContext) -> bool:
     return ORPHAN in meta.finalizers or (capi is not None and owned_by(capi.metadata, meta) is None)
 
 
-def _unreadable_node(context: ReconcileContext, settled: Settlement) -> str:
+def _unreadable_node(context: CapiContext, settled: Settlement) -> str:
     """Report a missing permission to read the last Node. Other errors end without the user."""
     unknown: object = settled.unknown or (
         context.obs.cluster if context.status.last_node is not None else None
@@ -109,7 +109,7 @@ def _unreadable_node(context: ReconcileContext, settled: Settlement) -> str:
     return f"; {messages.last_node_unreadable(unknown.why)}"
 
 
-def _unconfirmed(context: ReconcileContext) -> tuple[Part, ...]:
+def _unconfirmed(context: CapiContext) -> tuple[Part, ...]:
     """Return the parts that a live read has yet to show as gone."""
     status = context.status
     recorded = status.machine_ref or status.bootstrap_ref or status.infrastructure_ref or status.shutdown
@@ -120,7 +120,7 @@ def _unconfirmed(context: ReconcileContext) -> tuple[Part, ...]:
     return tuple(part for part, seen in context.parts if not gone(seen))
 
 
-def _clear_request(context: ReconcileContext) -> Group | None:
+def _clear_request(context: CapiContext) -> Group | None:
     """Remove the request from the Node once the hold is stored, or right before the object is deleted."""
     record = context.status.reclaim
     if record is None or record.node is None:

@@ -8,6 +8,7 @@ from fivespot.core.api import reasons
 from fivespot.core.api.machine_status import Shutdown
 from fivespot.core.decision.actions import Group, Part
 from fivespot.core.decision.cluster_api import messages
+from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.down.common import (
     annotate,
     delete_machine,
@@ -16,7 +17,6 @@ from fivespot.core.decision.cluster_api.down.common import (
     without_drain,
 )
 from fivespot.core.decision.cluster_api.ownership import is_elsewhere
-from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Absent, Present, Unknown, gone, value_of
 from fivespot.core.decision.node.deadlines import forced_end, outlasts_deadlines
 from fivespot.core.decision.node.drain import drain_of
@@ -37,7 +37,7 @@ from fivespot.core.instant import later
 from fivespot.core.names import SKIP_REMEDIATION
 
 
-def graceful(context: ReconcileContext, shutdown: Shutdown) -> Plan:
+def graceful(context: CapiContext, shutdown: Shutdown) -> Plan:
     """Return the next step of a graceful removal whose intent is stored."""
     if isinstance(context.capi, Unknown):
         return unreadable(context, shutdown, context.capi)
@@ -46,7 +46,7 @@ def graceful(context: ReconcileContext, shutdown: Shutdown) -> Plan:
     return next(plan for step in _STEPS if (plan := step(context, shutdown, capi)) is not None)
 
 
-def _await_cluster_api(context: ReconcileContext, shutdown: Shutdown, capi: CapiMachineView | None) -> Plan:
+def _await_cluster_api(context: CapiContext, shutdown: Shutdown, capi: CapiMachineView | None) -> Plan:
     """Wait for a deleted Machine. Without our annotations, Cluster API drains: end that at our deadline."""
     plan, deadline = until_gone(context, shutdown), shutdown.drain_deadline
     if capi is None or isinstance(context.node, Absent) or deadline is None:
@@ -60,7 +60,7 @@ def _await_cluster_api(context: ReconcileContext, shutdown: Shutdown, capi: Capi
     return attrs.evolve(plan, wakes=(*plan.wakes, wake)) if marks else plan
 
 
-def _pods_left(context: ReconcileContext, shutdown: Shutdown) -> Group | None:
+def _pods_left(context: CapiContext, shutdown: Shutdown) -> Group | None:
     """Delete the pods that outlast the drain: a deletion may have failed, or Cluster API has drained."""
     node, pods, returning = value_of(context.node), value_of(context.obs.pods), context.obs.returning
     if node is None or not pods or shutdown.drained_at:
@@ -69,12 +69,12 @@ def _pods_left(context: ReconcileContext, shutdown: Shutdown) -> Group | None:
     return best_effort(*overdue_deletions(drain, node))
 
 
-def _not_begun(context: ReconcileContext, shutdown: Shutdown, _capi: CapiMachineView) -> Plan | None:
+def _not_begun(context: CapiContext, shutdown: Shutdown, _capi: CapiMachineView) -> Plan | None:
     waits = shutdown.started_at is None or context.paused_by is not None
     return not_begun(context, shutdown) if waits else None
 
 
-def _cluster_gone(context: ReconcileContext, shutdown: Shutdown, capi: CapiMachineView) -> Plan | None:
+def _cluster_gone(context: CapiContext, shutdown: Shutdown, capi: CapiMachineView) -> Plan | None:
     absent = isinstance(context.obs.cluster, Absent)
     if absent and not gone(context.obs.cluster):
         return ask(Part.CLUSTER)
@@ -85,14 +85,14 @@ def _cluster_gone(context: ReconcileContext, shutdown: Shutdown, capi: CapiMachi
     return delete_machine(context, shutdown, capi, why, reasons.CHILD_CLUSTER_UNREACHABLE)
 
 
-def _no_node(context: ReconcileContext, shutdown: Shutdown, capi: CapiMachineView) -> Plan | None:
+def _no_node(context: CapiContext, shutdown: Shutdown, capi: CapiMachineView) -> Plan | None:
     if gone(context.node):
         return delete_machine(context, shutdown, capi, messages.NO_NODE_TO_DRAIN, reasons.GRACE_PERIOD_ACTIVE)
     # If only Cluster API has found a Node, we read another cluster, or our cache is incomplete.
     return ask(Part.NODE) if isinstance(context.node, Absent) and not capi.node_name else None
 
 
-def _drain(context: ReconcileContext, shutdown: Shutdown, capi: CapiMachineView) -> Plan | None:
+def _drain(context: CapiContext, shutdown: Shutdown, capi: CapiMachineView) -> Plan | None:
     """Delete the Machine when the drain has ended. A Node whose pods are not listed may not be empty."""
     node = value_of(context.node)
     if node is None or not isinstance(context.obs.pods, Present):
@@ -111,7 +111,7 @@ def _drain(context: ReconcileContext, shutdown: Shutdown, capi: CapiMachineView)
     return evict(context, step, node, annotate(capi, SKIP_REMEDIATION) if step.drain.remaining else None)
 
 
-def _wait_for_node(context: ReconcileContext, shutdown: Shutdown, capi: CapiMachineView) -> Plan:
+def _wait_for_node(context: CapiContext, shutdown: Shutdown, capi: CapiMachineView) -> Plan:
     """Wait for a Node that cannot be read. Delete the Machine at the deadline, but not under Hold."""
     unread = context.node if isinstance(context.node, Unknown) else context.obs.pods
     if isinstance(context.node, Absent):

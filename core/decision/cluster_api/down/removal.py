@@ -15,11 +15,12 @@ from fivespot.core.api.machine_status import Decider, Manner, Shutdown
 from fivespot.core.decision import messages as shared
 from fivespot.core.decision.actions import Event
 from fivespot.core.decision.cluster_api import messages
+from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.down.common import overdue, without_drain
 from fivespot.core.decision.cluster_api.down.emergency import urgent
 from fivespot.core.decision.cluster_api.down.finalize import finish, leave_machine, machine_stays
 from fivespot.core.decision.cluster_api.down.graceful import graceful
-from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.cluster_api.stale_request import clear_stale, stale_request
 from fivespot.core.decision.knowledge import Present, Unknown, value_of
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.messages import RUN_DOCTOR
@@ -31,12 +32,11 @@ from fivespot.core.decision.node.leaving import leaving, not_begun
 from fivespot.core.decision.phase import Presence
 from fivespot.core.decision.plan import ConditionState, Plan, best_effort, groups_of
 from fivespot.core.decision.reclaim.messages import reclaim_in_progress
-from fivespot.core.decision.reclaim.stale_request import clear_stale, stale_request
 from fivespot.core.decision.records import new_reclaim, reclaim_events, reclaim_record
 from fivespot.core.instant import later
 
 
-def plan_down(context: ReconcileContext) -> Plan:
+def plan_down(context: CapiContext) -> Plan:
     """Return the plan for a machine that should not exist."""
     for check in _WITHOUT_REMOVAL:
         if (plan := check(context)) is not None:
@@ -45,7 +45,7 @@ def plan_down(context: ReconcileContext) -> Plan:
     return next(plan for step in _REMOVAL if (plan := step(context, shutdown)) is not None)
 
 
-def plan_replacement(context: ReconcileContext, kept: Plan) -> Plan:
+def plan_replacement(context: CapiContext, kept: Plan) -> Plan:
     """Return the next step of the graceful removal of a wanted Machine. It begins a drain of its own."""
     stored = context.status.shutdown
     stored = stored if stored is not None and stored.cause == REPLACEMENT else None
@@ -60,15 +60,15 @@ def plan_replacement(context: ReconcileContext, kept: Plan) -> Plan:
     return attrs.evolve(plan, state=Presence.JOINING, provisioning=kept.provisioning)
 
 
-def _stays(context: ReconcileContext) -> Plan | None:
+def _stays(context: CapiContext) -> Plan | None:
     return leave_machine(context) if machine_stays(context) else None
 
 
-def _gone(context: ReconcileContext) -> Plan | None:
+def _gone(context: CapiContext) -> Plan | None:
     return finish(context) if context.nothing_exists else None
 
 
-def _cannot_begin(context: ReconcileContext) -> Plan | None:
+def _cannot_begin(context: CapiContext) -> Plan | None:
     """Wait if no object was found, and one could not be read. Phase and references stay as stored."""
     if context.status.shutdown is not None or any(isinstance(part, Present) for _, part in context.parts):
         return None
@@ -91,12 +91,12 @@ def _cannot_begin(context: ReconcileContext) -> Plan | None:
     return overdue(context, plan, later(since, bound) if since else None, unknown)
 
 
-def _kill(context: ReconcileContext, shutdown: Shutdown) -> Plan | None:
+def _kill(context: CapiContext, shutdown: Shutdown) -> Plan | None:
     """The kill switch needs no stored intent, because the spec has it."""
     return _with_reclaim(context, urgent(context, shutdown)) if context.machine.intent.kill_switch else None
 
 
-def _store_reclaim(context: ReconcileContext, shutdown: Shutdown) -> Plan | None:
+def _store_reclaim(context: CapiContext, shutdown: Shutdown) -> Plan | None:
     if context.facts.requested is None:
         return None
     # Later reconciles have the same text: a new one would need a status write before the pods are deleted.
@@ -113,7 +113,7 @@ def _store_reclaim(context: ReconcileContext, shutdown: Shutdown) -> Plan | None
     return attrs.evolve(plan, scheduled=why) if context.target.decider is Decider.RECLAIM else plan
 
 
-def _store_removal(context: ReconcileContext, shutdown: Shutdown) -> Plan | None:
+def _store_removal(context: CapiContext, shutdown: Shutdown) -> Plan | None:
     if context.status.shutdown is not None and not must_be_stored(context.status.shutdown, shutdown):
         return None
     if shutdown.started_at is None and shutdown.manner is Manner.GRACEFUL:
@@ -123,11 +123,11 @@ def _store_removal(context: ReconcileContext, shutdown: Shutdown) -> Plan | None
     return attrs.evolve(plan, events=_adoption_events(context))
 
 
-def _drain_first(context: ReconcileContext, shutdown: Shutdown) -> Plan | None:
+def _drain_first(context: CapiContext, shutdown: Shutdown) -> Plan | None:
     return _drain(context, shutdown) if shutdown.manner is Manner.GRACEFUL else None
 
 
-def _drain(context: ReconcileContext, shutdown: Shutdown) -> Plan:
+def _drain(context: CapiContext, shutdown: Shutdown) -> Plan:
     """Remove the machine gracefully, and a reclaim request that was meant for the previous Machine."""
     plan, capi, node = graceful(context, shutdown), value_of(context.capi), value_of(context.node)
     if capi is None or node is None or context.stale is None or plan.confirm:
@@ -137,7 +137,7 @@ def _drain(context: ReconcileContext, shutdown: Shutdown) -> Plan:
     return attrs.evolve(plan, reclaim=record, events=plan.events + events, groups=clearing + plan.groups)
 
 
-def _with_reclaim(context: ReconcileContext, plan: Plan) -> Plan:
+def _with_reclaim(context: CapiContext, plan: Plan) -> Plan:
     """Extend the plan to record the requested reclaim."""
     request, node = context.facts.requested, value_of(context.node)
     if request is None or node is None or plan.confirm:
@@ -149,14 +149,14 @@ def _with_reclaim(context: ReconcileContext, plan: Plan) -> Plan:
     return attrs.evolve(plan, reclaim=record, events=plan.events + reclaim_events(context, record))
 
 
-def _with_pod_count(context: ReconcileContext, shutdown: Shutdown) -> Shutdown:
+def _with_pod_count(context: CapiContext, shutdown: Shutdown) -> Shutdown:
     """Record the number of pods if they are listed already: a reclaim waits only if there were any."""
     pods = [pod for pod in value_of(context.obs.pods) or () if has_to_go(pod)]
     stopping = any(not pod.deleting for pod in pods)
     return attrs.evolve(shutdown, remaining_pods=len(pods)) if stopping else shutdown
 
 
-def _adoption_events(context: ReconcileContext) -> tuple[Event, ...]:
+def _adoption_events(context: CapiContext) -> tuple[Event, ...]:
     """Report a Machine that was missing from status. It is removed like any other."""
     capi = value_of(context.capi)
     if capi is None or context.status.shutdown is not None or is_lent(context.status):

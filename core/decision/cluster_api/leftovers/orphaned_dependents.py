@@ -9,8 +9,8 @@ from collections.abc import Callable
 import attrs
 
 from fivespot.core.decision.actions import Delete, Group, Part, Role
+from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.ownership import reference
-from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Unknown, gone, value_of
 from fivespot.core.decision.observation import DependentView
 from fivespot.core.decision.plan import required
@@ -34,7 +34,7 @@ class Remains:
 
 
 def remains(
-    context: ReconcileContext, counts: Callable[[Role, DependentView], bool], *, hands_off: bool
+    context: CapiContext, counts: Callable[[Role, DependentView], bool], *, hands_off: bool
 ) -> Remains | None:
     """Return the next object for which `counts` is true; None if none was found.
 

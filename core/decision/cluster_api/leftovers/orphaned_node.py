@@ -17,7 +17,7 @@ from fivespot.core.api.machine_spec import DrainTimeout
 from fivespot.core.api.machine_status import LastNode, NodeReference
 from fivespot.core.decision.actions import Cordon, DeleteNode, Event, Group, Part, Role
 from fivespot.core.decision.cluster_api import messages
-from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.knowledge import Absent, Unknown, gone, value_of
 from fivespot.core.decision.lending import is_lent, owner_waits
 from fivespot.core.decision.node.cordon import cordoned_by_us
@@ -73,7 +73,7 @@ class Settlement:
         return messages.delete_node(self.last_node.name) if self.pending and self.last_node else ""
 
 
-def settle(context: ReconcileContext) -> Settlement:
+def settle(context: CapiContext) -> Settlement:
     """Look for an orphaned Node of this machine, and return the next step of its removal.
 
     Without a Machine, `status.nodeRef` records that such a Node came back, and was cordoned and reported. If
@@ -111,13 +111,13 @@ def settle(context: ReconcileContext) -> Settlement:
     return attrs.evolve(_next_step(context, last, node), elsewhere=elsewhere)
 
 
-def _recorded_node(context: ReconcileContext) -> NodeReference | None:
+def _recorded_node(context: CapiContext) -> NodeReference | None:
     """Return the recorded Node that came back. Until a removal ends, nodeRef is the Machine's own Node."""
     status = context.status
     return status.node_ref if not is_lent(status) and status.shutdown is None else None
 
 
-def is_left_behind(context: ReconcileContext, node: NodeView) -> bool:
+def is_left_behind(context: CapiContext, node: NodeView) -> bool:
     """Whether the Node proves that it is this machine's, and no Machine has it."""
     if context.obs.last_node_claimed or Role.MACHINE in context.foreign:
         return False
@@ -126,7 +126,7 @@ def is_left_behind(context: ReconcileContext, node: NodeView) -> bool:
     return bool(node.provider_id) and node.provider_id == context.obs.former_provider_id
 
 
-def _doubt(context: ReconcileContext, last: LastNode, node: NodeView) -> str:
+def _doubt(context: CapiContext, last: LastNode, node: NodeView) -> str:
     """Return a message if the Node may be orphaned: it is on the recorded host, and names no machine."""
     same_host = node.name == last.name and last.system_uuid and node.system_uuid == last.system_uuid
     if not same_host or context.obs.last_node_claimed or machine_named_by(node):
@@ -134,7 +134,7 @@ def _doubt(context: ReconcileContext, last: LastNode, node: NodeView) -> str:
     return messages.unproven_node(node.name)
 
 
-def _next_step(context: ReconcileContext, last: LastNode, node: NodeView) -> Settlement:
+def _next_step(context: CapiContext, last: LastNode, node: NodeView) -> Settlement:
     if context.paused_by is not None:
         text = messages.orphaned_node_paused(node.name, context.paused_by)
         return Settlement(last_node=last, node_ref=_recorded_node(context), message=text)
@@ -149,7 +149,7 @@ def _next_step(context: ReconcileContext, last: LastNode, node: NodeView) -> Set
     return _returned(context, last, node)
 
 
-def _returned(context: ReconcileContext, last: LastNode, node: NodeView) -> Settlement:
+def _returned(context: CapiContext, last: LastNode, node: NodeView) -> Settlement:
     mark = cordoned_by_us(context, node)
     ref = _recorded_node(context)
     known = ref is not None and ref.uid == node.uid
@@ -173,7 +173,7 @@ def _returned(context: ReconcileContext, last: LastNode, node: NodeView) -> Sett
     )
 
 
-def _drain_deadline(context: ReconcileContext) -> datetime | None:
+def _drain_deadline(context: CapiContext) -> datetime | None:
     """Return when the drain of the Node times out, by the limits of every drain; None for never."""
     intent, found = context.machine.intent, condition(context.status.conditions, reasons.NODE_REMOVED)
     if intent.on_drain_timeout is DrainTimeout.HOLD:
@@ -182,7 +182,7 @@ def _drain_deadline(context: ReconcileContext) -> datetime | None:
     return later(min(since or context.now, context.now), drain_limit(intent))
 
 
-def _drain(context: ReconcileContext, node: NodeView, deadline: datetime | None) -> tuple[Group, ...]:
+def _drain(context: CapiContext, node: NodeView, deadline: datetime | None) -> tuple[Group, ...]:
     pods, deletion = value_of(context.obs.pods), best_effort(DeleteNode(node=node.name, uid=node.uid))
     returning = context.obs.returning
     drain = drain_of(
@@ -203,7 +203,7 @@ def _drain(context: ReconcileContext, node: NodeView, deadline: datetime | None)
     return groups_of(best_effort(*ends))
 
 
-def wanted_back(context: ReconcileContext) -> NodeView | None:
+def wanted_back(context: CapiContext) -> NodeView | None:
     """Return the Node without a Machine whose owner waits. Change it only if `context.name_is_free`."""
     node = value_of(context.obs.last_node) if isinstance(context.capi, Absent) else None
     return (
@@ -213,7 +213,7 @@ def wanted_back(context: ReconcileContext) -> NodeView | None:
     )
 
 
-def _is_wanted_back(context: ReconcileContext, node: NodeView) -> bool:
+def _is_wanted_back(context: CapiContext, node: NodeView) -> bool:
     """Whether the owner waits for the host of an orphaned Node, which no user has taken over."""
     known = _recorded_node(context)
     if known is not None and known.uid == node.uid and not cordoned_by_us(context, node):

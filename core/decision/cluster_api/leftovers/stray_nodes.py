@@ -7,15 +7,15 @@ import attrs
 
 from fivespot.core.api.machine_status import Manner
 from fivespot.core.decision.actions import Cordon, DeleteNode, Part, Role
+from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.provider_errors import failure_of
-from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Absent, Unknown, value_of
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plan import Plan, ask, best_effort
 
 
-def with_stray_nodes_cordoned(context: ReconcileContext, plan: Plan) -> Plan:
+def with_stray_nodes_cordoned(context: CapiContext, plan: Plan) -> Plan:
     """Extend a plan by the cordons that it lacks."""
     if not context.obs.unclaimed_nodes or context.paused_by is not None or Role.MACHINE in context.foreign:
         return plan
@@ -38,7 +38,7 @@ def with_stray_nodes_cordoned(context: ReconcileContext, plan: Plan) -> Plan:
     return attrs.evolve(plan, groups=groups) if cordons else plan
 
 
-def _is_stray(context: ReconcileContext, node: NodeView) -> bool:
+def _is_stray(context: CapiContext, node: NodeView) -> bool:
     capi, status = value_of(context.capi), context.status
     if capi is None:
         # A user may have taken over the Machine of a Node with a provider id, or the Node itself.

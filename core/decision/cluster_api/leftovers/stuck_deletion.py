@@ -13,9 +13,9 @@ import attrs
 from fivespot.core.decision import messages as shared
 from fivespot.core.decision.actions import Part, UnblockDeletion
 from fivespot.core.decision.cluster_api import messages
+from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.ownership import has_capi_owner, reference
 from fivespot.core.decision.cluster_api.provider_errors import with_provider_error
-from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import gone, value_of
 from fivespot.core.decision.messages import RUN_DOCTOR, paused
 from fivespot.core.decision.observation import DependentView, HostAccess
@@ -30,7 +30,7 @@ _POOL_INTERVAL: Final = timedelta(seconds=30)
 """Pools are not watched."""
 
 
-def await_deletion(context: ReconcileContext, plan: Plan) -> Plan:
+def await_deletion(context: CapiContext, plan: Plan) -> Plan:
     """Extend a plan that waits for a deletion: say what delays it, and end the delay if that is safe."""
     if context.paused_by is not None:
         return attrs.evolve(plan, message=f"{plan.message}; {paused(context.paused_by)}")
@@ -46,7 +46,7 @@ def await_deletion(context: ReconcileContext, plan: Plan) -> Plan:
     return _unblock(context, plan, host, host.access)
 
 
-def _unblock(context: ReconcileContext, plan: Plan, host: DependentView, access: HostAccess) -> Plan:
+def _unblock(context: CapiContext, plan: Plan, host: DependentView, access: HostAccess) -> Plan:
     if access.pooled:
         if context.obs.pooled_host is None:
             return ask(Part.POOLED_HOST)
@@ -64,7 +64,7 @@ def _unblock(context: ReconcileContext, plan: Plan, host: DependentView, access:
     return attrs.evolve(plan, groups=(*plan.groups, best_effort(action)))
 
 
-def _never_provisioned(context: ReconcileContext, host: DependentView, access: HostAccess) -> bool:
+def _never_provisioned(context: CapiContext, host: DependentView, access: HostAccess) -> bool:
     """Whether k0smotron provably ran nothing on a host: it had no host, or no bootstrap data.
 
     A missing provider id proves nothing: it is set after the last command. The same goes for the address of a
@@ -85,7 +85,7 @@ def _never_provisioned(context: ReconcileContext, host: DependentView, access: H
     return not had_machine
 
 
-def _wanted_key(context: ReconcileContext, access: HostAccess) -> str:
+def _wanted_key(context: CapiContext, access: HostAccess) -> str:
     """Return the SSH Secret that the pool or the spec now names for the same address; empty for none.
 
     If the address was wrong, too, a working key would let k0smotron reset an unrelated host.
@@ -96,7 +96,7 @@ def _wanted_key(context: ReconcileContext, access: HostAccess) -> str:
     return wanted.ssh_key if wanted is not None and wanted.address == access.address else ""
 
 
-def _advice(context: ReconcileContext) -> str:
+def _advice(context: CapiContext) -> str:
     """Name the object that the others wait for, and how to delete it by force."""
     for view in (value_of(context.infrastructure), value_of(context.bootstrap), value_of(context.capi)):
         if view is not None and view.metadata.deleting and view.metadata.finalizers:

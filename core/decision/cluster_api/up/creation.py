@@ -13,6 +13,7 @@ from fivespot.core.api import reasons
 from fivespot.core.api.machine_status import Decider, Provisioning
 from fivespot.core.decision.actions import Event, Group, Part, Role
 from fivespot.core.decision.cluster_api import messages
+from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.host_users import host_user, kind_of_user
 from fivespot.core.decision.cluster_api.leftovers import orphaned_node
 from fivespot.core.decision.cluster_api.leftovers.orphaned_dependents import remains
@@ -21,19 +22,19 @@ from fivespot.core.decision.cluster_api.machine_annotations import unpause
 from fivespot.core.decision.cluster_api.manifest import creations, drift
 from fivespot.core.decision.cluster_api.ownership import has_capi_owner
 from fivespot.core.decision.cluster_api.spec_check import blocks_creation
-from fivespot.core.decision.context import ReconcileContext, decided_by_override
+from fivespot.core.decision.context import decided_by_override
+from fivespot.core.decision.gate import obstacle_to_loan
 from fivespot.core.decision.knowledge import Absent, Present, Unknown, value_of
-from fivespot.core.decision.messages import RUN_DOCTOR, host_in_use, paused
+from fivespot.core.decision.messages import RUN_DOCTOR, host_in_use
 from fivespot.core.decision.node.deadlines import has_timed_out
 from fivespot.core.decision.observation import DependentView, Slot
 from fivespot.core.decision.phase import RESTING_VALUES, Presence
 from fivespot.core.decision.plan import ConditionState, Plan, ask, best_effort, groups_of, required
 from fivespot.core.decision.records import reclaim_record
-from fivespot.core.decision.want.verdict import announced_end, is_punctual
 from fivespot.core.names import HOST_IN_USE
 
 
-def _pending(context: ReconcileContext, reason: str, message: str, **more: Any) -> Plan:
+def _pending(context: CapiContext, reason: str, message: str, **more: Any) -> Plan:
     """Return a plan for a machine that does not exist yet."""
     plan = Plan(
         state=Presence.JOINING,
@@ -48,7 +49,7 @@ def _pending(context: ReconcileContext, reason: str, message: str, **more: Any) 
     return attrs.evolve(plan, **more) if more else plan
 
 
-def _unreadable(context: ReconcileContext) -> Plan | None:
+def _unreadable(context: CapiContext) -> Plan | None:
     unknown = context.unknown
     if unknown is None or isinstance(context.capi, Present):
         return None
@@ -59,7 +60,7 @@ def _unreadable(context: ReconcileContext) -> Plan | None:
     return _pending(context, unknown.reason, text, state=state, machine_ready=ready, if_stalled=RUN_DOCTOR)
 
 
-def _previous_machine(context: ReconcileContext) -> Plan | None:
+def _previous_machine(context: CapiContext) -> Plan | None:
     """Wait for the deletion of the previous Machine, and delete what Cluster API left of it."""
     capi = value_of(context.capi)
     if capi is not None:
@@ -70,14 +71,14 @@ def _previous_machine(context: ReconcileContext) -> Plan | None:
     return ask(*left.confirm) if left.confirm else _waiting_for(context, left.what, *left.groups)
 
 
-def _waiting_for(context: ReconcileContext, what: str, *groups: Group) -> Plan:
+def _waiting_for(context: CapiContext, what: str, *groups: Group) -> Plan:
     text = messages.waiting_for_deletion(f"the previous {what}")
     return await_deletion(
         context, _pending(context, reasons.WAITING_FOR_PREVIOUS, text, groups=groups_of(*groups))
     )
 
 
-def _is_left_over(context: ReconcileContext, role: Role, view: DependentView) -> bool:
+def _is_left_over(context: CapiContext, role: Role, view: DependentView) -> bool:
     """Whether an object is left from the previous Machine, and not from an unfinished create."""
     spec, meta = context.machine.spec, view.metadata
     if (
@@ -89,7 +90,7 @@ def _is_left_over(context: ReconcileContext, role: Role, view: DependentView) ->
     return used or bool(drift(context.machine.made_of, meta.annotations))
 
 
-def _shutdown_is_over(context: ReconcileContext) -> Plan | None:
+def _shutdown_is_over(context: CapiContext) -> Plan | None:
     """Create the machine again, if it is wanted when its removal has finished."""
     if context.status.shutdown is None or not context.nothing_exists:
         return None
@@ -102,7 +103,7 @@ def _shutdown_is_over(context: ReconcileContext) -> Plan | None:
     return ask(*confirm) if confirm else attrs.evolve(plan, groups=settled.groups)
 
 
-def _vanished(context: ReconcileContext) -> Plan | None:
+def _vanished(context: CapiContext) -> Plan | None:
     """Create the machine again, if the Machine in status is gone and no removal deleted it."""
     if (recorded := context.status.machine_ref) is None:
         return None
@@ -114,7 +115,7 @@ def _vanished(context: ReconcileContext) -> Plan | None:
     return _clear_missing(context, text, (Event(reasons.MACHINE_MISSING, text),))
 
 
-def _clear_missing(context: ReconcileContext, message: str, events: tuple[Event, ...]) -> Plan:
+def _clear_missing(context: CapiContext, message: str, events: tuple[Event, ...]) -> Plan:
     """Clear a missing Machine from status. The next reconcile creates a new one."""
     confirm = tuple(part for part, seen in context.parts if isinstance(seen, Absent) and not seen.live)
     if confirm:
@@ -131,22 +132,17 @@ def _clear_missing(context: ReconcileContext, message: str, events: tuple[Event,
     )
 
 
-def _paused(context: ReconcileContext) -> Plan | None:
-    if context.paused_by is None:
+def _gate(context: CapiContext) -> Plan | None:
+    """Wait at the gate. A missing Cluster is the cause of its missing kubeconfig, and an orphan must go."""
+    if (obstacle := obstacle_to_loan(context)) is None:
         return None
-    return _pending(context, reasons.PAUSED, paused(context.paused_by))
+    first = (
+        None if obstacle.hands_off else _conflict(context) or _no_cluster(context) or _orphaned_node(context)
+    )
+    return first or _pending(context, obstacle.reason, obstacle.message, if_stalled=obstacle.if_stalled)
 
 
-def _invalid(context: ReconcileContext) -> Plan | None:
-    """Create nothing from an invalid spec. A Machine that exists stays."""
-    if context.machine.spec is not None:
-        return None
-    problems = context.machine.problems
-    text = str(problems[0]) if problems else messages.INVALID_SPEC
-    return _pending(context, reasons.REFERENCES_INVALID, text)
-
-
-def _conflict(context: ReconcileContext) -> Plan | None:
+def _conflict(context: CapiContext) -> Plan | None:
     """Report an object that has our name and is not ours. It is never adopted."""
     if not context.foreign:
         return None
@@ -155,7 +151,7 @@ def _conflict(context: ReconcileContext) -> Plan | None:
     return _pending(context, reasons.NAME_CONFLICT, text)
 
 
-def _no_cluster(context: ReconcileContext) -> Plan | None:
+def _no_cluster(context: CapiContext) -> Plan | None:
     if context.cluster is not None:
         return None
     name, read = context.machine.intent.cluster_name, context.obs.cluster
@@ -165,15 +161,7 @@ def _no_cluster(context: ReconcileContext) -> Plan | None:
     return _pending(context, reasons.PROVISIONING, messages.cluster_missing(name), if_stalled=RUN_DOCTOR)
 
 
-def _no_access(context: ReconcileContext) -> Plan | None:
-    """Lend only what can be taken back: requests, the agent and taints all need the child cluster."""
-    spec, unknown = context.machine.spec, context.no_access
-    if unknown is None or spec is None or not (context.machine.intent.reclaim_enabled or spec.node_taints):
-        return None
-    return _pending(context, unknown.reason, messages.no_access(unknown.why), if_stalled=RUN_DOCTOR)
-
-
-def _orphaned_node(context: ReconcileContext) -> Plan | None:
+def _orphaned_node(context: CapiContext) -> Plan | None:
     settled = orphaned_node.settle(context)
     if settled.confirm:
         return ask(*settled.confirm)
@@ -200,7 +188,7 @@ def _orphaned_node(context: ReconcileContext) -> Plan | None:
     return None
 
 
-def _unknown_fields(context: ReconcileContext) -> Plan | None:
+def _unknown_fields(context: CapiContext) -> Plan | None:
     """Create nothing from a new spec before its dry run, nor if that finds unknown fields."""
     check = context.spec_check
     if check is None or check.lenient:
@@ -210,18 +198,7 @@ def _unknown_fields(context: ReconcileContext) -> Plan | None:
     return _pending(context, reasons.UNKNOWN_FIELDS, check.message or "") if blocks_creation(check) else None
 
 
-def _answer_expired(context: ReconcileContext) -> Plan | None:
-    """Create nothing after the announced end of the answer: the owner may be at the desk."""
-    end = announced_end(context.verdict, context.status)
-    if end is None or context.now < end or context.target.decider is Decider.OVERRIDE:
-        return None
-    if not is_punctual(context.machine.intent.schedule):
-        return None
-    text = messages.answer_expired(context.spot.held_from, end)
-    return _pending(context, reasons.PROVIDER_STALE, text, if_stalled=RUN_DOCTOR)
-
-
-def _waits_for_host(context: ReconcileContext) -> Plan | None:
+def _waits_for_host(context: CapiContext) -> Plan | None:
     why, users = context.obs.host_taken, context.obs.host_users
     if isinstance(users, Unknown):
         return _pending(context, users.reason, messages.unreadable(users.why), if_stalled=RUN_DOCTOR)
@@ -230,13 +207,13 @@ def _waits_for_host(context: ReconcileContext) -> Plan | None:
     return _pending(context, reasons.HOST_SHARED, why, if_stalled=messages.CHECK_ADDRESS) if why else None
 
 
-def _waits_for_slot(context: ReconcileContext) -> Plan | None:
+def _waits_for_slot(context: CapiContext) -> Plan | None:
     if context.obs.slot is Slot.GRANTED:
         return None
     return _pending(context, reasons.WAITING_FOR_SLOT, messages.WAITING_FOR_PROVISIONING_SLOT)
 
 
-def _create(context: ReconcileContext) -> Plan | None:
+def _create(context: CapiContext) -> Plan | None:
     """Create the missing objects by POST, bootstrap first.
 
     Usually status is written only after all three were seen, to save a write. It is written first if the next
@@ -268,7 +245,7 @@ def _create(context: ReconcileContext) -> Plan | None:
     )
 
 
-def _next_attempt(context: ReconcileContext) -> Provisioning | None:
+def _next_attempt(context: CapiContext) -> Provisioning | None:
     """Keep the count of replacements after the failed Machine is gone."""
     stored = context.status.provisioning
     return Provisioning(attempt=stored.attempt) if stored is not None and stored.attempt else None
@@ -279,14 +256,11 @@ WITHOUT_MACHINE: Final = (
     _previous_machine,
     _shutdown_is_over,
     _vanished,
-    _paused,
-    _invalid,
+    _gate,
     _conflict,
     _no_cluster,
-    _no_access,
     _orphaned_node,
     _unknown_fields,
-    _answer_expired,
     _waits_for_host,
     _waits_for_slot,
     _create,

@@ -6,10 +6,11 @@ from fivespot.core.api import reasons
 from fivespot.core.api.machine_status import Provisioning
 from fivespot.core.decision.actions import Event
 from fivespot.core.decision.cluster_api import messages
+from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.machine_annotations import machine_actions
 from fivespot.core.decision.cluster_api.manifest import drift
 from fivespot.core.decision.cluster_api.provider_errors import failure_of
-from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.cluster_api.stale_request import clear_stale, stale_request
 from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.messages import paused
@@ -17,13 +18,12 @@ from fivespot.core.decision.node.upkeep import node_upkeep
 from fivespot.core.decision.observation import CapiMachineView, NodeView
 from fivespot.core.decision.phase import RESTING_VALUES, Presence
 from fivespot.core.decision.plan import ConditionState, Plan, best_effort
-from fivespot.core.decision.reclaim.stale_request import stale_request
 from fivespot.core.decision.records import last_node, node_reference
 from fivespot.core.deprecated.removal import cancelled_shutdown
 
 
 def keep_machine(
-    context: ReconcileContext,
+    context: CapiContext,
     capi: CapiMachineView,
     node: NodeView | None,
     state: Presence | None,
@@ -35,13 +35,14 @@ def keep_machine(
     ready = node is not None and node.ready
     # `stray_nodes.py` cordons a Node that a failed installation has registered.
     stray = context.joined is not None and not context.joined.provider_id and bool(failure_of(context, capi))
-    upkeep = node_upkeep(context, capi.metadata.uid, stray=stray)
+    upkeep = node_upkeep(context, stray=stray)
     if context.paused_by is not None:
         message = f"{message}; {paused(context.paused_by)}"
     record, events = stale_request(context, capi.metadata.uid)
     if _is_unrecorded(context, capi):
         events = (*events, Event(reasons.ORPHAN_ADOPTED, messages.adopted(capi.metadata.name)))
-    actions = machine_actions(context, capi) + upkeep.actions
+    clearing = clear_stale(context, context.joined, capi.metadata.uid) if context.joined is not None else ()
+    actions = machine_actions(context, capi) + upkeep.actions + clearing
     return Plan(
         state=state,
         reason=reason,
@@ -59,17 +60,17 @@ def keep_machine(
     )
 
 
-def had_node(context: ReconcileContext, capi: CapiMachineView) -> bool:
+def had_node(context: CapiContext, capi: CapiMachineView) -> bool:
     """Whether the Machine has a Node, or has had one."""
     return context.status.node_ref is not None or bool(capi.node_name) or value_of(context.node) is not None
 
 
-def was_ready(context: ReconcileContext) -> bool:
+def was_ready(context: CapiContext) -> bool:
     """Whether the Node was Ready before. Status has `provisioning` until then."""
     return context.status.node_ref is not None and context.status.provisioning is None
 
 
-def _changed_spec(context: ReconcileContext, capi: CapiMachineView) -> str:
+def _changed_spec(context: CapiContext, capi: CapiMachineView) -> str:
     """Return how the spec differs from the running Machine, as the end of a sentence."""
     fields = drift(context.machine.made_of, capi.metadata.annotations)
     if not fields or not had_node(context, capi):
@@ -77,7 +78,7 @@ def _changed_spec(context: ReconcileContext, capi: CapiMachineView) -> str:
     return f"; {messages.spec_differs(fields)}"
 
 
-def _provisioning_status(context: ReconcileContext, capi: CapiMachineView) -> Provisioning:
+def _provisioning_status(context: CapiContext, capi: CapiMachineView) -> Provisioning:
     """Return the new `status.provisioning`. Only a Ready Node resets the count of replacements."""
     stored = context.status.provisioning or Provisioning()
     if (capi.unhealthy or failure_of(context, capi)) and stored.replacing == capi.metadata.uid:
@@ -85,7 +86,7 @@ def _provisioning_status(context: ReconcileContext, capi: CapiMachineView) -> Pr
     return Provisioning(started_at=capi.metadata.created_at, attempt=stored.attempt)
 
 
-def _is_unrecorded(context: ReconcileContext, capi: CapiMachineView) -> bool:
+def _is_unrecorded(context: CapiContext, capi: CapiMachineView) -> bool:
     """Whether status lacks a Machine that has a Node. Without a Node, it may have just been created."""
     status = context.status
     if is_lent(status) or not capi.node_name:

@@ -7,11 +7,11 @@ import attrs
 from fivespot.core.api import reasons
 from fivespot.core.decision import messages as shared
 from fivespot.core.decision.cluster_api import messages
+from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.provider_errors import failure_of, with_provider_error
 from fivespot.core.decision.cluster_api.up import replacement
 from fivespot.core.decision.cluster_api.up.creation import WITHOUT_MACHINE
 from fivespot.core.decision.cluster_api.up.existing import keep_machine, was_ready
-from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Present, Unknown, value_of
 from fivespot.core.decision.messages import RUN_DOCTOR
 from fivespot.core.decision.observation import CapiMachineView
@@ -20,14 +20,14 @@ from fivespot.core.decision.plan import ConditionState, Plan
 from fivespot.core.instant import later
 
 
-def plan_up(context: ReconcileContext) -> Plan:
+def plan_up(context: CapiContext) -> Plan:
     """Return the plan for a machine that should exist."""
     if (capi := context.running) is None:
         return next(plan for row in WITHOUT_MACHINE if (plan := row(context)) is not None)
     return next(plan for row in _WITH_MACHINE if (plan := row(context, capi)) is not None)
 
 
-def _active(context: ReconcileContext, capi: CapiMachineView) -> Plan | None:
+def _active(context: CapiContext, capi: CapiMachineView) -> Plan | None:
     node = context.node.value if isinstance(context.node, Present) else None
     if node is None or not node.ready:
         return None
@@ -36,7 +36,7 @@ def _active(context: ReconcileContext, capi: CapiMachineView) -> Plan | None:
     )
 
 
-def _node_unknown(context: ReconcileContext, capi: CapiMachineView) -> Plan | None:
+def _node_unknown(context: CapiContext, capi: CapiMachineView) -> Plan | None:
     """Report a Node that could not be read. Change the phase only if the stored one cannot be right."""
     if not isinstance(context.node, Unknown):
         return None
@@ -52,7 +52,7 @@ def _node_unknown(context: ReconcileContext, capi: CapiMachineView) -> Plan | No
     )
 
 
-def _provisioning(context: ReconcileContext, capi: CapiMachineView) -> Plan:
+def _provisioning(context: CapiContext, capi: CapiMachineView) -> Plan:
     node, name = value_of(context.node), capi.metadata.name
     if was_ready(context) and node is not None:
         message = shared.node_not_ready(node.name)
@@ -77,7 +77,7 @@ def _provisioning(context: ReconcileContext, capi: CapiMachineView) -> Plan:
     return keep_machine(context, capi, node, Presence.JOINING, reasons.PROVISIONING, text, wakes)
 
 
-def _node_not_found(context: ReconcileContext, capi: CapiMachineView, state: Presence) -> Plan:
+def _node_not_found(context: CapiContext, capi: CapiMachineView, state: Presence) -> Plan:
     recorded = context.status.node_ref
     name = capi.node_name or (recorded.name if recorded is not None else "")
     text = messages.node_not_in_cluster(capi.metadata.name, name)

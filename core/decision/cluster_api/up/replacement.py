@@ -9,12 +9,12 @@ from fivespot.core.api import reasons
 from fivespot.core.api.machine_status import Provisioning
 from fivespot.core.decision.actions import Delete, Role
 from fivespot.core.decision.cluster_api import messages
+from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.host_users import displaced_by
 from fivespot.core.decision.cluster_api.manifest import drift
 from fivespot.core.decision.cluster_api.ownership import reference
 from fivespot.core.decision.cluster_api.provider_errors import failure_of, with_provider_error
 from fivespot.core.decision.cluster_api.up.existing import had_node, keep_machine
-from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Absent, Present, Unknown, gone, value_of
 from fivespot.core.decision.messages import RUN_DOCTOR
 from fivespot.core.decision.observation import CapiMachineView
@@ -24,7 +24,7 @@ from fivespot.core.instant import later
 from fivespot.core.names import FIELD_MANAGER, SKIP_REMEDIATION
 
 
-def replace_displaced(context: ReconcileContext, capi: CapiMachineView) -> Plan | None:
+def replace_displaced(context: CapiContext, capi: CapiMachineView) -> Plan | None:
     """Replace a Machine whose host another object has installed. The next one waits for a host."""
     if not (user := displaced_by(context)):
         return None
@@ -32,7 +32,7 @@ def replace_displaced(context: ReconcileContext, capi: CapiMachineView) -> Plan 
     return _replace(context, capi, _keep(context, capi, reasons.HOST_SHARED, text), at_once=True)
 
 
-def replace_outdated(context: ReconcileContext, capi: CapiMachineView) -> Plan | None:
+def replace_outdated(context: CapiContext, capi: CapiMachineView) -> Plan | None:
     """Replace a Machine that was created from another spec, unless its host has joined.
 
     The user has corrected an address or a version: without this, the wrong host would join.
@@ -44,7 +44,7 @@ def replace_outdated(context: ReconcileContext, capi: CapiMachineView) -> Plan |
     return _replace(context, capi, _keep(context, capi, reasons.PROVISIONING, text), at_once=True)
 
 
-def replace_unhealthy(context: ReconcileContext, capi: CapiMachineView) -> Plan | None:
+def replace_unhealthy(context: CapiContext, capi: CapiMachineView) -> Plan | None:
     """Replace a Machine whose health check leaves that to us. If it was never Ready, its join has failed."""
     # Our own annotation comes from the drain.
     exempt = capi.metadata.annotations.get(SKIP_REMEDIATION, FIELD_MANAGER) != FIELD_MANAGER
@@ -59,7 +59,7 @@ def replace_unhealthy(context: ReconcileContext, capi: CapiMachineView) -> Plan 
     return _replace(context, capi, _keep(context, capi, reasons.PROVISIONING_TIMED_OUT, text), at_once=False)
 
 
-def replace_failed(context: ReconcileContext, capi: CapiMachineView) -> Plan | None:
+def replace_failed(context: CapiContext, capi: CapiMachineView) -> Plan | None:
     """Report a failing Machine. If its host never joined, replace it.
 
     k0smotron cannot install a host that missed its reset, and resets it only when the Machine is deleted.
@@ -72,7 +72,7 @@ def replace_failed(context: ReconcileContext, capi: CapiMachineView) -> Plan | N
     return plan if _may_have_joined(context, capi) else _replace(context, capi, plan, at_once=False)
 
 
-def _may_have_joined(context: ReconcileContext, capi: CapiMachineView) -> bool:
+def _may_have_joined(context: CapiContext, capi: CapiMachineView) -> bool:
     created = capi.metadata.created_at or context.now
     stalled = context.now >= later(created, context.policy.stalled_after)
     if not capi.provider_id and not capi.node_name and (stalled or failure_of(context, capi)):
@@ -84,7 +84,7 @@ def _may_have_joined(context: ReconcileContext, capi: CapiMachineView) -> bool:
 
 
 def _keep(
-    context: ReconcileContext,
+    context: CapiContext,
     capi: CapiMachineView,
     reason: str,
     message: str,
@@ -93,7 +93,7 @@ def _keep(
     return keep_machine(context, capi, value_of(context.node), state, reason, message)
 
 
-def _replace(context: ReconcileContext, capi: CapiMachineView, plan: Plan, *, at_once: bool) -> Plan:
+def _replace(context: CapiContext, capi: CapiMachineView, plan: Plan, *, at_once: bool) -> Plan:
     """Store the intent, wait until it is due, then remove the Machine. The wait doubles with each attempt."""
     stored, uid = context.status.provisioning or Provisioning(), capi.metadata.uid
     if context.paused_by is not None:

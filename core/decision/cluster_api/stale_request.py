@@ -5,13 +5,13 @@ import attrs
 from fivespot.core.api import reasons
 from fivespot.core.api.machine_status import Reclaim, ReclaimedNode
 from fivespot.core.decision.actions import ClearReclaimRequest, Event
-from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.reclaim import messages
 from fivespot.core.decision.records import reclaim_record
 
 
-def stale_request(context: ReconcileContext, machine_uid: str) -> tuple[Reclaim | None, tuple[Event, ...]]:
+def stale_request(context: CapiContext, machine_uid: str) -> tuple[Reclaim | None, tuple[Event, ...]]:
     """Record a stale request in status before it is removed from the Node. A later one differs from it."""
     record, request = reclaim_record(context), context.stale
     if request is None or (record is not None and record.stale_cleared_for == machine_uid):
@@ -23,9 +23,7 @@ def stale_request(context: ReconcileContext, machine_uid: str) -> tuple[Reclaim 
     return record, (event,)
 
 
-def clear_stale(
-    context: ReconcileContext, node: NodeView, machine_uid: str
-) -> tuple[ClearReclaimRequest, ...]:
+def clear_stale(context: CapiContext, node: NodeView, machine_uid: str) -> tuple[ClearReclaimRequest, ...]:
     """Remove a stale request from the Node once status records it, because any later request counts."""
     record, request = context.status.reclaim, context.stale
     if request is None or record is None or record.stale_cleared_for != machine_uid:

@@ -6,21 +6,21 @@ from typing import Final
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.decision.actions import Delete
+from fivespot.core.decision.cluster_api import messages
+from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.leftovers.orphaned_node import is_left_behind
-from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.lending import must_leave_now
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.phase import Phase, Presence
 from fivespot.core.decision.plan import ConditionState, Plan
-from fivespot.core.decision.status import messages
 from fivespot.core.instant import later
 
 _SILENCE: Final = timedelta(seconds=40)
 """A Node becomes unreachable when its kubelet has been silent for at least this long."""
 
 
-def reset_condition(context: ReconcileContext, plan: Plan) -> ConditionState | None:
+def reset_condition(context: CapiContext, plan: Plan) -> ConditionState | None:
     """Return the condition, from the deletion of a Machine with an unreachable Node until a Node is Ready."""
     node, capi = context.joined, value_of(context.capi)
     deletes = any(isinstance(action, Delete) for group in plan.groups for action in group.actions)
@@ -40,14 +40,14 @@ def reset_condition(context: ReconcileContext, plan: Plan) -> ConditionState | N
     return ConditionState(before.status, before.reason, before.message)
 
 
-def _returned_node(context: ReconcileContext) -> NodeView | None:
+def _returned_node(context: CapiContext) -> NodeView | None:
     """Return the Node that the host has registered after its removal. That proves a missed reset."""
     node, last = value_of(context.obs.last_node), context.status.last_node
     returned = node is not None and last is not None and node.uid != last.uid
     return node if node is not None and returned and is_left_behind(context, node) else None
 
 
-def _was_just_deleted(context: ReconcileContext, since: datetime | None) -> bool:
+def _was_just_deleted(context: CapiContext, since: datetime | None) -> bool:
     """Whether status lacks the Machine's deletion. Later, the reset itself makes the Node unreachable."""
     if since is None:
         return False
@@ -56,7 +56,7 @@ def _was_just_deleted(context: ReconcileContext, since: datetime | None) -> bool
     return context.status.phase == Phase.ACTIVE.value or (unreported and context.now < later(since, _SILENCE))
 
 
-def _unseen(context: ReconcileContext) -> ConditionState | None:
+def _unseen(context: CapiContext) -> ConditionState | None:
     """Warn if a deleted machine leaves a cluster that stays, and its Node cannot show that the host is on."""
     capi, spec, cluster = context.running, context.machine.spec, context.cluster
     if not context.machine.metadata.deleting or cluster is None or cluster.deleting:
@@ -67,7 +67,7 @@ def _unseen(context: ReconcileContext) -> ConditionState | None:
     return ConditionState("Unknown", reasons.HOST_UNREACHABLE, text)
 
 
-def _missed(context: ReconcileContext, node: str) -> ConditionState:
+def _missed(context: CapiContext, node: str) -> ConditionState:
     """Name the command that resets the host. A deleted machine has no next join that would do it."""
     spec = context.machine.spec
     say = messages.host_left_alone if context.machine.metadata.deleting else messages.host_unreachable

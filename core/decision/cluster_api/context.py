@@ -1,0 +1,112 @@
+"""The context of a machine that is lent through Cluster API: which of its objects exist."""
+
+from datetime import datetime
+from typing import ClassVar
+
+import attrs
+
+from fivespot.core.api.machine_status import SpecCheck
+from fivespot.core.decision.actions import Part, Role
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, gone, value_of
+from fivespot.core.decision.lending import is_lent
+from fivespot.core.decision.observation import CapiMachineView, ClusterView, DependentView
+from fivespot.core.decision.reclaim.request import Request
+
+
+@attrs.define(kw_only=True, eq=False)
+class CapiContext(ReconcileContext):
+    """The context. `node` has our Machine's provider id; `joined` may only name the machine so far.
+
+    Attributes:
+        capi, bootstrap, infrastructure: our objects. An object of that name that is not ours is absent.
+        stale: the request, if it was meant for the previous Machine.
+        foreign: the roles of objects that are not ours.
+        cluster: the Cluster; None if it does not exist or could not be read.
+        spec_check, check_at: the new `status.specCheck`, and when the spec needs a dry run.
+    """
+
+    is_reset: ClassVar[bool] = True
+
+    capi: Known[CapiMachineView]
+    bootstrap: Known[DependentView]
+    infrastructure: Known[DependentView]
+    stale: Request | None
+    foreign: tuple[Role, ...]
+    cluster: ClusterView | None
+    spec_check: SpecCheck | None
+    check_at: datetime | None
+
+    @property
+    def parts(self) -> tuple[tuple[Part, "Known[CapiMachineView] | Known[DependentView]"], ...]:
+        """The objects that can exist for a machine, in the order of their deletion."""
+        return (
+            (Part.MACHINE, self.capi),
+            (Part.INFRASTRUCTURE, self.infrastructure),
+            (Part.BOOTSTRAP, self.bootstrap),
+        )
+
+    @property
+    def unknown(self) -> Unknown | None:
+        """The first of `parts` that could not be read; None if all could."""
+        return next((part for _, part in self.parts if isinstance(part, Unknown)), None)
+
+    @property
+    def nothing_exists(self) -> bool:
+        """Whether none of `parts` exists, according to caches that may lag."""
+        return (
+            isinstance(self.capi, Absent)
+            and isinstance(self.infrastructure, Absent)
+            and isinstance(self.bootstrap, Absent)
+        )
+
+    @property
+    def running(self) -> CapiMachineView | None:
+        """Our Machine, if it was read and is not being deleted."""
+        capi = self.capi
+        return capi.value if isinstance(capi, Present) and not capi.value.metadata.deleting else None
+
+    @property
+    def name_is_free(self) -> bool:
+        """Whether a read for this decision found no Machine of this name.
+
+        A deletion that the watch reported proves only that our Machine is gone. The cache never has a user's
+        Machine of the same name, and its Node names the machine just as ours did.
+        """
+        confirmed = self.obs.machine_confirmed or self.obs.last_node_confirmed
+        return confirmed and gone(self.capi) and Role.MACHINE not in self.foreign
+
+    @property
+    def keeps_host(self) -> bool:
+        """Whether our Machine exists, and is not being deleted."""
+        return self.running is not None
+
+    @property
+    def may_keep_host(self) -> bool:
+        """The same, or unknown."""
+        return self.keeps_host or isinstance(self.capi, Unknown)
+
+    @property
+    def has_host(self) -> bool:
+        """Whether our Machine or its infrastructure object exists. If that is unknown, status decides."""
+        recorded = is_lent(self.status)
+        return any(
+            isinstance(part, Present) or (recorded and isinstance(part, Unknown))
+            for part in (self.capi, self.infrastructure)
+        )
+
+    @property
+    def loan_began(self) -> datetime | None:
+        """When our Machine was created."""
+        return self.capi.value.metadata.created_at if isinstance(self.capi, Present) else None
+
+    @property
+    def is_recorded(self) -> bool:
+        """Whether status records a Machine, and no other one exists."""
+        capi, recorded = value_of(self.capi), self.status.machine_ref
+        return recorded is not None and (capi is None or capi.metadata.uid == recorded.uid)
+
+    @property
+    def may_record_node(self) -> bool:
+        """Whether the Node has no stale request."""
+        return self.stale is None

@@ -1,0 +1,87 @@
+"""What the report needs to know about the objects of Cluster API."""
+
+from fivespot.core.api import reasons
+from fivespot.core.api.common import ObjectReference
+from fivespot.core.decision.cluster_api import messages
+from fivespot.core.decision.cluster_api.context import CapiContext
+from fivespot.core.decision.cluster_api.host_reset import reset_condition
+from fivespot.core.decision.cluster_api.host_users import host_user, kind_of_user
+from fivespot.core.decision.cluster_api.leftovers.orphaned_node import settle
+from fivespot.core.decision.cluster_api.ownership import reference
+from fivespot.core.decision.cluster_api.spec_check import spec_condition
+from fivespot.core.decision.knowledge import Absent, Present, Unknown, value_of
+from fivespot.core.decision.observation import CapiMachineView, DependentView
+from fivespot.core.decision.plan import ConditionState, Findings, Plan
+
+
+def findings_of(context: CapiContext, plan: Plan) -> Findings:
+    """Return the findings. Fields whose source could not be read stay as stored."""
+    stored, capi = context.status, value_of(context.capi)
+    return Findings(
+        machine_ref=_reference(plan, capi, stored.machine_ref),
+        bootstrap_ref=_reference(plan, value_of(context.bootstrap), stored.bootstrap_ref),
+        infrastructure_ref=_reference(plan, value_of(context.infrastructure), stored.infrastructure_ref),
+        provider_id=_provider_id(plan, capi, stored.provider_id),
+        spec_check=context.spec_check,
+        check_at=context.check_at,
+        references=_references(context),
+        host_shared=_host_shared(context),
+        spec_accepted=spec_condition(context.spec_check) if context.machine.spec else None,
+        host_reset=reset_condition(context, plan),
+        node_stays=not (context.target.up or context.has_host) and _has_orphaned_node(context),
+        has_cluster=context.cluster is not None,
+    )
+
+
+def _reference(
+    plan: Plan, view: CapiMachineView | DependentView | None, stored: ObjectReference | None
+) -> ObjectReference | None:
+    if plan.clear:
+        return None
+    if view is None:
+        return stored
+    if stored is not None and stored.uid == view.metadata.uid and stored.api_version == view.api_version:
+        return stored
+    return reference(view)
+
+
+def _provider_id(plan: Plan, capi: CapiMachineView | None, stored: str | None) -> str | None:
+    if plan.clear:
+        return None
+    return (capi.provider_id or None) if capi else stored
+
+
+def _references(context: CapiContext) -> ConditionState | None:
+    obs, cluster = context.obs, context.machine.intent.cluster_name
+    no_cluster = isinstance(obs.cluster, Absent) and bool(cluster)
+    if no_cluster and isinstance(context.capi, Present):
+        return ConditionState(
+            "False", reasons.REFERENCES_INVALID, messages.cluster_missing_for_machine(cluster)
+        )
+    if no_cluster and context.may_join:
+        return ConditionState("False", reasons.REFERENCES_INVALID, messages.cluster_missing(cluster))
+    for part in (obs.capi_machine, obs.cluster, obs.infrastructure, obs.bootstrap):
+        if isinstance(part, Unknown):
+            if not part.served:
+                return ConditionState("False", reasons.REFERENCES_INVALID, part.why)
+            # A missing permission does no harm until the machine is removed. Report it before.
+            if part.reason == reasons.PERMISSION_DENIED:
+                return ConditionState("Unknown", part.reason, part.why)
+    return None
+
+
+def _host_shared(context: CapiContext) -> str:
+    """Report a host that two machines share. Cluster API would install it for the newer one."""
+    machine = context.machine
+    if other := context.obs.same_host:
+        return messages.host_shared(machine.metadata.key, other, machine.host)
+    user = host_user(context)
+    return messages.host_has_user(machine.host, kind_of_user(user), user.metadata.name) if user else ""
+
+
+def _has_orphaned_node(context: CapiContext) -> bool:
+    if isinstance(context.obs.last_node, Absent):
+        return False
+    settled = settle(context)
+    unreadable = settled.unknown is not None and settled.node_ref is not None
+    return settled.pending or (unreadable and context.status.return_deadline is not None)
