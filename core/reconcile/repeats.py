@@ -19,6 +19,8 @@ _FORGOTTEN: Final = 5 * _LONGEST
 """Seconds after which a write does not count any more."""
 _CALM: Final = 20.0
 """Seconds for which a write has to last before its report ends."""
+_KINDS: Final = ("taint", "cordon", "annotation", "label")
+"""The most important first."""
 _OF_THE_AGENT: Final = frozenset({AGENT_HEARTBEAT, *act.NO_REQUEST})
 """The agent writes these annotations in each loan, and we remove them."""
 
@@ -26,8 +28,10 @@ NodeWrite: TypeAlias = (
     act.Cordon | act.Uncordon | act.SetTaints | act.SetLabels | act.LabelNode | act.ChangeNode
 )
 """The actions that may have to wait. Those on pods never do."""
-Changes: TypeAlias = Mapping[tuple[str, str], str | None]
-"""The new values of a Node, by kind and key, such as `("label", "a")`. None removes one."""
+Key: TypeAlias = tuple[str, str]
+"""A part of a Node, by kind and name, such as `("label", "a")`."""
+Changes: TypeAlias = Mapping[Key, str | None]
+"""The new values of a Node. None removes one."""
 
 
 @attrs.define
@@ -45,11 +49,8 @@ class Repeats:
 
     def wrote(self, now: float, *, undone: bool) -> None:
         """Record a successful write. `undone`: it repeats the last one."""
-        self.times, self.at = self.times + 1 if undone and self.is_recent(now) else 0, now
-
-    def is_recent(self, now: float) -> bool:
-        """Whether the last write still counts."""
-        return now - self.at < _FORGOTTEN
+        before = self.times if now - self.at < _FORGOTTEN else 0
+        self.times, self.at = before + 1 if undone else 0, now
 
 
 def changes_of(action: NodeWrite, node: NodeView) -> Changes:
@@ -86,40 +87,39 @@ def _values(taints: Iterable[FoundTaint]) -> dict[str, str]:
 
 @attrs.define
 class NodeHistory:
-    """The recent writes of one machine to the Node with this uid.
+    """The writes of one machine to the Node with this uid.
 
-    A write is undone if it sets a value that our last write of this key has set already. So a loan that
-    begins and ends undoes nothing. Each combination of keys is counted alone, so an undone label does not
-    delay a patch that also closes the Node.
-
+    A change is undone if it sets the value that we wrote last. So a loan that begins and ends undoes nothing.
     A reclaim or the kill switch makes a write `urgent`: it is counted anew, and waits for at most a second.
     """
 
     uid: str
-    _written: dict[tuple[str, str], str | None] = attrs.field(init=False, factory=dict)
-    _repeats: dict[int, Repeats] = attrs.field(init=False, factory=dict)
+    _written: dict[Key, str | None] = attrs.field(init=False, factory=dict)
+    _repeats: dict[tuple[Key, bool], Repeats] = attrs.field(init=False, factory=dict)
     _report: StepFailed | None = attrs.field(init=False, default=None)
     _report_is_urgent: bool = attrs.field(init=False, default=False)
     _report_until: float = attrs.field(init=False, default=-math.inf)
 
     def waits_until(self, action: NodeWrite, changes: Changes, now: float, *, urgent: bool) -> float | None:
         """Return until when an action has to wait, and begin to report that; None to perform it now."""
-        repeats, undone = self._repeats.get(_signature(changes, urgent=urgent)), self._undone(changes)
-        if repeats is None or not undone:
+        keys, longest = _purpose(changes), _LONGEST_IF_URGENT if urgent else _LONGEST
+        if not keys or not all(self._is_undone(key, changes) for key in keys):
             return None
-        if (due := repeats.due(now, _LONGEST_IF_URGENT if urgent else _LONGEST)) <= now:
+        if (due := min(self._repeats.get((key, urgent), Repeats()).due(now, longest) for key in keys)) <= now:
             return None
         if self.report(now, urgent=urgent) is None:
-            self._report = StepFailed(action, "Undone", _message(undone), retry_after=due - now)
+            self._report = StepFailed(action, "Undone", _message(keys), retry_after=due - now)
             self._report_is_urgent, self._report_until = urgent, due
         self._report_until = max(self._report_until, due + _CALM)
         return due
 
     def wrote(self, changes: Changes, now: float, *, urgent: bool) -> None:
         """Record a successful write."""
-        self._repeats = {key: each for key, each in self._repeats.items() if each.is_recent(now)}
-        repeats = self._repeats.setdefault(_signature(changes, urgent=urgent), Repeats())
-        repeats.wrote(now, undone=bool(self._undone(changes)))
+        for key in changes:
+            if self._is_undone(key, changes):
+                self._repeats.setdefault((key, urgent), Repeats()).wrote(now, undone=True)
+            else:
+                self._repeats.pop((key, urgent), None)
         self._written |= changes
 
     def report(self, now: float, *, urgent: bool) -> tuple[StepFailed, float] | None:
@@ -128,17 +128,18 @@ class NodeHistory:
             return None
         return self._report, self._report_until
 
-    def _undone(self, changes: Changes) -> list[tuple[str, str]]:
-        return [key for key, value in changes.items() if (key, value) in self._written.items()]
+    def _is_undone(self, key: Key, changes: Changes) -> bool:
+        return (key, changes[key]) in self._written.items()
 
 
-def _signature(changes: Changes, *, urgent: bool) -> int:
-    """Return which keys a write sets and removes, hashed to save memory. A value may be a new time."""
-    return hash((urgent, frozenset((key, value is None) for key, value in changes.items())))
+def _purpose(changes: Changes) -> list[Key]:
+    """Return the changes that decide whether a patch waits. An undone label must not keep a Node open."""
+    first = min((kind for kind, _ in changes), key=_KINDS.index, default=None)
+    return sorted(key for key in changes if key[0] == first)
 
 
-def _message(undone: Iterable[tuple[str, str]]) -> str:
-    what = ", ".join(f"the {kind} {key}".strip() for kind, key in sorted(undone))
+def _message(undone: Iterable[Key]) -> str:
+    what = ", ".join(f"the {kind} {name}".strip() for kind, name in undone)
     return (
         f"another program keeps undoing the change of {what}, so each repeat waits, for up to a minute; "
         "find that program in the audit log of the cluster, and make it leave this change alone"
