@@ -1,6 +1,7 @@
 """Connections to child clusters: a client and a watch of Nodes for each kubeconfig in use.
 
 If a Secret is missing or rejected, the child cluster is unreachable. No other cluster is asked instead.
+A connection that exists by then stays for as long as a machine needs it to give its host back (ADR/0059).
 """
 
 import asyncio
@@ -31,6 +32,7 @@ from fivespot.core.decision.messages import LEND_NODES, PRINT_ROLES
 from fivespot.core.decision.observation import MachineView, NodeView
 from fivespot.core.errors import FivespotError
 from fivespot.core.ports import Clock
+from fivespot.core.reconcile.access import KEPT
 from fivespot.core.reconcile.urgency import URGENT_PATIENCE
 
 __all__ = ["OWN_CLUSTER", "Child", "ChildKey", "Children", "child_key", "unreachable"]
@@ -42,6 +44,8 @@ _SILENT: Final = 15.0
 """Seconds for which the watch of Nodes may fail before the child cluster counts as unreachable."""
 _LISTEN: Final = 5.0
 """Seconds between checks whether a child cluster is silent. A check sends no request."""
+_LINGER: Final = 30.0
+"""Seconds for which an unneeded connection outlives its kubeconfig: a Machine may be in creation."""
 OWN_CLUSTER: Final = ChildKey(namespace="", secret="", entry="")
 """The controller's own cluster, as the child cluster of `spec.node`. It needs no Secret."""
 
@@ -123,18 +127,24 @@ class Child:
 
 @attrs.define(kw_only=True, eq=False)
 class _Entry:
+    """One kubeconfig. `kept_until` is set while `child` outlives it; then `why` says how it was lost."""
+
     users: set[str] = attrs.field(factory=set)
     task: "asyncio.Task[None] | None" = None
     news: asyncio.Event = attrs.field(factory=asyncio.Event)
     child: Child | None = None
     text: str | None = None
     told: bool = False
+    kept_until: float | None = None
     why: Unknown = Unknown(reasons.CHILD_CLUSTER_UNREACHABLE, "it is being connected")
 
 
 @attrs.define(eq=False, repr=False)
 class Children:
-    """The child clusters in use, by their kubeconfig Secret. A changed Secret replaces the connection."""
+    """The child clusters in use, by their kubeconfig Secret. A changed Secret replaces the connection.
+
+    `needs_access` returns whether a machine needs its connection even without a kubeconfig.
+    """
 
     _gateway: Gateway
     _clock: Clock
@@ -142,6 +152,7 @@ class Children:
     _on_change: Callable[[ChildKey, WatchSpec[Any], Key, Any, Any], None]
     _on_state: Callable[[ChildKey, frozenset[str]], None]
     _metrics: Metrics = attrs.field(factory=Metrics)
+    _needs_access: Callable[[str], bool] = lambda _: False
     _entries: dict[ChildKey, _Entry] = attrs.field(init=False, factory=dict)
     _by_user: dict[str, ChildKey] = attrs.field(init=False, factory=dict)
     _ending: set[asyncio.Task[None]] = attrs.field(init=False, factory=set)
@@ -181,6 +192,13 @@ class Children:
         if entry is None:
             return Unknown(reasons.CHILD_CLUSTER_UNREACHABLE, "it is not connected")
         return entry.child if entry.child is not None else entry.why
+
+    def lost(self, key: ChildKey) -> Unknown | None:
+        """Return why the connection that `get` returns has no kubeconfig any more; None if it has one."""
+        entry = self._entries.get(key)
+        if entry is None or entry.kept_until is None:
+            return None
+        return attrs.evolve(entry.why, why=f"{entry.why.why}; {KEPT}")
 
     def pending(self, key: ChildKey) -> bool:
         """Return whether a child cluster is still being connected, or its Nodes are still being read."""
@@ -240,6 +258,7 @@ class Children:
         while True:
             entry.news.clear()
             await self._follow(key, entry)
+            self._drop_if_unneeded(key, entry)
             if entry.child is not None and (entry.child.silence is not None) is not silent:
                 # No watch event says that a child has fallen silent, or answers again without a change.
                 silent = not silent
@@ -290,14 +309,26 @@ class Children:
     def _refuse(self, key: ChildKey, entry: _Entry, text: str | None, found: Unknown) -> None:
         grant = f"; run: {PRINT_ROLES}" if found.reason == reasons.PERMISSION_DENIED else ""
         why = Unknown(found.reason, f"Secret {key.namespace}/{key.secret}: {found.why}{grant}")
-        before, entry.child, entry.text = entry.child, None, text
-        if why == entry.why and before is None:
+        entry.text = text
+        if entry.child is not None and entry.kept_until is None:
+            entry.kept_until = self._clock.monotonic() + _LINGER
+        elif why == entry.why:
             return
         self._metrics.child_resolved(why.reason)
-        entry.why, entry.told = why, True
-        if before is not None:
-            self._end(before.close())
+        # The pods and Nodes of a kept connection may still be pending.
+        entry.why, entry.told = why, entry.child is None
         self._on_state(key, frozenset(entry.users))
+
+    def _drop_if_unneeded(self, key: ChildKey, entry: _Entry) -> None:
+        """Close a connection without a kubeconfig once no machine needs it."""
+        if entry.child is None or entry.kept_until is None:
+            return
+        if any(map(self._needs_access, entry.users)):
+            entry.kept_until = self._clock.monotonic() + _LINGER
+        elif self._clock.monotonic() >= entry.kept_until:
+            self._end(entry.child.retire(lambda: self.writes.finished(key)))
+            entry.child, entry.kept_until, entry.told = None, None, True
+            self._on_state(key, frozenset(entry.users))
 
     async def _swap(self, key: ChildKey, entry: _Entry, child: Child, text: str) -> None:
         """Replace the previous connection once the new one has read the Nodes, or has had 5 s to do so.
@@ -316,7 +347,7 @@ class Children:
                 "the kubeconfig has changed; using the new one",
                 extra={"secret": f"{key.namespace}/{key.secret}"},
             )
-        entry.child, entry.text, entry.told = child, text, False
+        entry.child, entry.text, entry.told, entry.kept_until = child, text, False, None
         if before is not None:
             self._end(before.retire(lambda: self.writes.finished(key)))
         self._on_state(key, frozenset(entry.users))

@@ -32,6 +32,7 @@ class World:
     child: FakeApi
     clock: HandClock
     told: "asyncio.Queue[tuple[ChildKey, frozenset[str]]]"
+    lent: set[str]
 
     def give(self, text: str | None = None, **more: str) -> None:
         """Put a kubeconfig into the Secret; by default that of the child."""
@@ -74,7 +75,7 @@ class World:
 
     async def until_unknown(self, key: ChildKey = GRID) -> Unknown:
         """Advance the clock until the child is reported as unreachable, and return the reason."""
-        async with self.clock.passing(0.1):
+        async with self.clock.passing(1):
             while not (
                 isinstance(found := self.children.get(key), Unknown) and not self.children.pending(key)
             ):
@@ -134,6 +135,7 @@ async def world() -> AsyncIterator[World]:
     """Yield a Secret with the kubeconfig of a child that has one Node. No machine uses it yet."""
     clock = HandClock()
     told: asyncio.Queue[tuple[ChildKey, frozenset[str]]] = asyncio.Queue()
+    lent: set[str] = set()
 
     def ignore(_key: ChildKey, _stream: WatchSpec[Any], _of: Key, _old: object, _new: object) -> None:
         return
@@ -147,8 +149,9 @@ async def world() -> AsyncIterator[World]:
             allow_local=True,
             on_change=ignore,
             on_state=lambda key, users: told.put_nowait((key, users)),
+            needs_access=lent.__contains__,
         )
-        here = World(children, management, child, clock, told)
+        here = World(children, management, child, clock, told, lent)
         here.give()
         try:
             yield here
@@ -346,6 +349,27 @@ def test_deleted_secret_is_reported_until_it_returns() -> None:
     run(scenario())
 
 
+def test_connection_stays_while_a_machine_needs_it() -> None:
+    async def scenario() -> None:
+        async with world() as here:
+            before = await here.connected("ns/a", "ns/b")
+            here.lent.add("ns/b")
+            assert here.children.lost(GRID) is None
+            here.take_away()
+            async with here.clock.passing(1), here.always_known():
+                await here.clock.sleep_until(here.clock.monotonic() + 90)
+            assert here.children.get(GRID) is before
+            lost = here.children.lost(GRID)
+            assert lost is not None
+            assert "Secret ns/grid: it does not exist; the controller keeps" in lost.why
+            here.lent.clear()
+            assert (await here.until_unknown()).why == "Secret ns/grid: it does not exist"
+            assert here.children.lost(GRID) is None
+            await until_closed(before)
+
+    run(scenario())
+
+
 def test_late_secret_is_used_at_once() -> None:
     async def scenario() -> None:
         async with world() as here:
@@ -404,16 +428,18 @@ def test_secret_is_read_as_soon_as_it_is_permitted() -> None:
 
 
 @pytest.mark.quick(0)
-def test_secret_stays_as_read_after_the_permission_is_lost() -> None:
+def test_connection_stays_after_the_permission_is_lost() -> None:
     async def scenario() -> None:
         async with world() as here:
             before = await here.connected("ns/a")
+            here.lent.add("ns/a")
             await here.until_streams(1, 1)
             here.management.authorizer = lambda _, asked: asked.resource != "secrets"
             here.management.faults.on_streams(CutStream(), resource="secrets")
             async with here.clock.passing(0.1), here.always_known():
                 await here.clock.sleep_until(here.clock.monotonic() + 2 * LONGEST_PAUSE)
             assert here.children.get(GRID) is before
+            assert "forbidden" in str(here.children.lost(GRID))
             here.management.authorizer = None
             here.give(here.child.kubeconfig("new"))
             async with here.clock.passing(0.1):

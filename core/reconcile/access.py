@@ -1,0 +1,24 @@
+"""Which machines keep a connection to their cluster after its kubeconfig is lost (ADR/0059)."""
+
+from typing import Final
+
+from fivespot.core.decision.lending import is_lent
+from fivespot.core.decision.observation import MachineView, NodeView
+
+KEPT: Final = (
+    "the controller keeps its connection to give hosts back, but only until it restarts, and begins no loan"
+)
+"""The end of the message that reports the loss."""
+
+
+def needs_access(machine: MachineView, node: NodeView | None, *, created: bool) -> bool:
+    """Return whether a machine still has a host to give back, or a Node to clean up.
+
+    A closed plain Node counts: the deletion of a namespace may take the Secret before it reaches the machine.
+
+    Args:
+        machine: the machine.
+        node: its Node in the cache, if the machine may touch it.
+        created: whether its CAPI Machine exists. Status may lag.
+    """
+    return node is not None or created or is_lent(machine.status)
