@@ -1,8 +1,8 @@
 apiVersion: v2
 name: 5spot
-description: Lend people's own machines to a Kubernetes cluster when they are not needed, through Cluster API
+description: Lend people's own machines to a Kubernetes cluster when they are not needed
 type: application
-version: 0.3.0
-appVersion: 0.3.0
+version: 0.4.0
+appVersion: 0.4.0
 kubeVersion: ">=1.30.0-0"
 keywords: [cluster-api, scheduling, k0smotron]
