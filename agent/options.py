@@ -17,6 +17,15 @@ from fivespot.core.agent.config import DEFAULT_PATH
 from fivespot.core.agent.node import HostIdentity
 from fivespot.core.names import AGENT_LABEL, AGENT_LABEL_VALUE
 
+proc_root_option = setting(
+    "--proc-root",
+    envvar="RECLAIM_PROC_ROOT",
+    type=click.Path(exists=True, file_okay=False),
+    default="/proc",
+    metavar="DIR",
+    help="Folder from which the agent reads the processes.",
+)
+
 
 @attrs.frozen(kw_only=True)
 class Options:
@@ -113,12 +122,5 @@ _OPTIONS = (
         help="How the agent notices programs; auto is netlink if it works, else poll.",
     ),
     click.option("--poll", is_flag=True, help="The same as --detector poll."),
-    setting(
-        "--proc-root",
-        envvar="RECLAIM_PROC_ROOT",
-        type=click.Path(exists=True, file_okay=False),
-        default="/proc",
-        metavar="DIR",
-        help="Folder from which the agent reads the processes.",
-    ),
+    proc_root_option,
 )

@@ -15,6 +15,7 @@ from fivespot.adapters.node import local_socket
 from fivespot.adapters.node.local_socket import Caller
 from fivespot.adapters.node.procfs import Procfs
 from fivespot.adapters.options import setting
+from fivespot.agent.options import proc_root_option
 from fivespot.agent.reporter import Reporter
 from fivespot.agent.status import Status
 from fivespot.agent.watcher import Watcher
@@ -39,23 +40,25 @@ socket_option = setting(
 
 @click.command("status")
 @socket_option
-def status_command(socket: Path) -> None:
+@proc_root_option
+def status_command(socket: Path, proc_root: str) -> None:
     """Say whether this machine is lent, and what gives it back.
 
     Every user may ask. The exit status is 1 if no agent answers.
     """
-    _ask(socket, _STATUS)
+    _ask(socket, _STATUS, Procfs(proc_root))
 
 
 @click.command("request")
 @socket_option
-def request_command(socket: Path) -> None:
+@proc_root_option
+def request_command(socket: Path, proc_root: str) -> None:
     """Ask for this machine back now.
 
     This needs root, or the group that `request_group` in the configuration names (by default fivespot). The
     exit status is 0 if the cluster has the request, or the machine is not lent.
     """
-    _ask(socket, _REQUEST)
+    _ask(socket, _REQUEST, Procfs(proc_root))
 
 
 def answer_owner(path: Path, reporter: Reporter, watcher: Watcher, procfs: Procfs, status: Status) -> None:
@@ -100,12 +103,12 @@ def _loan(reporter: Reporter, procfs: Procfs) -> Loan:
     return attrs.evolve(loan, runs_kubernetes=loan.node is None and bool(procfs.kubernetes_process()))
 
 
-def _ask(path: Path, question: bytes) -> None:
+def _ask(path: Path, question: bytes, procfs: Procfs) -> None:
     try:
         ok, lines = json.loads(local_socket.ask(path, question))
     except (OSError, ValueError):
         ok, lines = False, [f"No agent answers at {path}, so your programs may not give this machine back."]
-        if Procfs().kubernetes_process():
+        if procfs.kubernetes_process():
             lines += ["It is probably lent: Kubernetes runs on it.", LAST_RESORT]
         else:
             lines += ["It is probably not lent: Kubernetes was not found among its programs."]

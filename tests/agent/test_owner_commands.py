@@ -26,8 +26,8 @@ from tests.support.controlplane.waiting import wait_until
 from tests.support.faultyapi.faults import Answer
 
 
-def ask(command: str, socket: Path) -> tuple[int, str]:
-    done = CliRunner().invoke(cli, [command, "--socket", str(socket)], catch_exceptions=False)
+def ask(command: str, socket: Path, *options: str) -> tuple[int, str]:
+    done = CliRunner().invoke(cli, [command, "--socket", str(socket), *options], catch_exceptions=False)
     return done.exit_code, done.output
 
 
@@ -137,10 +137,12 @@ def test_silent_callers_do_not_block_the_owner(tmp_path: Path) -> None:
     run(story, tmp_path)
 
 
-def test_commands_fail_without_an_agent(tmp_path: Path) -> None:
+@pytest.mark.parametrize(("comm", "guess"), [(b"sh", "probably not lent"), (b"kubelet", "probably lent")])
+def test_commands_fail_without_an_agent(tmp_path: Path, comm: bytes, guess: str) -> None:
+    fake_process(tmp_path / "proc", 7, comm=comm)
     for command in ("status", "request"):
-        status, text = ask(command, tmp_path / "socket")
-        assert (status, text.startswith("No agent answers")) == (1, True)
+        status, text = ask(command, tmp_path / "socket", f"--proc-root={tmp_path / 'proc'}")
+        assert (status, text.startswith("No agent answers"), guess in text) == (1, True, True)
 
 
 def test_only_the_socket_of_a_dead_agent_is_replaced(tmp_path: Path) -> None:
