@@ -5,7 +5,6 @@ import difflib
 import functools
 import io
 import json
-import os
 import re
 import sys
 from collections.abc import Iterator
@@ -16,7 +15,7 @@ import yaml
 
 from fivespot.agent.main import main as agent
 from fivespot.cli.main import main as fivespot
-from tests.releases.printed import INPUTS, ORDER, Printed, recorded, results
+from tests.releases.printed import ENVIRONMENT, INPUTS, ORDER, Printed, recorded, results
 from tests.releases.printed.corrections import CORRECTIONS, Correction
 from tests.releases.stored import FIRST, RELEASES
 
@@ -29,8 +28,8 @@ def _run_once(arguments: tuple[str, ...]) -> Printed:
     out, status = io.StringIO(), 0
     with pytest.MonkeyPatch.context() as patch, contextlib.redirect_stdout(out):
         patch.chdir(INPUTS)
-        patch.setenv("KUBECONFIG", os.devnull)
-        patch.setenv("COLUMNS", "80")
+        for variable, value in (ENVIRONMENT | {"COLUMNS": "80"}).items():
+            patch.setenv(variable, value)
         patch.setattr(sys, "argv", list(arguments))
         try:
             (fivespot if arguments[0] == "5spot" else agent)()
@@ -79,6 +78,7 @@ def _facts(text: str) -> list[str]:
     return re.findall(r"[\d-]{10}T[\d:]+Z|\b(?:Pending|Active|ShuttingDown|Inactive|Terminated)\b", text)
 
 
+@pytest.mark.quick(2)
 @pytest.mark.parametrize("release", ORDER)
 def test_commands_print_what_the_release_printed(release: str, subtests: pytest.Subtests) -> None:
     expected = {line: was for line, was, _ in _expected(release)}

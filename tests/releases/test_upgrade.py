@@ -18,19 +18,20 @@ from fivespot.core.names import (
     HOURS_LEFT,
     LEAVES_AT,
     LENT,
+    LENT_SINCE,
     RECLAIM_RELEASE,
     SKIP_REMEDIATION,
-    SYSTEM_NAMESPACE,
 )
 from fivespot.core.provider.kinds import PROVIDER_KINDS
 from fivespot.core.tools.selection import Selection
+from tests.releases.printed import ORDER
 from tests.releases.stored import AGE, FIRST, RELEASES, objects_of, restore
-from tests.releases.stored.story import stored
+from tests.releases.stored.story import PLAIN_NODES, disturbances, refer_to, stored, take_over
 from tests.support.faultyapi.server import DRY_RUN
 from tests.support.site.lab import Lab, lab
+from tests.support.site.plain_node import CLOSED
 from tests.support.site.scenario import NAMESPACE, NOON, gateway_to
 from tests.support.site.site import CAPI, MACHINES
-from tests.support.site.standins import MADE
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
 every_release = pytest.mark.parametrize("release", RELEASES)
@@ -44,10 +45,26 @@ PHASES = {
     "queried": "Active",
 }
 SINCE_16B439C = {"noticed": "Active", "watched": "Active", "waiting": "Disabled"}
+SINCE_A92D013 = {
+    "unlocked": "Active",
+    "plain-closed": "Inactive",
+    "plain-opening": "Pending",
+    "plain-open": "Active",
+    "plain-own": "Active",
+    "plain-draining": "ShuttingDown",
+    "plain-cordoned": "Inactive",
+    "plain-asleep": "Inactive",
+    "plain-visited": "Inactive",
+    "plain-held": "Disabled",
+    "plain-killed": "Terminated",
+    "plain-refused": "Error",
+}
 
 
 def _stored_phases(release: str) -> dict[str, str]:
-    return PHASES if release in (FIRST, "3cd6df6") else PHASES | SINCE_16B439C
+    if release in (FIRST, "3cd6df6"):
+        return PHASES
+    return PHASES | SINCE_16B439C | ({} if release == "16b439c" else SINCE_A92D013)
 
 
 @asynccontextmanager
@@ -55,12 +72,7 @@ async def upgraded(release: str, clock: VirtualClock) -> AsyncIterator[Lab]:
     """Run the controller and the providers, without Prometheus, for two minutes on a release's objects."""
     await asyncio.sleep(AGE)
     async with lab(clock) as here, gateway_to(here.management) as gateway:
-        here.others.joins = False
-        here.child.create("v1", "namespaces", {"metadata": {"name": SYSTEM_NAMESPACE}})
-        restore(release, here.management, here.child)
-        # The invariants are about the controller's changes, not about the order of the file.
-        here.broken.clear()
-        here.changes.clear()
+        take_over(here, objects_of(release))
         providers = [ProviderController(gateway, clock, of, clock_trusted_from=NOON) for of in PROVIDER_KINDS]
         async with asyncio.TaskGroup() as group:
             tasks = [group.create_task(provider.run(no_election)) for provider in providers]
@@ -83,10 +95,6 @@ def _without_new_labels(node: Any) -> Any:
     return {**node, "metadata": {**meta, "labels": labels, "resourceVersion": "", "managedFields": []}}
 
 
-def _refer_to(here: Lab, name: str, schedule: str) -> None:
-    here.edit(name, schedule={**here.machine("active")["spec"]["schedule"], "name": schedule})
-
-
 @every_release
 def test_stored_objects_lose_no_field(release: str) -> None:
     async def story(clock: VirtualClock) -> None:
@@ -107,16 +115,18 @@ def test_stored_objects_lose_no_field(release: str) -> None:
 def test_upgrade_touches_no_machine(release: str) -> None:
     async def story(clock: VirtualClock) -> None:
         async with upgraded(release, clock) as here:
-            touched = (*MADE, "pods", "configmaps")
-            assert [change for change in here.changes if change.resource in touched] == []
+            assert disturbances(here) == []
             # A Node gets the new labels in one write, and nothing else.
             nodes = [change for change in here.changes if change.resource == "nodes"]
+            nodes = [change for change in nodes if change.key[1] not in PLAIN_NODES]
             assert len(nodes) == len({change.key for change in nodes})
             for change in nodes:
                 assert _without_new_labels(change.new) == _without_new_labels(change.old)
             assert here.node("active")["metadata"]["labels"][LENT] == "true"
             for name, phase in _stored_phases(release).items():
-                assert {here.phase(name), *here.phases(name)} == {phase}
+                # Its wait for the agent ends.
+                now = "Active" if name == "plain-opening" else phase
+                assert (here.phase(name), {phase, *here.phases(name)}) == (now, {phase, now})
             schedule = here.get("prometheusspotschedules.spotschedules.5spot.finos.org", "idle") or {}
             (ready,) = schedule["status"]["conditions"]
             url = " https://prometheus.example.com" if release == FIRST else ""
@@ -133,10 +143,12 @@ def test_join_and_drain_finish_after_an_upgrade(release: str) -> None:
         async with upgraded(release, clock) as here:
             here.others.joins = True
             here.others.look_again()
-            here.budget("web", 1)
+            here.budget("web", 3)
             await here.rest(120)
             assert _phases(here) == PHASES | {"pending": "Active", "draining": "Inactive"}
-            assert (here.made("draining"), here.evicted(), here.created(CAPI)) == ([], ["web-1"], 0)
+            protected = [item["metadata"]["name"] for item in objects_of(release) if item["kind"] == "Pod"]
+            protected = [name for name in protected if name.startswith("web-")]
+            assert (here.made("draining"), here.evicted(), here.created(CAPI)) == ([], protected, 0)
 
     run_virtually(story)
 
@@ -146,9 +158,9 @@ def test_join_and_drain_finish_after_an_upgrade(release: str) -> None:
 def test_every_state_can_be_undone_after_an_upgrade(release: str) -> None:
     async def story(clock: VirtualClock) -> None:
         async with upgraded(release, clock) as here:
-            for name in _stored_phases(release).keys() - {"draining", "held", "overridden"}:
-                _refer_to(here, name, "closed")
-            _refer_to(here, "draining", "open")
+            for name in _stored_phases(release).keys() - {"draining", "held", "overridden", *PLAIN_NODES}:
+                refer_to(here, name, "closed")
+            refer_to(here, "draining", "open")
             found = await read_machines(here.gateway, Selection(names=(f"{NAMESPACE}/overridden",)))
             await replace_override(here.gateway, found.machines[0].view, None)
             await here.rest()
@@ -161,11 +173,52 @@ def test_every_state_can_be_undone_after_an_upgrade(release: str) -> None:
                 "draining": "Active",
                 "held": "Active",
             }
-            assert here.there(CAPI) == here.there("nodes") == ["draining", "held"]
+            nodes = [name for name in here.there("nodes") if name not in PLAIN_NODES]
+            assert here.there(CAPI) == nodes == ["draining", "held"]
             assert SKIP_REMEDIATION not in (here.get(CAPI, "draining") or {})["metadata"]["annotations"]
             assert not here.node("draining")["spec"].get("unschedulable")
             assert (here.shutdown("draining"), here.created(CAPI)) == ({}, 1)
 
+    run_virtually(story)
+
+
+def _plain_nodes(here: Lab) -> dict[str, Any]:
+    nodes = (
+        node for server in (here.management, here.child) for _, node in server.world.store.items("nodes")
+    )
+    return {node["metadata"]["name"]: node for node in nodes if node["metadata"]["name"] in PLAIN_NODES}
+
+
+def _open(nodes: dict[str, Any]) -> set[str]:
+    return {name for name, node in nodes.items() if CLOSED not in node["spec"].get("taints", ())}
+
+
+@pytest.mark.quick(0)
+@pytest.mark.parametrize("release", ORDER[ORDER.index("a92d013") :])
+def test_plain_nodes_go_on_after_an_upgrade(release: str) -> None:
+    async def story(clock: VirtualClock) -> None:
+        async with upgraded(release, clock) as here:
+            nodes = _plain_nodes(here)
+            assert _open(nodes) == {"plain-open", "plain-own", "plain-opening"}
+            for name in _open(nodes) | {"plain-draining"}:
+                assert nodes[name]["metadata"]["annotations"][LENT_SINCE] == since[name]
+            here.budget("web", 3)
+            closed = PLAIN_NODES.keys() - _open(nodes) - {"plain-left"}
+            for name in _open(nodes) | closed:
+                refer_to(here, name, "open" if name in closed else "closed")
+            await here.rest(120)
+            nodes = _plain_nodes(here)
+            assert _open(nodes) == {"plain-closed", "plain-draining", "plain-cordoned", "plain-visited"}
+            cordoned = {name for name in _open(nodes) if nodes[name]["spec"].get("unschedulable")}
+            assert (cordoned, "job-1" in here.evicted()) == ({"plain-cordoned"}, True)
+            release_at = here.status("plain-held")["reclaim"]["observedAt"]
+            annotations = here.machine("plain-held")["metadata"]["annotations"]
+            here.edit("plain-held", annotations=annotations | {RECLAIM_RELEASE: release_at})
+            await here.rest()
+            assert "plain-held" in _open(_plain_nodes(here))
+
+    machines = (item for item in objects_of(release) if item["kind"] == "ScheduledMachine")
+    since = {item["metadata"]["name"]: item["status"].get("lentSince") for item in machines}
     run_virtually(story)
 
 
@@ -205,4 +258,5 @@ def test_heartbeat_notice_and_dry_run_still_count() -> None:
 @pytest.mark.quick(0)
 def test_story_for_the_next_release_reaches_every_state() -> None:
     machines = [item for item in run_virtually(stored) if item["kind"] == "ScheduledMachine"]
-    assert {item["metadata"]["name"]: item["status"]["phase"] for item in machines} == PHASES | SINCE_16B439C
+    phases = {item["metadata"]["name"]: item["status"]["phase"] for item in machines}
+    assert phases == PHASES | SINCE_16B439C | SINCE_A92D013

@@ -1,6 +1,7 @@
 """What the commands of each release print to a pipe, and their exit statuses: see README.md."""
 
 import asyncio
+import os
 import re
 import shlex
 from collections.abc import Callable, Iterable
@@ -16,8 +17,10 @@ from tests.support.site.scenario import NAMESPACE, NOON, install
 
 FOLDER = Path(__file__).parent
 INPUTS = FOLDER / "inputs"
-ORDER = ("161a7c0", "3cd6df6", "16b439c")
+ORDER = ("161a7c0", "3cd6df6", "16b439c", "a92d013")
 """The releases, oldest first."""
+ENVIRONMENT = {"KUBECONFIG": os.devnull, "RECLAIM_PROC_ROOT": "proc"}
+"""Keeps the commands from the clusters and processes of this machine."""
 _WORDS = {"DAY": "--from 2026-03-02T12:00:00Z --to 2026-03-03T12:00:00Z", "NOON": "--at 2026-03-02T12:00:00Z"}
 
 

@@ -1,12 +1,11 @@
 """Record a release with its own code: `python -m tests.releases.printed COMMIT CHECKOUT`."""
 
-import os
 import re
 import subprocess
 import sys
 from pathlib import Path
 
-from tests.releases.printed import FOLDER, INPUTS, ORDER, Printed, recorded, results
+from tests.releases.printed import ENVIRONMENT, FOLDER, INPUTS, ORDER, Printed, recorded, results
 from tests.releases.stored import FIRST
 
 RELEASE, CHECKOUT = sys.argv[1:]
@@ -18,7 +17,7 @@ UNKNOWN = Printed("", -1)
 def run(arguments: list[str]) -> Printed:
     program = f"from {MAINS[arguments[0]]} import main; main()"
     source = str(Path(CHECKOUT).resolve() / "src")
-    environment = {"PYTHONPATH": source, "KUBECONFIG": os.devnull, "TZ": "UTC"}
+    environment = ENVIRONMENT | {"PYTHONPATH": source, "TZ": "UTC"}
     command = [sys.executable, "-c", program, *arguments[1:]]
     done = subprocess.run(command, env=environment, cwd=INPUTS, capture_output=True, text=True, check=False)
     lacking = r"No such (command|option)|Missing option|is not one of|unexpected extra|No module named"

@@ -9,6 +9,8 @@ from fivespot.adapters.kube.client.resources import Object
 _FOLDER = Path(__file__).parent
 RELEASES = sorted(file.stem for file in _FOLDER.glob("*.jsonl"))
 FIRST = "161a7c0"
+OWN = "plain-own"
+"""The only Node of the management cluster."""
 AGE = 151
 """Seconds from the start of a test's clock until the objects were stored."""
 
@@ -18,9 +20,13 @@ def objects_of(release: str) -> list[Object]:
 
 
 def restore(release: str, management: ApiServer, child: ApiServer) -> None:
-    """Put the objects into the storage of two servers, with their uids and statuses."""
-    for item in objects_of(release):
+    put(objects_of(release), management, child)
+
+
+def put(objects: list[Object], management: ApiServer, child: ApiServer) -> None:
+    """Put objects into the storage of two servers, with their uids and statuses."""
+    for item in objects:
         group, metadata = item["apiVersion"].rpartition("/")[0], item["metadata"]
-        server = child if group in ("", "policy") else management
+        server = child if group in ("", "policy") and metadata["name"] != OWN else management
         resource = f"{item['kind'].lower()}s.{group}".rstrip(".")
         server.world.store.put(resource, (metadata.get("namespace", ""), metadata["name"]), item)

@@ -3,6 +3,7 @@
 import asyncio
 import json
 
+from fivespot.adapters.apiserver.store import Revision
 from fivespot.adapters.kube.client.fleet import read_machines
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.adapters.kube.control.provider.controller import ProviderController
@@ -15,9 +16,12 @@ from fivespot.core.decision.want.override import Override
 from fivespot.core.names import AGENT_HEARTBEAT, SYSTEM_NAMESPACE
 from fivespot.core.provider.kinds import PROVIDER_KINDS
 from fivespot.core.tools.selection import Selection
+from tests.releases.stored import OWN, put
 from tests.support.site.lab import Lab, lab
+from tests.support.site.plain_node import CLOSED, PROGRAM, PlainNode
 from tests.support.site.scenario import NAMESPACE, NOON, gateway_to
 from tests.support.site.site import SCHEDULES
+from tests.support.site.standins import MADE
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
 GROUP = "spotschedules.5spot.finos.org/v1alpha1"
@@ -41,29 +45,97 @@ MACHINES = {
     "noticed": ("noons", {"notice": "2h"}),
     "watched": ("open", JAVA | {"reclaim": {"requireAgent": True, "ownerFirst": True}}),
     "waiting": ("noons", {"reclaim": {"rejoin": "NextWindow"}}),
+    "unlocked": ("open", {"reclaim": {"onUnlock": True, "ownerFirst": True}}),
     "pending": ("open", {}),
 }
+GAME = {"killIfCommands": [PROGRAM]}
+PLAIN_NODES = {
+    "plain-closed": ("closed", GAME),
+    "plain-open": ("noons", GAME | {"notice": "2h", "nodeTaints": [TAINT]}),
+    OWN: ("open", {}),
+    "plain-draining": ("closing", {"gracefulShutdownTimeout": "2h", "nodeDrainTimeout": "1h"}),
+    "plain-cordoned": ("closing", {}),
+    "plain-asleep": ("closing", {}),
+    "plain-visited": ("closed", {"nodeDrainTimeout": "1h"}),
+    "plain-held": ("open", GAME),
+    "plain-killed": ("open", {}),
+    "plain-refused": ("open", {}),
+    "plain-left": ("open", {}),
+    "plain-opening": ("open", GAME),
+}
+
+
+def _reference(provider: str) -> Object:
+    return {"apiVersion": GROUP, "kind": PROVIDERS[provider][0], "name": provider}
+
+
+def refer_to(here: Lab, name: str, provider: str) -> None:
+    """Give a machine another of the story's schedules."""
+    here.edit(name, schedule=_reference(provider))
+
+
+def take_over(here: Lab, objects: list[Object]) -> None:
+    """Continue the story in another lab, from its stored objects."""
+    here.others.joins = False
+    here.child.create("v1", "namespaces", {"metadata": {"name": SYSTEM_NAMESPACE}})
+    put(objects, here.management, here.child)
+    # The invariants are about the controller's changes, not about the order of the objects.
+    here.broken.clear()
+    here.changes.clear()
+
+
+def disturbances(here: Lab) -> list[Revision]:
+    """Return the changes of Cluster API's objects, of agents' lists, and of pods not yet terminating."""
+    return [
+        change
+        for change in here.changes
+        if change.resource in (*MADE, "configmaps")
+        or (change.resource == "pods" and "deletionTimestamp" not in (change.old or {}).get("metadata", {}))
+    ]
 
 
 def _add(here: Lab, name: str) -> None:
     provider, spec = MACHINES[name]
     host = {"address": f"192.0.2.{[*MACHINES].index(name) + 1}", "user": "k0s", "sshKeyRef": {"name": "ssh"}}
     remote = {"apiVersion": "infrastructure.cluster.x-k8s.io/v1beta1", "kind": "RemoteMachine", "spec": host}
-    schedule = {"apiVersion": GROUP, "kind": PROVIDERS[provider][0], "name": provider}
-    here.add_machine(name, schedule=schedule, infrastructureSpec=remote, **spec)
+    here.add_machine(name, schedule=_reference(provider), infrastructureSpec=remote, **spec)
+
+
+def _add_plain(here: Lab, name: str) -> PlainNode:
+    provider, spec = PLAIN_NODES[name]
+    node = PlainNode(here, name, own=name == OWN, consent="" if name == "plain-refused" else NAMESPACE)
+    # A real cluster removes the taint `not-ready` of a new Node.
+    node.change(taints=[CLOSED])
+    node.employs, node.scans = False, "killIfCommands" in spec and name != "plain-opening"
+    node.add_machine(schedule=_reference(provider), **spec)
+    return node
+
+
+def _add_pod(here: Lab, name: str, node: str, grace: int = 30) -> None:
+    here.pod(name, owner="ReplicaSet", grace=grace)
+    pod = here.child.world.store.get("pods", ("default", name)) or {}
+    here.child.world.store.put("pods", ("default", name), {**pod, "spec": {**pod["spec"], "nodeName": node}})
 
 
 async def _use(here: Lab) -> None:
     """Do what users, owners and agents do in 150 seconds."""
     for name in [*MACHINES][:-1]:
         _add(here, name)
+    plain = {name: _add_plain(here, name) for name in [*PLAIN_NODES][:-1]}
     await here.rest(60)
+    plain["plain-cordoned"].cordon()
+    plain["plain-held"].request()
+    here.node_is_silent("plain-asleep")
+    here.edit("plain-killed", killSwitch=True)
+    here.delete_machine("plain-left")
     found = await read_machines(here.gateway, Selection(names=(f"{NAMESPACE}/overridden",)))
     await replace_override(here.gateway, found.machines[0].view, Override(active=True))
-    here.pod("web-1", owner="ReplicaSet")
-    pod = here.child.world.store.get("pods", ("default", "web-1")) or {}
-    pod = {**pod, "spec": {**pod["spec"], "nodeName": "draining"}}
-    here.child.world.store.put("pods", ("default", "web-1"), pod)
+    _add_pod(here, "web-1", "draining")
+    _add_pod(here, "web-2", "plain-draining")
+    _add_pod(here, "web-3", "plain-visited")
+    _add_pod(here, "job-1", "plain-open")
+    _add_pod(here, "job-2", "plain-asleep", grace=600)
+    here.others.slow_pods.add("job-2")
     here.budget("web", 0)
     label = "manualspotschedules.spotschedules.5spot.finos.org"
     closing = here.get(label, "closing") or {}
@@ -77,10 +149,12 @@ async def _use(here: Lab) -> None:
     here.change_node("watched", annotations={AGENT_HEARTBEAT: heartbeat(digest, here.clock.now())})
     here.others.joins = False
     _add(here, "pending")
-    await here.rest(30)
+    await here.rest(20)
+    _add_plain(here, "plain-opening")
+    await here.rest(10)
 
 
-async def _answer_true(_: object) -> bool:
+async def answer_true(_: object) -> bool:
     return True
 
 
@@ -94,7 +168,7 @@ async def stored(clock: VirtualClock) -> list[Object]:
                 GROUP, f"{kind.lower()}s", {"metadata": {"name": name}, "spec": spec}, NAMESPACE
             )
         providers = [
-            ProviderController(gateway, clock, of, clock_trusted_from=NOON, run_query=_answer_true)
+            ProviderController(gateway, clock, of, clock_trusted_from=NOON, run_query=answer_true)
             for of in PROVIDER_KINDS
         ]
         tasks = [group.create_task(provider.run(no_election)) for provider in providers]
