@@ -79,7 +79,10 @@ CALENDAR_MARGINS: Final = f"{MACHINE_GROUP}/calendar-margins"
 # Annotations on a ScheduledMachine
 RECLAIM_RELEASE: Final = f"{MACHINE_GROUP}/reclaim-release"
 RECLAIM_HOLD: Final = f"{MACHINE_GROUP}/reclaim-hold"
-"""A copy of the hold after a reclaim. Unlike status, it survives a restore and `clusterctl move`."""
+"""A copy of the hold after a reclaim. Unlike status, it survives a restore and `clusterctl move`.
+
+A plain Node has one, too, for the next machine that lends it.
+"""
 OVERRIDE: Final = f"{MACHINE_GROUP}/override"
 
 # Label on the two schedules of an override of the first release
@@ -118,6 +121,8 @@ CONTROL_PLANE_LABELS: Final = tuple(
 )
 
 FINALIZER: Final = f"{MACHINE_GROUP}/scheduledmachine"
+OUT_OF_SERVICE: Final = "node.kubernetes.io/out-of-service"
+"""The taint by which a person declares a host to be off. Kubernetes never removes it."""
 ORPHAN: Final = "orphan"
 """Kubernetes' finalizer after `--cascade=orphan`. It stays until no dependent names the object as owner."""
 FIELD_MANAGER: Final = "5spot-controller"

@@ -135,6 +135,8 @@ AWAITING_SCHEDULE: Final = _reason("AwaitingSchedule", _ROUTINE,
     "the provider has never had an answer that could be read")
 GRACE_PERIOD_ACTIVE: Final = _reason("GracePeriodActive", _ROUTINE, "a graceful removal has begun")
 NODE_DRAINING: Final = _reason("NodeDraining", _ROUTINE, "pods are being evicted")
+PODS_ENDING: Final = _reason("PodsEnding", _ROUTINE,
+    "the pods of a closed plain Node are deleted, and its kubelet has yet to confirm their end")
 NODE_DRAINED: Final = _reason("NodeDrained", _ROUTINE, "the Node is empty")
 MACHINE_DELETED: Final = _reason("MachineDeleted", _ROUTINE,
     "the Machine is being deleted, or does not exist")
@@ -210,8 +212,11 @@ NODE_RETURNED: Final = _reason("NodeReturned", _WARNING,
     "a Node came back without its Machine; if it is provably ours, it is cordoned, drained and deleted",
     "if the Node stays and is not in use, delete it")
 PODS_ON_CLOSED_NODE: Final = _reason("PodsOnClosedNode", _WARNING,
-    "pods have arrived on the closed Node of `spec.node`; they are evicted",
-    "remove their toleration or `nodeName`, or label them `cluster.x-k8s.io/drain: skip`")
+    "a closed plain Node has pods: they have arrived and are evicted, or their grace period still runs",
+    "remove the toleration or `nodeName` of those that arrive, or label them `cluster.x-k8s.io/drain: skip`")
+CLOSED_TAINT_REMOVED: Final = _reason("ClosedTaintRemoved", _WARNING,
+    "another program has removed the taint of a closed plain Node; it is set again, with a cordon",
+    "let that program keep the taint; to lend the Node now, use `5spot override`")
 PODS_SPARED: Final = _reason("PodsSpared", _WARNING,
     "pods with the label `cluster.x-k8s.io/drain: skip` keep running on the closed Node of `spec.node`",
     "if they are a borrower's, delete them, and have the label removed")
@@ -277,6 +282,9 @@ STALLED: Final = _reason("Stalled", _FAILURE,
 REFERENCES_INVALID: Final = _reason("ReferencesInvalid", _FAILURE,
     "the spec is invalid, or an object that it names is not served or could not be read",
     "correct the spec, or install what it names")
+NODE_OUT_OF_SERVICE: Final = _reason("NodeOutOfService", _FAULT,
+    "a plain Node is Ready again, but still has the taint `node.kubernetes.io/out-of-service`",
+    "remove that taint; the message has the command")
 NO_CONSENT: Final = _reason("NoConsent", _FAILURE,
     "the Node of `spec.node` lacks the label that names this namespace, so 5-Spot does not touch it",
     "run the command in the message")

@@ -85,6 +85,11 @@ class ReconcileContext(ABC):
         return is_lent(self.status)
 
     @property
+    def hold_on_host(self) -> str | None:
+        """The copy of a hold that the host carries for its next machine; None without one."""
+        return None
+
+    @property
     def may_record_node(self) -> bool:
         """Whether `status.nodeRef` may name the Node now. From then on, each request on it counts."""
         return True

@@ -7,7 +7,13 @@ from typing import Any, Final
 import attrs
 
 from fivespot.core.api.machine_status import Manner, ScheduledMachineStatus, Shutdown
-from fivespot.core.api.reasons import HOST_UNREACHABLE, LENT_TOO_LONG, NODE_LEFT_CLOSED, NODE_LEFT_OPEN
+from fivespot.core.api.reasons import (
+    HOST_UNREACHABLE,
+    LENT_TOO_LONG,
+    NODE_LEFT_CLOSED,
+    NODE_LEFT_OPEN,
+    PODS_WAIT_FOR_HOST,
+)
 from fivespot.core.decision.actions import UPKEEP, AddFinalizer, Decision, Event, EventType, Group
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.lending import is_let_go
@@ -23,7 +29,7 @@ from fivespot.core.decision.ways import Way, way_of
 from fivespot.core.instant import later, require_aware
 from fivespot.core.names import FINALIZER, ORPHAN
 
-_LEFT_BEHIND: Final = (HOST_UNREACHABLE, NODE_LEFT_CLOSED, NODE_LEFT_OPEN)
+_LEFT_BEHIND: Final = (HOST_UNREACHABLE, NODE_LEFT_CLOSED, NODE_LEFT_OPEN, PODS_WAIT_FOR_HOST)
 _PASSING: Final = frozenset({FINALIZER, ORPHAN, "foregroundDeletion"})
 """Our finalizer, and those of the garbage collector."""
 _REPORTS: Final = frozenset(
@@ -122,12 +128,9 @@ def _to_decision(way: Way[Any], context: ReconcileContext, plan: Plan) -> Decisi
     # Save a write if the object is about to be deleted, unless it leaves a host behind that needs a person.
     # If another finalizer keeps the object, its last status must not say that the host is lent.
     last = plan.clear and context.machine.metadata.deleting and context.obs.failure is None
-    kept = (
-        last
-        and not _PASSING.issuperset(context.machine.metadata.finalizers)
-        and made.status != context.status
-    )
-    warns = last and (kept or any(event.reason in _LEFT_BEHIND for event in made.events))
+    kept = last and not _PASSING.issuperset(context.machine.metadata.finalizers)
+    needs_person = last and any(event.reason in _LEFT_BEHIND for event in made.events)
+    warns = needs_person or (kept and made.status != context.status)
     quiet = last and not warns
     status = context.status if quiet else made.status
     # If the last reconcile failed, `_take_ownership` has let the plan pass: retry both.

@@ -26,6 +26,7 @@ from fivespot.core.deprecated.fields import DeprecatedObservationFields, kind_of
 from fivespot.core.errors import InvalidSpec
 
 _FIVE_MINUTES = Duration.parse("5m")
+_NO_AGES: Final[Mapping[str, timedelta]] = {}
 
 
 @attrs.frozen(kw_only=True)
@@ -239,6 +240,7 @@ class PodView:
         skips_drain: whether a label of Cluster API exempts it from graceful drains.
         forced: whether it is being deleted with a grace period of at most a second.
         mirror: whether it is the mirror pod of a static pod.
+        placed: whether its creator has chosen the Node. Only the scheduler heeds a taint.
         claims: its PersistentVolumeClaims.
     """
 
@@ -255,6 +257,7 @@ class PodView:
     grace_seconds: int = 30
     claims: tuple[str, ...] = ()
     controller: OwnerReference | None = None
+    placed: bool = False
 
 
 @attrs.frozen(kw_only=True)
@@ -364,6 +367,8 @@ class Observation(DeprecatedObservationFields):
         agent_config: the node agent's ConfigMap; read only if the spec or a label asks for an agent.
         returning: pods that come back after each eviction, by owner.
         had_volumes: whether a pod that was seen during this drain had a PersistentVolumeClaim.
+        had_placed: whether a pod that had to leave during this drain was `placed`.
+        pod_ages: by uid, for how long this process has seen each pod that has to go. Others count as new.
         volumes: those that the Node still has to detach; None until a decision asks for them.
         failure: that of the last reconcile. Its message must not change from retry to retry.
         same_host: another ScheduledMachine of the namespace with this host, as `namespace/name`, or empty.
@@ -422,6 +427,8 @@ class Observation(DeprecatedObservationFields):
     pods_stopped_at: datetime | None = None
     heartbeat: HeartbeatAge | None = None
     access_lost: Unknown | None = None
+    had_placed: bool = False
+    pod_ages: Mapping[str, timedelta] = attrs.field(default=_NO_AGES, hash=False)
 
 
 def owned_by(metadata: Metadata, machine: Metadata) -> OwnerReference | None:

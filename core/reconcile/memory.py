@@ -1,5 +1,6 @@
 """What a controller remembers of a machine between two reconciles. A restart may lose it without harm."""
 
+from collections.abc import Mapping
 from datetime import datetime, timedelta
 from typing import Final
 
@@ -8,11 +9,11 @@ import attrs
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.api.machine_status import ScheduledMachineStatus, SpecCheck
-from fivespot.core.decision.actions import Decision
+from fivespot.core.decision.actions import Decision, DeletePod
 from fivespot.core.decision.cluster_api.ownership import is_ours
 from fivespot.core.decision.cluster_api.spec_check import is_news
-from fivespot.core.decision.knowledge import Absent, Known, Present, value_of
-from fivespot.core.decision.node.drain import DrainHistory
+from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, value_of
+from fivespot.core.decision.node.drain import DrainHistory, has_to_go
 from fivespot.core.decision.node.stop_work import HEAD_START
 from fivespot.core.decision.observation import BlockedEviction, Failure, Observation, PodView
 from fivespot.core.decision.recheck import recheck_at
@@ -24,6 +25,7 @@ from fivespot.core.reconcile.outcome import Outcome
 _FIRST_EVICTION_RETRY: Final = 0.5
 _LONGEST_EVICTION_RETRY: Final = 10.0
 _MOST_PAST_PODS: Final = 2000
+_NO_PODS: Final[frozenset[str]] = frozenset()
 
 
 @attrs.define(kw_only=True)
@@ -32,6 +34,8 @@ class Memory:
 
     Attributes:
         evicted: uids of pods that were evicted or deleted, while the cache still lists them.
+        forced, forcing: those that were deleted at once, and those that the last decision deletes so.
+        pods_since: when each pod that has to go was first seen, by its uid and whether it skips drains.
         tries: reconciles in a row in which an eviction was refused.
         stale_since: when the provider's answer was first seen to be about an older spec.
         provider_id: that of our last CAPI Machine.
@@ -44,6 +48,9 @@ class Memory:
     failure: Failure | None = None
     blocked: tuple[BlockedEviction, ...] = ()
     evicted: frozenset[str] = frozenset()
+    forced: frozenset[str] = _NO_PODS
+    forcing: frozenset[str] = _NO_PODS
+    pods_since: Mapping[tuple[str, bool], float] | None = None
     tries: int = 0
     status_written_at: datetime | None = None
     stale_since: datetime | None = None
@@ -100,6 +107,8 @@ class Memory:
             blocked=self.blocked,
             returning=self.drain.returning,
             had_volumes=self.drain.volumes,
+            had_placed=self.drain.placed,
+            pod_ages=self._ages(obs, monotonic) or obs.pod_ages,
             failure=self.failure,
             status_written_at=self.status_written_at,
             clock_set_by=set_by,
@@ -110,6 +119,8 @@ class Memory:
     def decided(self, decision: Decision) -> None:
         """Keep when the host is due back, because the write of the status may fail."""
         self.return_deadline, self.late_at = decision.status.return_deadline, decision.late_at
+        deleted = [it.uid for group in decision.groups for it in group.actions if isinstance(it, DeletePod)]
+        self.forcing = frozenset(deleted) if deleted else _NO_PODS
 
     def remember(self, outcome: Outcome, now: datetime) -> bool:
         """Keep an outcome for the next observation. Return whether it calls for another reconcile at once."""
@@ -118,6 +129,7 @@ class Memory:
         changed, self.blocked = blocked != self.blocked, blocked
         if outcome.evicted:
             self.evicted |= outcome.evicted
+            self.forced |= self.forcing & outcome.evicted
         self.tries = self.tries + 1 if blocked else 0
         if failed is not None:
             since = before.since if before is not None and before.step == failed.step else now
@@ -187,8 +199,17 @@ class Memory:
         if not self.evicted or not isinstance(pods, Present):
             return pods
         self.evicted &= {pod.uid for pod in pods.value}
-        return Present(
-            tuple(
-                [attrs.evolve(pod, deleting=True) if pod.uid in self.evicted else pod for pod in pods.value]
-            )
-        )
+        self.forced &= self.evicted
+        return Present(tuple([self._as_ended(pod) if pod.uid in self.evicted else pod for pod in pods.value]))
+
+    def _as_ended(self, pod: PodView) -> PodView:
+        return attrs.evolve(pod, deleting=True, forced=pod.forced or pod.uid in self.forced)
+
+    def _ages(self, obs: Observation, monotonic: float) -> Mapping[str, timedelta]:
+        """Return `Observation.pod_ages`. The time of a pod begins again if its label stops to spare it."""
+        if isinstance(obs.pods, Unknown):
+            return {}
+        before = self.pods_since or {}
+        keys = [(pod.uid, pod.skips_drain) for pod in value_of(obs.pods) or () if has_to_go(pod)]
+        self.pods_since = {key: before.get(key, monotonic) for key in keys} or None
+        return {key[0]: timedelta(seconds=monotonic - before.get(key, monotonic)) for key in keys}

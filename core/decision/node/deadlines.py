@@ -43,15 +43,16 @@ def _with_deadlines(context: ReconcileContext, shutdown: Shutdown) -> Shutdown:
         return shutdown  # an invalid spec must not shorten a deadline
     intent = context.machine.intent
     whole = timedelta(seconds=intent.graceful_shutdown_timeout.seconds)
-    bounds = (started, later(started, drain_limit(intent)), later(started, whole))
+    bounds = (started, drain_deadline(intent, started, context.removal_time), later(started, whole))
     if bounds == (shutdown.started_at, shutdown.drain_deadline, shutdown.deadline):
         return shutdown
     return attrs.evolve(shutdown, started_at=started, drain_deadline=bounds[1], deadline=bounds[2])
 
 
-def drain_limit(intent: Intent) -> timedelta:
-    """Return how long a drain may take."""
-    return timedelta(seconds=min(intent.node_drain_timeout.seconds, intent.graceful_shutdown_timeout.seconds))
+def drain_deadline(intent: Intent, since: datetime | None, now: datetime) -> datetime:
+    """Return when a drain times out. It begins now if `since` is None, or if the clock was set back."""
+    limit = min(intent.node_drain_timeout.seconds, intent.graceful_shutdown_timeout.seconds)
+    return later(min(since or now, now), timedelta(seconds=limit))
 
 
 def has_timed_out(context: ReconcileContext, shutdown: Shutdown | None) -> bool:

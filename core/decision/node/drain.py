@@ -15,9 +15,10 @@ from fivespot.core.decision.actions import DeletePod, EvictPod
 from fivespot.core.decision.observation import BlockedEviction, NodeView, PodView, ReturningPods
 from fivespot.core.instant import later
 
-_FIRST_WAIT: Final = timedelta(seconds=1)
-_LONGEST_WAIT: Final = timedelta(minutes=1)
-_MOST_NAMED: Final = 110
+FIRST_WAIT: Final = timedelta(seconds=1)
+LONGEST_WAIT: Final = timedelta(minutes=1)
+"""The back-off before a pod that has come back is ended again doubles from the first to the longest."""
+MOST_NAMED: Final = 110
 """As many pods as a kubelet runs by default."""
 NEVER_GONE: Final = 5
 """Pods that came back this many times will always come back."""
@@ -142,7 +143,7 @@ def unstoppable_pods(pods: Sequence[PodView]) -> tuple[str, ...]:
         for pod in pods
         if not pod.finished and (pod.daemon or pod.mirror or (pod.deleting and not pod.forced))
     ]
-    return tuple(sorted(f"{pod.namespace}/{pod.name}" for pod in left)[:_MOST_NAMED])
+    return tuple(sorted(f"{pod.namespace}/{pod.name}" for pod in left)[:MOST_NAMED])
 
 
 def forced_deletion(pod: PodView, node: NodeView) -> DeletePod:
@@ -157,6 +158,14 @@ def forced_deletion(pod: PodView, node: NodeView) -> DeletePod:
     # Every kubelet reports a version, so a Node without one runs no containers.
     grace = 0 if understood or not node.kubelet_version else 1
     return DeletePod(namespace=pod.namespace, name=pod.name, uid=pod.uid, grace_seconds=grace)
+
+
+def confirmed_deletion(pod: PodView) -> DeletePod:
+    """Return the action that ends a pod at once, but leaves it until its kubelet confirms the end.
+
+    So no successor runs beside it, even if the host is cut off.
+    """
+    return DeletePod(namespace=pod.namespace, name=pod.name, uid=pod.uid, grace_seconds=1)
 
 
 def owner_of(pod: PodView) -> str:
@@ -176,12 +185,14 @@ class DrainHistory:
         evicted: owners of evicted pods.
         returning: pods that their owners replaced on the same Node.
         volumes: whether any pod had a PersistentVolumeClaim.
+        placed: whether any pod that has to leave was `placed`.
     """
 
     owners: Mapping[str, str] = attrs.field(factory=dict)
     evicted: frozenset[str] = frozenset()
     returning: tuple[ReturningPods, ...] = ()
     volumes: bool = False
+    placed: bool = False
 
     def seen(self, pods: Sequence[PodView], evicted: Collection[str], now: datetime) -> "DrainHistory":
         """Return the history after `pods` were listed. `evicted` has the uids evicted since the last call."""
@@ -197,10 +208,11 @@ class DrainHistory:
             evicted=known,
             returning=tuple(after.values()),
             volumes=self.volumes or any(pod.claims for pod in pods),
+            placed=self.placed or any(pod.placed and has_to_go(pod) and not pod.skips_drain for pod in pods),
         )
 
 
 def _returned(owner: str, before: ReturningPods | None, now: datetime) -> ReturningPods:
     times = before.times if before is not None else 0
-    wait = min(_FIRST_WAIT * 2 ** min(times, 10), _LONGEST_WAIT)
+    wait = min(FIRST_WAIT * 2 ** min(times, 10), LONGEST_WAIT)
     return ReturningPods(owner=owner, times=times + 1, evicted_at=later(now, wait))

@@ -15,7 +15,7 @@ from fivespot.core.decision.node import messages
 from fivespot.core.decision.node.cordon import cordon, cordoned_by_us
 from fivespot.core.decision.node.deadlines import forced_end, outlasts_deadlines
 from fivespot.core.decision.node.disruption import cause_of_drain, explained
-from fivespot.core.decision.node.drain import Drain, drain_of
+from fivespot.core.decision.node.drain import Drain, confirmed_deletion, drain_of
 from fivespot.core.decision.node.leaving import leaving
 from fivespot.core.decision.observation import NodeView, PodView
 from fivespot.core.decision.plan import Plan, best_effort, required
@@ -91,15 +91,9 @@ def evictions(context: ReconcileContext, drain: Drain, node: NodeView) -> list[E
 
 
 def after_timeout(drain: Drain, node: NodeView) -> list[DeletePod]:
-    """Return the deletions of the pods that a drain has not moved, so that their kubelet frees their volumes.
-
-    With a grace period, a pod stays until its kubelet confirms its end: no successor runs beside it.
-    """
+    """Return the deletions of the pods that a drain has not moved, which frees their volumes."""
     left = [pod for pod in drain.remaining if not pod.deleting]
-    deletions = [
-        DeletePod(namespace=pod.namespace, name=pod.name, uid=pod.uid, grace_seconds=1) for pod in left
-    ]
-    return explained(deletions, Cause.DRAIN_TIMEOUT, node, left)
+    return explained(map(confirmed_deletion, left), Cause.DRAIN_TIMEOUT, node, left)
 
 
 def overdue_deletions(drain: Drain, node: NodeView) -> list[DeletePod]:

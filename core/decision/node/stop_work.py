@@ -5,7 +5,7 @@ request on the Node are durable. So if the removal has not done it within `HEAD_
 apart from the removal, whatever that waits for.
 """
 
-from datetime import datetime
+from datetime import datetime, timedelta
 from enum import Enum, auto
 from typing import Final
 
@@ -17,8 +17,15 @@ from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import CHILD_OUT_OF_REACH, Unknown, value_of
 from fivespot.core.decision.node.cordon import cordon
 from fivespot.core.decision.node.disruption import cause_of_stop, explained
-from fivespot.core.decision.node.drain import forced_deletions, has_to_go, unstoppable_pods
-from fivespot.core.decision.observation import Failure, NodeView, PodView
+from fivespot.core.decision.node.drain import (
+    FIRST_WAIT,
+    confirmed_deletion,
+    forced_deletions,
+    has_to_go,
+    owner_of,
+    unstoppable_pods,
+)
+from fivespot.core.decision.observation import Failure, NodeView, PodView, ReturningPods
 from fivespot.core.decision.plan import best_effort
 from fivespot.core.instant import later
 
@@ -32,10 +39,37 @@ def stop_work(context: ReconcileContext, node: NodeView) -> Group:
 
 
 def pod_deletions(context: ReconcileContext, node: NodeView) -> list[DeletePod]:
-    """Return the deletions of the pods that still run."""
+    """Return the deletions of the pods that still run.
+
+    Without a reset, nothing else ends their containers. So each pod stays until its kubelet confirms its
+    end, and the back-off of one that keeps coming back does not grow.
+    """
     pods: tuple[PodView, ...] = value_of(context.obs.pods) or ()
-    deletions = forced_deletions(node, pods, context.obs.returning, context.removal_time)
+    if context.is_reset:
+        deletions = forced_deletions(node, pods, context.obs.returning, context.removal_time)
+    else:
+        due = [pod for pod, at in stop_times(context) if at <= context.removal_time]
+        deletions = [confirmed_deletion(pod) for pod in due]
     return explained(deletions, cause_of_stop(context, node), node, pods)
+
+
+def stop_times(context: ReconcileContext) -> list[tuple[PodView, datetime]]:
+    """Return each pod that still runs on a host without a reset, and when to delete it."""
+    running = [pod for pod in value_of(context.obs.pods) or () if has_to_go(pod) and not pod.deleting]
+    waits = [[it.evicted_at for it in back_off(context, pod, FIRST_WAIT) if it.times > 1] for pod in running]
+    return [(pod, min(ends, default=context.removal_time)) for pod, ends in zip(running, waits, strict=True)]
+
+
+def first_seen(context: ReconcileContext, pod: PodView) -> datetime:
+    """Return when this process first saw a pod, by the clock of the removal."""
+    return later(context.removal_time, -context.obs.pod_ages.get(pod.uid, timedelta()))
+
+
+def back_off(context: ReconcileContext, pod: PodView, longest: timedelta) -> list[ReturningPods]:
+    """Return the back-off of a pod's owner, if it has one. Newer pods do not prolong it beyond `longest`."""
+    end, owner = later(first_seen(context, pod), longest), owner_of(pod)
+    found = [entry for entry in context.obs.returning if entry.owner == owner]
+    return [attrs.evolve(entry, evicted_at=min(entry.evicted_at, end)) for entry in found]
 
 
 class StopState(Enum):

@@ -50,7 +50,7 @@ def node_upkeep(context: ReconcileContext, *, stray: bool = False) -> NodeUpkeep
             actions.append(
                 SetTaints(node=node.name, resource_version=version, taints=plan.taints, applied=plan.applied)
             )
-        elif not stray:
+        elif not stray and context.keeps_host:
             # The machine may be wanted again, or adopted.
             actions.extend(uncordon(context, node))
     labelling, wakes = (

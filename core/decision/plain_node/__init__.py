@@ -1,6 +1,7 @@
 """Lend the Node of `spec.node`, which stays registered: open it, close it, and never delete it (ADR/0058).
 
-The state is on the Node, so it outlasts a lost status. `steps.py` has the patches between the states.
+The state is on the Node, so it outlasts a lost status. `steps.py` has the patches between the states,
+and `pods.py` the rules for the pods that a closed Node still has.
 
 | state            | taint `closed` | annotation `lent-since` | the agent     | plan         |
 | ---------------- | -------------- | ----------------------- | ------------- | ------------ |

@@ -13,7 +13,7 @@ from fivespot.core.decision.plain_node.steps import has_taint, is_closed, lent_s
 from fivespot.core.decision.policy import Policy
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.want import target as targets
-from fivespot.core.names import CLAIMED_BY, PAUSED
+from fivespot.core.names import CLAIMED_BY, LENT_SINCE, PAUSED
 
 
 def find_nodes(machine: MachineView, nodes: Nodes) -> tuple[Known[NodeView], Known[NodeView]]:
@@ -28,8 +28,15 @@ def recorded_node(machine: MachineView, nodes: Nodes) -> NodeView | None:
 
 def needs_pods(machine: MachineView, node: NodeView) -> bool:
     """Return whether the Node's pods matter: always, unless it is open and stays so."""
-    closing = has_taint(node) or machine.status.shutdown is not None or owner_waits(machine, node)
+    closed = has_taint(node) or _is_back(machine, node)
+    closing = closed or machine.status.shutdown is not None or owner_waits(machine, node)
     return closing and refusal(machine.metadata, node) is None
+
+
+def is_idle(machine: MachineView, node: NodeView) -> bool:
+    """Return whether no drain waits for the pods. A Node that is about to open counts, which saves a list."""
+    opening = has_taint(node) and not node.unschedulable
+    return machine.status.shutdown is None and (opening or _is_back(machine, node))
 
 
 def context_of(obs: Observation, now: datetime, policy: Policy) -> PlainContext:
@@ -40,11 +47,14 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> PlainContext:
     # On a closed Node, only an older agent writes a request. The owner has the host, so it starts no hold.
     request = reclaims.request_on(node) if since is not None else None
     requested = request if reclaims.is_awaited(machine) else None
-    # Without any answer of the provider, an open Node stays open. A Node with the taint never opens.
-    is_open = since is not None and (node is None or not has_taint(node))
-    opened = is_open and node is not None and lent_since(node) is not None
+    # Without any answer of the provider, a Node stays open only if we have opened it.
+    untainted = node is not None and not has_taint(node)
+    opened = untainted and node is not None and lent_since(node) is not None
     begun = opened and not (is_lent(status) or status.shutdown is not None or decided_by_override(status))
-    verdict, spot, facts = targets.facts_of(obs, now, policy, requested, begun=begun, lent=is_open)
+    lent = opened or (is_lent(status) and since is not None and (node is None or untainted))
+    verdict, spot, facts = targets.facts_of(obs, now, policy, requested, begun=begun, lent=lent)
+    target = targets.target_of(facts)
+    draining = not target.up and status.shutdown is not None and status.shutdown.cordoned
     return PlainContext(
         obs=obs,
         now=now,
@@ -54,12 +64,13 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> PlainContext:
         verdict=verdict,
         spot=spot,
         facts=facts,
-        target=targets.target_of(facts),
+        target=target,
         node=Absent() if node is None and isinstance(obs.node, Present) else obs.node,
         joined=node,
         request=request,
         paused_by=PAUSED_ITSELF if PAUSED in machine.metadata.annotations else None,
         lent_since=since,
+        stripped=untainted and (since is None or bool(draining)),
     )
 
 
@@ -73,7 +84,7 @@ def _lent_since(obs: Observation, ours: NodeView | None, now: datetime) -> datet
     stored, seen = obs.machine.status.lent_since, value_of(obs.node)
     if isinstance(obs.node, Unknown):
         return stored
-    if seen is None or is_closed(seen):
+    if seen is None or _is_back(obs.machine, seen):
         return None
     if ours is not None:
         return lent_since(ours) or stored or now.replace(microsecond=0)
@@ -81,8 +92,9 @@ def _lent_since(obs: Observation, ours: NodeView | None, now: datetime) -> datet
     return stored if seen.annotations.get(CLAIMED_BY) in {None, obs.machine.metadata.key} else None
 
 
-def is_idle(machine: MachineView, node: NodeView) -> bool:
-    """Return whether no drain waits for the pods. A Node that is about to open counts, which saves a list."""
-    return machine.status.shutdown is None and (
-        is_closed(node) or (has_taint(node) and not node.unschedulable)
-    )
+def _is_back(machine: MachineView, node: NodeView) -> bool:
+    """Whether the host is its owner's. The loss of the taint begins no loan on a Node that we have closed."""
+    if is_closed(node):
+        return True
+    ended = CLAIMED_BY in node.annotations and LENT_SINCE not in node.annotations
+    return ended and (not is_lent(machine.status) or machine.status.shutdown is not None)

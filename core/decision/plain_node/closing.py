@@ -1,15 +1,17 @@
 """Plan for a Node that is lent, but not wanted: close it, drain it or stop its pods, and end the loan.
 
-No reset follows. So the loan ends only when each pod has left, or has been deleted.
+No reset follows. So the loan ends only when each pod has left, or can be ended no sooner: `pods.py` reports
+the rest.
 """
 
 from datetime import datetime
+from typing import Final
 
 import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
-from fivespot.core.api.machine_status import Shutdown
+from fivespot.core.api.machine_status import Decider, Shutdown
 from fivespot.core.decision import messages as shared
 from fivespot.core.decision.actions import Action, Part
 from fivespot.core.decision.knowledge import Present, Unknown
@@ -18,15 +20,19 @@ from fivespot.core.decision.node.deadlines import current_removal
 from fivespot.core.decision.node.drain_step import DrainState, DrainStep, drain_step, evict, overdue_deletions
 from fivespot.core.decision.node.leaving import leaving, not_begun
 from fivespot.core.decision.node.messages import NODE_EMPTY, drain_timed_out
-from fivespot.core.decision.node.stop_work import pod_deletions, stop_step
+from fivespot.core.decision.node.stop_work import pod_deletions, stop_step, stop_times
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plain_node import messages, steps
 from fivespot.core.decision.plain_node.context import PlainContext
+from fivespot.core.decision.plain_node.pods import cut_short
 from fivespot.core.decision.plan import Plan, ask, best_effort, required
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.reclaim.messages import reclaim_in_progress
 from fivespot.core.decision.records import new_reclaim, reclaim_events, reclaim_record
+from fivespot.core.decision.want.verdict import STALE_GRACE
 from fivespot.core.instant import later
+
+_NO_PROVIDER: Final = (reasons.PROVIDER_NOT_FOUND, reasons.PROVIDER_CRD_NOT_INSTALLED)
 
 
 def plan_closing(context: PlainContext, node: NodeView) -> Plan:
@@ -48,7 +54,22 @@ def plan_closing(context: PlainContext, node: NodeView) -> Plan:
         return _empty(context, step, node)
     if step.state is DrainState.TIMED_OUT:
         return _timed_out(context, step, node)
-    return evict(context, step, node, None)
+    return _awaits_answer(context, step, node) or evict(
+        context, step, node, best_effort(*cut_short(context, node))
+    )
+
+
+def _awaits_answer(context: PlainContext, step: DrainStep, node: NodeView) -> Plan | None:
+    """Spare the pods while a new provider may still answer. It is often applied together with the machine."""
+    started, deadline = step.shutdown.started_at, step.shutdown.drain_deadline
+    if context.target.decider is not Decider.NEVER_RESOLVED or context.verdict.reason in _NO_PROVIDER:
+        return None
+    if started is None or deadline is None:
+        return None
+    if context.removal_time >= (until := later(started, min(STALE_GRACE, (deadline - started) / 2))):
+        return None
+    text = messages.closing(node.name, messages.awaits_answer(context.target.why))
+    return leaving(context, step.shutdown, reasons.GRACE_PERIOD_ACTIVE, text, wakes=(until,))
 
 
 def _without_pods(context: PlainContext, shutdown: Shutdown, node: NodeView) -> Plan:
@@ -60,7 +81,7 @@ def _without_pods(context: PlainContext, shutdown: Shutdown, node: NodeView) -> 
 
 def _empty(context: PlainContext, step: DrainStep, node: NodeView) -> Plan:
     ready = condition(context.status.conditions, reasons.READY)
-    end = required(*steps.give_back(context, node))
+    end = required(*(cut_short(context, node) or steps.give_back(context, node, reclaim_record(context))))
     if ready is not None and ready.reason == reasons.NODE_DRAIN_TIMED_OUT:
         # This drain is counted already.
         shutdown = attrs.evolve(step.shutdown, drained_at=None)
@@ -71,8 +92,9 @@ def _empty(context: PlainContext, step: DrainStep, node: NodeView) -> Plan:
 def _timed_out(context: PlainContext, step: DrainStep, node: NodeView) -> Plan:
     """Delete the pods that are left, and give the kubelet time to end them and to free their volumes."""
     until = later(step.shutdown.drain_deadline or context.removal_time, context.policy.unmount_wait)
-    deletions = overdue_deletions(step.drain, node)
-    end = steps.give_back(context, node) if not deletions and context.removal_time >= until else ()
+    deletions = [*overdue_deletions(step.drain, node), *cut_short(context, node)]
+    is_over = not deletions and context.removal_time >= until
+    end = steps.give_back(context, node, reclaim_record(context)) if is_over else ()
     text, actions = messages.closing(node.name, drain_timed_out(step.left)), best_effort(*deletions, *end)
     return leaving(context, step.shutdown, reasons.NODE_DRAIN_TIMED_OUT, text, actions, wakes=(until,))
 
@@ -86,7 +108,11 @@ def _stop(context: PlainContext, shutdown: Shutdown, node: NodeView) -> Plan:
         step = stop_step(context, shutdown, record)
         shutdown, record, until = step.shutdown, step.record, step.until
         text = reclaim_in_progress(record.reason)
-    work: tuple[Action, ...] = (*steps.close(context, node), *pod_deletions(context, node))
+    work: tuple[Action, ...] = (
+        *steps.close(context, node),
+        *pod_deletions(context, node),
+        *cut_short(context, node),
+    )
     stopped = not work and until is None and isinstance(pods, Present)
     if stopped and context.obs.pods_cached:
         return ask(Part.PODS)  # only a live list proves that no pod runs
@@ -95,8 +121,8 @@ def _stop(context: PlainContext, shutdown: Shutdown, node: NodeView) -> Plan:
         shutdown,
         reasons.NODE_DRAINING,
         messages.closing(node.name, text),
-        best_effort(*(steps.give_back(context, node) if stopped else work)),
-        wakes=(until,),
+        best_effort(*(steps.give_back(context, node, record) if stopped else work)),
+        wakes=(until, *(at for _, at in stop_times(context))),
         events=reclaim_events(context, record) if request is not None and record is not None else (),
         reclaim=record,
     )

@@ -23,8 +23,8 @@ def why_never_lent(node: NodeView) -> str:
     """Return why no machine may lend this Node, whatever its consent; empty if one may."""
     if role := next((label for label in names.CONTROL_PLANE_LABELS if label in node.labels), None):
         return messages.of_control_plane(node.name, role)
-    if machine := node.annotations.get(names.NODE_MACHINE) or node.labels.get(names.K0SMOTRON_MACHINE):
-        return messages.of_cluster_api(node.name, machine)
+    if node.annotations.get(names.NODE_MACHINE) or node.labels.get(names.K0SMOTRON_MACHINE):
+        return messages.of_cluster_api(node.name)
     return ""
 
 
@@ -34,7 +34,9 @@ def refusal(machine: Metadata, node: NodeView) -> Refusal | None:
         return Refusal(reasons.NODE_REFUSED, why)
     consent = node.labels.get(names.CONSENT)
     if consent != machine.namespace:
-        return Refusal(reasons.NO_CONSENT, messages.no_consent(node.name, machine.namespace, consent))
+        return Refusal(
+            reasons.NO_CONSENT, messages.no_consent(node.name, machine.namespace, other=bool(consent))
+        )
     # Of two claims, the first stays. It no longer counts once the consent names another namespace.
     first = node.annotations.get(names.CLAIMED_BY, "")
     if first != machine.key and first.startswith(f"{consent}/"):

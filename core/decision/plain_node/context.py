@@ -6,15 +6,22 @@ from typing import ClassVar
 import attrs
 
 from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.names import RECLAIM_HOLD
 
 
 @attrs.define(kw_only=True, eq=False)
 class PlainContext(ReconcileContext):
-    """The context. `lent_since` is the beginning of the loan; as in status if the Node cannot be read."""
+    """The context.
+
+    Attributes:
+        lent_since: the beginning of the loan; as in status if the Node cannot be read.
+        stripped: whether another program has removed our taint, during a drain or after it.
+    """
 
     is_reset: ClassVar[bool] = False
 
     lent_since: datetime | None
+    stripped: bool
 
     @property
     def keeps_host(self) -> bool:
@@ -25,3 +32,9 @@ class PlainContext(ReconcileContext):
     def loan_began(self) -> datetime | None:
         """`lent_since`."""
         return self.lent_since
+
+    @property
+    def hold_on_host(self) -> str | None:
+        """The annotation of a closed Node. If a person has opened the Node since, its hold is over."""
+        node = self.joined
+        return node.annotations.get(RECLAIM_HOLD) if node is not None and not self.keeps_host else None

@@ -9,17 +9,18 @@ from fivespot.core.api import reasons
 from fivespot.core.api.machine_status import Decider
 from fivespot.core.decision import messages as shared
 from fivespot.core.decision.actions import DeleteAgentConfig
-from fivespot.core.decision.knowledge import CHILD_OUT_OF_REACH, Unknown, value_of
+from fivespot.core.decision.knowledge import CHILD_OUT_OF_REACH, Present, Unknown, value_of
 from fivespot.core.decision.lending import is_due_back_now
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.phase import Presence
-from fivespot.core.decision.plain_node import messages, steps
+from fivespot.core.decision.plain_node import messages, pods, steps
 from fivespot.core.decision.plain_node.closed import keep_closed
 from fivespot.core.decision.plain_node.closing import plan_closing
 from fivespot.core.decision.plain_node.consent import Refusal, refusal
 from fivespot.core.decision.plain_node.context import PlainContext
-from fivespot.core.decision.plain_node.opening import begin_loan, keep_lent
+from fivespot.core.decision.plain_node.opening import begin_loan, is_out_of_service, keep_lent
 from fivespot.core.decision.plan import ConditionState, Findings, Plan, best_effort, groups_of, required
+from fivespot.core.decision.reclaim.request import held
 from fivespot.core.decision.records import reclaim_record
 from fivespot.core.decision.returned import drop_finalizer, hold_after_reclaim, why_not_lent
 from fivespot.core.instant import later
@@ -42,7 +43,7 @@ def plan_for(context: PlainContext) -> Plan:
         plan = _leave(context, node)
     else:
         plan = _returned(context, keep_closed(context, node, Presence.GONE, *why_not_lent(context)))
-    return _with_deletion_limited(context, plan)
+    return _with_deletion_limited(context, _with_taints_of_others(context, plan))
 
 
 def node_to_stop(context: PlainContext) -> NodeView | None:
@@ -51,12 +52,31 @@ def node_to_stop(context: PlainContext) -> NodeView | None:
     return context.joined if waits and context.keeps_host else None
 
 
+def _with_taints_of_others(context: PlainContext, plan: Plan) -> Plan:
+    """Extend a plan by the report of a taint that is missing, or that keeps a woken Node out of use."""
+    if (node := context.joined) is None:
+        return plan
+    if context.stripped:
+        found = ConditionState("False", reasons.CLOSED_TAINT_REMOVED, messages.taint_removed(node.name))
+    elif is_out_of_service(node):
+        found = ConditionState("False", reasons.NODE_OUT_OF_SERVICE, messages.out_of_service(node.name))
+    else:
+        return plan
+    return attrs.evolve(plan, disturbed=found)
+
+
 def _returned(context: PlainContext, plan: Plan) -> Plan:
-    """Extend the plan for a host that its owner has: a reclaim becomes a hold."""
+    """Extend the plan for a host that is back: a reclaim becomes a hold, and names its survivors."""
     record, events = hold_after_reclaim(context)
+    running: tuple[str, ...] = ()
+    if record is not None and held(record) and context.joined is not None:
+        stored = context.status.reclaim.running_pods if context.status.reclaim is not None else None
+        running = pods.survivors(context) if isinstance(context.obs.pods, Present) else stored or ()
+        record = attrs.evolve(record, running_pods=running or None)
     until = record.hold_until if record is not None else None
     return attrs.evolve(
         plan,
+        message=f"{messages.pods_survive(running)}; {plan.message}" if running else plan.message,
         reclaim=record,
         events=plan.events + events,
         scheduled=plan.message if plan.reason == reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE else "",
@@ -111,6 +131,10 @@ def _left_alone(context: PlainContext) -> Plan:
 
 def _leave(context: PlainContext, node: NodeView) -> Plan:
     """Remove the finalizer of a deleted machine. Its Node stays closed, or it would be lent for ever."""
+    unread = isinstance(context.obs.pods, Unknown) and context.status.last_node is not None
+    if unread or pods.need_us(context, node):
+        text = messages.awaits_pods(node.name)
+        return keep_closed(context, node, Presence.LEAVING, reasons.NODE_DRAINING, text)
     config = value_of(context.obs.agent_config)
     removal = (DeleteAgentConfig(node=node.name, uid=config.uid),) if config is not None else ()
     return Plan(
@@ -121,6 +145,7 @@ def _leave(context: PlainContext, node: NodeView) -> Plan:
             best_effort(*removal), required(*steps.leave(context, node)), drop_finalizer(context)
         ),
         clear=True,
+        disturbed=pods.condition_of(context, node),
         reclaim=context.status.reclaim,
         last_node=context.status.last_node,
     )

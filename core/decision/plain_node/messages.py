@@ -1,10 +1,10 @@
 """The wording of a plain Node, and the commands for it."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import Final
 
 from fivespot.core.decision.observation import PodView
-from fivespot.core.names import CLAIMED_BY, CLOSED_TAINT, CONSENT, DRAIN
+from fivespot.core.names import CLAIMED_BY, CLOSED_TAINT, CONSENT, DRAIN, OUT_OF_SERVICE
 from fivespot.core.text import listed, one_line
 
 
@@ -25,8 +25,8 @@ def open_command(nodes: Sequence[str]) -> str:
 STILL_OPEN: Final = "the host is still lent, and cannot be given back: "
 
 
-def no_consent(node: str, namespace: str, other: str | None) -> str:
-    found = f"lets only the namespace {other} lend it" if other else "has not consented to be lent"
+def no_consent(node: str, namespace: str, *, other: bool) -> str:
+    found = "lets only another namespace lend it" if other else "has not consented to be lent"
     return (
         f"Node {node} {found}, so 5-Spot does not touch it; to consent: {consent_command([node], namespace)}"
     )
@@ -36,8 +36,8 @@ def of_control_plane(node: str, label: str) -> str:
     return f"Node {node} has the label {label}, and a Node of the control plane is never lent"
 
 
-def of_cluster_api(node: str, machine: str) -> str:
-    return f"Node {node} belongs to Machine {one_line(machine, 253)} of Cluster API: spec.node cannot lend it"
+def of_cluster_api(node: str) -> str:
+    return f"Node {node} belongs to a Machine of Cluster API: spec.node cannot lend it"
 
 
 def claimed(node: str, first: str) -> str:
@@ -84,6 +84,10 @@ def closing(node: str, why: str) -> str:
     return f"closing Node {node}: {why}"
 
 
+def awaits_answer(why: str) -> str:
+    return f"its pods stay for a moment, because the provider may answer soon: {why}"
+
+
 def pods_unreadable(node: str, why: str) -> str:
     return f"waiting for the pods of Node {node}: {why}"
 
@@ -91,10 +95,40 @@ def pods_unreadable(node: str, why: str) -> str:
 # A closed Node
 
 
-def pods_arrived(node: str, pods: Sequence[PodView]) -> str:
+def pods_arrived(node: str, names: Iterable[str]) -> str:
     return (
-        f"Node {node} is closed, but has pods, which 5-Spot ends: {_named(pods)}. Remove their nodeName or "
-        f"their toleration of {CLOSED_TAINT}, or label them {DRAIN}: skip"
+        f"Node {node} is closed, but has pods, which 5-Spot ends: {listed(sorted(names))}. Remove their "
+        f"nodeName or their toleration of {CLOSED_TAINT}, or label them {DRAIN}: skip"
+    )
+
+
+def pods_in_grace(node: str, pods: Sequence[PodView]) -> str:
+    return f"Node {node} is closed, but these pods run until their grace period ends: {_named(pods)}"
+
+
+def pods_ending(node: str, pods: Sequence[PodView]) -> str:
+    return f"the kubelet of Node {node} has yet to confirm the end of these pods: {_named(pods)}"
+
+
+def pods_survive(pods: Sequence[str]) -> str:
+    return f"a reclaim does not end these pods, which still run: {listed(pods, 10)}"
+
+
+def awaits_pods(node: str) -> str:
+    return f"waiting until the closed Node {node} has no pods"
+
+
+def taint_removed(node: str) -> str:
+    return (
+        f"another program or a person has removed the taint {CLOSED_TAINT} from Node {node}, which has to "
+        "stay closed; 5-Spot sets it again, with a cordon"
+    )
+
+
+def out_of_service(node: str) -> str:
+    return (
+        f"Node {node} is Ready again, but takes no pods while it has the taint {OUT_OF_SERVICE}; "
+        f"to remove it: kubectl taint node {node} {OUT_OF_SERVICE}-"
     )
 
 
@@ -108,8 +142,8 @@ def pods_spared(node: str, pods: Sequence[PodView]) -> str:
 def pods_wait(node: str, pods: Sequence[PodView]) -> str:
     return (
         f"Node {node} does not answer, so these pods cannot end, and may get no successor: {_named(pods)}. "
-        "Only if its host stays off, and writes to no volume: "
-        f"kubectl taint node {node} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"
+        "Only if its host stays off, and writes to no volume, set this taint until it is back: "
+        f"kubectl taint node {node} {OUT_OF_SERVICE}=nodeshutdown:NoExecute"
     )
 
 

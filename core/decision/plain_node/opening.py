@@ -9,7 +9,6 @@ from fivespot.core.decision import messages as shared
 from fivespot.core.decision.actions import SetTaints
 from fivespot.core.decision.gate import Obstacle, obstacle_to_loan
 from fivespot.core.decision.knowledge import Unknown
-from fivespot.core.decision.node.cordon import cordoned_by_us
 from fivespot.core.decision.node.upkeep import node_upkeep
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.phase import Presence
@@ -19,7 +18,7 @@ from fivespot.core.decision.plain_node.context import PlainContext
 from fivespot.core.decision.plan import ConditionState, Plan, required
 from fivespot.core.decision.records import node_reference
 from fivespot.core.instant import later
-from fivespot.core.names import AGENT_HEARTBEAT
+from fivespot.core.names import AGENT_HEARTBEAT, OUT_OF_SERVICE
 
 
 def begin_loan(context: PlainContext, node: NodeView) -> Plan:
@@ -46,12 +45,19 @@ def keep_lent(context: PlainContext, node: NodeView) -> Plan:
     return attrs.evolve(plan, node_ref=node_reference(context, node))
 
 
+def is_out_of_service(node: NodeView) -> bool:
+    """Whether a Node is back, but still has the taint by which a person has freed its pods."""
+    return node.ready and any(taint.key == OUT_OF_SERVICE for taint in node.taints)
+
+
 def _obstacle(context: PlainContext, node: NodeView) -> Obstacle | None:
     """Return why the Node keeps its taint. It opens only if it can be taken back."""
     if (obstacle := obstacle_to_loan(context)) is not None:
         return obstacle
     if isinstance(pods := context.obs.pods, Unknown):
         return Obstacle(pods.reason, messages.pods_unreadable(node.name, pods.why))
+    if is_out_of_service(node):
+        return Obstacle(reasons.NODE_OUT_OF_SERVICE, messages.out_of_service(node.name))
     return None if node.ready else Obstacle(reasons.NODE_NOT_READY, messages.closed_until_ready(node.name))
 
 
@@ -93,7 +99,7 @@ def _keep_open(context: PlainContext, node: NodeView) -> Plan:
         machine_ready=ConditionState(
             str(node.ready), reasons.MACHINE_READY if node.ready else reason, message
         ),
-        disturbed=cordon if node.unschedulable and not cordoned_by_us(context, node) else None,
+        disturbed=cordon if node.unschedulable and not steps.has_our_cordon(node) else None,
     )
 
 

@@ -6,12 +6,14 @@ from typing import Final
 
 from fivespot.core import names
 from fivespot.core.agent import node as seen_by_agent
+from fivespot.core.api.machine_status import Reclaim
 from fivespot.core.decision.actions import NO_REQUEST, ChangeNode, NodeStep
-from fivespot.core.decision.node.cordon import cordoned_by_us
 from fivespot.core.decision.node.labels import NOT_LENT
 from fivespot.core.decision.node.taints import applied_taints, plan_taints
 from fivespot.core.decision.observation import FoundTaint, NodeView
 from fivespot.core.decision.plain_node.context import PlainContext
+from fivespot.core.decision.reclaim.hold_copy import copy_for_host
+from fivespot.core.decision.records import reclaim_record
 from fivespot.core.instant import format_instant, parse_instant
 
 _Texts = Mapping[str, str | None]
@@ -30,6 +32,11 @@ def has_taint(node: NodeView) -> bool:
 def is_closed(node: NodeView) -> bool:
     """Whether the host is its owner's: the Node has our taint, and no loan is recorded on it."""
     return seen_by_agent.is_closed([(it.key, it.effect) for it in node.taints], node.annotations)
+
+
+def has_our_cordon(node: NodeView) -> bool:
+    """Whether 5-Spot has cordoned the Node, for any machine."""
+    return node.unschedulable and names.CORDONED_BY in node.annotations
 
 
 def lent_since(node: NodeView) -> datetime | None:
@@ -64,31 +71,31 @@ def open_(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
 
 
 def close(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
-    """Set our taint, and cordon the Node for the drain. A cordon that is there may be a user's, and stays."""
+    """Set our taint, and cordon the Node. A cordon that is there may be a user's, and stays."""
     return _change(
         context,
         node,
         NodeStep.CLOSE,
-        taints=None if has_taint(node) else (*node.taints, TAINT),
+        taints=_with_taint(node),
         labels={names.HOURS_LEFT: None},
     )
 
 
-def give_back(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
-    """End the loan of a drained Node. Lift our cordon, too: all day, it would hide an administrator's."""
-    ended = {names.LENT_SINCE: None, **NO_REQUEST}
+def give_back(context: PlainContext, node: NodeView, record: Reclaim | None) -> tuple[ChangeNode, ...]:
+    """End the loan of a drained Node. `record` is the new `status.reclaim`."""
+    ended = {names.LENT_SINCE: None, names.RECLAIM_HOLD: copy_for_host(context, record), **NO_REQUEST}
     return _change(context, node, NodeStep.RETURN, labels=NOT_LENT, annotations=ended)
 
 
 def leave(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
-    """Remove all that 5-Spot has put on a closed Node, but the taint that keeps it closed."""
+    """Remove all that 5-Spot has put on a closed Node, but the taint that keeps it closed, and its hold."""
     exclusion = node.labels.get(names.EXCLUDE_DISRUPTION)
     marks = (names.CLAIMED_BY, names.APPLIED_TAINTS, names.AGENT_HEARTBEAT, *NO_REQUEST)
     return _change(
         context,
         node,
         NodeStep.LEAVE,
-        taints=plan_taints((), node.taints, applied_taints(node.annotations)).taints,
+        taints=plan_taints((), _with_taint(node), applied_taints(node.annotations)).taints,
         labels={
             **NOT_LENT,
             names.AGENT_LABEL: None,
@@ -102,15 +109,24 @@ def _is_our_taint(taint: FoundTaint) -> bool:
     return (taint.key, taint.effect) == (TAINT.key, TAINT.effect)
 
 
+def _with_taint(node: NodeView) -> tuple[FoundTaint, ...]:
+    return node.taints if has_taint(node) else (*node.taints, TAINT)
+
+
 def _without_taint(node: NodeView) -> tuple[FoundTaint, ...]:
     return tuple([taint for taint in node.taints if not _is_our_taint(taint)])
 
 
 def _cordoned(context: PlainContext, node: NodeView, step: NodeStep) -> bool | None:
-    """Return whether a step sets our cordon or lifts it; None if it does neither."""
+    """Return whether a step sets our cordon or lifts it; None if it does neither.
+
+    All day, our cordon would hide an administrator's. So it stays only where the taint is not enough: a
+    program that places its pods itself heeds at most the cordon (ADR/0058).
+    """
     if step is NodeStep.CLOSE:
         return None if node.unschedulable else True
-    return False if step is not NodeStep.CLAIM and cordoned_by_us(context, node) else None
+    stays = step is NodeStep.CLAIM or (step is NodeStep.RETURN and context.obs.had_placed)
+    return False if has_our_cordon(node) and not stays else None
 
 
 def _change(
@@ -126,9 +142,15 @@ def _change(
     # Desks that sleep would otherwise look like an outage of the network, and stop the failover of servers.
     exclusion = node.labels.get(names.EXCLUDE_DISRUPTION, _OUR_EXCLUSION)
     since = format_instant(context.lent_since) if context.lent_since is not None else None
-    claimed = {names.CLAIMED_BY: context.mark, names.LENT_SINCE: since}
-    if (cordoned := _cordoned(context, node, step)) is not None:
-        claimed[names.CORDONED_BY] = context.mark if cordoned else None
+    cordoned = _cordoned(context, node, step)
+    # If a person has lifted our cordon, the mark goes, so that it claims no later one.
+    marked = has_our_cordon(node) if cordoned is None else cordoned
+    claimed = {
+        names.CLAIMED_BY: context.mark,
+        names.LENT_SINCE: since,
+        names.CORDONED_BY: context.mark if marked else None,
+        names.RECLAIM_HOLD: None if context.keeps_host else copy_for_host(context, reclaim_record(context)),
+    }
     change = ChangeNode(
         step=step,
         node=node.name,

@@ -9,7 +9,7 @@ from fivespot.core.api.codec import decode_metadata
 from fivespot.core.api.common import NO_TEXTS
 from fivespot.core.decision.observation import AgentConfigView, FoundTaint, NodeView, PodView
 from fivespot.core.decision.reading.fields import condition_status, entries, part, text_of
-from fivespot.core.decision.reading.managed_fields import requested_at
+from fivespot.core.decision.reading.managed_fields import is_placed, requested_at
 
 _FINISHED = ("Succeeded", "Failed")
 _DEFAULT_GRACE = 30
@@ -20,7 +20,7 @@ _NODE_KEYS = frozenset(
     | {names.K0SMOTRON_MACHINE, names.NODE_MACHINE, names.NODE_CLUSTER_NAMESPACE, names.CORDONED_BY}
     | {names.CONSENT, names.CLAIMED_BY, names.LENT_SINCE, names.EXCLUDE_DISRUPTION}
     | {*names.CONTROL_PLANE_LABELS}
-    | {names.RECLAIM_REQUESTED, names.RECLAIM_REASON, names.RECLAIM_REQUESTED_AT}
+    | {names.RECLAIM_REQUESTED, names.RECLAIM_REASON, names.RECLAIM_REQUESTED_AT, names.RECLAIM_HOLD}
 )
 """The labels and annotations of a Node that decisions use."""
 
@@ -89,6 +89,7 @@ def read_pod(document: Mapping[str, Any]) -> PodView:
         uid=metadata.uid,
         owner=f"{owner.kind}/{owner.name}" if owner is not None else "",
         controller=owner,
+        placed=is_placed(part(document, "metadata")),
         daemon=owner is not None and owner.kind == "DaemonSet",
         forced=part(document, "metadata").get("deletionGracePeriodSeconds") in (0, 1),
         skips_drain=metadata.labels.get(names.DRAIN) == "skip",

@@ -1,4 +1,4 @@
-"""The API server's times in `metadata.managedFields`.
+"""What `metadata.managedFields` says: who has written a field, and when.
 
 An entry has the time of its manager's last change, in whole seconds. So a field has had its value at least
 since that time. The removal of a field leaves no time.
@@ -42,6 +42,12 @@ def requested_at(metadata: Mapping[str, Any]) -> datetime | None:
     if not has_request(metadata):
         return None
     return _latest([entry for entry in entries(metadata, "managedFields") if _manages_request(entry)])
+
+
+def is_placed(metadata: Mapping[str, Any]) -> bool:
+    """Whether the creator of a pod has written its `nodeName`. The scheduler's binding leaves no entry."""
+    specs = (part(part(entry, "fieldsV1"), "f:spec") for entry in entries(metadata, "managedFields"))
+    return any("f:nodeName" in spec for spec in specs)
 
 
 def _manages_request(entry: Mapping[str, Any]) -> bool:

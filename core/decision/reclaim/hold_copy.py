@@ -5,6 +5,7 @@ GitOps tools leave those alone that are not in Git. Either copy brings the other
 removes the annotation before it changes status.
 
 The copy names its machine and its host, so that it does not hold a manifest that is copied for another desk.
+A Node that outlasts its machine carries a copy, too. It has only the time: borrowers can read Nodes.
 """
 
 import json
@@ -43,10 +44,7 @@ def _copy_on(machine: MachineView) -> _Copy | None:
     meta = machine.metadata
     if (text := meta.annotations.get(RECLAIM_HOLD)) is None:
         return None
-    try:
-        copy = decode(json.loads(text), _Copy)
-    except (ValueError, RecursionError, InvalidSpec):
-        return _Copy()
+    copy = _read(text)
     if copy.machine in (None, meta.key) or machine.spec is None:
         return copy
     # A move may change the namespace. Without an address, only the name tells the host.
@@ -54,11 +52,30 @@ def _copy_on(machine: MachineView) -> _Copy | None:
     return copy if same else None
 
 
+def _read(text: str) -> _Copy:
+    try:
+        return decode(json.loads(text), _Copy)
+    except (ValueError, RecursionError, InvalidSpec):
+        return _Copy()
+
+
 def restored_hold(context: ReconcileContext) -> Reclaim | None:
-    """Return the hold that only the annotation has; None if there is none, or if it is released."""
-    machine, stored = context.machine, context.status.reclaim
-    if reclaims.held(stored) or reclaims.in_progress(stored) or (copy := _copy_on(machine)) is None:
+    """Return the hold that only an annotation has; None if there is none, or if it is released."""
+    if reclaims.held(context.status.reclaim) or reclaims.in_progress(context.status.reclaim):
         return None
+    own, text = _copy_on(context.machine), context.hold_on_host
+    of_host = attrs.evolve(_read(text), reason=messages.HELD_BY_NODE) if text is not None else None
+    return next(filter(None, (_hold_from(context, copy) for copy in (own, of_host) if copy)), None)
+
+
+def copy_for_host(context: ReconcileContext, record: Reclaim | None) -> str | None:
+    """Return the annotation for a Node whose machine has this `status.reclaim`; None if it needs none."""
+    hold = record if record is not None and record.state is not None else restored_hold(context)
+    return json.dumps(encode(_Copy(observed_at=hold.observed_at))) if hold is not None else None
+
+
+def _hold_from(context: ReconcileContext, copy: _Copy) -> Reclaim | None:
+    machine, stored = context.machine, context.status.reclaim
     if copy.observed_at and stored and any(past.observed_at == copy.observed_at for past in stored.history):
         # Status has released this hold, and the annotation could not be removed before.
         return None

@@ -9,6 +9,9 @@ from fivespot.core.text import listed
 HOLD_UNREADABLE: Final = f"the annotation {RECLAIM_HOLD} has no reason that can be read"
 
 
+HELD_BY_NODE: Final = "the Node has kept the hold of an earlier reclaim"
+
+
 def reclaim_in_progress(reason: str | None) -> str:
     return f"reclaim in progress: {reason}"
 

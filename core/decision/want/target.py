@@ -97,15 +97,17 @@ def facts_of(
 ) -> tuple[Verdict, SpotScheduleStatus, Facts]:
     """Return the provider's answer, the new `status.spotSchedule`, and the input of the steps.
 
-    `begun`: the host is lent, but status does not say so yet. `lent`: it may be; no answer keeps it so.
+    `begun`: the host is lent, but status does not say so yet. `lent`: it may be. Without any answer it stays
+    so, unless only an override has lent it, or its removal has begun.
     """
     status, reference = obs.machine.status, obs.machine.intent.schedule
     verdict, due = verdict_of(obs.provider, reference), status.next_activation or status.next_cleanup
     spot = spot_schedule(
         verdict, status.spot_schedule, reference, now, begun=begun, due=due, window=policy.unsteady_window
     )
+    stays = lent and status.shutdown is None and status.decided_by != Decider.OVERRIDE.value
     schedule, override = (
-        effective(verdict, spot, machine_exists=lent),
+        effective(verdict, spot, machine_exists=stays),
         override_of(obs.machine.metadata.annotations),
     )
     return verdict, spot, Facts(obs=obs, schedule=schedule, requested=requested, override=override, now=now)

@@ -21,14 +21,13 @@ from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.knowledge import Absent, Unknown, gone, value_of
 from fivespot.core.decision.lending import is_lent, owner_waits
 from fivespot.core.decision.node.cordon import cordoned_by_us
-from fivespot.core.decision.node.deadlines import drain_limit, has_timed_out
+from fivespot.core.decision.node.deadlines import drain_deadline, has_timed_out
 from fivespot.core.decision.node.drain import NEVER_GONE, drain_of, has_to_go, owner_of
 from fivespot.core.decision.node.drain_step import after_timeout, evictions
 from fivespot.core.decision.node.stop_work import pod_deletions
 from fivespot.core.decision.observation import NodeView, machine_named_by, names_of
 from fivespot.core.decision.plan import ConditionState, best_effort, groups_of
 from fivespot.core.decision.records import last_node
-from fivespot.core.instant import later
 
 
 @attrs.define(kw_only=True)
@@ -179,7 +178,7 @@ def _drain_deadline(context: CapiContext) -> datetime | None:
     if intent.on_drain_timeout is DrainTimeout.HOLD:
         return None
     since = found.last_transition_time if found is not None and found.status == "Unknown" else None
-    return later(min(since or context.now, context.now), drain_limit(intent))
+    return drain_deadline(intent, since, context.now)
 
 
 def _drain(context: CapiContext, node: NodeView, deadline: datetime | None) -> tuple[Group, ...]:

@@ -1,0 +1,131 @@
+"""The pods of a Node that is closed. No reset follows, so each counts until its kubelet confirms its end."""
+
+from datetime import datetime
+
+import attrs
+
+from fivespot.core.api import reasons
+from fivespot.core.api.common import condition
+from fivespot.core.decision.actions import DeletePod, EvictPod
+from fivespot.core.decision.knowledge import value_of
+from fivespot.core.decision.node.deadlines import drain_deadline
+from fivespot.core.decision.node.drain import (
+    LONGEST_WAIT,
+    MOST_NAMED,
+    NEVER_GONE,
+    confirmed_deletion,
+    drain_of,
+    has_to_go,
+    owner_of,
+    unstoppable_pods,
+)
+from fivespot.core.decision.node.drain_step import evictions, overdue_deletions
+from fivespot.core.decision.node.stop_work import back_off, first_seen, pod_deletions, stop_times
+from fivespot.core.decision.observation import NodeView, PodView
+from fivespot.core.decision.plain_node import messages
+from fivespot.core.decision.plain_node.context import PlainContext
+from fivespot.core.decision.plan import ConditionState
+from fivespot.core.instant import later
+
+
+def unwanted(context: PlainContext) -> list[PodView]:
+    """Return the pods that must not stay. The label that skips drains spares a pod, but not from a kill."""
+    return [attrs.evolve(pod, skips_drain=False) for pod in _to_go(context) if not _is_spared(context, pod)]
+
+
+def cut_short(context: PlainContext, node: NodeView) -> list[DeletePod]:
+    """Return the deletions that shorten the grace periods on a Node that does not answer.
+
+    A kubelet counts a grace period from when it sees it. So it would begin when the owner wakes the host.
+    """
+    waiting = [] if node.reachable else [pod for pod in _to_go(context) if pod.deleting and not pod.forced]
+    return [confirmed_deletion(pod) for pod in waiting]
+
+
+def next_ends(
+    context: PlainContext, node: NodeView, *, urgent: bool
+) -> tuple[list[EvictPod | DeletePod], list[datetime]]:
+    """Return what ends the unwanted pods now, and when to look again."""
+    ends: list[EvictPod | DeletePod] = [*cut_short(context, node)]
+    pods, now = unwanted(context), context.removal_time
+    if urgent:
+        uids = {pod.uid for pod in pods}
+        ends += [each for each in pod_deletions(context, node) if each.uid in uids]
+        wakes = [at for pod, at in stop_times(context) if pod.uid in uids]
+    else:
+        wakes = []
+        for pod in pods:
+            deadline, returning = _deadline(context, pod), back_off(context, pod, LONGEST_WAIT)
+            drain = drain_of(node, [pod], (), deadline=deadline, now=now, returning=returning)
+            ends += overdue_deletions(drain, node) if now >= deadline else evictions(context, drain, node)
+            wakes += [deadline, *(entry.evicted_at for entry in returning)]
+    return ends, [later(at, context.obs.clock_set_by) for at in wakes]
+
+
+def need_us(context: PlainContext, node: NodeView) -> bool:
+    """Whether a pod would stay, or run longer than it may, if the machine were gone now."""
+    hopeless = {entry.owner for entry in context.obs.returning if entry.times >= NEVER_GONE}
+    return bool(cut_short(context, node)) or any(
+        not pod.deleting or (not pod.forced and context.removal_time < _deadline(context, pod))
+        for pod in unwanted(context)
+        if owner_of(pod) not in hopeless
+    )
+
+
+def survivors(context: PlainContext) -> tuple[str, ...]:
+    """Return the pods that a hold does not end, as `namespace/name`."""
+    spared = [_name(pod) for pod in _to_go(context) if _is_spared(context, pod)]
+    pods: tuple[PodView, ...] = value_of(context.obs.pods) or ()
+    return (*unstoppable_pods(pods), *sorted(spared))[:MOST_NAMED]
+
+
+def condition_of(context: PlainContext, node: NodeView) -> ConditionState | None:
+    """Return the condition NodeUndisturbed; None if the Node has only the pods of DaemonSets and the like."""
+    if not (pods := unwanted(context)):
+        # Any borrower can set the label, and no reset ends these pods.
+        spared = _to_go(context)
+        return (
+            ConditionState("True", reasons.PODS_SPARED, messages.pods_spared(node.name, spared))
+            if spared
+            else None
+        )
+    if not node.reachable:
+        return ConditionState("Unknown", reasons.PODS_WAIT_FOR_HOST, messages.pods_wait(node.name, pods))
+    if text := _arrived(context, node, pods):
+        return ConditionState("False", reasons.PODS_ON_CLOSED_NODE, text)
+    if slow := [pod for pod in pods if not pod.forced]:
+        return ConditionState("False", reasons.PODS_ON_CLOSED_NODE, messages.pods_in_grace(node.name, slow))
+    return ConditionState("Unknown", reasons.PODS_ENDING, messages.pods_ending(node.name, pods))
+
+
+def _arrived(context: PlainContext, node: NodeView, pods: list[PodView]) -> str:
+    """Return a message about the pods that the taint has not kept out. Those of the last loan terminate."""
+    # Pods that keep coming back go by their owner, or each of them would cause a new status and an Event.
+    back = {entry.owner for entry in context.obs.returning if entry.times > 1}
+    names = {pod.uid: owner_of(pod) if owner_of(pod) in back else _name(pod) for pod in pods}
+    text = messages.pods_arrived(node.name, set(names.values()))
+    before = condition(context.status.conditions, reasons.NODE_UNDISTURBED)
+    if before is not None and before.message == text:
+        return text
+    new = {names[pod.uid] for pod in pods if not pod.deleting or owner_of(pod) in back}
+    return messages.pods_arrived(node.name, new) if new else ""
+
+
+def _deadline(context: PlainContext, pod: PodView) -> datetime:
+    """Return when a disruption budget stops to protect a pod. Each has its own time.
+
+    `onDrainTimeout: Hold` does not apply: on a closed Node, the owner has no reclaim to end the wait.
+    """
+    return drain_deadline(context.machine.intent, first_seen(context, pod), context.removal_time)
+
+
+def _to_go(context: PlainContext) -> list[PodView]:
+    return [pod for pod in value_of(context.obs.pods) or () if has_to_go(pod)]
+
+
+def _is_spared(context: PlainContext, pod: PodView) -> bool:
+    return pod.skips_drain and not pod.deleting and not context.machine.intent.kill_switch
+
+
+def _name(pod: PodView) -> str:
+    return f"{pod.namespace}/{pod.name}"
