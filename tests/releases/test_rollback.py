@@ -95,7 +95,7 @@ def test_each_exception_is_an_added_name() -> None:
     assert ONLY_READ | SURVIVES.keys() <= set().union(*_additions().values())
 
 
-def test_new_field_stands_for_those_below_it() -> None:
+def test_names_below_a_new_field_are_left_out() -> None:
     before = {"Kind", "Kind spec", "Kind spec.way", "a.org/lent"}
     new = {"Other", "Kind spec.node", "Kind spec.nodes", "Kind spec.way: Fast", "a.org/b", "a.org/b.c"}
     below = {"Other spec", "Kind spec.node.name", "Kind spec.nodes[]", "Kind spec.nodes[]: All"}
@@ -202,6 +202,9 @@ def test_story_stores_each_new_survivor(objects: list[Object]) -> None:
 @pytest.mark.quick(0)
 def test_last_release_keeps_and_ends_each_loan(objects: list[Object], checkout: Path) -> None:
     phases = {name: machine["status"]["phase"] for name, machine in _machines(objects).items()}
+    nodes = {item["metadata"]["name"]: item for item in objects if item["kind"] == "Node"}
+    assert nodes["plain-visited"]["spec"]["unschedulable"]
+    assert names.RECLAIM_HOLD in nodes["plain-held"]["metadata"]["annotations"]
 
     async def story(clock: VirtualClock) -> None:
         async with rolled_back(objects, checkout, clock) as here:

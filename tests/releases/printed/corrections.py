@@ -121,4 +121,11 @@ CORRECTIONS = (
         r'(?s) \(also ns/waiting\)(.*?fix"?: "?)',
         r"\g<1>5spot reclaim release sm/held -n ns; ",
     ),
+    Correction(
+        "A pod of the last loan can be on a closed Node, too, and has no fault in its spec.",
+        "a92d013",
+        "doctor|status -A",
+        "remove their toleration or `nodeName`,",
+        "remove the toleration or `nodeName` of those that arrive,",
+    ),
 )

@@ -49,7 +49,7 @@ def names_in(checkout: Path) -> set[str]:
 
 
 def added(names: set[str], before: set[str]) -> set[str]:
-    """Return the new names. A new field stands for the fields and values below it."""
+    """Return the new names, without the fields and values below a new field."""
     new = names - before
     below = tuple(f"{name}{step}" for name in new if "/" not in name for step in " .[:")
     return {name for name in new if not name.startswith(below)}
