@@ -76,6 +76,7 @@ class CacheObserver:
             pods_cached=True,
             agent_config=_agent_config(machine, child, value_of(node)),
             same_host=self.same_host(machine.metadata.key) or "",
+            access_lost=self._access_lost(machine, child),
         )
 
     def _with_objects(self, machine: MachineView, child: Child | Unknown, memory: Memory) -> Observation:
@@ -107,11 +108,16 @@ class CacheObserver:
             agent_config=_agent_config(machine, child, value_of(node)),
             capi_version=machines.resource.version if machines is not None else V1BETA2,
             same_host=self.same_host(machine.metadata.key) or "",
+            access_lost=self._access_lost(machine, child),
         )
 
     async def confirm(self, obs: Observation, parts: Sequence[Part]) -> Observation:
         """Return the observation with these parts read live."""
         return confirmed(obs, {part: await self.live.read(obs, part) for part in parts})
+
+    def _access_lost(self, machine: MachineView, child: Child | Unknown) -> Unknown | None:
+        """Return the loss of the kubeconfig, unless the connection fails too: that is the greater fault."""
+        return self.children.lost(child_key(machine)) if isinstance(child, Child) else None
 
     def _cached(self, stream: WatchSpec[Known[T]] | None, namespace: str, name: str) -> Known[T]:
         if stream is None:

@@ -38,6 +38,7 @@ from fivespot.core.decision.observation import (
 from fivespot.core.decision.ways import way_of
 from fivespot.core.names import AGENT_CONFIG_PREFIX
 from fivespot.core.ports import Clock
+from fivespot.core.reconcile.access import needs_access
 from fivespot.core.reconcile.hosts import Hosts
 from fivespot.core.reconcile.memory import Memory
 from fivespot.core.reconcile.urgency import Urgency, leaves_without_drain, urgency_of
@@ -92,6 +93,7 @@ class Triggers:
             on_change=self._child_changed,
             on_state=lambda _key, users: loop.enqueue(users),
             metrics=metrics,
+            needs_access=self._needs_access,
         )
 
     def reread(self, namespace: str, name: str) -> None:
@@ -130,6 +132,12 @@ class Triggers:
             return node
         capi = value_of(machines.get(view.metadata.namespace, view.metadata.name))
         return value_of(way.find_nodes(view, capi, child, "")[0])
+
+    def _needs_access(self, key: str) -> bool:
+        if (view := self._views.get(key)) is None:
+            # It cannot be decoded for now, and may be lent.
+            return True
+        return needs_access(view, self.node_of(view), created=self._has_capi_machine(view))
 
     def _capi_machines(self, view: MachineView) -> Reflector[Known[CapiMachineView]] | None:
         """Return the cache; None if the way has no Machines. An earlier machine may have left one."""
