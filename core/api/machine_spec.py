@@ -338,12 +338,12 @@ class ScheduledMachineSpec:
         "Longest time of the drain.", default=Duration.parse("5m"), server_default="5m"
     )
     on_drain_timeout: DrainTimeout = prop(
-        "After nodeDrainTimeout, if pods are left: delete the machine anyway (Force), or wait (Hold).",
+        "After nodeDrainTimeout, if pods are left: end them and give the host back (Force), or wait (Hold).",
         default=DrainTimeout.FORCE,
         server_default="Force",
     )
     kill_switch: bool = prop(
-        "true deletes the machine at once, without a drain, whatever else is set.",
+        "true gives the host back at once, without a drain, whatever else is set.",
         default=False,
         server_default=False,
     )

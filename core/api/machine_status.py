@@ -128,8 +128,8 @@ class Reclaim:
     )
     pods_deleted_at: datetime | None = prop("When the first pods were deleted.", default=None)
     running_pods: tuple[str, ...] | None = prop(
-        "Pods that end only with the reset of the host: those of DaemonSets, static ones, "
-        "and those that were terminating already.",
+        "Pods that the reclaim does not end: those of DaemonSets, static ones, and those that were "
+        "terminating already. With Cluster API, the reset of the host ends them.",
         default=None,
     )
     node: ReclaimedNode | None = prop("The Node.", default=None)

@@ -11,7 +11,7 @@ import attrs
 import msgspec
 
 from fivespot.adapters.kube.client.resources import Object, Resource
-from fivespot.core.decision.reading.managed_fields import edits, has_request
+from fivespot.core.decision.reading.managed_fields import edits, has_request, is_placed
 from fivespot.core.names import MACHINE_KIND
 
 FRAME_BYTES = 64 * 1024 * 1024
@@ -141,11 +141,13 @@ def decode_page(body: bytes, resource: Resource) -> Page:
 
 
 def _slim(body: Object) -> Object:
-    """Remove managedFields, which are half of an object's size. Keep the times that decisions need."""
+    """Remove managedFields, which are half of an object's size. Keep what decisions need."""
     metadata = body.get("metadata")
     if isinstance(metadata, dict) and "managedFields" in metadata and not has_request(metadata):
-        times = edits(metadata) if body.get("kind") == MACHINE_KIND else ()
-        del metadata["managedFields"]
-        if times:
+        if body.get("kind") == MACHINE_KIND and (times := edits(metadata)):
             metadata["managedFields"] = [{"time": entry.get("time")} for entry in times]
+        elif body.get("kind", "Pod") == "Pod" and is_placed(metadata):  # the items of a list have no kind
+            metadata["managedFields"] = [{"fieldsV1": {"f:spec": {"f:nodeName": {}}}}]
+        else:
+            del metadata["managedFields"]
     return body

@@ -7,6 +7,7 @@ from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, va
 from fivespot.core.decision.lending import is_lent, owner_waits
 from fivespot.core.decision.messages import PAUSED_ITSELF
 from fivespot.core.decision.observation import MachineView, Nodes, NodeView, Observation
+from fivespot.core.decision.plain_node.closing import has_begun
 from fivespot.core.decision.plain_node.consent import refusal
 from fivespot.core.decision.plain_node.context import PlainContext
 from fivespot.core.decision.plain_node.steps import has_taint, is_closed, lent_since
@@ -54,7 +55,7 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> PlainContext:
     lent = opened or (is_lent(status) and since is not None and (node is None or untainted))
     verdict, spot, facts = targets.facts_of(obs, now, policy, requested, begun=begun, lent=lent)
     target = targets.target_of(facts)
-    draining = not target.up and status.shutdown is not None and status.shutdown.cordoned
+    draining = not target.up and status.shutdown is not None and has_begun(status.shutdown)
     return PlainContext(
         obs=obs,
         now=now,
@@ -70,7 +71,7 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> PlainContext:
         request=request,
         paused_by=PAUSED_ITSELF if PAUSED in machine.metadata.annotations else None,
         lent_since=since,
-        stripped=untainted and (since is None or bool(draining)),
+        stripped=untainted and (since is None or draining),
     )
 
 

@@ -11,7 +11,7 @@ import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
-from fivespot.core.api.machine_status import Decider, Shutdown
+from fivespot.core.api.machine_status import Decider, Manner, Shutdown
 from fivespot.core.decision import messages as shared
 from fivespot.core.decision.actions import Action, Part
 from fivespot.core.decision.knowledge import Present, Unknown
@@ -42,9 +42,25 @@ def plan_closing(context: PlainContext, node: NodeView) -> Plan:
         return _stop(context, shutdown, node)
     if shutdown.started_at is None or context.paused_by is not None:
         return not_begun(context, shutdown)
-    if (close := steps.close(context, node)) or context.status.shutdown is None:
+    close = steps.close(context, node)
+    if context.status.shutdown is None or (close and not has_begun(context.status.shutdown)):
         text = messages.closing(node.name, context.target.why)
         return leaving(context, shutdown, reasons.GRACE_PERIOD_ACTIVE, text, required(*close))
+    if not close:
+        return _drain(context, shutdown, node)
+    # Another program has removed our taint or cordon. It may do so again, and must not stop the drain.
+    plan = _drain(context, shutdown, attrs.evolve(node, unschedulable=True))
+    return attrs.evolve(plan, groups=(best_effort(*close), *plan.groups))
+
+
+def has_begun(shutdown: Shutdown) -> bool:
+    """Whether a removal has closed the Node, and has counted its pods since."""
+    return bool(shutdown.cordoned) or (
+        shutdown.manner is Manner.GRACEFUL and shutdown.remaining_pods is not None
+    )
+
+
+def _drain(context: PlainContext, shutdown: Shutdown, node: NodeView) -> Plan:
     if not isinstance(context.obs.pods, Present):
         return _without_pods(context, shutdown, node)
     step = drain_step(context, shutdown, node)

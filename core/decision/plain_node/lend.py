@@ -100,7 +100,9 @@ def _as_stored(context: PlainContext, state: Presence | None, reason: str, messa
 
 def _unreadable(context: PlainContext, why: Unknown) -> Plan:
     name, status = context.machine.intent.node_name, context.status
-    state = None if status.phase is not None else Presence.FAILING
+    # The first list may only be slow. The conditions report a fault in any case.
+    joins = context.target.up and why.reason == reasons.CHILD_CLUSTER_UNREACHABLE
+    state = None if status.phase is not None else Presence.JOINING if joins else Presence.FAILING
     plan = _as_stored(context, state, why.reason, messages.node_unreadable(name, why.why))
     # Status names a Node before the first change to it. Without one, nothing is left to undo.
     untouched = status.last_node is None and why.reason in _NEVER_HAD_ACCESS
@@ -108,6 +110,7 @@ def _unreadable(context: PlainContext, why: Unknown) -> Plan:
         plan,
         groups=groups_of(drop_finalizer(context) if untouched else None),
         machine_ready=ConditionState("Unknown", why.reason, why.why),
+        remedy=messages.close_by_hand(name) if context.keeps_host and not context.target.up else "",
         if_stalled=shared.RUN_DOCTOR,
     )
 
@@ -165,7 +168,7 @@ def _with_deletion_limited(context: PlainContext, plan: Plan) -> Plan:
         return attrs.evolve(plan, groups=(drop, *plan.groups))
     if drop in plan.groups and context.obs.failure is None:
         return plan
-    remedy = shared.stuck(shared.remove_finalizers("sm", meta.namespace, meta.name))
+    remedy = plan.remedy + shared.stuck(shared.remove_finalizers("sm", meta.namespace, meta.name))
     return attrs.evolve(plan, reason=reasons.FINALIZER_CLEANUP_TIMED_OUT, remedy=remedy, if_stalled="")
 
 

@@ -55,6 +55,11 @@ def node_unreadable(node: str, why: str) -> str:
     return f"Node {node} cannot be read: {why}"
 
 
+def close_by_hand(node: str) -> str:
+    drain = f"kubectl drain {node} --ignore-daemonsets"
+    return f". To give the host back by hand: {close_command([node])} && {drain}"
+
+
 # Opening
 
 

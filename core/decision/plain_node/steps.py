@@ -125,7 +125,8 @@ def _cordoned(context: PlainContext, node: NodeView, step: NodeStep) -> bool | N
     """
     if step is NodeStep.CLOSE:
         return None if node.unschedulable else True
-    stays = step is NodeStep.CLAIM or (step is NodeStep.RETURN and context.obs.had_placed)
+    needed = context.obs.had_placed or not has_taint(node)
+    stays = step is NodeStep.CLAIM or (step is NodeStep.RETURN and needed)
     return False if has_our_cordon(node) and not stays else None
 
 

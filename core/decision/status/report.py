@@ -147,7 +147,8 @@ def _join_history(
     """
     stored = context.status
     failed = stored.failed_joins
-    if created is not None and created != stored.last_scheduled_time:
+    # A Node that is open at first sight counts as lent, also if it is only drained.
+    if created is not None and created != stored.last_scheduled_time and context.target.up:
         failed = (failed or 0) + 1
     if created is None or not ready or not failed:
         return stored.last_join, failed

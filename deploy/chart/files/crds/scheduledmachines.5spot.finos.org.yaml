@@ -330,14 +330,14 @@ spec:
                   message: write a whole number and one of s, m, h, at most 24h, such as 90s, 5m or 2h
                 default: 5m
               onDrainTimeout:
-                description: 'After nodeDrainTimeout, if pods are left: delete the machine anyway (Force), or wait (Hold).'
+                description: 'After nodeDrainTimeout, if pods are left: end them and give the host back (Force), or wait (Hold).'
                 type: string
                 enum:
                 - Force
                 - Hold
                 default: Force
               killSwitch:
-                description: true deletes the machine at once, without a drain, whatever else is set.
+                description: true gives the host back at once, without a drain, whatever else is set.
                 type: boolean
                 default: false
               killIfCommands:
@@ -871,7 +871,7 @@ spec:
                     format: date-time
                     maxLength: 35
                   runningPods:
-                    description: 'Pods that end only with the reset of the host: those of DaemonSets, static ones, and those that were terminating already.'
+                    description: 'Pods that the reclaim does not end: those of DaemonSets, static ones, and those that were terminating already. With Cluster API, the reset of the host ends them.'
                     type: array
                     items:
                       type: string
