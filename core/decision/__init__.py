@@ -11,7 +11,7 @@ built and a `plan.py` is made. Each folder answers one question, and has its wor
 * `plain_node/`: how is a plain Node, that of `spec.node`, opened and closed?
 * `status/`: what do the conditions, Events and metrics report?
 
-`ways.py` chooses between `cluster_api/` and `plain_node/`. `want/`, `reclaim/` and `node/` hold for both
+`ways.py` chooses between `cluster_api/` and `plain_node/`. The other folders and `gate.py` hold for both
 ways, and import neither. Only `cluster_api/` deletes a Machine or a Node. `lending.py` says whether a host is
 lent, and whether its owner waits; `returned.py` what follows when the owner has it back.
 Values that live for one decision are not frozen, for speed.
