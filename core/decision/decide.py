@@ -8,6 +8,7 @@ import attrs
 
 from fivespot.core.api.machine_status import Manner, ScheduledMachineStatus, Shutdown
 from fivespot.core.api.reasons import (
+    CLOSED_TAINT_REMOVED,
     HOST_UNREACHABLE,
     LENT_TOO_LONG,
     NODE_LEFT_CLOSED,
@@ -153,8 +154,10 @@ def _store_status_first(
     if not plan.groups or context.obs.failure is not None:
         return True
     if context.machine.intent.kill_switch:
-        # A controller that takes over reads the kill switch again, and emits its Event.
-        return _OF_THE_MACHINE(context.status) != _OF_THE_MACHINE(status)
+        # A controller that takes over reads the kill switch again, and emits its Event. A taint that is set
+        # again leaves no trace.
+        erased = any(event.reason == CLOSED_TAINT_REMOVED for event in events)
+        return erased or _OF_THE_MACHINE(context.status) != _OF_THE_MACHINE(status)
     # The report of a late removal must not delay it further.
     if any(event.severity is EventType.WARNING and event.reason != LENT_TOO_LONG for event in events):
         return True

@@ -55,7 +55,8 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> PlainContext:
     lent = opened or (is_lent(status) and since is not None and (node is None or untainted))
     verdict, spot, facts = targets.facts_of(obs, now, policy, requested, begun=begun, lent=lent)
     target = targets.target_of(facts)
-    draining = not target.up and status.shutdown is not None and has_begun(status.shutdown)
+    removal = None if target.up else status.shutdown
+    draining = removal is not None and node is not None and has_begun(removal, node)
     return PlainContext(
         obs=obs,
         now=now,

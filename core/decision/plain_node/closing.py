@@ -43,7 +43,7 @@ def plan_closing(context: PlainContext, node: NodeView) -> Plan:
     if shutdown.started_at is None or context.paused_by is not None:
         return not_begun(context, shutdown)
     close = steps.close(context, node)
-    if context.status.shutdown is None or (close and not has_begun(context.status.shutdown)):
+    if context.status.shutdown is None or (close and not has_begun(context.status.shutdown, node)):
         text = messages.closing(node.name, context.target.why)
         return leaving(context, shutdown, reasons.GRACE_PERIOD_ACTIVE, text, required(*close))
     if not close:
@@ -53,11 +53,10 @@ def plan_closing(context: PlainContext, node: NodeView) -> Plan:
     return attrs.evolve(plan, groups=(best_effort(*close), *plan.groups))
 
 
-def has_begun(shutdown: Shutdown) -> bool:
-    """Whether a removal has closed the Node, and has counted its pods since."""
-    return bool(shutdown.cordoned) or (
-        shutdown.manner is Manner.GRACEFUL and shutdown.remaining_pods is not None
-    )
+def has_begun(shutdown: Shutdown, node: NodeView) -> bool:
+    """Whether a removal has closed the Node. An urgent one may have only cordoned it."""
+    signs = shutdown.remaining_pods is not None or steps.has_our_cordon(node)
+    return bool(shutdown.cordoned) or (shutdown.manner is Manner.GRACEFUL and signs)
 
 
 def _drain(context: PlainContext, shutdown: Shutdown, node: NodeView) -> Plan:

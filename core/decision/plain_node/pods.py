@@ -48,17 +48,17 @@ def next_ends(
     """Return what ends the unwanted pods now, and when to look again."""
     ends: list[EvictPod | DeletePod] = [*cut_short(context, node)]
     pods, now = unwanted(context), context.removal_time
+    wakes = [_deadline(context, pod) for pod in pods]
     if urgent:
         uids = {pod.uid for pod in pods}
         ends += [each for each in pod_deletions(context, node) if each.uid in uids]
-        wakes = [at for pod, at in stop_times(context) if pod.uid in uids]
+        wakes += [at for pod, at in stop_times(context) if pod.uid in uids]
     else:
-        wakes = []
         for pod in pods:
             deadline, returning = _deadline(context, pod), back_off(context, pod, LONGEST_WAIT)
             drain = drain_of(node, [pod], (), deadline=deadline, now=now, returning=returning)
             ends += overdue_deletions(drain, node) if now >= deadline else evictions(context, drain, node)
-            wakes += [deadline, *(entry.evicted_at for entry in returning)]
+            wakes += [entry.evicted_at for entry in returning]
     return ends, [later(at, context.obs.clock_set_by) for at in wakes]
 
 
