@@ -182,3 +182,18 @@ async def test_connection_ends_with_the_last_machine(here: Lab) -> None:
     await here.rest(120)
     assert not here.child.streams
     assert here.condition("ChildClusterReachable")["message"].endswith("it does not exist")
+
+
+@pytest.mark.quick(0)
+@story_of_a_lab
+async def test_restart_in_a_deleted_namespace_names_the_remedy(here: Lab) -> None:
+    desk = Desk(here, plain=True)
+    await here.live()
+    await desk.employ()
+    await here.die()
+    _delete_namespace(here)
+    _delete_role(here)
+    await here.live()
+    await here.rest(30)
+    assert desk.is_lent
+    assert f"kubectl drain {DESK}" in here.status()["message"]
