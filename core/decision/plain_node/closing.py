@@ -44,7 +44,8 @@ def plan_closing(context: PlainContext, node: NodeView) -> Plan:
         return not_begun(context, shutdown)
     close = steps.close(context, node)
     if context.status.shutdown is None or (close and not has_begun(context.status.shutdown, node)):
-        text = messages.closing(node.name, context.target.why)
+        unanswered = context.target.decider is Decider.NEVER_RESOLVED
+        text = messages.closing(node.name, context.verdict.message if unanswered else context.target.why)
         return leaving(context, shutdown, reasons.GRACE_PERIOD_ACTIVE, text, required(*close))
     if not close:
         return _drain(context, shutdown, node)
@@ -83,7 +84,7 @@ def _awaits_answer(context: PlainContext, step: DrainStep, node: NodeView) -> Pl
         return None
     if context.removal_time >= (until := later(started, min(STALE_GRACE, (deadline - started) / 2))):
         return None
-    text = messages.closing(node.name, messages.awaits_answer(context.target.why))
+    text = messages.closing(node.name, messages.awaits_answer(context.verdict.message))
     return leaving(context, step.shutdown, reasons.GRACE_PERIOD_ACTIVE, text, wakes=(until,))
 
 

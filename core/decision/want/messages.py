@@ -83,4 +83,4 @@ def last_answer_counts(why: str, active: bool, provider: str | None) -> str:  # 
 
 
 def never_answered(why: str) -> str:
-    return f"{why}; without any answer yet, no loan begins"
+    return f"{why}; without any answer yet, the machine stays as it is"
