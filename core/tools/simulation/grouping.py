@@ -15,15 +15,15 @@ import attrs
 from fivespot.core.api import reasons
 from fivespot.core.api.common import Condition
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
-from fivespot.core.api.machine_status import ScheduledMachineStatus, Shutdown
+from fivespot.core.api.machine_status import ScheduledMachineStatus
 from fivespot.core.decision.cluster_api.spec_check import blocks_creation
 from fivespot.core.decision.observation import MachineView
-from fivespot.core.names import CAPI_GROUP, MACHINE_GROUP
 from fivespot.core.tools.fleet import Machine
 from fivespot.core.tools.simulation.history import reason_of
 from fivespot.core.tools.simulation.plain_nodes import is_left_alone
 from fivespot.core.tools.simulation.script.effects import edited_hosts
 from fivespot.core.tools.simulation.script.events import ScriptEvent, Verb
+from fivespot.core.tools.simulation.shortcuts import GROUPED, may_decide
 
 MESSAGE: Final = "{MESSAGE#}"
 _NODE: Final = "{NODE#}"
@@ -40,6 +40,14 @@ _OF_THE_PAST: Final = (
     "observed_generation", "return_deadline",
 )  # fmt: skip
 """Fields of status that differ from machine to machine, but change no phase of a simulated one."""
+_OF_THE_DRAIN: Final[Mapping[str, Any]] = {
+    **dict.fromkeys(("started_at", "drain_deadline", "deadline", "drained_at", "remaining_pods")),
+    "cordoned": False,
+    "blocked_by": (),
+}
+_OF_EVENT: Final = attrgetter(
+    *attrs.fields_dict(ScriptEvent).keys() - {"index", "at", "target", "timezone", "spec"}
+)
 _REFERENCES: Final = ("machine_ref", "bootstrap_ref", "infrastructure_ref", "node_ref")
 _LONG_AGO: Final = datetime(2000, 1, 1, tzinfo=UTC)
 
@@ -101,7 +109,7 @@ def group_machines(machines: Sequence[Machine], script: Script) -> list[MachineG
     edited = {_host(it, host) for it in machines for host in edited_hosts(it.view, script.get(it.key, ()))}
     alike: dict[Hashable, list[_Rows]] = {}
     for host, sharing in by_host.items():
-        if host in edited or any(_has_own_future(it.view) for it in sharing):
+        if host in edited or any(_has_own_future(it.view, script.get(it.key, ())) for it in sharing):
             alike[host] = [[[it] for it in sharing]]
         else:
             fingerprints, rows = _rows(sharing, script)
@@ -173,11 +181,13 @@ def _member(machine: Machine, words: Mapping[str, str]) -> Member:
     return Member(machine=machine, words=words, message=message, reason=reason_of(status))
 
 
-def _has_own_future(view: MachineView) -> bool:
-    """Return whether a machine has timers or faults of its own, or a host that is no plain word."""
+def _has_own_future(view: MachineView, events: Sequence[ScriptEvent]) -> bool:
+    """Return whether a machine has its own timers or faults, an unlisted field, or a host of odd letters."""
     status = view.status
     return bool(
         view.spec is None
+        or not GROUPED.covers(view.spec)
+        or not all(GROUPED.covers_edit(it.spec) for it in events)
         or view.metadata.deleting
         or (status.reclaim and status.reclaim.state)
         or (status.provisioning and status.provisioning.not_before)
@@ -190,11 +200,9 @@ def _has_own_future(view: MachineView) -> bool:
 def _fingerprint(machine: Machine, events: Sequence[ScriptEvent]) -> Hashable:
     """Return all that the phases of a machine depend on, except its name and the times of its events."""
     view, meta = machine.view, machine.view.metadata
-    annotations = frozenset(
-        it for it in meta.annotations.items() if MACHINE_GROUP in it[0] or CAPI_GROUP in it[0]
-    )
+    annotations = frozenset(it for it in meta.annotations.items() if may_decide(it[0]))
     # Earlier reclaims lengthen the hold after a new one.
-    script = (view.status.reclaim, *[(it.verb, it.reason, repr(it.spec)) for it in events])
+    script = (view.status.reclaim, *[(_OF_EVENT(it), repr(it.spec)) for it in events])
     return (
         (meta.namespace, meta.finalizers, annotations, machine.cluster, bool(view.host)),
         (_DECIDING(view.spec), _status_as(view, "", reclaim=None), script if events else None),
@@ -218,7 +226,7 @@ def _status_as(view: MachineView, name: str, **changes: Any) -> ScheduledMachine
         changes["provisioning"] = attrs.evolve(status.provisioning, started_at=None)
     if status.shutdown is not None:
         # A simulated Node has no pods, so no drain comes near its deadline.
-        changes["shutdown"] = Shutdown(cause=status.shutdown.cause, manner=status.shutdown.manner)
+        changes["shutdown"] = attrs.evolve(status.shutdown, **_OF_THE_DRAIN)
     if status.lent_since is not None:
         changes["lent_since"] = _LONG_AGO
     # Only a refusal is read from the conditions.

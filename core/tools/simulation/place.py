@@ -9,11 +9,12 @@ from fivespot.core.api.machine_status import ScheduledMachineStatus
 from fivespot.core.decision.actions import Decision
 from fivespot.core.decision.phase import Phase, may_follow
 from fivespot.core.errors import FivespotError
-from fivespot.core.names import LEAVES_AT, OVERRIDE
+from fivespot.core.names import LEAVES_AT
 from fivespot.core.reconcile.memory import Memory
 from fivespot.core.tools.simulation.fake_cluster import FakeCluster
 from fivespot.core.tools.simulation.history import GivenNotice, History, Transition, cause_of, reason_of
 from fivespot.core.tools.simulation.schedules import ProviderKey, SimulatedProvider
+from fivespot.core.tools.simulation.shortcuts import may_copy_windows
 
 
 class InvariantBroken(FivespotError):  # noqa: N818 - a fact about a run
@@ -77,16 +78,12 @@ class Place:
 
         `scripted`: the script has further events for the machine or its provider.
         """
-        machine = self.fake.machine
-        # An override, or a hold after a reclaim, ends independently of the provider's answers.
-        settled = not (self.under_way or OVERRIDE in machine.metadata.annotations or machine.status.reclaim)
-        # A notice is timed from the end of a window, and the windows differ in length.
-        noticed = machine.spec is not None and machine.spec.notice is not None
+        disturbed = self.under_way or scripted or self.shares_host or answering.outages
         known = self.history.answered(
             now,
             self.fake,
             active=answering.status.active,
-            settled=settled and not (noticed or scripted or self.shares_host or answering.outages),
+            settled=not disturbed and may_copy_windows(self.fake.machine),
             until=answering.wake_at if answering.schedule is not None else None,
         )
         if known is None:

@@ -20,10 +20,10 @@ from tests.support.sizes import seeds
 START = datetime(2026, 11, 30, 11, 5, tzinfo=UTC)
 
 
-def checked(fleet, start=START, script=()):
-    """Return the run of a fleet, after comparing it with a world that has every machine."""
-    run = simulate(fleet, start=start, end=start + timedelta(days=2), script=script)
-    world = World.of(fleet, start)
+def checked(fleet, start=START, script=(), *, length=timedelta(days=2), delays=None):
+    """Return the run of a fleet, after comparing it with a world that takes no shortcut."""
+    run = simulate(fleet, start=start, end=start + length, script=script, delays=delays)
+    world = World.of(fleet, start, delays=delays)
     for place in world.places.values():
         place.shares_host = True
     world.run(run.end, read_script(script, fleet, start))

@@ -1,0 +1,96 @@
+"""The fields of a spec that the shortcuts of a simulation are known to be right for (ADR/0012).
+
+A machine with any other field is simulated alone, and reconciled at each answer. So a new field is slow until
+it is listed here, but never wrong.
+"""
+
+from collections.abc import Collection, Iterator, Mapping
+from typing import Any, Final
+
+import attrs
+
+from fivespot.core.api.machine_spec import ScheduledMachineSpec
+from fivespot.core.api.schema import Schema, schema_of
+from fivespot.core.decision.observation import MachineView
+from fivespot.core.names import CAPI_GROUP, MACHINE_GROUP, PAUSED
+
+SAME_IN_EACH_WINDOW: Final = (
+    "schedule.apiVersion", "schedule.kind", "schedule.name", "enabled", "killSwitch", "node.name",
+    "clusterName", "version", "failureDomain", "machineTemplate.labels", "machineTemplate.annotations",
+    *(
+        f"{embedded}.{field}"
+        for embedded in ("bootstrapSpec", "infrastructureSpec")
+        for field in ("apiVersion", "kind", "metadata.labels", "metadata.annotations", "spec")
+    ),
+    "priority", "gracefulShutdownTimeout", "nodeDrainTimeout", "onDrainTimeout", "killIfCommands",
+    "reclaim.rejoinAfter", "reclaim.rejoin", "reclaim.ownerFirst", "reclaim.requireAgent", "reclaim.onUnlock",
+    "nodeTaints.key", "nodeTaints.value", "nodeTaints.effect",
+    "kubeconfigSecretRef.name", "kubeconfigSecretRef.key",
+)  # fmt: skip
+"""Their effect depends on nothing but the time since the provider's answer: not on the length of a window,
+the date, earlier windows or the machine's name."""
+SAME_FOR_EACH_MACHINE: Final = (*SAME_IN_EACH_WINDOW, "notice")
+"""Their effect does not depend on the machine's name, labels or past. A notice counts from the end."""
+
+
+@attrs.frozen
+class _Path:
+    """A field without parts: its names in a manifest and in the model, from the spec down."""
+
+    names: tuple[str, ...] = ()
+    attributes: tuple[str, ...] = ()
+
+
+def _paths(schema: Schema, above: _Path) -> Iterator[_Path]:
+    if not (parts := (schema.item or schema).properties):
+        yield above
+    for name, part in parts.items():
+        yield from _paths(part, _Path((*above.names, name), (*above.attributes, part.attribute)))
+
+
+FIELDS: Final = {".".join(it.names): it for it in _paths(schema_of(ScheduledMachineSpec), _Path())}
+"""Each field of the spec, by a name such as `reclaim.rejoin`."""
+
+
+class FieldList:
+    """Some fields of the spec."""
+
+    def __init__(self, listed: Collection[str]) -> None:
+        self._others = [path for name, path in FIELDS.items() if name not in listed]
+
+    def covers(self, spec: ScheduledMachineSpec | None) -> bool:
+        """Return whether a spec has no other field. A default of `30m` counts; false or `[]` does not."""
+        return not any(_has(spec, path.attributes) for path in self._others)
+
+    def covers_edit(self, patch: Mapping[str, Any]) -> bool:
+        """Return whether a merge patch of the spec cannot set another field."""
+        return not any(path.names[0] in patch for path in self._others)
+
+
+def _has(value: Any, attributes: tuple[str, ...]) -> bool:
+    if isinstance(value, tuple):
+        return any(_has(item, attributes) for item in value)
+    if value is None or (found := getattr(value, attributes[0])) is None:
+        return False
+    if attributes[1:]:
+        return _has(found, attributes[1:])
+    return bool(found) or found != attrs.fields_dict(type(value))[attributes[0]].default
+
+
+GROUPED: Final = FieldList(SAME_FOR_EACH_MACHINE)
+_COPIED: Final = FieldList(SAME_IN_EACH_WINDOW)
+
+
+def may_decide(annotation: str) -> bool:
+    """Return whether a decision may read the annotation with this key: ours, and those of Cluster API."""
+    return MACHINE_GROUP in annotation or CAPI_GROUP in annotation
+
+
+def may_copy_windows(machine: MachineView) -> bool:
+    """Return whether nothing about a machine can make one window differ from the last one."""
+    # An override, or a hold after a reclaim, ends independently of the provider's answers.
+    return (
+        machine.status.reclaim is None
+        and all(key == PAUSED or not may_decide(key) for key in machine.metadata.annotations)
+        and _COPIED.covers(machine.spec)
+    )
