@@ -22,6 +22,7 @@ HOURS = 8
 DELAYS = Delays(provision=timedelta(seconds=40), join=timedelta(seconds=20), remove=timedelta(seconds=45))
 TOLERANCE = timedelta(seconds=2)
 SCHEDULES = sized(2, 3)
+OF_CLUSTER_API = ("clusterName", "bootstrapSpec", "infrastructureSpec")
 
 
 def windows(chance, schedule):
@@ -45,6 +46,13 @@ def desk(chance, name, schedule, host):
     )
 
 
+def plain(chance, name, schedule, node):
+    """A `desk` with spec.node instead of the fields for Cluster API."""
+    made = desk(chance, name, schedule, "")
+    spec = {key: value for key, value in made["spec"].items() if key not in OF_CLUSTER_API}
+    return made | {"spec": spec | {"node": {"name": node}}}
+
+
 def random_fleet(chance):
     schedules = [
         builders.provider("TimeBasedSpotSchedule", f"s{n}", timezone="UTC", windows=windows(chance, n))
@@ -53,6 +61,10 @@ def random_fleet(chance):
     machines = [desk(chance, f"shared-{n}", n, "192.0.2.200") for n in range(2)]
     machines += [
         desk(chance, f"own-{n}", chance.randrange(SCHEDULES), f"192.0.2.{n + 1}") for n in range(sized(1, 3))
+    ]
+    # In the full size, the last machine names the Node of the first one, and is refused.
+    machines += [
+        plain(chance, f"plain-{n}", chance.randrange(SCHEDULES), f"pc-{n % 2}") for n in range(sized(1, 3))
     ]
     cluster = {"apiVersion": "cluster.x-k8s.io/v1beta2", "kind": "Cluster", "metadata": {"name": "paused"}}
     return [*schedules, *machines, cluster | {"spec": {"paused": True}}]
@@ -64,8 +76,9 @@ def random_script(chance, names):
     for quarter in sorted(chance.sample(range(4 * HOURS - 1), 14)):
         name, schedule = chance.choice(names), chance.randrange(SCHEDULES)
         edits = [{"killSwitch": chance.random() < 0.4}, {"enabled": chance.random() < 0.6}]
-        if name.startswith("own"):
+        if not name.startswith("shared"):
             edits += [{"schedule": builders.reference(f"s{schedule}")}]
+        if name.startswith("own"):
             edits += [{"infrastructureSpec": {"spec": {"address": f"198.51.100.{quarter + 1}"}}}]
         events = [
             {"reclaim": name},

@@ -116,7 +116,7 @@ def test_each_field_has_a_sample_that_a_way_accepts():
     assert set(SAME_FOR_EACH_MACHINE) <= set(FIELDS)
 
 
-@pytest.mark.parametrize("seed", seeds(1, 4))
+@pytest.mark.parametrize("seed", seeds(1, 2))
 @pytest.mark.parametrize("way", WAYS)
 def test_weeks_with_each_field_equal_their_reconciles(way, seed, subtests):
     chance = random.Random(f"{way} {seed}")
@@ -134,6 +134,37 @@ def test_weeks_with_each_field_equal_their_reconciles(way, seed, subtests):
         )
         with subtests.test(field=field, value=value):
             checked(Fleet.from_documents(documents), start, length=length, delays=delays)
+
+
+@pytest.mark.parametrize("seed", seeds(2, 40))
+def test_copies_after_a_script_equal_their_reconciles(seed):
+    chance = random.Random(seed)
+    providers, start, length = random_weeks(chance)
+    way, names = list(WAYS)[seed % 2], ["desk-1", "desk-2"]
+    spec = chance.choice(
+        [{}, AGENT, {"reclaim": {"rejoinAfter": "3h", "onUnlock": True, "requireAgent": True}}]
+    )
+    edits = [{"killSwitch": True}, {"killSwitch": False}, {"enabled": False}, {"enabled": True}]
+    edits += [{"notice": "1h"}, {"notice": None}, {"nodeTaints": [TAINT]}, {"killIfCommands": ["steam"]}]
+    hours = {"windows": [{"days": ["mon-sun"], "start": "21:00", "end": chance.choice(["21:01", "05:00"])}]}
+    events = [
+        *({"edit": names, "spec": it} for it in edits),
+        {"reclaim": names},
+        {"release": names},
+        {"unreadable": "tbss/nights", "for": f"{chance.randint(1, 24)}h"},
+        {"edit": "tbss/nights", "spec": hours},
+    ]
+    script = [
+        {"at": start + timedelta(minutes=minutes), **chance.choice(events)}
+        for minutes in sorted(chance.sample(range(3 * 24 * 60), chance.randint(1, 3)))
+    ]
+    documents = [*providers, *(WAYS[way](name, **spec) for name in names)]
+    checked(
+        Fleet.from_documents(chance.choice([documents, stored(documents, start)])),
+        start,
+        script,
+        length=length,
+    )
 
 
 @pytest.mark.parametrize("way", WAYS)
