@@ -7,75 +7,48 @@ little of it. No module may be named like an exported function: importing it wou
 import importlib
 from typing import TYPE_CHECKING
 
+# For type checkers, which cannot follow `_HOMES`. `as` tells them that a name is public.
 if TYPE_CHECKING:
-    from fivespot.core.decision.actions import Decision, Event, Group
-    from fivespot.core.decision.decide import decide
-    from fivespot.core.decision.knowledge import Absent, Present, Unknown
-    from fivespot.core.decision.observation import Observation
-    from fivespot.core.decision.phase import Phase
-    from fivespot.core.decision.policy import Policy
-    from fivespot.core.decision.want.target import Step, Target
-    from fivespot.core.decision.want.verdict import Verdict
-    from fivespot.core.deprecated.pace import Pace
-    from fivespot.core.errors import FivespotError, InvalidSpec
-    from fivespot.core.schedule import Interval, Schedule, compile_schedule
-    from fivespot.core.tools.explanation import Answer, Explanation, answers, explain, verdicts
-    from fivespot.core.tools.fleet import Fleet, Machine, Problem, Provider
-    from fivespot.core.tools.linting import Finding, Level, lint
-    from fivespot.core.tools.simulation.delays import Delays
-    from fivespot.core.tools.simulation.history import Change
-    from fivespot.core.tools.simulation.results import (
-        AnswerInterval,
-        MachineStory,
-        PhaseInterval,
-        ProviderStory,
-        Run,
-    )
-    from fivespot.core.tools.simulation.run import simulate
-    from fivespot.core.tools.simulation.script.events import ScriptEvent
-
-__all__ = [
-    "Absent",
-    "Answer",
-    "AnswerInterval",
-    "Change",
-    "Decision",
-    "Delays",
-    "Event",
-    "Explanation",
-    "Finding",
-    "FivespotError",
-    "Fleet",
-    "Group",
-    "Interval",
-    "InvalidSpec",
-    "Level",
-    "Machine",
-    "MachineStory",
-    "Observation",
-    "Pace",
-    "Phase",
-    "PhaseInterval",
-    "Policy",
-    "Present",
-    "Problem",
-    "Provider",
-    "ProviderStory",
-    "Run",
-    "Schedule",
-    "ScriptEvent",
-    "Step",
-    "Target",
-    "Unknown",
-    "Verdict",
-    "answers",
-    "compile_schedule",
-    "decide",
-    "explain",
-    "lint",
-    "simulate",
-    "verdicts",
-]
+    from fivespot.core.decision.actions import Decision as Decision
+    from fivespot.core.decision.actions import Event as Event
+    from fivespot.core.decision.actions import Group as Group
+    from fivespot.core.decision.decide import decide as decide
+    from fivespot.core.decision.knowledge import Absent as Absent
+    from fivespot.core.decision.knowledge import Present as Present
+    from fivespot.core.decision.knowledge import Unknown as Unknown
+    from fivespot.core.decision.observation import Observation as Observation
+    from fivespot.core.decision.phase import Phase as Phase
+    from fivespot.core.decision.policy import Policy as Policy
+    from fivespot.core.decision.want.target import Step as Step
+    from fivespot.core.decision.want.target import Target as Target
+    from fivespot.core.decision.want.verdict import Verdict as Verdict
+    from fivespot.core.deprecated.pace import Pace as Pace
+    from fivespot.core.errors import FivespotError as FivespotError
+    from fivespot.core.errors import InvalidSpec as InvalidSpec
+    from fivespot.core.schedule import Interval as Interval
+    from fivespot.core.schedule import Schedule as Schedule
+    from fivespot.core.schedule import compile_schedule as compile_schedule
+    from fivespot.core.tools.explanation import Answer as Answer
+    from fivespot.core.tools.explanation import Explanation as Explanation
+    from fivespot.core.tools.explanation import answers as answers
+    from fivespot.core.tools.explanation import explain as explain
+    from fivespot.core.tools.explanation import verdicts as verdicts
+    from fivespot.core.tools.fleet import Fleet as Fleet
+    from fivespot.core.tools.fleet import Machine as Machine
+    from fivespot.core.tools.fleet import Problem as Problem
+    from fivespot.core.tools.fleet import Provider as Provider
+    from fivespot.core.tools.linting import Finding as Finding
+    from fivespot.core.tools.linting import Level as Level
+    from fivespot.core.tools.linting import lint as lint
+    from fivespot.core.tools.simulation.delays import Delays as Delays
+    from fivespot.core.tools.simulation.history import Change as Change
+    from fivespot.core.tools.simulation.results import AnswerInterval as AnswerInterval
+    from fivespot.core.tools.simulation.results import MachineStory as MachineStory
+    from fivespot.core.tools.simulation.results import PhaseInterval as PhaseInterval
+    from fivespot.core.tools.simulation.results import ProviderStory as ProviderStory
+    from fivespot.core.tools.simulation.results import Run as Run
+    from fivespot.core.tools.simulation.run import simulate as simulate
+    from fivespot.core.tools.simulation.script.events import ScriptEvent as ScriptEvent
 
 _HOMES = {
     "decision.actions": ("Decision", "Event", "Group"),
@@ -99,6 +72,8 @@ _HOMES = {
     "tools.simulation.script.events": ("ScriptEvent",),
 }
 _HOME = {name: f"{__name__}.{home}" for home, names in _HOMES.items() for name in names}
+if not TYPE_CHECKING:
+    __all__ = list(_HOME)
 
 
 def __getattr__(name: str) -> object:
@@ -110,4 +85,4 @@ def __getattr__(name: str) -> object:
 
 
 def __dir__() -> list[str]:
-    return sorted({*globals(), *__all__})
+    return sorted({*globals(), *_HOME})

@@ -11,7 +11,7 @@ from fivespot.cli.options.election import lease_options
 from fivespot.cli.options.groups import group_options
 from fivespot.cli.output import echo_json, echo_yaml, output_option
 from fivespot.cli.terminal import progress
-from fivespot.cli.views.words import finding_as_json
+from fivespot.cli.views.words import finding_as_json, mark_of
 from fivespot.core.names import LEADER_LEASE
 from fivespot.core.text import counted
 from fivespot.core.tools.doctor.checks import Diagnosis, Grade
@@ -19,8 +19,6 @@ from fivespot.core.tools.doctor.checks import Diagnosis, Grade
 if TYPE_CHECKING:
     from fivespot.adapters.kube.doctor.examination import Section
     from fivespot.core.api.allowed import AllowedGroups
-
-_MARKS = {Grade.OK: "ok  ", Grade.WARNING: "warn", Grade.FAILED: "FAIL"}
 
 
 @click.command("doctor")
@@ -115,7 +113,7 @@ def command(
 def _lines(section: "Section") -> Iterator[str]:
     yield section.title
     for finding in section.findings:
-        yield f"  {_MARKS[finding.level]}  {finding.subject}: {finding.message}"
+        yield f"  {mark_of(finding.level)[0]}  {finding.subject}: {finding.message}"
         if finding.fix:
             yield f"        fix: {finding.fix}"
 

@@ -4,7 +4,7 @@ import shutil
 import sys
 from collections.abc import Callable, Iterator, Sequence
 from datetime import datetime
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, assert_never
 
 import attrs
 import click
@@ -202,27 +202,38 @@ def _last_answer(explained: Explanation) -> str:
 
 def _next(explained: Explanation, instant: str | None) -> str:
     """Return what will change the decision, and when."""
-    provider = explained.provider or "the provider"
-    if explained.target.decider is Decider.RECLAIM:
-        namespace, _, name = explained.machine.partition("/")
-        when = ", ".join(filter(None, ("at the next window" if explained.rejoin else None, instant)))
-        by_itself = f"released {when}, or " if when else "released "
-        return f"{by_itself}with: {release_command(namespace, name)}"
-    if instant is not None and explained.target.decider is Decider.OVERRIDE:
-        return f"{provider} decides again {instant}"
-    if instant is not None:
-        return f"{'down' if explained.target.up else 'up'} {instant}"
-    return {
-        Decider.DELETED: "nothing: it is being deleted",
-        Decider.KILL_SWITCH: "when spec.killSwitch is set to false",
-        Decider.DISABLED: "when spec.enabled is set to true",
-        Decider.CLUSTER_DELETING: "nothing: its Cluster is being deleted",
-        Decider.OVERRIDE: f"when the annotation {OVERRIDE} is removed",
-        Decider.PROVIDER: f"unknown: {provider} announces no change",
-        Decider.HELD: f"when {provider} "
-        f"{'stops changing its answer' if explained.verdict.resolved else 'can be read again'}",
-        Decider.NEVER_RESOLVED: f"when {provider} can be read",
-    }[explained.target.decider]
+    provider, decider = explained.provider or "the provider", explained.target.decider
+    match decider:
+        case Decider.DELETED:
+            return "nothing: it is being deleted"
+        case Decider.KILL_SWITCH:
+            return "when spec.killSwitch is set to false"
+        case Decider.RECLAIM:
+            return _release(explained, instant)
+        case Decider.DISABLED:
+            return "when spec.enabled is set to true"
+        case Decider.CLUSTER_DELETING:
+            return "nothing: its Cluster is being deleted"
+        case Decider.OVERRIDE:
+            removed = f"when the annotation {OVERRIDE} is removed"
+            return f"{provider} decides again {instant}" if instant else removed
+        case Decider.PROVIDER:
+            change = f"{'down' if explained.target.up else 'up'} {instant}"
+            return change if instant else f"unknown: {provider} announces no change"
+        case Decider.HELD:
+            ends = "stops changing its answer" if explained.verdict.resolved else "can be read again"
+            return f"when {provider} {ends}"
+        case Decider.NEVER_RESOLVED:
+            return f"when {provider} can be read"
+        case _:
+            assert_never(decider)
+
+
+def _release(explained: Explanation, instant: str | None) -> str:
+    namespace, _, name = explained.machine.partition("/")
+    when = ", ".join(filter(None, ("at the next window" if explained.rejoin else None, instant)))
+    by_itself = f"released {when}, or " if when else "released "
+    return f"{by_itself}with: {release_command(namespace, name)}"
 
 
 def _notice(notice: Notice | None, instant: Callable[[datetime], str]) -> Iterator[tuple[str, str]]:

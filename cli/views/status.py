@@ -11,17 +11,16 @@ from rich.text import Text
 
 from fivespot.cli.output import columns, span
 from fivespot.cli.views.symbols import legend
-from fivespot.cli.views.words import amount, finding_as_json, moment, name_ranges
+from fivespot.cli.views.words import amount, finding_as_json, mark_of, moment, name_ranges
 from fivespot.core.instant import format_instant
 from fivespot.core.text import counted, one_line
-from fivespot.core.tools.doctor.checks import Diagnosis, Grade
+from fivespot.core.tools.doctor.checks import Diagnosis
 from fivespot.core.tools.views.activity import Activity
 from fivespot.core.tools.views.overview import FORECAST, Overview
 from fivespot.core.tools.views.timelines import machine_hours, main_zone
 
 _CHANGES: Final = 5
 _INDENT: Final = " " * 8
-_LEVELS: Final = {Grade.FAILED: ("FAIL", "bold red"), Grade.WARNING: ("warn", "yellow")}
 _MINUTE: Final = timedelta(minutes=1)
 
 
@@ -63,7 +62,7 @@ def _findings(
         lines = textwrap.wrap(
             message, max(width - len(_INDENT), 1), break_long_words=False, break_on_hyphens=False
         )
-        yield Text.assemble("  ", mark or _LEVELS[finding.level], "  ", f"\n{_INDENT}".join(lines))
+        yield Text.assemble("  ", mark or mark_of(finding.level), "  ", f"\n{_INDENT}".join(lines))
         # The remedy stays on one line, so that its command can be copied.
         yield Text(f"{_INDENT}fix: {one_line(finding.fix)}", "cyan")
 

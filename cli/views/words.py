@@ -2,12 +2,12 @@
 
 from collections.abc import Collection, Iterable
 from datetime import date, datetime
-from typing import Final
+from typing import Final, assert_never
 
 import click
 
 from fivespot.core.text import one_line
-from fivespot.core.tools.doctor.checks import Diagnosis
+from fivespot.core.tools.doctor.checks import Diagnosis, Grade
 from fivespot.core.zones import zone
 
 _SHORTEST_RANGE: Final = 3
@@ -67,3 +67,16 @@ def warn_unchecked(findings: Iterable[Diagnosis]) -> None:
 def _split(name: str) -> tuple[str, str]:
     stem = name.rstrip("0123456789")
     return stem, name[len(stem) :]
+
+
+def mark_of(grade: Grade) -> tuple[str, str]:
+    """Return the four letters before a finding, and their colour."""
+    match grade:
+        case Grade.OK:
+            return "ok  ", ""
+        case Grade.WARNING:
+            return "warn", "yellow"
+        case Grade.FAILED:
+            return "FAIL", "bold red"
+        case _:
+            assert_never(grade)

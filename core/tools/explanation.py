@@ -29,8 +29,9 @@ from fivespot.core.errors import InvalidSpec
 from fivespot.core.instant import require_aware
 from fivespot.core.names import FINALIZER, RECLAIM_HOLD
 from fivespot.core.reconcile.hosts import killed_by
-from fivespot.core.tools.fleet import Fleet, Machine
+from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.provider_tree import Branch, provider_tree
+from fivespot.core.tools.selection import UnknownMachine, one_called
 from fivespot.core.tools.simulation.periods import next_window
 from fivespot.core.tools.simulation.plain_nodes import is_left_alone
 from fivespot.core.tools.simulation.schedules import ProviderKey
@@ -95,13 +96,13 @@ class Explanation:
     @property
     def until(self) -> datetime | None:
         """When the deciding answer ends by itself; None if it lasts until a person or provider acts."""
-        if self.target.decider is Decider.PROVIDER:
-            return self.next_transition
-        if self.target.decider is Decider.OVERRIDE:
-            return self.target.until
-        if self.target.decider is Decider.RECLAIM and self.stored.reclaim is not None:
-            return self.rejoins_at or self.stored.reclaim.hold_until
-        return None
+        match self.target.decider:
+            case Decider.PROVIDER:
+                return self.next_transition
+            case Decider.RECLAIM if self.stored.reclaim is not None:
+                return self.rejoins_at or self.stored.reclaim.hold_until
+            case _:
+                return self.target.until
 
 
 @attrs.frozen(kw_only=True)
@@ -202,7 +203,10 @@ def explain(fleet: Fleet, machine: str, at: datetime, *, stored: bool = False) -
         InvalidSpec: no machine has this name, or several namespaces have one.
         TypeError: `at` is naive.
     """
-    found = find(fleet, machine)
+    try:
+        found = one_called(fleet, machine)
+    except UnknownMachine as error:
+        raise InvalidSpec("machine", machine, error.remedy) from error
     world = _world(attrs.evolve(fleet, machines=fleet.sharing_host(found)), require_aware(at), stored=stored)
     killer = killed_by(found.view, [each.view for each in fleet.machines])
     explanation, schedule = _placed(world, found.key, killer, stored=stored), found.view.intent.schedule
@@ -257,16 +261,6 @@ def _answer(world: World, key: ProviderKey, at: datetime) -> Answer:
         machines=len(world.references.get(key, ())),
         why=(ready.message if ready is not None else None) or "",
     )
-
-
-def find(fleet: Fleet, name: str) -> Machine:
-    """Return the machine NAME or NAMESPACE/NAME. Raise InvalidSpec if there is none, or more than one."""
-    matches = fleet.called(name)
-    if not matches:
-        raise InvalidSpec("machine", name, fleet.suggest_names(name))
-    if len(matches) > 1:
-        raise InvalidSpec("machine", name, f"say which: {', '.join(sorted(m.key for m in matches))}")
-    return matches[0]
 
 
 def _world(fleet: Fleet, at: datetime, *, stored: bool) -> World:

@@ -5,7 +5,7 @@ For `uninstall`, a machine is the stored object: one that cannot be decoded must
 
 from collections.abc import Mapping, Sequence
 from datetime import datetime
-from typing import Any, Literal
+from typing import Any, Literal, assert_never
 
 from fivespot.core.api import reasons
 from fivespot.core.api.codec import encode
@@ -180,6 +180,17 @@ def what_stays(machine: Mapping[str, Any]) -> str:
 
 def why_overruled(machine: MachineView, now: datetime) -> str | None:
     """Return why a machine stays out, whatever its override and its provider say; None if they decide."""
-    ordinary = (Decider.OVERRIDE, Decider.PROVIDER, Decider.HELD, Decider.NEVER_RESOLVED)
     target = way_of(machine).context_of(Observation(machine=machine), now, DEFAULT_POLICY).target
-    return None if target.decider in ordinary else target.why
+    match target.decider:
+        case Decider.OVERRIDE | Decider.PROVIDER | Decider.HELD | Decider.NEVER_RESOLVED:
+            return None
+        case (
+            Decider.DELETED
+            | Decider.KILL_SWITCH
+            | Decider.RECLAIM
+            | Decider.DISABLED
+            | Decider.CLUSTER_DELETING
+        ):
+            return target.why
+        case _:
+            assert_never(target.decider)

@@ -10,7 +10,11 @@ from fivespot.core.tools.simulation.schedules import Providers
 
 
 class UnknownMachine(FivespotError):  # noqa: N818 - a fact about the name
-    """No machine has a name, or machines in several namespaces have it."""
+    """No machine has a name, or machines in several namespaces have it. `remedy` ends the message."""
+
+    def __init__(self, problem: str, remedy: str = "") -> None:
+        super().__init__(problem + remedy)
+        self.remedy = remedy
 
 
 @attrs.frozen(kw_only=True)
@@ -61,15 +65,15 @@ def one_called(fleet: Fleet, name: str) -> Machine:
     """Return the machine `NAME` or `NAMESPACE/NAME`. Raise UnknownMachine if there is none, or several."""
     machines = _called(fleet, name)
     if len(machines) > 1:
-        message = f"{name!r} is in several namespaces; say which: {listed([one.key for one in machines], 10)}"
-        raise UnknownMachine(message)
+        keys = listed(sorted(one.key for one in machines), 10)
+        raise UnknownMachine(f"{name!r} is in several namespaces; ", f"say which: {keys}")
     return machines[0]
 
 
 def _called(fleet: Fleet, name: str) -> tuple[Machine, ...]:
     machines = fleet.called(name)
     if not machines:
-        raise UnknownMachine(f"{name!r}: {fleet.suggest_names(name)}")
+        raise UnknownMachine(f"{name!r}: ", fleet.suggest_names(name))
     return machines
 
 

@@ -25,6 +25,7 @@ def test_type_checkers_see_the_same_imports() -> None:
         for node in ast.walk(tree)
         if isinstance(node, ast.ImportFrom) and str(node.module).startswith("fivespot.core")
         for alias in node.names
+        if alias.asname == alias.name
     }
     assert seen == fivespot.core._HOME
     assert set(seen) == set(fivespot.core.__all__)

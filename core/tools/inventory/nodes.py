@@ -4,12 +4,15 @@ import hashlib
 from collections.abc import Mapping, Sequence
 from typing import Any, Final
 
+import attrs
+
 from fivespot.core.api.allowed import AllowedGroups
+from fivespot.core.api.common import Metadata
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plain_node import messages
-from fivespot.core.decision.plain_node.consent import why_never_lent
+from fivespot.core.decision.plain_node.consent import refusal, why_never_lent
 from fivespot.core.errors import FivespotError
-from fivespot.core.names import CLAIMED_BY, CLOSED_TAINT, CONSENT
+from fivespot.core.names import CLOSED_TAINT, CONSENT
 from fivespot.core.text import listed
 from fivespot.core.tools.fleet import Document, Fleet, Origin
 from fivespot.core.tools.inventory.pattern import FleetPattern, with_value
@@ -67,9 +70,9 @@ def consent_notes(nodes: Sequence[NodeView], namespace: str) -> list[str]:
     flag = f"--register-with-taints={CLOSED_TAINT}:NoSchedule"
     notes = [f"start each kubelet with {flag}, or a Node that registers anew is open"]
     for node in nodes:
-        first = node.annotations.get(CLAIMED_BY, "")
-        if first.startswith(f"{namespace}/") and first != f"{namespace}/{machine_name(node.name)}":
-            notes.append(messages.claimed(node.name, first))
+        consenting = attrs.evolve(node, labels={**node.labels, CONSENT: namespace})
+        if refused := refusal(Metadata(name=machine_name(node.name), namespace=namespace), consenting):
+            notes.append(refused.message)
     consents = {node.name: node.labels.get(CONSENT) for node in nodes}
     if taken := [f"{name} ({other})" for name, other in consents.items() if other and other != namespace]:
         notes.append(f"the next command takes these Nodes from another namespace: {listed(taken, 20)}")

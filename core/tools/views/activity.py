@@ -1,7 +1,7 @@
 """The phases in the words of the views. Unlike phases, they tell a reclaimed machine from a disabled one."""
 
 from enum import Enum
-from typing import Final
+from typing import Final, assert_never
 
 from fivespot.core.api.machine_status import Decider
 from fivespot.core.decision.phase import Phase
@@ -22,16 +22,31 @@ class Activity(Enum):
 
 
 WANTED: Final = frozenset({Activity.JOINING, Activity.LENT})
-_OF_PHASE: Final = {
-    Phase.ACTIVE.value: Activity.LENT,
-    Phase.PENDING.value: Activity.JOINING,
-    Phase.SHUTTING_DOWN.value: Activity.LEAVING,
-    Phase.INACTIVE.value: Activity.NOT_LENT,
-    Phase.EMERGENCY_REMOVE.value: Activity.RECLAIMED,
-    Phase.DISABLED.value: Activity.DISABLED,
-    Phase.TERMINATED.value: Activity.KILLED,
-    Phase.ERROR.value: Activity.ERROR,
-}
+
+
+def _activity(phase: Phase) -> Activity:
+    match phase:
+        case Phase.ACTIVE:
+            return Activity.LENT
+        case Phase.PENDING:
+            return Activity.JOINING
+        case Phase.SHUTTING_DOWN:
+            return Activity.LEAVING
+        case Phase.INACTIVE:
+            return Activity.NOT_LENT
+        case Phase.EMERGENCY_REMOVE:
+            return Activity.RECLAIMED
+        case Phase.DISABLED:
+            return Activity.DISABLED
+        case Phase.TERMINATED:
+            return Activity.KILLED
+        case Phase.ERROR:
+            return Activity.ERROR
+        case _:
+            assert_never(phase)
+
+
+_OF_PHASE: Final = {phase.value: _activity(phase) for phase in Phase}
 
 
 def activity_of(phase: str | None, decided_by: str | None) -> Activity:

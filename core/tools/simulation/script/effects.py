@@ -2,7 +2,7 @@
 
 import contextlib
 from collections.abc import Iterable, Iterator, Mapping
-from typing import Any
+from typing import Any, assert_never
 
 import attrs
 
@@ -39,17 +39,28 @@ def change_machine(fake: FakeCluster, event: ScriptEvent) -> str:
     machine = fake.machine
     if fake.gone:
         return "the machine is deleted"
-    if event.verb is Verb.RECLAIM:
-        return _request(fake, event)
-    if event.verb is Verb.EDIT:
-        fake.machine = _edited(machine, event)
-        if fake.machine.intent.cluster_name != machine.intent.cluster_name:
-            fake.cluster = Present(ClusterView())
-    elif hold := reclaimed(machine):
-        annotations = {**machine.metadata.annotations, RECLAIM_RELEASE: hold.release}
-        fake.machine = attrs.evolve(machine, metadata=attrs.evolve(machine.metadata, annotations=annotations))
-    else:
+    match event.verb:
+        case Verb.RECLAIM:
+            return _request(fake, event)
+        case Verb.RELEASE:
+            return _release(fake)
+        case Verb.EDIT:
+            fake.machine = _edited(machine, event)
+            if fake.machine.intent.cluster_name != machine.intent.cluster_name:
+                fake.cluster = Present(ClusterView())
+            return ""
+        case Verb.UNREADABLE | Verb.READABLE | Verb.ANSWER:
+            return "this is no provider"
+        case _:
+            assert_never(event.verb)
+
+
+def _release(fake: FakeCluster) -> str:
+    machine = fake.machine
+    if not (hold := reclaimed(machine)):
         return "no reclaim keeps the machine out at this time"
+    annotations = {**machine.metadata.annotations, RECLAIM_RELEASE: hold.release}
+    fake.machine = attrs.evolve(machine, metadata=attrs.evolve(machine.metadata, annotations=annotations))
     return ""
 
 
@@ -123,13 +134,18 @@ def change_provider(simulated: SimulatedProvider, event: ScriptEvent) -> None:
     Raises:
         InvalidSpec: a cluster would refuse the edit.
     """
-    if event.verb is Verb.EDIT:
-        body = _patched(simulated.provider.body, event, DEFAULT_GROUPS)
-        simulated.provider = attrs.evolve(simulated.provider, body=body)
-        simulated.logic = answering(simulated.provider).logic
-        simulated.generation += 1
-    elif event.verb is Verb.ANSWER:
-        simulated.set_answer(event.at, active=event.active)
-    else:
-        simulated.outages += 1 if event.verb is Verb.UNREADABLE else -1
+    match event.verb:
+        case Verb.EDIT:
+            body = _patched(simulated.provider.body, event, DEFAULT_GROUPS)
+            simulated.provider = attrs.evolve(simulated.provider, body=body)
+            simulated.logic = answering(simulated.provider).logic
+            simulated.generation += 1
+        case Verb.ANSWER:
+            simulated.set_answer(event.at, active=event.active)
+        case Verb.UNREADABLE | Verb.READABLE:
+            simulated.outages += 1 if event.verb is Verb.UNREADABLE else -1
+        case Verb.RECLAIM | Verb.RELEASE:
+            return  # events of machines
+        case _:
+            assert_never(event.verb)
     simulated.disturbed = True
