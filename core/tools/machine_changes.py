@@ -22,6 +22,7 @@ from fivespot.core.decision.policy import DEFAULT_POLICY
 from fivespot.core.decision.reading.fields import condition_in, part, text_of
 from fivespot.core.decision.reclaim.manual import node_to_ask, reclaimed
 from fivespot.core.decision.want.override import Override, override_of
+from fivespot.core.decision.want.target import Target
 from fivespot.core.decision.ways import way_of
 from fivespot.core.errors import FivespotError
 from fivespot.core.names import CLAIMED_BY, FINALIZER, ORPHAN, OVERRIDE
@@ -180,7 +181,7 @@ def what_stays(machine: Mapping[str, Any]) -> str:
 
 def why_overruled(machine: MachineView, now: datetime) -> str | None:
     """Return why a machine stays out, whatever its override and its provider say; None if they decide."""
-    target = way_of(machine).context_of(Observation(machine=machine), now, DEFAULT_POLICY).target
+    target: Target = way_of(machine).context_of(Observation(machine=machine), now, DEFAULT_POLICY).target
     match target.decider:
         case Decider.OVERRIDE | Decider.PROVIDER | Decider.HELD | Decider.NEVER_RESOLVED:
             return None

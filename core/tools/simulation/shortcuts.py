@@ -48,8 +48,10 @@ def _paths(schema: Schema, above: _Path) -> Iterator[_Path]:
         yield from _paths(part, _Path((*above.names, name), (*above.attributes, part.attribute)))
 
 
-FIELDS: Final = {".".join(it.names): it for it in _paths(schema_of(ScheduledMachineSpec), _Path())}
-"""Each field of the spec, by a name such as `reclaim.rejoin`."""
+FIELDS: Final = {
+    ".".join(it.names): it for it in _paths(schema_of(ScheduledMachineSpec), _Path()) if it.names[0] != "kata"
+}
+"""Each field that a valid spec can have, by a name such as `reclaim.rejoin`."""
 
 
 class FieldList:

@@ -70,7 +70,6 @@ NEEDS = {
     **{name: {"nodeTaints": [TAINT]} for name in FIELDS if name.startswith("nodeTaints.")},
 }
 """What else a spec needs to be valid with a field."""
-USABLE = [name for name in FIELDS if not name.startswith("kata.")]
 CLOCK_CHANGES = [
     ("Europe/Zurich", datetime(2026, 3, 29, tzinfo=UTC)),
     ("America/New_York", datetime(2026, 11, 1, tzinfo=UTC)),
@@ -111,7 +110,7 @@ def random_weeks(chance):
 
 
 def test_each_field_has_a_sample_that_a_way_accepts():
-    assert list(SAMPLES) == USABLE
+    assert set(SAMPLES) == set(FIELDS), "give each field of the spec a value in SAMPLES"
     assert [field for field in SAMPLES if not ways_with(field)] == []
     assert set(SAME_FOR_EACH_MACHINE) <= set(FIELDS)
 
