@@ -14,7 +14,6 @@ from fivespot.core.reconcile.memory import Memory
 from fivespot.core.tools.simulation.fake_cluster import FakeCluster
 from fivespot.core.tools.simulation.history import GivenNotice, History, Transition, cause_of, reason_of
 from fivespot.core.tools.simulation.schedules import ProviderKey, SimulatedProvider
-from fivespot.core.tools.simulation.shortcuts import may_copy_windows
 
 
 class InvariantBroken(FivespotError):  # noqa: N818 - a fact about a run
@@ -28,6 +27,7 @@ class Place:
     Attributes:
         under_way: the number of pending events of Cluster API for it.
         shares_host: whether its phases depend on another machine's.
+        may_copy: `may_copy_windows` of the machine, since its last change.
         same_node: the keys of the machines that name its Node in `spec.node`.
         ignored: for each event of the script so far, why it had no effect; empty if it had one.
     """
@@ -39,6 +39,7 @@ class Place:
     wake: datetime | None = None
     under_way: int = 0
     shares_host: bool = False
+    may_copy: bool = False
     same_node: tuple[str, ...] = ()
     ignored: list[str] = attrs.field(factory=list)
     memory: Memory = attrs.field(factory=Memory)
@@ -83,7 +84,7 @@ class Place:
             now,
             self.fake,
             active=answering.status.active,
-            settled=not disturbed and may_copy_windows(self.fake.machine),
+            settled=self.may_copy and not disturbed,
             until=answering.wake_at if answering.schedule is not None else None,
         )
         if known is None:

@@ -30,6 +30,7 @@ from fivespot.core.tools.simulation.plain_nodes import by_node, node_of
 from fivespot.core.tools.simulation.schedules import ProviderKey, Providers
 from fivespot.core.tools.simulation.script.effects import change_machine, change_provider
 from fivespot.core.tools.simulation.script.events import ScriptEvent, Verb
+from fivespot.core.tools.simulation.shortcuts import may_copy_windows
 
 _AT_ONCE: Final = Delays(provision=timedelta(), join=timedelta(), remove=timedelta())
 _PASSES: Final = 64
@@ -229,7 +230,8 @@ class World:
         self._due.update(dict.fromkeys(sorted(keys)))
 
     def _index(self, place: Place) -> None:
-        """Report a changed machine to the hosts, as the controller's watch does."""
+        """Note a changed machine, and report it to the hosts, as the controller's watch does."""
+        place.may_copy = may_copy_windows(place.fake.machine)
         self._views[place.key] = place.fake.machine
         if place.fake.gone:
             del self._views[place.key]
