@@ -28,7 +28,7 @@ from fivespot.core.decision.reclaim.manual import release_command
 from fivespot.core.decision.reclaim.request import repeats_of
 from fivespot.core.instant import format_instant
 from fivespot.core.names import LEADER_LEASE, OVERRIDE
-from fivespot.core.text import counted, one_line
+from fivespot.core.text import counted, listed, one_line
 from fivespot.core.tools.explanation import Explanation, explain
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.selection import Selection, UnknownMachine, one_called
@@ -154,6 +154,7 @@ def _as_lines(explained: Explanation, timezone: str, warnings: Sequence[str]) ->
             "unknown: it has no status" if phase is None else f"{phase.value}, according to its status",
         ),
         ("node", explained.node),
+        ("", "" if explained.node_report == waiting else explained.node_report),
         ("provider", _provider(explained)),
         ("", tree.why if tree and explained.verdict.resolved and not tree.members else ""),
         ("", f"since {instant(explained.since)}" if explained.since is not None else ""),
@@ -272,6 +273,8 @@ def _reclaim(explained: Explanation, instant: Callable[[datetime], str]) -> Iter
     yield "reclaim", f"{state}: {reclaim.reason or 'no reason given'}"
     if reclaim.observed_at is not None:
         yield "", f"noticed {instant(reclaim.observed_at)}"
+    if reclaim.running_pods:
+        yield "", f"it has not ended these pods: {listed(reclaim.running_pods, 10)}"
     if repeats := repeats_of(reclaim):
         yield "", f"a repeated reclaim: rejoinAfter is doubled {counted(repeats, 'time')}, up to 24h"
 
@@ -312,4 +315,5 @@ def _as_json(explained: Explanation) -> dict[str, object]:
         ],
         **({"onUnlock": True} if explained.on_unlock else {}),
         **({"node": explained.node} if explained.node else {}),
+        **({"nodeReport": explained.node_report} if explained.node_report else {}),
     }

@@ -25,6 +25,8 @@ from fivespot.cli.options.selection import machines_argument, selection_options
 from fivespot.cli.output import columns, echo_json, instant_or_null, output_option
 from fivespot.cli.terminal import progress
 from fivespot.core.agent.node import request_patch
+from fivespot.core.api import reasons
+from fivespot.core.api.common import condition
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reclaim import messages
 from fivespot.core.decision.reclaim.manual import ReclaimedMachine, reclaimed, release_command
@@ -267,7 +269,12 @@ def _print_table(found: list[ReclaimedMachine]) -> None:
 
 
 def _print_running_pods(machine: MachineView) -> None:
-    if (out := reclaimed(machine)) is not None and (pods := out.running_pods):
+    if (out := reclaimed(machine)) is None:
+        return
+    # A hold begins before the kubelet of a plain Node has confirmed the end of its pods.
+    if found := condition(machine.status.conditions, reasons.NODE_UNDISTURBED):
+        click.echo(f"{machine.metadata.key}: {one_line(found.message)}", err=True)
+    if pods := out.running_pods:
         staying = f"these pods may still run on the closed Node: {listed(pods, 10)}"
         running = worded(machine, messages.running_until_reset(pods), staying)
         click.echo(f"{machine.metadata.key}: {one_line(running)}", err=True)

@@ -19,10 +19,10 @@ from fivespot.core.decision.reading.child_cluster import read_node
 from fivespot.core.text import counted, listed, one_line
 from fivespot.core.tools.machine_changes import (
     closed_node_notes,
+    deletion_warning,
     finalizer_patch,
     plain_node,
     propagation,
-    reset_warning,
     secret_of,
     what_stays,
 )
@@ -80,7 +80,7 @@ def command(yes: bool, timeout: timedelta, selection: Selection, output: str, cl
             count = counted(len(machines), "ScheduledMachine")
             # Before the deletion: it removes the conditions, also if the command fails afterwards.
             for machine in machines:
-                if warning := reset_warning(machine):
+                if warning := deletion_warning(machine):
                     click.echo(f"warning: {_name(machine)}: {one_line(warning)}", err=True)
             if not yes:
                 summary = f"Nothing was changed. --yes deletes {count}; what stays is in the last column."
@@ -99,7 +99,7 @@ def command(yes: bool, timeout: timedelta, selection: Selection, output: str, cl
     rows = [(_name(machine), _phase(machine), what_stays(machine)) for machine in machines]
     if output == "json":
         entries = [
-            {"machine": name, "phase": phase, "stays": stays, "warning": reset_warning(machine)}
+            {"machine": name, "phase": phase, "stays": stays, "warning": deletion_warning(machine)}
             for (name, phase, stays), machine in zip(rows, machines, strict=True)
         ]
         echo_json({"dryRun": not yes, "machines": entries})
@@ -182,6 +182,7 @@ async def _wait_for_nodes(
         # The next run does not see the machines that are gone by then.
         raise click.ClickException(
             f"these Nodes may still be open: {listed(sorted(map(plain_node, left)), 20)}\n"
+            "A machine also stays while its closed Node has pods.\n"
             f"Only the controller closes them; {_START}. Otherwise see `5spot explain {_name(left[0])}`.\n"
             "Do not delete the CRDs; run this command again. To open the Nodes for good after that:\n"
             f"  {open_command(sorted(set(map(plain_node, machines))))}"

@@ -87,6 +87,8 @@ class PageData:
         status, live = found.stored, self._overview.live
         if live and status.phase:
             lines.append(f"The cluster reports {status.phase}: {found.waiting}")
+        if live and found.node_report not in found.waiting:
+            lines.append(found.node_report)
         steps = (
             (step.decider.value, one_line(step.text, _LONGEST_TEXT), step.decider is found.target.decider)
             for step in found.steps

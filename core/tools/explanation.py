@@ -104,6 +104,12 @@ class Explanation:
             case _:
                 return self.target.until
 
+    @property
+    def node_report(self) -> str:
+        """What the stored status says about the pods, cordon or taints of a plain Node; empty if nothing."""
+        found = condition(self.stored.conditions, reasons.NODE_UNDISTURBED)
+        return found.message if found is not None else ""
+
 
 @attrs.frozen(kw_only=True)
 class Answer:

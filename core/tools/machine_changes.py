@@ -5,7 +5,7 @@ For `uninstall`, a machine is the stored object: one that cannot be decoded must
 
 from collections.abc import Mapping, Sequence
 from datetime import datetime
-from typing import Any, Literal, assert_never
+from typing import Any, Final, Literal, assert_never
 
 from fivespot.core.api import reasons
 from fivespot.core.api.codec import encode
@@ -26,6 +26,9 @@ from fivespot.core.decision.want.target import Target
 from fivespot.core.decision.ways import way_of
 from fivespot.core.errors import FivespotError
 from fivespot.core.names import CLAIMED_BY, FINALIZER, ORPHAN, OVERRIDE
+
+_OUTLASTING: Final = (reasons.PODS_WAIT_FOR_HOST, reasons.PODS_SPARED, reasons.NODE_OUT_OF_SERVICE)
+"""What the controller cannot end on a plain Node before it lets the machine go."""
 
 
 def override_patch(
@@ -146,6 +149,14 @@ def finalizer_patch(machine: Mapping[str, Any]) -> dict[str, Any] | None:
     # Kubernetes' own finalizer stays until no dependent names the object as its owner.
     kept = [entry for entry in meta["finalizers"] if entry != FINALIZER]
     return {"metadata": {"resourceVersion": meta["resourceVersion"], "finalizers": kept}}
+
+
+def deletion_warning(machine: Mapping[str, Any]) -> str:
+    """Return what a person has to see to after the deletion, when no condition reports it; may be empty."""
+    if not plain_node(machine):
+        return reset_warning(machine)
+    found = condition_in(part(machine, "status"), reasons.NODE_UNDISTURBED)
+    return text_of(found, "message") if text_of(found, "reason") in _OUTLASTING else ""
 
 
 def reset_warning(machine: Mapping[str, Any]) -> str:

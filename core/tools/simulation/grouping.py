@@ -12,15 +12,13 @@ from typing import Any, Final
 
 import attrs
 
-from fivespot.core.api import reasons
-from fivespot.core.api.common import Condition
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
 from fivespot.core.api.machine_status import ScheduledMachineStatus
 from fivespot.core.decision.cluster_api.spec_check import blocks_creation
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.tools.fleet import Machine
 from fivespot.core.tools.simulation.history import reason_of
-from fivespot.core.tools.simulation.plain_nodes import is_left_alone
+from fivespot.core.tools.simulation.plain_nodes import lasting_conditions
 from fivespot.core.tools.simulation.script.effects import edited_hosts
 from fivespot.core.tools.simulation.script.events import ScriptEvent, Verb
 from fivespot.core.tools.simulation.shortcuts import GROUPED, may_decide
@@ -229,6 +227,4 @@ def _status_as(view: MachineView, name: str, **changes: Any) -> ScheduledMachine
         changes["shutdown"] = attrs.evolve(status.shutdown, **_OF_THE_DRAIN)
     if status.lent_since is not None:
         changes["lent_since"] = _LONG_AGO
-    # Only a refusal is read from the conditions.
-    ready = (Condition(type=reasons.READY, status="False", reason=reason_of(status)),)
-    return attrs.evolve(status, conditions=ready if is_left_alone(view) else (), message=None, **changes)
+    return attrs.evolve(status, conditions=lasting_conditions(view), message=None, **changes)

@@ -1,10 +1,12 @@
 """The Nodes of `spec.node` at the start of a simulation or a sandbox."""
 
 from collections.abc import Iterable
+from typing import Final
 
 from fivespot.core import names
 from fivespot.core.api import reasons
-from fivespot.core.decision.observation import MachineView, NodeView
+from fivespot.core.api.common import Condition, condition
+from fivespot.core.decision.observation import FoundTaint, MachineView, NodeView
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.plain_node.consent import LEFT_ALONE
 from fivespot.core.decision.plain_node.steps import TAINT
@@ -12,10 +14,26 @@ from fivespot.core.instant import format_instant
 from fivespot.core.tools.fleet import Machine
 from fivespot.core.tools.simulation.history import reason_of
 
+_OUT_OF_SERVICE: Final = Condition(
+    type=reasons.NODE_UNDISTURBED, status="False", reason=reasons.NODE_OUT_OF_SERVICE
+)
+
 
 def is_left_alone(machine: MachineView) -> bool:
     """Whether the stored status says that the machine may not touch its Node. Only a person can end that."""
     return reason_of(machine.status) in LEFT_ALONE
+
+
+def lasting_conditions(machine: MachineView) -> tuple[Condition, ...]:
+    """Return the stored conditions that `node_of` reads, without messages and times. A person ends them."""
+    if is_left_alone(machine):
+        return (Condition(type=reasons.READY, status="False", reason=reason_of(machine.status)),)
+    return (_OUT_OF_SERVICE,) if _is_out_of_service(machine) else ()
+
+
+def _is_out_of_service(machine: MachineView) -> bool:
+    found = condition(machine.status.conditions, reasons.NODE_UNDISTURBED)
+    return found is not None and found.reason == reasons.NODE_OUT_OF_SERVICE
 
 
 def by_node(machines: Iterable[Machine]) -> list[list[Machine]]:
@@ -39,13 +57,16 @@ def node_of(machine: MachineView) -> NodeView | None:
     if reason_of(status) == reasons.NODE_NOT_FOUND:
         return None
     since = {names.LENT_SINCE: format_instant(status.lent_since)} if status.lent_since else {}
+    taints = [] if since and status.phase == Phase.ACTIVE.value else [TAINT]
+    if _is_out_of_service(machine):
+        taints.append(FoundTaint(key=names.OUT_OF_SERVICE, effect="NoExecute"))
     return NodeView(
         name=name,
         uid=f"node-{name}",
         resource_version="1",
         system_uuid=f"system-{name}",
         ready=True,
-        taints=() if since and status.phase == Phase.ACTIVE.value else (TAINT,),
+        taints=tuple(taints),
         # Every refusal has the same phases as a missing consent.
         labels={} if is_left_alone(machine) else {names.CONSENT: meta.namespace},
         annotations={names.CLAIMED_BY: meta.key, **since},

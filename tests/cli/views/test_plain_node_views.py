@@ -44,6 +44,24 @@ def test_views_say_nothing_of_cluster_api(server: FakeApi, tmp_path: Path) -> No
     assert "desk-1 should be lent (Node pc-1)." in run("status", "-o", "html").out
 
 
+@pytest.mark.parametrize("reason", ["PodsWaitForHost", "NodeOutOfService"])
+def test_views_repeat_the_report_on_a_closed_node(
+    reason: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("FIVESPOT_KUBECONFIG", str(tmp_path / "kubeconfig"))
+    toggle, held = stored([builders.manual(), reclaimed(DESKS[0])], datetime.now(UTC))
+    report = {"type": "NodeUndisturbed", "status": "False", "reason": reason, "message": "as-reported"}
+    held["status"]["conditions"].append(held["status"]["conditions"][0] | report)
+    held["status"]["reclaim"]["runningPods"] = ["kube-system/cni"]
+    with serving([toggle, held], tmp_path / "kubeconfig"):
+        for line in ("status", "status -o html", "explain desk-1", "reclaim status", "uninstall"):
+            done = run(*line.split())
+            text = done.out + done.err
+            assert "as-reported" in text, done
+            assert "kube-system/cni" in text or line.startswith(("status", "uninstall")), done
+            assert "html" in line or not re.search(r"\breset\b", text), done
+
+
 def test_diff_refuses_an_edit_of_the_node(server: FakeApi, tmp_path: Path) -> None:
     new = written(tmp_path, builders.changed(DESKS[0], {"spec.node.name": "other"}))
     for done in (run("diff", new), run("diff", written(tmp_path, DESKS[0], name="old.yaml"), new)):

@@ -54,6 +54,15 @@ def test_stored_loans_of_different_ages_are_one_group():
     assert [change.at.hour for change in group[1].changes[:2]] == [18, 6]
 
 
+def test_node_that_is_out_of_service_stays_closed():
+    _, *machines = stored([nights(), *(plain_desk(f"desk-{n}") for n in range(3))], NOON)
+    for machine in machines[:2]:
+        report = {"type": "NodeUndisturbed", "status": "False", "reason": reasons.NODE_OUT_OF_SERVICE}
+        machine["status"]["conditions"].append(report)
+    run = checked(fleet_of(*machines), NOON)
+    assert ([it.hours_active for it in run.machines], len(run.groups)) == ([0, 0, 24], 2)
+
+
 def test_script_acts_on_each_machine_of_a_group():
     names = ["desk-1", "desk-2"]
     script = [
