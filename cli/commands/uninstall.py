@@ -19,10 +19,11 @@ from fivespot.core.decision.reading.child_cluster import read_node
 from fivespot.core.text import counted, listed, one_line
 from fivespot.core.tools.machine_changes import (
     closed_node_notes,
-    deletion_warning,
     finalizer_patch,
+    node_warning,
     plain_node,
     propagation,
+    reset_warning,
     secret_of,
     what_stays,
 )
@@ -80,7 +81,7 @@ def command(yes: bool, timeout: timedelta, selection: Selection, output: str, cl
             count = counted(len(machines), "ScheduledMachine")
             # Before the deletion: it removes the conditions, also if the command fails afterwards.
             for machine in machines:
-                if warning := deletion_warning(machine):
+                if warning := reset_warning(machine) or node_warning(machine):
                     click.echo(f"warning: {_name(machine)}: {one_line(warning)}", err=True)
             if not yes:
                 summary = f"Nothing was changed. --yes deletes {count}; what stays is in the last column."
@@ -99,7 +100,8 @@ def command(yes: bool, timeout: timedelta, selection: Selection, output: str, cl
     rows = [(_name(machine), _phase(machine), what_stays(machine)) for machine in machines]
     if output == "json":
         entries = [
-            {"machine": name, "phase": phase, "stays": stays, "warning": deletion_warning(machine)}
+            {"machine": name, "phase": phase, "stays": stays, "warning": reset_warning(machine)}
+            | ({"nodeReport": report} if (report := node_warning(machine)) else {})
             for (name, phase, stays), machine in zip(rows, machines, strict=True)
         ]
         echo_json({"dryRun": not yes, "machines": entries})

@@ -151,10 +151,8 @@ def finalizer_patch(machine: Mapping[str, Any]) -> dict[str, Any] | None:
     return {"metadata": {"resourceVersion": meta["resourceVersion"], "finalizers": kept}}
 
 
-def deletion_warning(machine: Mapping[str, Any]) -> str:
-    """Return what a person has to see to after the deletion, when no condition reports it; may be empty."""
-    if not plain_node(machine):
-        return reset_warning(machine)
+def node_warning(machine: Mapping[str, Any]) -> str:
+    """Return the problem of a plain Node that outlasts the machine and its conditions; empty if none does."""
     found = condition_in(part(machine, "status"), reasons.NODE_UNDISTURBED)
     return text_of(found, "message") if text_of(found, "reason") in _OUTLASTING else ""
 
