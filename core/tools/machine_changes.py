@@ -5,7 +5,7 @@ For `uninstall`, a machine is the stored object: one that cannot be decoded must
 
 from collections.abc import Mapping, Sequence
 from datetime import datetime
-from typing import Any, Literal
+from typing import Any, Final, Literal, assert_never
 
 from fivespot.core.api import reasons
 from fivespot.core.api.codec import encode
@@ -22,9 +22,13 @@ from fivespot.core.decision.policy import DEFAULT_POLICY
 from fivespot.core.decision.reading.fields import condition_in, part, text_of
 from fivespot.core.decision.reclaim.manual import node_to_ask, reclaimed
 from fivespot.core.decision.want.override import Override, override_of
+from fivespot.core.decision.want.target import Target
 from fivespot.core.decision.ways import way_of
 from fivespot.core.errors import FivespotError
 from fivespot.core.names import CLAIMED_BY, FINALIZER, ORPHAN, OVERRIDE
+
+_OUTLASTING: Final = (reasons.PODS_WAIT_FOR_HOST, reasons.PODS_SPARED, reasons.NODE_OUT_OF_SERVICE)
+"""What the controller cannot end on a plain Node before it lets the machine go."""
 
 
 def override_patch(
@@ -147,6 +151,12 @@ def finalizer_patch(machine: Mapping[str, Any]) -> dict[str, Any] | None:
     return {"metadata": {"resourceVersion": meta["resourceVersion"], "finalizers": kept}}
 
 
+def node_warning(machine: Mapping[str, Any]) -> str:
+    """Return the problem of a plain Node that outlasts the machine and its conditions; empty if none does."""
+    found = condition_in(part(machine, "status"), reasons.NODE_UNDISTURBED)
+    return text_of(found, "message") if text_of(found, "reason") in _OUTLASTING else ""
+
+
 def reset_warning(machine: Mapping[str, Any]) -> str:
     """Return why the host may keep its kubelet; empty if there is no sign of that.
 
@@ -180,6 +190,17 @@ def what_stays(machine: Mapping[str, Any]) -> str:
 
 def why_overruled(machine: MachineView, now: datetime) -> str | None:
     """Return why a machine stays out, whatever its override and its provider say; None if they decide."""
-    ordinary = (Decider.OVERRIDE, Decider.PROVIDER, Decider.HELD, Decider.NEVER_RESOLVED)
-    target = way_of(machine).context_of(Observation(machine=machine), now, DEFAULT_POLICY).target
-    return None if target.decider in ordinary else target.why
+    target: Target = way_of(machine).context_of(Observation(machine=machine), now, DEFAULT_POLICY).target
+    match target.decider:
+        case Decider.OVERRIDE | Decider.PROVIDER | Decider.HELD | Decider.NEVER_RESOLVED:
+            return None
+        case (
+            Decider.DELETED
+            | Decider.KILL_SWITCH
+            | Decider.RECLAIM
+            | Decider.DISABLED
+            | Decider.CLUSTER_DELETING
+        ):
+            return target.why
+        case _:
+            assert_never(target.decider)

@@ -9,7 +9,7 @@ from fivespot.core.api.machine_status import ScheduledMachineStatus
 from fivespot.core.decision.actions import Decision
 from fivespot.core.decision.phase import Phase, may_follow
 from fivespot.core.errors import FivespotError
-from fivespot.core.names import LEAVES_AT, OVERRIDE
+from fivespot.core.names import LEAVES_AT
 from fivespot.core.reconcile.memory import Memory
 from fivespot.core.tools.simulation.fake_cluster import FakeCluster
 from fivespot.core.tools.simulation.history import GivenNotice, History, Transition, cause_of, reason_of
@@ -27,6 +27,7 @@ class Place:
     Attributes:
         under_way: the number of pending events of Cluster API for it.
         shares_host: whether its phases depend on another machine's.
+        may_copy: `may_copy_windows` of the machine, since its last change.
         same_node: the keys of the machines that name its Node in `spec.node`.
         ignored: for each event of the script so far, why it had no effect; empty if it had one.
     """
@@ -38,6 +39,7 @@ class Place:
     wake: datetime | None = None
     under_way: int = 0
     shares_host: bool = False
+    may_copy: bool = False
     same_node: tuple[str, ...] = ()
     ignored: list[str] = attrs.field(factory=list)
     memory: Memory = attrs.field(factory=Memory)
@@ -77,16 +79,12 @@ class Place:
 
         `scripted`: the script has further events for the machine or its provider.
         """
-        machine = self.fake.machine
-        # An override, or a hold after a reclaim, ends independently of the provider's answers.
-        settled = not (self.under_way or OVERRIDE in machine.metadata.annotations or machine.status.reclaim)
-        # A notice is timed from the end of a window, and the windows differ in length.
-        noticed = machine.spec is not None and machine.spec.notice is not None
+        disturbed = self.under_way or scripted or self.shares_host or answering.outages
         known = self.history.answered(
             now,
             self.fake,
             active=answering.status.active,
-            settled=settled and not (noticed or scripted or self.shares_host or answering.outages),
+            settled=self.may_copy and not disturbed,
             until=answering.wake_at if answering.schedule is not None else None,
         )
         if known is None:
