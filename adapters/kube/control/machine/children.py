@@ -7,29 +7,27 @@ A connection that exists by then stays for as long as a machine needs it to give
 import asyncio
 import functools
 import logging
-from collections.abc import Awaitable, Callable, Coroutine
+from collections.abc import Callable, Coroutine
 from typing import Any, Final
 
 import attrs
 
 from fivespot.adapters.clock import event_or_time
 from fivespot.adapters.kube.client.backoff import URGENT
-from fivespot.adapters.kube.client.errors import ApiError, Forbidden, Unauthorized
 from fivespot.adapters.kube.client.gateway import Gateway
-from fivespot.adapters.kube.client.kubeconfig import KubeconfigRejected
 from fivespot.adapters.kube.control.machine.authors import Authors
+from fivespot.adapters.kube.control.machine.child import Child, unreachable
 from fivespot.adapters.kube.control.machine.pacing import Pacing
 from fivespot.adapters.kube.control.machine.running_writes import RunningWrites
 from fivespot.adapters.kube.control.machine.secrets import ChildKey, SecretMissing, Secrets
-from fivespot.adapters.kube.control.streams import NODES, cached_view
-from fivespot.adapters.kube.runtime.reflector import Reflector
+from fivespot.adapters.kube.control.streams import NODES
 from fivespot.adapters.kube.runtime.watch_state import Key
 from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
 from fivespot.adapters.telemetry.metrics import Metrics
 from fivespot.core.api import reasons
-from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown
-from fivespot.core.decision.messages import LEND_NODES, PRINT_ROLES
-from fivespot.core.decision.observation import MachineView, NodeView
+from fivespot.core.decision.knowledge import Unknown
+from fivespot.core.decision.messages import PRINT_ROLES
+from fivespot.core.decision.observation import MachineView
 from fivespot.core.errors import FivespotError
 from fivespot.core.ports import Clock
 from fivespot.core.reconcile.access import KEPT
@@ -40,8 +38,6 @@ __all__ = ["OWN_CLUSTER", "Child", "ChildKey", "Children", "child_key", "unreach
 _LOG: Final = logging.getLogger(__name__)
 _SWAP: Final = 5.0
 """Seconds that a new connection gets to read the Nodes before it replaces the old one."""
-_SILENT: Final = 15.0
-"""Seconds for which the watch of Nodes may fail before the child cluster counts as unreachable."""
 _LISTEN: Final = 5.0
 """Seconds between checks whether a child cluster is silent. A check sends no request."""
 _LINGER: Final = 30.0
@@ -61,68 +57,6 @@ def child_key(machine: MachineView) -> ChildKey:
 def _shared_key(namespace: str, secret: str, entry: str) -> ChildKey:
     """Return one key for all machines of a cluster. It saves memory: indexes hold several per machine."""
     return ChildKey(namespace=namespace, secret=secret, entry=entry)
-
-
-@attrs.define(eq=False, repr=False)
-class Child:
-    """A child cluster: its client and its streams. `heard` is set once its Nodes have been read.
-
-    `own` says that it is the controller's own cluster.
-    """
-
-    gateway: Gateway
-    watches: Watches
-    heard: asyncio.Event
-    authors: Authors
-    own: bool = False
-
-    @property
-    def nodes(self) -> Reflector[Known[NodeView]] | None:
-        """Return the cache of Nodes; None until they are being read."""
-        return self.watches.reflector(NODES)
-
-    def named(self, name: str) -> Known[NodeView]:
-        """Return the cached Node of this name."""
-        return cached_view(nodes, None, name) if (nodes := self.nodes) is not None else Absent()
-
-    def matching(self, *tokens: str) -> list[NodeView]:
-        """Return the cached Nodes that have one of these tokens."""
-        if (nodes := self.nodes) is None:
-            return []
-        return [view.value for token in tokens for view in nodes.by_token(token) if isinstance(view, Present)]
-
-    @property
-    def silence(self) -> ApiError | None:
-        """Return the error that has lasted so long that the cache is not reliable; None without one."""
-        nodes = self.nodes
-        return nodes.failing if nodes is not None and nodes.failing_for > _SILENT else None
-
-    def unreadable(self, fault: FivespotError | None, otherwise: str) -> Unknown:
-        """Return Unknown, with the reason why a part of this cluster cannot be read, and the remedy."""
-        found = unreachable(fault, otherwise)
-        return attrs.evolve(found, why=found.why + self.remedy(fault))
-
-    def remedy(self, fault: FivespotError | None) -> str:
-        """Return the end of a fault's message: how to grant the permissions for the own cluster."""
-        # RBAC's message always has these words. Any other 403 comes from an admission plugin.
-        denied = isinstance(fault, Forbidden) and f'cannot {fault.asked.verb} resource "' in fault.message
-        return f"; to grant it: {LEND_NODES}" if self.own and denied else ""
-
-    async def close(self) -> None:
-        """Stop the streams and close the client."""
-        await self.watches.close()
-        await self.authors.close()
-        await self.gateway.close()
-
-    async def retire(self, written: Callable[[], Awaitable[None]]) -> None:
-        """Stop the streams, and close the client when `written` and its requests in flight have ended.
-
-        A cancelled request may still have been applied.
-        """
-        await self.watches.close()
-        await written()
-        await self.authors.close()
-        await self.gateway.retire()
 
 
 @attrs.define(kw_only=True, eq=False)
@@ -384,15 +318,3 @@ class Children:
         if not key.secret:
             raise SecretMissing("spec.kubeconfigSecretRef cannot be read")
         return self._secrets.text(key)
-
-
-def unreachable(fault: FivespotError | None, otherwise: str) -> Unknown:
-    """Return Unknown, with the reason why a child cluster, or a part of one, cannot be read."""
-    known = (
-        (SecretMissing, reasons.KUBECONFIG_MISSING),
-        (KubeconfigRejected, reasons.KUBECONFIG_REJECTED),
-        (Unauthorized, reasons.KUBECONFIG_REJECTED),
-        (Forbidden, reasons.PERMISSION_DENIED),
-    )
-    found = (reason for kind, reason in known if isinstance(fault, kind))
-    return Unknown(next(found, reasons.CHILD_CLUSTER_UNREACHABLE), str(fault or otherwise))
