@@ -8,7 +8,7 @@ import attrs
 
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.observation import FoundTaint, NodeView
-from fivespot.core.names import AGENT_HEARTBEAT, AGENT_LABEL, AGENT_LABEL_VALUE
+from fivespot.core.names import AGENT_LABEL, AGENT_LABEL_VALUE
 from fivespot.core.reconcile.outcome import StepFailed
 
 TOLERATED: Final = 3
@@ -21,8 +21,6 @@ _CALM: Final = 20.0
 """Seconds for which a write has to last before its report ends."""
 _KINDS: Final = ("taint", "cordon", "annotation", "label")
 """The most important first."""
-_OF_THE_AGENT: Final = frozenset({AGENT_HEARTBEAT, *act.NO_REQUEST})
-"""The agent writes these annotations in each loan, and we remove them."""
 
 NodeWrite: TypeAlias = (
     act.Cordon | act.Uncordon | act.SetTaints | act.SetLabels | act.LabelNode | act.ChangeNode
@@ -72,7 +70,7 @@ def changes_of(action: NodeWrite, node: NodeView) -> Changes:
             taints, cordoned = action.taints, action.cordoned
             labels, annotations = action.labels, action.annotations
     changes = {("label", key): value for key, value in labels.items()}
-    changes |= {("annotation", key): value for key, value in annotations.items() if key not in _OF_THE_AGENT}
+    changes |= {("annotation", key): value for key, value in annotations.items()}
     if cordoned is not None:
         changes["cordon", ""] = "true" if cordoned else None
     if taints is not None:

@@ -174,7 +174,7 @@ async def test_owner_does_not_wait_for_a_paced_write(here: Lab, *, plain: bool, 
     assert len(tool.times) - before < 30
 
 
-@pytest.mark.quick(1)
+@pytest.mark.quick(0)
 @both_ways
 @story_of_a_lab
 async def test_many_quick_loans_are_not_slowed_down(here: Lab, *, plain: bool) -> None:

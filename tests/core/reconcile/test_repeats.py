@@ -4,7 +4,7 @@ from random import Random
 
 import pytest
 
-from fivespot.core.decision.actions import NO_REQUEST, ChangeNode, Cordon, NodeStep, SetTaints
+from fivespot.core.decision.actions import Cordon, SetTaints
 from fivespot.core.decision.observation import FoundTaint, NodeView
 from fivespot.core.reconcile.repeats import Changes, NodeHistory, changes_of
 from tests.support.sizes import seeds
@@ -80,7 +80,3 @@ def test_only_our_own_changes_count() -> None:
     node = NodeView(name="desk", uid="u", taints=(theirs,))
     taint = SetTaints(node="desk", resource_version="1", taints=(theirs, ours), applied=())
     assert changes_of(taint, node) == {("taint", "b:NoSchedule"): ""}
-    lend = ChangeNode(
-        step=NodeStep.LEND, node="desk", resource_version="1", labels={}, annotations=NO_REQUEST
-    )
-    assert not changes_of(lend, node)
