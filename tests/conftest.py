@@ -5,12 +5,14 @@ from __future__ import annotations
 import gc
 import signal
 from collections import Counter
-from collections.abc import Iterator
-from itertools import groupby
+from collections.abc import Generator, Iterator
+from itertools import filterfalse, groupby
 from pathlib import Path
 
 import pytest
 
+from tests.support.site.choice import WAYS, alternating, chosen_for, is_excepted, twins
+from tests.support.site.way import Way
 from tests.support.sizes import FULL, SEED
 
 pytest_plugins = [
@@ -46,6 +48,18 @@ def pytest_configure(config: pytest.Config) -> None:
         config.option.loadscopereorder = False
 
 
+@pytest.fixture(params=WAYS, ids=lambda way: way.name)
+def way(request: pytest.FixtureRequest) -> type[Way]:
+    """The way of lending: the test runs once for each, and its site lends in that way."""
+    return request.param
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object]:
+    with chosen_for(item):
+        return (yield)
+
+
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
     """Do not import the slow folders only to deselect their tests: each worker would pay for it."""
     return (config.option.markexpr == "not slow" and collection_path.name in SLOW_FOLDERS) or None
@@ -54,6 +68,7 @@ def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
     """Mark the slow folders, and run each live file on one worker: its tests share servers."""
+    items[:] = filterfalse(is_excepted, items)
     if config.option.markexpr == "not slow" and not FULL:
         items[:] = _quick_cases(items)
     tests = Path(__file__).parent
@@ -79,9 +94,12 @@ def _start_long_groups_first(items: list[pytest.Item]) -> None:
 
 
 def _quick_cases(items: list[pytest.Item]) -> Iterator[pytest.Item]:
-    """Yield the items, but of a test with the marker `quick(n)` only n cases, from the first to the last."""
+    """Yield the items, but of a test with the marker `quick(n)` only n cases, from the first to the last.
+
+    Of a case that runs for both ways of lending, yield one way.
+    """
     for _, group in groupby(items, lambda item: item.nodeid.partition("[")[0]):
-        cases = list(group)
-        if (marker := cases[0].get_closest_marker("quick")) and (count := marker.args[0]) < len(cases):
+        cases = twins(list(group))
+        if (marker := cases[0][0].get_closest_marker("quick")) and (count := marker.args[0]) < len(cases):
             cases = [cases[n * (len(cases) - 1) // max(count - 1, 1)] for n in range(count)]
-        yield from cases
+        yield from alternating(cases)

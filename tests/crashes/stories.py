@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from typing import Any
 
+import pytest
+
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.core.names import (
     AGENT_LABEL,
@@ -19,7 +21,7 @@ from tests.support import builders
 from tests.support.site.lab import Lab
 from tests.support.site.scenario import DESK, NAMESPACE, our_crds
 from tests.support.site.site import CAPI, CLUSTER, MACHINES, SCHEDULES
-from tests.support.site.standins import CLUSTERS, MADE
+from tests.support.site.standins import CLUSTERS
 
 PROVIDERS = "spotschedules.5spot.finos.org/v1alpha1"
 
@@ -100,15 +102,15 @@ async def a_change_of_mind_in_the_drain(here: Lab) -> None:
     await closing(here)
     here.schedule(active=True)
     await here.until_phase("Active")
-    await here.until(lambda: not here.shutdown() and not here.node()["spec"].get("unschedulable"))
+    await here.until(lambda: not here.shutdown() and here.takes_pods())
 
 
 async def a_change_of_mind_after_the_deletion(here: Lab) -> None:
     await up(here)
     here.schedule(active=False)
-    await here.until(lambda: going(here.get(CAPI)))
+    await here.until(here.way.is_taken_back)
     here.schedule(active=True)
-    await here.until(lambda: here.created(CAPI) == 2 and here.phase() == "Active")
+    await here.until(lambda: here.way.loans() == 2 and here.phase() == "Active")
 
 
 async def its_object_is_deleted_in_the_drain(here: Lab) -> None:
@@ -120,9 +122,9 @@ async def its_object_is_deleted_in_the_drain(here: Lab) -> None:
 
 
 async def its_object_is_deleted_while_it_opens(here: Lab) -> None:
-    here.others.joins = False
+    here.way.let_hosts_join(join=False)
     here.add_machine()
-    await here.until(lambda: here.get(CAPI) is not None)
+    await here.until(lambda: bool(here.way.lent()) or here.phase() == "Pending")
     here.delete_machine()
     await here.until(lambda: here.get(MACHINES) is None)
 
@@ -132,7 +134,7 @@ async def the_kill_switch(here: Lab) -> None:
     here.pod("web-0")
     here.budget("web", 0)
     here.edit(killSwitch=True)
-    await here.until(lambda: here.phase() == "Terminated" and not here.made())
+    await here.until(lambda: here.phase() == "Terminated" and here.way.is_back())
     here.edit(killSwitch=False)
     await here.until_phase("Active")
 
@@ -140,7 +142,7 @@ async def the_kill_switch(here: Lab) -> None:
 async def the_kill_switch_in_the_drain(here: Lab) -> None:
     await closing(here)
     here.edit(killSwitch=True)
-    await here.until(lambda: here.phase() == "Terminated" and not here.made())
+    await here.until(lambda: here.phase() == "Terminated" and here.way.is_back())
 
 
 async def it_is_disabled(here: Lab) -> None:
@@ -151,20 +153,20 @@ async def it_is_disabled(here: Lab) -> None:
 
 async def a_pause_in_the_drain(here: Lab) -> None:
     await closing(here)
-    here.change_cluster(paused=True)
+    here.way.pause(paused=True)
     await here.until(lambda: here.shutdown().get("startedAt") is None)
     here.budget("web", 1)
     await here.rest(400)
-    here.change_cluster(paused=False)
+    here.way.pause(paused=False)
     await here.until_phase("Inactive")
 
 
 async def a_pause_before_it_opens(here: Lab) -> None:
-    here.change_cluster(paused=True)
+    here.way.pause(paused=True)
     here.add_machine()
     await here.until(lambda: "Paused" in str(here.status().get("conditions")))
     await here.rest()
-    here.change_cluster(paused=False)
+    here.way.pause(paused=False)
     await here.until_phase("Active")
 
 
@@ -188,7 +190,7 @@ def taints(here: Lab) -> set[str]:
 
 async def its_owners_programs_change(here: Lab) -> None:
     """The node agent gets a ConfigMap, and the Node a label. Both are removed when the list becomes empty."""
-    here.child.create("v1", "namespaces", {"metadata": {"name": SYSTEM_NAMESPACE}})
+    here.add_agent_namespace()
     store, key = here.child.world.store, (SYSTEM_NAMESPACE, f"reclaim-agent-{DESK}")
 
     def looked_for(name: str = "reclaim.toml") -> str:
@@ -215,7 +217,7 @@ async def its_owners_programs_change(here: Lab) -> None:
 async def its_machine_vanishes(here: Lab) -> None:
     await up(here)
     vanish(here)
-    await here.until(lambda: here.created(CAPI) == 2 and here.phase() == "Active")
+    await here.until(lambda: here.way.loans() == 2 and here.phase() == "Active")
 
 
 def vanish(here: Lab) -> None:
@@ -230,21 +232,22 @@ async def a_restored_backup(here: Lab) -> None:
     await up(here)
     store, collecting = here.management.world.store, here.others
     collecting.collects = False
-    for label in (MACHINES, *MADE):
+    for label in (MACHINES, *here.made()):
         found = here.get(label)
         assert found is not None
         restored = {key: value for key, value in found.items() if key != "status" or label != MACHINES}
         meta = {**found["metadata"], "uid": f"restored-{label}"}
         store.put(label, (NAMESPACE, DESK), {**restored, "metadata": meta})
     await here.until_phase("Active")
-    await here.until(lambda: owner_uid(here) == "restored-" + MACHINES)
+    await here.until(lambda: owners(here) <= {f"restored-{MACHINES}"})
     collecting.collects = True
     collecting.collect()
 
 
-def owner_uid(here: Lab) -> str:
+def owners(here: Lab) -> set[str]:
+    """Return the uids that the Machine has as its owners; none without a Machine."""
     found = here.get(CAPI)
-    return str(found["metadata"]["ownerReferences"][0]["uid"]) if found else ""
+    return {owner["uid"] for owner in found["metadata"]["ownerReferences"]} if found else set()
 
 
 async def a_name_that_somebody_else_holds(here: Lab) -> None:
@@ -360,7 +363,7 @@ async def its_schedule_is_another_one_in_the_drain(here: Lab) -> None:
     await here.until(lambda: "StatusActiveMissing" in str(here.status()["conditions"]))
     here.schedule(active=True, name="days")
     await here.until_phase("Active")
-    await here.until(lambda: not here.shutdown() and not here.node()["spec"].get("unschedulable"))
+    await here.until(lambda: not here.shutdown() and here.takes_pods())
 
 
 async def its_machine_fails_for_good(here: Lab) -> None:
@@ -368,7 +371,7 @@ async def its_machine_fails_for_good(here: Lab) -> None:
     here.add_machine()
     await here.until(lambda: bool(here.status().get("machineRef")))
     here.fail()
-    await here.until(lambda: here.created(CAPI) == 2)
+    await here.until(lambda: here.way.loans() == 2)
     here.others.joins = True
     here.others.look_again()
     await here.until_phase("Active")
@@ -457,3 +460,20 @@ STORIES: dict[str, Callable[[Lab], Awaitable[None]]] = {
     "an owner who edits all the time": its_owner_edits_it_all_the_time,
     "a Cluster that is deleted": its_cluster_is_deleted,
 }
+_ONLY_MACHINES = {
+    "a change of mind after the deletion": "the drain of a plain Node can be undone until its end",
+    "a Machine that vanishes": "a plain Node has no Machine",
+    "a name that somebody else holds": "the name is that of a Machine",
+    "an orphan": "the orphan is a Machine",
+    "a child cluster that is away for good": "without its cluster, nothing can close a plain Node",
+    "a Machine that fails for good": "a plain Node has no Machine",
+    "a host that comes back after it was removed": "a plain Node is never removed",
+    "a Node that is left over": "a plain Node is never removed",
+    "a Cluster that is deleted": "a plain Node has no Cluster",
+}
+
+
+def case(value: object, story: str) -> Any:
+    """Return the case of a test that tells a story, with the marker `one_way` if the story needs it."""
+    why = _ONLY_MACHINES.get(story)
+    return pytest.param(value, id=str(value), marks=[pytest.mark.one_way(why)] if why else [])

@@ -7,7 +7,6 @@ third write: the process is killed before the server carries out the write, or b
 
 from __future__ import annotations
 
-import functools
 import gc
 import itertools
 from collections.abc import Iterator
@@ -15,7 +14,7 @@ from typing import Any, NamedTuple
 
 import pytest
 
-from tests.crashes.stories import STORIES
+from tests.crashes.stories import STORIES, case
 from tests.support.site.lab import Call, Death, Lab, deaths, ending, lab
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
@@ -69,14 +68,10 @@ def _left_to_the_kernel() -> Iterator[None]:
     gc.collect()
 
 
-@functools.cache
-def undisturbed(name: str) -> Lived:
-    return lived(name)
-
-
-@pytest.mark.parametrize("name", STORIES)
+@pytest.mark.usefixtures("way")
+@pytest.mark.parametrize("name", [case(name, name) for name in STORIES])
 def test_crash_at_any_request_leads_to_the_same_end(name: str) -> None:
-    told = undisturbed(name)
+    told = lived(name)
     # Each story starts at another write, so that all stories together crash at every kind of write.
     first = list(STORIES).index(name) % STRIDE
     for death in itertools.islice(deaths(told.calls, told.begins), first, None, STRIDE):

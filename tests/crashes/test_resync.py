@@ -4,7 +4,7 @@ import pytest
 
 from fivespot.adapters.kube.control.machine.controller import MachineController
 from fivespot.adapters.telemetry.metrics import Metrics
-from tests.crashes.stories import STORIES
+from tests.crashes.stories import STORIES, case
 from tests.support.site.lab import REST, lab
 from tests.support.site.site import MACHINES
 from tests.support.site.virtual_time import VirtualClock, run_virtually
@@ -15,7 +15,8 @@ def reconciles(metrics: Metrics) -> float:
     return sum(sample.value for sample in samples if sample.name == "fivespot_reconciliations_total")
 
 
-@pytest.mark.parametrize("name", STORIES)
+@pytest.mark.usefixtures("way")
+@pytest.mark.parametrize("name", [case(name, name) for name in STORIES])
 def test_resync_at_rest_sends_no_request(name: str) -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here, here.counted():

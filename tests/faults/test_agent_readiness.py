@@ -14,11 +14,13 @@ from fivespot.core.agent.config import AgentConfig
 from fivespot.core.agent.heartbeat import heartbeat, list_digest, marked, with_logind
 from fivespot.core.agent.node import is_labelled
 from fivespot.core.decision.reading import read_machine
-from fivespot.core.names import AGENT_HEARTBEAT, AGENT_TAINT, SYSTEM_NAMESPACE
+from fivespot.core.names import AGENT_HEARTBEAT, AGENT_TAINT
 from fivespot.core.tools.doctor.fleet_health import problems
 from tests.support.faultyapi.faults import Answer, CutStream
 from tests.support.site.lab import Lab, lab
 from tests.support.site.virtual_time import VirtualClock, run_virtually
+
+pytestmark = pytest.mark.usefixtures("way")
 
 WATCHING = ("True", "AgentWatching", [])
 STARTING = ("Unknown", "AgentStarting", [AGENT_TAINT])
@@ -31,7 +33,7 @@ def run(story: Callable[[Lab], Awaitable[None]], metrics: Metrics | None = None)
             here.controller = MachineController(
                 here.gateway, clock, allow_local_child=True, metrics=metrics, resync=None
             )
-            here.child.create("v1", "namespaces", {"metadata": {"name": SYSTEM_NAMESPACE}})
+            here.add_agent_namespace()
             await here.live()
             here.add_machine(killIfCommands=["java"], reclaim={"requireAgent": True})
             await here.until_phase("Active")

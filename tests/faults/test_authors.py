@@ -3,11 +3,14 @@
 import pytest
 
 from fivespot.adapters.telemetry.metrics import Metrics
+from fivespot.core.names import LENT
 from tests.crashes.stories import ask_for_the_host, up
 from tests.support.faultyapi.faults import Answer, Delay
 from tests.support.site.lab import Lab, lab
 from tests.support.site.site import DESK, site
 from tests.support.site.virtual_time import VirtualClock, run_virtually
+
+pytestmark = pytest.mark.usefixtures("way")
 
 PODS = 40
 
@@ -63,9 +66,7 @@ def test_marks_and_events_delay_no_deletion(fault) -> None:
             await here.rest(0.25)
             assert len({each.asked.name for each in _requests(here, "delete") if each.done}) == PODS
             await here.rest(4)
-            assert [
-                each.asked.resource for each in here.management.writes if each.asked.verb == "delete"
-            ] == ["machines"]
+            assert here.way.is_taken_back()
             await here.until_phase("Disabled")
             assert len(_requests(here, "create", "events")) <= 1
             await here.end()
@@ -80,8 +81,9 @@ def test_hanging_label_delays_no_deletion() -> None:
             await _busy_desk(here)
             here.child.faults.add(Delay(20), verb="patch", resource="nodes")
             node = here.node()
+            labels = {key: value for key, value in node["metadata"]["labels"].items() if key != LENT}
             here.child.world.store.put(
-                "nodes", ("", DESK), {**node, "metadata": {**node["metadata"], "labels": {}}}
+                "nodes", ("", DESK), node | {"metadata": node["metadata"] | {"labels": labels}}
             )
             await here.rest(0.5)
             ask_for_the_host(here)

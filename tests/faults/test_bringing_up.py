@@ -12,6 +12,8 @@ from tests.support.site.scenario import NAMESPACE
 from tests.support.site.site import CAPI, HOSTS, MACHINES
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
+pytestmark = pytest.mark.usefixtures("way")
+
 GROUP = "infrastructure.cluster.x-k8s.io"
 
 
@@ -23,6 +25,7 @@ def _host(address: str) -> dict[str, Any]:
     }
 
 
+@pytest.mark.one_way("a plain Node has no infrastructureSpec")
 def test_corrected_address_replaces_interrupted_create() -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
@@ -42,6 +45,7 @@ def test_corrected_address_replaces_interrupted_create() -> None:
     run_virtually(story)
 
 
+@pytest.mark.one_way("a plain Node has no infrastructureSpec")
 def test_corrected_address_replaces_machine_without_node() -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
@@ -59,6 +63,7 @@ def test_corrected_address_replaces_machine_without_node() -> None:
     run_virtually(story)
 
 
+@pytest.mark.one_way("only a Machine can be lent without its cluster")
 def test_expired_child_kubeconfig_does_not_close_windows() -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
@@ -81,6 +86,7 @@ def test_expired_child_kubeconfig_does_not_close_windows() -> None:
     run_virtually(story)
 
 
+@pytest.mark.one_way("the orphan is a Machine")
 def test_orphaned_machine_keeps_running_and_is_adopted() -> None:
     """After 5-Spot was reinstalled, the new ScheduledMachine with the same name adopts the Machine."""
 
@@ -109,7 +115,7 @@ def test_orphaned_machine_keeps_running_and_is_adopted() -> None:
 
 
 @pytest.mark.slow
-def test_flapping_provider_costs_few_machines() -> None:
+def test_flapping_provider_costs_few_loans() -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
             await here.live()
@@ -118,7 +124,7 @@ def test_flapping_provider_costs_few_machines() -> None:
             for number in range(20):
                 here.schedule(active=number % 2 == 1)
                 await here.rest(30)
-            assert here.created(CAPI) <= 2
+            assert here.way.loans() <= 2
             assert here.condition("SpotScheduleResolved")["reason"] == "ProviderUnsteady"
             assert here.phase() == "Inactive"
             clock.step(-7200)
@@ -129,6 +135,7 @@ def test_flapping_provider_costs_few_machines() -> None:
     run_virtually(story)
 
 
+@pytest.mark.one_way("a plain Node needs no slot of --max-provisioning")
 @pytest.mark.quick(0)
 def test_dead_host_gives_up_its_slot_and_is_last_next_time() -> None:
     async def story(clock: VirtualClock) -> None:
@@ -160,6 +167,7 @@ def test_dead_host_gives_up_its_slot_and_is_last_next_time() -> None:
     run_virtually(story)
 
 
+@pytest.mark.one_way("a plain Node needs no slot of --max-provisioning")
 def test_refused_machine_gives_up_its_slot() -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
@@ -177,6 +185,7 @@ def test_refused_machine_gives_up_its_slot() -> None:
     run_virtually(story)
 
 
+@pytest.mark.one_way("a plain Node has no infrastructureSpec")
 def test_unserved_version_is_named_with_the_remedy() -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
@@ -195,6 +204,7 @@ def test_unserved_version_is_named_with_the_remedy() -> None:
     run_virtually(story)
 
 
+@pytest.mark.one_way("spec.node cannot change, and its second machine is refused")
 def test_machines_of_one_host_name_each_other() -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:

@@ -8,8 +8,10 @@ import pytest
 from fivespot.core.names import OVERRIDE
 from tests.faults.publishing import HOUR, publishing
 from tests.support.faultyapi.faults import Answer, CutStream
+from tests.support.site.lab import lab
 from tests.support.site.scenario import DESK, NOON, WATCHED, put, run, until_open
-from tests.support.site.site import CAPI, MACHINES, site
+from tests.support.site.site import MACHINES, site
+from tests.support.site.virtual_time import VirtualClock, run_virtually
 
 
 def test_transition_is_published_at_its_time() -> None:
@@ -95,6 +97,7 @@ def test_throttled_write_waits_as_long_as_the_server_asks() -> None:
     run(scenario())
 
 
+@pytest.mark.usefixtures("way")
 @pytest.mark.quick(1)
 @pytest.mark.parametrize("step", [HOUR, -HOUR])
 def test_back_off_does_not_follow_the_wall_clock(step: float) -> None:
@@ -125,6 +128,7 @@ def test_back_off_does_not_follow_the_wall_clock(step: float) -> None:
     run(scenario())
 
 
+@pytest.mark.usefixtures("way")
 @pytest.mark.quick(1)
 @pytest.mark.parametrize("step", [HOUR, -HOUR])
 def test_removal_happens_once_although_the_clock_is_set(step: float) -> None:
@@ -137,21 +141,24 @@ def test_removal_happens_once_although_the_clock_is_set(step: float) -> None:
             await here.until_phase("ShuttingDown")
             here.clock.step(step)
             await here.until_phase("Inactive")
-            assert here.there(CAPI) == []
-            assert sum(e.asked.verb == "delete" and e.done for e in here.management.writes) == 1
+            assert here.way.lent() == []
+            assert here.way.returns() == [DESK]
+            assert sum(e.asked.verb == "delete" and e.done for e in here.management.writes) <= 1
 
     run(scenario())
 
 
-@pytest.mark.slow
+@pytest.mark.usefixtures("way")
+@pytest.mark.quick(0)
 def test_override_moves_a_machine_and_ends_at_its_instant() -> None:
     """An annotation does not change the generation.
 
     The controller must act on it, and end it without another change.
     """
 
-    async def scenario() -> None:
-        async with site(active=False) as here:
+    async def story(clock: VirtualClock) -> None:
+        async with lab(clock, active=False) as here:
+            await here.live()
             here.add_machine()
             await here.until_phase("Inactive")
             put(here.management, WATCHED[0], DESK, **{OVERRIDE: "on until 2026-03-02T13:00:00Z"})
@@ -159,10 +166,12 @@ def test_override_moves_a_machine_and_ends_at_its_instant() -> None:
             assert here.clock.now() < NOON + timedelta(hours=1)
             await here.until_phase("Inactive")
             assert here.clock.now() >= NOON + timedelta(hours=1)
+            await here.end()
 
-    run(scenario())
+    run_virtually(story)
 
 
+@pytest.mark.usefixtures("way")
 def test_controller_suspended_for_an_hour_continues() -> None:
     """When the controller wakes, its connections are dead, its schedule is inactive, and a Node is gone."""
 
@@ -180,12 +189,13 @@ def test_controller_suspended_for_an_hour_continues() -> None:
             here.clock.advance(HOUR)
             for name in ("desk-1", "desk-2"):
                 await here.until_phase("Inactive", name=name)
-            assert here.there(CAPI) == []
-            assert here.created(CAPI) == 2
+            assert here.way.lent() == []
+            assert here.way.loans() == 2
 
     run(scenario())
 
 
+@pytest.mark.usefixtures("way")
 @pytest.mark.quick(0)
 @pytest.mark.parametrize("step", [-2 * HOUR, 2 * HOUR])
 def test_drain_deadline_does_not_follow_the_wall_clock(step: float) -> None:
@@ -199,7 +209,8 @@ def test_drain_deadline_does_not_follow_the_wall_clock(step: float) -> None:
             await here.until(lambda: here.condition("Ready").get("reason") == "NodeDraining")
             begun = here.clock.monotonic()
             here.clock.step(step)
-            await here.until(lambda: not here.there(CAPI))
+            await here.until(lambda: not here.there("pods"))
             assert 290 <= here.clock.monotonic() - begun <= 330
+            await here.until(here.way.is_back)
 
     run(scenario())

@@ -11,20 +11,27 @@ from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.adapters.telemetry.metrics import Metrics
 from fivespot.core.names import RECLAIM_REQUESTED
 from tests.support.faultyapi import FakeApi
-from tests.support.faultyapi.faults import Answer, Cut, CutStream, EndStream, ErrorEvent, Hold, RequestEffect
+from tests.support.faultyapi.faults import (
+    Answer,
+    Cut,
+    CutStream,
+    Delay,
+    EndStream,
+    ErrorEvent,
+    Hold,
+    RequestEffect,
+)
+from tests.support.site.lab import Lab, story_of_a_lab
 from tests.support.site.scenario import DESK, NAMESPACE, WATCHED, run, until_open
 from tests.support.site.site import BOOTSTRAPS, CAPI, HOSTS, MACHINES, SCHEDULES, SECRET, Site, site
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
+pytestmark = pytest.mark.usefixtures("way")
+
 GONE: Object = {"kind": "Status", "code": 410, "reason": "Expired"}
-STREAMS = (
-    "scheduledmachines",
-    "timebasedspotschedules",
-    "clusters",
-    "machines",
-    "k0sworkerconfigs",
-    "remotemachines",
-)
+STREAMS = ("scheduledmachines", "timebasedspotschedules")
+CAPI_STREAMS = ("clusters", "machines", "k0sworkerconfigs", "remotemachines")
+OF_CLUSTER_API = pytest.mark.one_way("the controller reads no such object for a plain Node")
 
 
 async def up(here: Site, *names: str) -> None:
@@ -36,11 +43,11 @@ async def up(here: Site, *names: str) -> None:
 
 
 async def down(here: Site, *names: str) -> None:
-    """Set the schedule to inactive, and wait until all objects of the machines are gone."""
+    """Set the schedule to inactive, and wait until the owners have their hosts."""
     here.schedule(active=False)
     for name in names or (DESK,):
         await here.until_phase("Inactive", name=name)
-    assert [here.there(label) for label in (BOOTSTRAPS, HOSTS, CAPI, "nodes")] == [[]] * 4
+    assert all(map(here.way.is_back, names or (DESK,)))
 
 
 def asked(*servers: FakeApi) -> int:
@@ -62,6 +69,7 @@ def test_idle_controller_sends_no_requests() -> None:
     run(scenario())
 
 
+@pytest.mark.one_way("it counts the creations of Machines")
 @pytest.mark.slow
 def test_machines_are_created_before_most_statuses_are_written() -> None:
     names = [f"desk-{number}" for number in range(40)]
@@ -98,14 +106,15 @@ def test_changes_during_a_broken_watch_are_handled(
     async def scenario() -> None:
         async with site() as here:
             await up(here, "first")
-            for plural in STREAMS:
+            streams = (*STREAMS, *(CAPI_STREAMS if here.there(CAPI) else ()))
+            for plural in streams:
                 await until_open(here.management, plural)
                 for effect in effects:
                     here.management.faults.on_streams(effect, resource=plural)
                 await up(here, f"with-{plural}")
             for effect in effects:
                 here.management.faults.on_streams(effect)
-            await down(here, "first", *(f"with-{plural}" for plural in STREAMS))
+            await down(here, "first", *(f"with-{plural}" for plural in streams))
 
     run(scenario())
 
@@ -120,10 +129,10 @@ def test_controller_continues_after_a_server_restart() -> None:
             here.schedule(active=False)
             await here.rest(60)
             assert here.phase() == "Active"
-            assert here.there(CAPI) == [DESK]
+            assert here.way.lent() == [DESK]
             await here.management.start()
             await here.until_phase("Inactive")
-            assert here.created(CAPI) == 1
+            assert here.way.loans() == 1
 
     run(scenario())
 
@@ -161,6 +170,14 @@ def test_unreachable_child_is_reported_and_blocks_nothing_else() -> None:
     run(scenario())
 
 
+@story_of_a_lab
+async def test_slow_first_list_of_nodes_is_no_error(here: Lab) -> None:
+    here.child.faults.add(Delay(8), verb="list", resource="nodes", times=None)
+    await here.live()
+    await up(here)
+    assert here.phases() == ["Pending", "Active"]
+
+
 def test_pods_of_a_reclaimed_node_are_deleted_first() -> None:
     """When the request comes, the pods are not listed yet. The child cluster is still reachable."""
 
@@ -176,8 +193,12 @@ def test_pods_of_a_reclaimed_node_are_deleted_first() -> None:
             asking = {**node["metadata"].get("annotations", {}), RECLAIM_REQUESTED: "true"}
             store.put("nodes", key, {**node, "metadata": {**node["metadata"], "annotations": asking}})
             await here.until_phase("Disabled")
-            removed = [change.resource for change in here.changes if change.new is None]
-            assert [resource for resource in removed if resource in ("pods", CAPI)] == ["pods", CAPI]
+            ended = [
+                it
+                for it in here.changes
+                if here.way.ends_a_loan(it) or (it.resource, it.new) == ("pods", None)
+            ]
+            assert [change.key[1] for change in ended] == ["busy", DESK]
         assert metrics.registry.get_sample_value("fivespot_reclaim_latency_seconds_count") == 1
 
     run_virtually(story)
@@ -241,9 +262,9 @@ def test_deleted_kubeconfig_does_not_remove_a_machine() -> None:
     [
         (MACHINES, "bad", {"status": {"phase": 7}}),
         (MACHINES, "bad", {"spec": {"schedule": "nights"}}),
-        (CAPI, "bad", {"metadata": {"annotations": {"a": 7}}}),
-        (HOSTS, "bad", {"metadata": {"ownerReferences": ["x"]}}),
-        (BOOTSTRAPS, "bad", {"metadata": {"annotations": {"a": 7}}}),
+        pytest.param(CAPI, "bad", {"metadata": {"annotations": {"a": 7}}}, marks=OF_CLUSTER_API),
+        pytest.param(HOSTS, "bad", {"metadata": {"ownerReferences": ["x"]}}, marks=OF_CLUSTER_API),
+        pytest.param(BOOTSTRAPS, "bad", {"metadata": {"annotations": {"a": 7}}}, marks=OF_CLUSTER_API),
         ("nodes", "bad", {"metadata": {"annotations": {"a": 7}}}),
         ("nodes", "stranger", {"metadata": {"annotations": {"a": 7}}, "spec": {"taints": "none"}}),
         (SCHEDULES, "other", {"metadata": {"annotations": {"a": 7}}, "status": {"active": "yes"}}),
@@ -261,7 +282,7 @@ def test_unreadable_object_affects_no_other_machine(label: str, name: str, wrong
             before = asked(here.management, here.child)
             await here.rest(60)
             assert asked(here.management, here.child) - before <= 10, "there is nothing to do"
-            assert here.there(CAPI) == ["bad", "good"]
+            assert here.way.lent() == ["bad", "good"]
             here.others.adopts = True
             here.add_machine("late")
             await here.until_phase("Active", name="late")
@@ -281,6 +302,7 @@ def spoil(server: FakeApi, label: str, name: str, wrong: Object) -> None:
 # Missing permissions
 
 
+@pytest.mark.one_way("nothing is created for a plain Node")
 @pytest.mark.quick(0)
 def test_forbidden_create_is_reported_and_repeated() -> None:
     async def scenario() -> None:
@@ -306,7 +328,7 @@ def test_forbidden_create_is_reported_and_repeated() -> None:
 @pytest.mark.quick(1)
 @pytest.mark.parametrize(
     "plural",
-    ["scheduledmachines", "clusters", "machines", "remotemachines", "timebasedspotschedules", "secrets"],
+    [*STREAMS, *(pytest.param(plural, marks=OF_CLUSTER_API) for plural in CAPI_STREAMS), "secrets"],
 )
 def test_forbidden_watch_is_reported_and_repeated(plural: str) -> None:
     async def scenario() -> None:
@@ -320,7 +342,7 @@ def test_forbidden_watch_is_reported_and_repeated(plural: str) -> None:
             await here.rest(60)
             here.management.authorizer = None
             await here.until_phase("Active")
-            assert here.created(CAPI) == 1
+            assert here.way.loans() == 1
 
     run(scenario())
 
@@ -352,7 +374,10 @@ def test_stopped_controller_finishes_its_work_and_its_watches() -> None:
             working = asyncio.ensure_future(here.controller.run(no_election))
             await up(here)
             answer = asyncio.Event()
-            rule = here.management.faults.add(Hold(answer), verb="create", resource=BOOTSTRAPS)
+            server, first = (here.management, BOOTSTRAPS) if here.there(CAPI) else (here.child, "nodes")
+            rule = server.faults.add(
+                Hold(answer), resource=first, when=lambda it: it.verb in ("create", "patch")
+            )
             here.add_machine("begun")
             await rule.hit()
             here.controller.stop()
@@ -361,13 +386,15 @@ def test_stopped_controller_finishes_its_work_and_its_watches() -> None:
             assert not working.done()
             answer.set()
             await working
-            assert sorted(here.there(CAPI)) == sorted(here.there(BOOTSTRAPS)) == ["begun", DESK]
+            assert sorted(here.way.lent()) == ["begun", DESK]
+            assert sorted(here.there(CAPI)) == sorted(here.there(BOOTSTRAPS))
             await asyncio.sleep(1)
             assert not [*here.management.streams, *here.child.streams]
 
     run_virtually(story)
 
 
+@pytest.mark.one_way("a plain Node needs only some of these watches")
 def test_every_watch_of_the_controller_has_fault_tests() -> None:
     """Fail if the controller watches a kind that WATCHED, and so the stream tests, do not cover."""
 

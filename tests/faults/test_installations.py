@@ -71,6 +71,7 @@ def test_missing_permission_does_not_delay_an_installation(caplog: pytest.LogCap
     assert "could not check whether 5-Spot is installed twice" in caplog.text
 
 
+@pytest.mark.usefixtures("way")
 def test_status_that_others_rewrite_is_written_rarely(caplog: pytest.LogCaptureFixture) -> None:
     """Another installation has a Lease of another name, or none, and publishes other texts and times."""
     theirs = {MACHINES: {"message": "theirs"}, SCHEDULES: {"nextTransitionTime": "2030-01-01T00:00:00Z"}}

@@ -15,6 +15,8 @@ from tests.support.site.scenario import DESK, NAMESPACE, gateway_to
 from tests.support.site.site import running
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
+pytestmark = pytest.mark.usefixtures("way")
+
 
 async def _annotate_node(here: Lab, manager: str, annotations: dict[str, str]) -> None:
     async with here.child.gateway() as gateway:
@@ -62,6 +64,7 @@ def test_edit_during_an_outage_is_late_at_once(edit: dict, minutes: int) -> None
         async with lab(clock) as here:
             await here.live()
             await up(here)
+            here.pod("web-0")
             await here.die()
             await here.rest(60)
             async with gateway_to(here.management) as gateway:

@@ -21,6 +21,8 @@ from tests.support.site.scenario import DESK, NAMESPACE
 from tests.support.site.site import CAPI, MACHINES
 from tests.support.sizes import sized
 
+pytestmark = pytest.mark.one_way("only a plain Node can be in the controller's own cluster")
+
 _REMEDIES = ("lendNodes", "5spot manifests --lend-nodes")
 
 

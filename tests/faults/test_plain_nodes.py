@@ -13,6 +13,8 @@ from tests.support.site.lab import Lab, story_of_a_lab
 from tests.support.site.plain_node import PROGRAM, PlainNode
 from tests.support.site.site import MACHINES
 
+pytestmark = pytest.mark.one_way("with Cluster API, no Node is closed or about to open")
+
 
 def _events(here: Lab) -> list[tuple[str, str]]:
     found = here.management.world.store.items("events.events.k8s.io")

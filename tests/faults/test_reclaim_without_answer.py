@@ -9,6 +9,8 @@ from tests.support.faultyapi.faults import Silence
 from tests.support.site.lab import lab
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
+pytestmark = pytest.mark.one_way("only a Machine can be taken back without its cluster")
+
 PATIENCE = timedelta(seconds=4)
 
 

@@ -15,13 +15,15 @@ from tests.support.site.scenario import DESK
 from tests.support.site.site import CAPI, MACHINES, Site, site
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
+pytestmark = pytest.mark.usefixtures("way")
+
 PHASES: dict[str, Callable[[Site], bool]] = {
     "request": lambda here: (
         RECLAIM_REQUESTED in here.child.world.store.items("nodes")[0][1]["metadata"]["annotations"]
     ),
     "intent": lambda here: here.phase() == "EmergencyRemove",
     "pods deleted": lambda here: not here.there("pods"),
-    "Machine deleted": lambda here: not here.there(CAPI),
+    "loan ended": lambda here: not here.way.lent(),
 }
 
 
@@ -42,11 +44,11 @@ def test_reclaim_goes_on_after_an_outage(phase: str, server: str) -> None:
             await away.start()
             await here.until_phase("Disabled")
             await here.rest()
-            assert here.created(CAPI) == 1
+            assert here.way.loans() == 1
             assert here.phase() == "Disabled"
             asked = [entry.asked for entry in here.management.writes]
             deletions = [one for one in asked if (one.verb, one.resource) == ("delete", "machines")]
-            assert len(deletions) == 1
+            assert (len(deletions), here.way.returns()) == (here.created(CAPI), [DESK])
 
     run_virtually(scenario)
 
@@ -86,6 +88,7 @@ def test_pods_of_a_cordoned_node_are_deleted_without_delay() -> None:
     run_virtually(story)
 
 
+@pytest.mark.one_way("the annotation is on the Machine")
 def test_machine_is_annotated_after_the_reclaim_is_stored() -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
@@ -118,7 +121,7 @@ def test_work_stops_while_the_management_cluster_refuses(fault, killed: bool) ->
             here.edit(killSwitch=True) if killed else ask_for_the_host(here)
             await here.rest(2)
             ((_, node),) = here.child.world.store.items("nodes")
-            assert (has_pod(here, "web-0"), node["spec"]["unschedulable"]) == (False, True)
+            assert (has_pod(here, "web-0"), here.takes_pods()) == (False, False)
             assert killed or RECLAIM_REQUESTED in node["metadata"]["annotations"]
             here.management.faults.clear()
             await here.until_phase("Terminated" if killed else "Disabled")
@@ -142,6 +145,6 @@ def test_next_window_ends_a_hold_across_a_restart() -> None:
             await here.live()
             await here.until_phase("Active")
             await here.end()
-            assert (here.created(CAPI), list(here.status()["reclaim"])) == (2, ["history"])
+            assert (here.way.loans(), list(here.status()["reclaim"])) == (2, ["history"])
 
     run_virtually(story)

@@ -8,15 +8,16 @@ from tests.crashes.stories import ask_for_the_host, has_pod, up
 from tests.support.faultyapi.faults import Answer, EndStream, RequestEffect, Silence
 from tests.support.faultyapi.server import DRY_RUN
 from tests.support.site.lab import Lab, lab
-from tests.support.site.site import CAPI
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
+pytestmark = pytest.mark.usefixtures("way")
 
-async def deleted_within(here: Lab, seconds: float) -> None:
+
+async def taken_back_within(here: Lab, seconds: float) -> None:
     await here.rest(seconds)
-    capi = here.get(CAPI)
+    taken_back = here.way.is_taken_back()
     await here.end()
-    assert capi is None or "deletionTimestamp" in capi["metadata"]
+    assert taken_back
 
 
 @pytest.mark.quick(0)
@@ -36,7 +37,7 @@ def test_kill_switch_resumes_after_a_long_fault(effect: RequestEffect, verb: str
             here.edit(killSwitch=True)
             await here.rest(70)
             rule.remove()
-            await deleted_within(here, 5)
+            await taken_back_within(here, 5)
 
     run_virtually(story)
 
@@ -46,7 +47,7 @@ def test_work_stops_on_a_node_that_status_never_recorded() -> None:
         async with lab(clock) as here:
             await here.live()
             here.add_machine(reclaim={})
-            await here.until(lambda: here.created(CAPI) > 0)
+            await here.until(lambda: here.way.loans() > 0)
             here.management.faults.add(Answer(500), times=None, subresource="status")
             await here.rest(10)
             here.pod("web-0")
@@ -83,11 +84,12 @@ def test_kill_switch_preempts_a_hanging_reconcile() -> None:
             here.schedule(active=False)
             await hanging.hit()
             here.edit(killSwitch=True)
-            await deleted_within(here, 2)
+            await taken_back_within(here, 2)
 
     run_virtually(story)
 
 
+@pytest.mark.one_way("nothing is created for a plain Node")
 @pytest.mark.quick(1)
 @pytest.mark.parametrize("verb", ["create", DRY_RUN])
 def test_hanging_creations_delay_no_removal(verb: str) -> None:
@@ -100,6 +102,6 @@ def test_hanging_creations_delay_no_removal(verb: str) -> None:
                 here.add_machine(f"new-{number}")
             await asyncio.sleep(3)
             here.edit(enabled=False)
-            await deleted_within(here, 2)
+            await taken_back_within(here, 2)
 
     run_virtually(story)

@@ -18,6 +18,8 @@ from tests.support.site.scenario import DESK, NAMESPACE, our_crds, run
 from tests.support.site.site import CAPI, MACHINES, Site, running, site
 from tests.support.standins import crds
 
+pytestmark = pytest.mark.usefixtures("way")
+
 
 async def close(here: Site) -> None:
     here.schedule(active=False)
@@ -54,6 +56,7 @@ async def require_quiet(here: Site) -> None:
     assert len(here.management.writes) <= written + 2
 
 
+@pytest.mark.one_way("the CRD of finos/5-spot has no spec.node")
 @pytest.mark.quick(2)
 @pytest.mark.parametrize("remove", [close, kill, delete, reclaim])
 def test_removal_under_an_old_crd_ends(remove: Callable[[Site], Awaitable[None]]) -> None:
@@ -62,7 +65,7 @@ def test_removal_under_an_old_crd_ends(remove: Callable[[Site], Awaitable[None]]
             here.add_machine(killIfCommands=["java"])
             await here.until_phase("Active")
             await remove(here)
-            await here.until(lambda: not here.there(CAPI))
+            await here.until(lambda: not here.way.lent())
 
     run(scenario())
 
@@ -79,9 +82,9 @@ def test_removal_ends_although_every_status_is_refused(change: str) -> None:
             del version["subresources"]
         async with site_with(crd) as here:
             here.add_machine()
-            await here.until(lambda: here.there("nodes") == [DESK])
+            await here.until(lambda: here.there("nodes") == here.way.lent() == [DESK])
             await kill(here)
-            await here.until(lambda: not here.there(CAPI))
+            await here.until(lambda: not here.way.lent())
             events = here.management.world.store
             await here.until(
                 lambda: any("refuses the status" in event["note"] for _, event in events.items(EVENTS.label))
@@ -90,6 +93,7 @@ def test_removal_ends_although_every_status_is_refused(change: str) -> None:
     run(scenario())
 
 
+@pytest.mark.one_way("the CRD of finos/5-spot has no spec.node")
 def test_dropped_fields_are_kept_if_the_watch_is_first() -> None:
     """Otherwise, the controller would write the same status again and again."""
 
@@ -114,6 +118,7 @@ def test_dropped_fields_are_kept_if_the_watch_is_first() -> None:
     run(scenario())
 
 
+@pytest.mark.one_way("the CRD of finos/5-spot has no spec.node")
 def test_old_crd_is_reported_until_it_is_upgraded() -> None:
     async def scenario() -> None:
         async with site_with(crds.finos_machines()) as here:
@@ -153,7 +158,9 @@ def test_status_cannot_have_objects_of_others_deleted() -> None:
             here.add_pod("etcd", "cp-0")
             here.claim_in_status(
                 machineRef={
-                    **here.machine()["status"]["machineRef"],
+                    "apiVersion": victim["apiVersion"],
+                    "kind": victim["kind"],
+                    "namespace": NAMESPACE,
                     "name": "cp-0",
                     "uid": victim["metadata"]["uid"],
                 },
@@ -168,12 +175,14 @@ def test_status_cannot_have_objects_of_others_deleted() -> None:
             await here.until_phase("Inactive")
             await here.rest()
             assert here.there(CAPI) == ["cp-0"]
-            assert here.there("nodes") == ["cp-0"]
+            assert here.way.is_back()
+            assert here.child.world.store.get("nodes", ("", "cp-0")) == node
             assert here.there("pods") == ["etcd"]
 
     run(scenario())
 
 
+@pytest.mark.one_way("a plain Node is found by its name")
 def test_renamed_node_is_drained_before_its_machine_is_deleted() -> None:
     async def scenario() -> None:
         async with site() as here:
@@ -192,6 +201,7 @@ def test_renamed_node_is_drained_before_its_machine_is_deleted() -> None:
     run(scenario())
 
 
+@pytest.mark.one_way("a plain Node is never removed")
 def test_node_that_joins_after_its_machine_is_gone_is_removed() -> None:
     async def scenario() -> None:
         async with site() as here:
@@ -210,6 +220,7 @@ def test_node_that_joins_after_its_machine_is_gone_is_removed() -> None:
     run(scenario())
 
 
+@pytest.mark.one_way("a plain Node is found by its name")
 def test_node_without_a_provider_id_yet_is_drained() -> None:
     """k0smotron labels a Node when it joins, and sets its provider id later."""
 
@@ -234,6 +245,7 @@ def test_node_without_a_provider_id_yet_is_drained() -> None:
     run(scenario())
 
 
+@pytest.mark.one_way("a plain Node has no infrastructureSpec")
 def test_object_with_an_unknown_kind_can_be_deleted() -> None:
     async def scenario() -> None:
         async with site() as here:
@@ -260,7 +272,7 @@ def test_returning_pods_are_evicted_at_growing_intervals() -> None:
             def replace(change: Revision) -> None:
                 """Replace each evicted pod on the same Node, like a ReplicaSet that tolerates all taints."""
                 meta = (change.new or {}).get("metadata") or {}
-                if change.resource == "pods" and meta.get("deletionTimestamp") and here.there(CAPI):
+                if change.resource == "pods" and meta.get("deletionTimestamp") and here.way.lent():
                     here.add_pod(f"web-{here.created('pods')}", owner="web")
 
             here.child.world.store.listen(replace)
@@ -268,12 +280,13 @@ def test_returning_pods_are_evicted_at_growing_intervals() -> None:
             here.schedule(active=False)
             await here.until(lambda: here.created("pods") > 4)
             assert "default/ReplicaSet/web" in here.machine()["status"]["message"]
-            await here.until(lambda: not here.there(CAPI))
+            await here.until(lambda: not here.way.lent())
             assert here.created("pods") < 20
 
     run(scenario())
 
 
+@pytest.mark.one_way("a plain Node is never removed")
 def test_node_of_a_killed_machine_goes_despite_returning_pods() -> None:
     async def scenario() -> None:
         async with site() as here:
@@ -313,11 +326,11 @@ def test_only_volumes_of_drained_pods_are_awaited() -> None:
             here.schedule(active=False)
             await here.until(lambda: here.there("pods") == ["logs"])
             await here.rest(30)
-            assert here.there(CAPI) == [DESK]
+            assert here.way.lent() == [DESK]
             assert "1 volume attached" in here.machine()["status"]["message"]
             here.child.world.store.remove("volumeattachments.storage.k8s.io", ("", "data"))
             begun = here.clock.monotonic()
-            await here.until(lambda: not here.there(CAPI))
+            await here.until(lambda: not here.way.lent())
             assert here.clock.monotonic() - begun < 30
 
     run(scenario())

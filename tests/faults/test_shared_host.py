@@ -9,15 +9,19 @@ from tests.support.site.scenario import DESK, machine
 from tests.support.site.site import CAPI, MACHINES
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
+pytestmark = pytest.mark.usefixtures("way")
+
 HOST = machine()["spec"]["infrastructureSpec"]
+NO_TURNS = pytest.mark.one_way("the first machine keeps a plain Node, and the second is refused")
 
 
+@NO_TURNS
 def test_machines_that_are_wanted_at_once_take_turns() -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock, active=False) as here:
             await here.live()
             for name in "ab":
-                here.add_machine(name, infrastructureSpec=HOST)
+                here.add_machine(name, host=DESK)
             await here.rest()
             here.schedule(active=True)
             await here.rest()
@@ -35,12 +39,13 @@ def test_machines_that_are_wanted_at_once_take_turns() -> None:
     run_virtually(story)
 
 
+@pytest.mark.one_way("spec.node cannot change")
 def test_hold_keeps_the_host_from_the_other_machine() -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
             await here.live()
             await up(here, reclaim={})
-            here.add_machine("other", infrastructureSpec=HOST)
+            here.add_machine("other", host=DESK)
             ask_for_the_host(here)
             await here.until_phase("Disabled")
             here.edit(infrastructureSpec=HOST | {"spec": {"address": "192.0.2.250"}})
@@ -71,17 +76,22 @@ def test_other_namespace_neither_sees_nor_blocks() -> None:
     run_virtually(story)
 
 
-@pytest.mark.parametrize("killed", [DESK, "other"], ids=["the lent one", "the waiting one"])
+@pytest.mark.parametrize(
+    "killed",
+    [pytest.param(DESK, id="the lent one", marks=NO_TURNS), pytest.param("other", id="the waiting one")],
+)
 def test_kill_switch_belongs_to_the_host(killed) -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
             await here.live()
             await up(here)
-            here.add_machine("other", infrastructureSpec=HOST)
+            here.add_machine("other", host=DESK)
             await here.rest()
+            here.pod("web-0")
             here.edit(killed, killSwitch=True)
             await here.rest()
-            assert (here.phase(), here.phase("other"), here.created(CAPI)) == ("Terminated", "Terminated", 1)
+            assert (here.phase(), here.way.is_back(), here.way.loans()) == ("Terminated", True, 1)
+            assert here.phase("other") == ("Terminated" if here.way.resets else "Error")
             (spared,) = {DESK, "other"} - {killed}
             assert f"ScheduledMachine {killed}, which has the same host" in here.status(spared)["message"]
             here.edit(killed, killSwitch=False, enabled=False)
@@ -91,6 +101,7 @@ def test_kill_switch_belongs_to_the_host(killed) -> None:
     run_virtually(story)
 
 
+@pytest.mark.one_way("spec.node cannot change")
 @pytest.mark.parametrize(("killed", "machines"), [("old", 2), ("new", 1)])
 def test_lent_machine_keeps_its_host_through_an_edit_and_a_restart(killed, machines) -> None:
     hosts = {"old": HOST, "new": HOST | {"spec": {"address": "192.0.2.250"}}}

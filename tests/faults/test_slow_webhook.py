@@ -9,8 +9,9 @@ from fivespot.core.names import RECLAIM_REQUESTED, SYSTEM_NAMESPACE
 from tests.crashes.stories import ask_for_the_host, up
 from tests.support.faultyapi.faults import Delay
 from tests.support.site.lab import Lab, lab
-from tests.support.site.site import CAPI
 from tests.support.site.virtual_time import VirtualClock, run_virtually
+
+pytestmark = pytest.mark.usefixtures("way")
 
 PODS = 36
 
@@ -21,7 +22,7 @@ async def _busy_desk(here: Lab, seconds: float) -> None:
     for number in range(PODS):
         here.pod(f"web-{number}")
     # As long as the Machine exists, no other program removes the pods.
-    here.change_cluster(paused=True)
+    here.way.pause(paused=True)
     here.child.faults.add(Delay(seconds), verb="delete", resource="pods", when=_is_web, times=None)
 
 
@@ -44,7 +45,7 @@ def test_slow_deletions_go_on_after_the_wait(seconds: float, elected: bool) -> N
             await _busy_desk(here, seconds)
             ask_for_the_host(here)
             await here.rest(3.5)
-            assert any(entry.asked.verb == "delete" for entry in here.management.writes)
+            assert here.way.is_taken_back()
             await here.rest(seconds)
             assert len(_deletions(here, done=True)) == PODS
             # Only the hedge repeats a request, every 2.5 s.
@@ -67,7 +68,7 @@ def test_slow_deletions_leave_the_slots_to_other_reclaims() -> None:
             here.annotate_node("other", **{RECLAIM_REQUESTED: "true"})
             await here.rest(0.5)
             assert any(entry.asked.name == "quick" and entry.done for entry in here.child.writes)
-            assert here.created(CAPI) == 2
+            assert here.way.loans() == 2
             await here.end()
 
     run_virtually(story)

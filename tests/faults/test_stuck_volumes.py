@@ -11,6 +11,8 @@ from fivespot.core.names import EXCLUDE_VOLUME_DETACH, RECLAIM_REQUESTED
 from tests.support.site.site import CAPI, HOSTS, Site, site
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
+pytestmark = pytest.mark.one_way("the wait for the volume is that of Cluster API")
+
 REMOVALS: dict[str, Callable[[Site], None]] = {
     "reclaim": lambda here: here.annotate_node(**{RECLAIM_REQUESTED: "true"}),
     "kill switch": lambda here: here.edit(killSwitch=True),

@@ -12,6 +12,8 @@ from tests.support.site.site import CAPI, CLUSTER, HOSTS, MACHINES
 from tests.support.site.standins import BOOTSTRAPS, MADE
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
+pytestmark = pytest.mark.one_way("finos/5-spot has only Machines")
+
 
 def _create_as_finos(here: Lab) -> None:
     """Create the objects of an active machine with the labels and owners of finos/5-spot.

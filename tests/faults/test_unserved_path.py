@@ -7,12 +7,13 @@ from tests.faults.publishing import HOUR, MINUTE, publishing
 from tests.support.faultyapi.faults import Answer, EndStream
 from tests.support.site.lab import lab
 from tests.support.site.scenario import DESK, NAMESPACE, run
-from tests.support.site.site import CAPI, MACHINES
+from tests.support.site.site import MACHINES
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
 UNSERVED = Answer(404, body=b"404 page not found")
 
 
+@pytest.mark.usefixtures("way")
 @pytest.mark.quick(1)
 @pytest.mark.parametrize("times", [1, 2, 5])
 def test_reclaim_is_stored_and_finished(times: int) -> None:
@@ -43,6 +44,7 @@ def test_schedule_publishes_its_transition(answer: Answer) -> None:
     run(scenario())
 
 
+@pytest.mark.usefixtures("way")
 def test_candidate_becomes_leader() -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
@@ -58,6 +60,7 @@ def test_candidate_becomes_leader() -> None:
     run_virtually(story)
 
 
+@pytest.mark.usefixtures("way")
 def test_machine_deleted_meanwhile_is_forgotten() -> None:
     """No watch reports this deletion."""
 
@@ -76,6 +79,6 @@ def test_machine_deleted_meanwhile_is_forgotten() -> None:
             here.schedule(active=True)
             await here.rest()
             await here.end()
-            assert here.created(CAPI) == 0
+            assert here.way.loans() == 0
 
     run_virtually(story)

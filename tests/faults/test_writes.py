@@ -34,24 +34,28 @@ REFUSED = {
 MANAGED: dict[str, dict[str, str]] = {
     "a finalizer": {"verb": "patch", "resource": MACHINES, "subresource": ""},
     "a status": {"verb": "patch", "resource": MACHINES, "subresource": "status"},
+    "an Event": {"verb": "create", "resource": "events.events.k8s.io"},
+}
+OF_A_MACHINE: dict[str, dict[str, str]] = {
     "a bootstrap object": {"verb": "create", "resource": BOOTSTRAPS},
     "a host": {"verb": "create", "resource": HOSTS},
     "a Machine": {"verb": "create", "resource": CAPI},
     "a Machine's end": {"verb": "delete", "resource": CAPI},
-    "an Event": {"verb": "create", "resource": "events.events.k8s.io"},
 }
+NO_MACHINE = pytest.mark.one_way("a plain Node has no Machine")
 IN_CHILD: dict[str, dict[str, str]] = {
-    "a cordon": {"verb": "patch", "resource": "nodes"},
+    "a change of the Node": {"verb": "patch", "resource": "nodes"},
     "an eviction": {"verb": "create", "resource": "pods", "subresource": "eviction"},
 }
 
 
-async def a_day(effect: RequestEffect, *writes: str) -> None:
+async def a_day(clock: VirtualClock, effect: RequestEffect, *writes: str) -> None:
     """Bring a machine up and down again, and apply the fault to the first request of each of these writes."""
-    async with site() as here:
+    async with site(clock=clock) as here:
+        managed = MANAGED | (OF_A_MACHINE if here.way.resets else {})
         rules = [
             server.faults.add(effect, times=1, **table[write])
-            for server, table in ((here.management, MANAGED), (here.child, IN_CHILD))
+            for server, table in ((here.management, managed), (here.child, IN_CHILD))
             for write in writes
             if write in table
         ]
@@ -62,19 +66,21 @@ async def a_day(effect: RequestEffect, *writes: str) -> None:
         here.schedule(active=False)
         await here.until_phase("Inactive")
         await here.rest(20)
-        assert [rule.hits for rule in rules] == [1] * len(writes)
+        assert [rule.hits for rule in rules] == [1] * len(rules)
         once_each(here)
 
 
 def once_each(here: Site) -> None:
     """Check that everything has happened once, as on a day without faults."""
-    assert [here.created(label) for label in (BOOTSTRAPS, HOSTS, CAPI)] == [1, 1, 1]
-    assert [here.there(label) for label in (BOOTSTRAPS, HOSTS, CAPI, "nodes", "pods")] == [[]] * 5
+    assert (here.way.loans(), here.way.is_back(), here.there("pods")) == (1, True, [])
+    assert here.created(BOOTSTRAPS) == here.created(HOSTS) == here.created(CAPI)
     # Ignore Pending: if the Machine is fast, it exists before the first status is written.
     assert [phase for phase in here.phases() if phase != "Pending"] == ["Active", "ShuttingDown", "Inactive"]
     evicted = [entry.asked.name for entry in here.child.writes if entry.asked.subresource and entry.done]
     assert sorted(evicted) == ["pod-0", "pod-1", "pod-2"]
-    assert sum(entry.asked.verb == "delete" and entry.done for entry in here.management.writes) == 1
+    assert sum(
+        entry.asked.verb == "delete" and entry.done for entry in here.management.writes
+    ) == here.created(CAPI)
     machines = [
         change for change in here.changes if change.resource == MACHINES and change.old and change.new
     ]
@@ -91,16 +97,21 @@ def once_each(here: Site) -> None:
     assert not idle, "a status is not written twice"
 
 
+@pytest.mark.usefixtures("way")
 def test_day_without_faults_gives_the_expected_result() -> None:
-    run(a_day(Cut()))
+    run_virtually(lambda clock: a_day(clock, Cut()))
 
 
+@pytest.mark.usefixtures("way")
 @pytest.mark.quick(2)
-@pytest.mark.parametrize("write", [*MANAGED, *IN_CHILD])
+@pytest.mark.parametrize(
+    "write", [*MANAGED, *(pytest.param(write, marks=NO_MACHINE) for write in OF_A_MACHINE), *IN_CHILD]
+)
 def test_write_with_a_lost_response_is_not_repeated(write: str) -> None:
-    run(a_day(Cut(after=True), write))
+    run_virtually(lambda clock: a_day(clock, Cut(after=True), write))
 
 
+@pytest.mark.one_way("nothing is created for a plain Node")
 @pytest.mark.quick(1)
 @pytest.mark.parametrize("label", [BOOTSTRAPS, HOSTS, CAPI])
 def test_object_created_with_a_lost_response_is_ours(label: str) -> None:
@@ -131,23 +142,26 @@ def test_object_created_with_a_lost_response_is_ours(label: str) -> None:
     run(scenario())
 
 
+@pytest.mark.usefixtures("way")
 @pytest.mark.quick(2)
 @pytest.mark.parametrize("effect", LOST.values(), ids=LOST)
 def test_day_with_lost_responses_gives_the_same_result(
     effect: RequestEffect,
 ) -> None:
-    run(a_day(effect, *MANAGED, *IN_CHILD))
+    run_virtually(lambda clock: a_day(clock, effect, *MANAGED, *OF_A_MACHINE, *IN_CHILD))
 
 
+@pytest.mark.usefixtures("way")
 @pytest.mark.quick(2)
 @pytest.mark.parametrize("effect", REFUSED.values(), ids=REFUSED)
 def test_day_with_refused_writes_gives_the_same_result(effect: RequestEffect) -> None:
-    run(a_day(effect, *MANAGED, *IN_CHILD))
+    run_virtually(lambda clock: a_day(clock, effect, *MANAGED, *OF_A_MACHINE, *IN_CHILD))
 
 
 # The controller removes an old reclaim request by a JSON patch with `test` operations
 
 
+@pytest.mark.one_way("the request is on the Node of an earlier Machine")
 @pytest.mark.quick(1)
 @pytest.mark.parametrize("effect", LOST.values(), ids=LOST)
 def test_stale_request_with_a_lost_response_is_cleared_once(
@@ -223,6 +237,7 @@ def test_renewal_with_a_lost_response_keeps_leadership(effect: RequestEffect) ->
 # The answer to an eviction does not contain the pod
 
 
+@pytest.mark.usefixtures("way")
 def test_pods_are_evicted_once_without_a_watch() -> None:
     """The pods' watch is silent, so only the answers show which pods are evicted.
 

@@ -24,7 +24,7 @@ from fivespot.adapters.kube.control.machine.controller import MachineController
 from fivespot.adapters.kube.runtime.election.election_state import Timing
 from fivespot.adapters.kube.runtime.manager import Election, Process, lead
 from fivespot.adapters.telemetry.metrics import Metrics
-from fivespot.core.names import FINALIZER, MACHINE_LABEL, SYSTEM_NAMESPACE
+from fivespot.core.names import CLOSED_TAINT, FINALIZER, MACHINE_LABEL, SYSTEM_NAMESPACE
 from tests.support.faultyapi import FakeApi
 from tests.support.faultyapi.faults import Cut
 from tests.support.faultyapi.server import WRITES
@@ -38,7 +38,7 @@ DOWN_FOR = 2.0
 """Seconds between the end of a controller and the start of the next."""
 WHILE = 30
 REST = 45.0
-_RESTING = ("Inactive", "Disabled", "Terminated")
+RESTING = ("Inactive", "Disabled", "Terminated")
 """Phases in which none of the machine's objects may exist."""
 
 
@@ -68,7 +68,6 @@ class Lab(Site):
         lives: the number of controllers that have been started.
         dead: whether no controller is running now.
         elected: whether each controller must win an election before it acts.
-        broken: violated invariants.
         strangers: objects that do not belong to us, by resource and key, with the version that they must
             keep.
         vanishing: Machines that a story removes itself. They need no reason in the status.
@@ -79,7 +78,6 @@ class Lab(Site):
     lives: int = 0
     dead: bool = False
     elected: bool = False
-    broken: list[str] = field(default_factory=list)
     strangers: dict[tuple[str, Key], str] = field(default_factory=dict)
     vanishing: set[str] = field(default_factory=set)
     _seen: set[str] = field(default_factory=set)
@@ -283,6 +281,13 @@ class Lab(Site):
         found = (child.world.store.get("nodes", ("", name)) for child in self.children.values())
         return next(filter(None, found), {})
 
+    def takes_pods(self, name: str = DESK) -> bool:
+        """Whether the Node has neither a cordon nor the taint `closed`."""
+        spec = self.node(name)["spec"]
+        return not spec.get("unschedulable") and all(
+            it["key"] != CLOSED_TAINT for it in spec.get("taints") or ()
+        )
+
     def pod(self, name: str, *, owner: str = "", annotations: Object | None = None, grace: int = 30) -> None:
         """Create a running pod on the Node. Its label `app` is the part of the name before the hyphen."""
         owners = [{"apiVersion": "apps/v1", "kind": owner, "name": "x", "uid": "u", "controller": True}]
@@ -408,7 +413,7 @@ class Lab(Site):
     def _working_pods(self, capi: Object) -> list[str]:
         node = ((capi.get("status") or {}).get("nodeRef") or {}).get("name")
         pods = self.children[capi["spec"]["clusterName"]].world.store.items("pods")
-        return [key[1] for key, pod in pods if _counts(pod, node)]
+        return [key[1] for key, pod in pods if is_working(pod, node)]
 
     def _look_at_machine(self, old: Object, new: Object) -> None:
         before, after = (_finalizers(item) for item in (old, new))
@@ -418,7 +423,7 @@ class Lab(Site):
         if was == says or not new:
             return
         name, phase = new["metadata"]["name"], says.get("phase")
-        if phase in _RESTING and phase != was.get("phase") and (left := self._made_for(new)):
+        if phase in RESTING and phase != was.get("phase") and (left := self._made_for(new)):
             self._wrong(f"{name} is {phase}, and there is {left}")
         for ref in ("machineRef", "bootstrapRef", "infrastructureRef", "nodeRef"):
             if (uid := (says.get(ref) or {}).get("uid")) and uid not in self._seen:
@@ -504,7 +509,7 @@ def deaths(calls: list[Call], begins: int) -> Iterator[Death]:
 
 
 def ending(here: Lab) -> dict[str, Any]:
-    """Return a story's end: all objects without times, versions and uids, and the number of Machines made."""
+    """Return a story's end: all objects without times, versions and uids, and the number of loans."""
     servers: tuple[FakeApi, ...] = (here.management, here.child)
     labels = (MACHINES, *MADE, CLUSTERS, "nodes", "pods")
     found: dict[str, Any] = {
@@ -513,7 +518,7 @@ def ending(here: Lab) -> dict[str, Any]:
         for label in labels
         for key, item in server.world.store.items(label)
     }
-    return {**found, "Machines created": here.created(CAPI)}
+    return {**found, "loans": here.way.loans()}
 
 
 _FLEETING = frozenset(
@@ -530,7 +535,7 @@ def _told(value: Any) -> Any:
         return {
             key: _told(item)
             for key, item in value.items()
-            if key not in _FLEETING and not key.endswith(_TIMES) and item is not None
+            if key not in _FLEETING and not key.endswith(_TIMES) and item not in (None, {})
         }
     if isinstance(value, list):
         return sorted((_told(item) for item in value), key=repr)
@@ -541,7 +546,8 @@ def _going(item: Object) -> bool:
     return bool(item["metadata"].get("deletionTimestamp"))
 
 
-def _counts(pod: Object, node: str | None) -> bool:
+def is_working(pod: Object, node: str | None) -> bool:
+    """Whether a pod is on a Node, and a drain has to end it."""
     meta = pod["metadata"]
     daemon = any(owner["kind"] == "DaemonSet" for owner in meta.get("ownerReferences") or [])
     static = "kubernetes.io/config.mirror" in (meta.get("annotations") or {})

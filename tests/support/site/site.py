@@ -15,10 +15,12 @@ from fivespot.adapters.kube.client.resources import Object
 from fivespot.adapters.kube.control.machine.controller import MachineController
 from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.adapters.telemetry.metrics import Metrics
+from fivespot.core.names import SYSTEM_NAMESPACE
 from tests.support import builders
 from tests.support.faultyapi import FakeApi, fake_api
-from tests.support.site.scenario import DESK, NAMESPACE, HandClock, gateway_to, install, machine
+from tests.support.site.scenario import DESK, NAMESPACE, HandClock, gateway_to, install
 from tests.support.site.standins import BOOTSTRAPS, CAPI, CLUSTER, HOSTS, MACHINES, Others
+from tests.support.site.way import CHOSEN, Way
 
 __all__ = [
     "BOOTSTRAPS",
@@ -45,6 +47,8 @@ class Site:
         changes: the changes of objects in both clusters, in order.
         children: the child clusters by the names of their Clusters; `child` is the first.
         others: Cluster API, kubelets and the garbage collector. They act without delay.
+        way: how the machines of `add_machine` lend their hosts.
+        broken: violated invariants.
     """
 
     management: FakeApi
@@ -55,6 +59,8 @@ class Site:
     changes: list[Revision] = field(default_factory=list)
     children: dict[str, FakeApi] = field(init=False)
     others: Others = field(init=False)
+    way: Way = field(init=False)
+    broken: list[str] = field(default_factory=list)
     news: asyncio.Event = field(default_factory=asyncio.Event)
 
     def __post_init__(self) -> None:
@@ -75,10 +81,14 @@ class Site:
         status = {"active": active, "observedGeneration": found["metadata"]["generation"]}
         store.put(SCHEDULES, key, {**found, "status": status})
 
-    def add_machine(self, name: str = DESK, **spec: Any) -> None:
-        self.management.create(
-            "5spot.finos.org/v1beta1", "scheduledmachines", machine(name, **spec), NAMESPACE
-        )
+    def add_machine(self, name: str = DESK, *, host: str = "", **spec: Any) -> None:
+        """Create a machine. By default it has a host of its own."""
+        self.way.add_machine(name, host or name, **spec)
+
+    def add_agent_namespace(self) -> None:
+        """Create the namespace for the agents' ConfigMaps in the child cluster, unless it exists."""
+        if self.child.world.namespace(SYSTEM_NAMESPACE) is None:
+            self.child.create("v1", "namespaces", _named(SYSTEM_NAMESPACE))
 
     def edit(self, name: str = DESK, **spec: Any) -> None:
         """Change fields of a machine's spec, as a valid request would."""
@@ -232,7 +242,10 @@ async def site(
 
     Raises:
         BaseExceptionGroup: the controller has ended by itself.
+        AssertionError: the test has not said for which ways of lending it runs.
     """
+    way = CHOSEN.get()
+    assert way, 'take the fixture `way`, or say why one way is enough: @pytest.mark.one_way("the reason")'
     clock = clock or HandClock()
     async with AsyncExitStack() as stack:
         management = await stack.enter_async_context(fake_api(now=clock.now))
@@ -245,6 +258,7 @@ async def site(
         # A resync would hide a lost wake-up from the tests.
         controller = MachineController(gateway, clock, allow_local_child=True, metrics=metrics, resync=None)
         here = kind(management, child, gateway, clock, controller)
+        here.way = way(here)
         stack.callback(here.others.close)
         here.schedule(active=active)
         if kubeconfig:

@@ -7,6 +7,7 @@ stores directly, so all requests in the servers' logs come from the product.
 from __future__ import annotations
 
 import asyncio
+import math
 from collections.abc import Callable, Mapping
 from typing import Any
 
@@ -82,8 +83,7 @@ class Others:
             self.look_again()
         if resource in (CAPI, MACHINES) and new is None:
             self._later(STEP, self.collect)
-        if resource == "pods" and new is not None and _going(new) and not _going(change.old or {}):
-            grace = float(new["metadata"].get("deletionGracePeriodSeconds") or 0)
+        if resource == "pods" and new is not None and (grace := _grace(new)) < _grace(change.old or {}):
             self._later(
                 grace if key[1] in self.slow_pods else min(ENDS, grace), self._end_pod, key, _uid(new)
             )
@@ -260,6 +260,11 @@ class Others:
 
 def _going(item: Object) -> bool:
     return bool((item.get("metadata") or {}).get("deletionTimestamp"))
+
+
+def _grace(pod: Object) -> float:
+    """Return the seconds that a deleted pod has for its end. A second deletion may shorten them."""
+    return float(pod["metadata"].get("deletionGracePeriodSeconds") or 0) if _going(pod) else math.inf
 
 
 def _uid(item: Object) -> str:
