@@ -460,7 +460,7 @@ STORIES: dict[str, Callable[[Lab], Awaitable[None]]] = {
     "an owner who edits all the time": its_owner_edits_it_all_the_time,
     "a Cluster that is deleted": its_cluster_is_deleted,
 }
-_ONLY_MACHINES = {
+ONLY_MACHINES = {
     "a change of mind after the deletion": "the drain of a plain Node can be undone until its end",
     "a Machine that vanishes": "a plain Node has no Machine",
     "a name that somebody else holds": "the name is that of a Machine",
@@ -471,9 +471,8 @@ _ONLY_MACHINES = {
     "a Node that is left over": "a plain Node is never removed",
     "a Cluster that is deleted": "a plain Node has no Cluster",
 }
-
-
-def case(value: object, story: str) -> Any:
-    """Return the case of a test that tells a story, with the marker `one_way` if the story needs it."""
-    why = _ONLY_MACHINES.get(story)
-    return pytest.param(value, id=str(value), marks=[pytest.mark.one_way(why)] if why else [])
+"""The stories that are about Cluster API only, and why."""
+CASES = [
+    pytest.param(name, marks=[pytest.mark.one_way(ONLY_MACHINES[name])] if name in ONLY_MACHINES else [])
+    for name in STORIES
+]

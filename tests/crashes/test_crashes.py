@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 
 import pytest
 
-from tests.crashes.stories import STORIES, case
+from tests.crashes.stories import CASES, STORIES
 from tests.support.site.lab import Call, Death, Lab, deaths, ending, lab
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
@@ -69,7 +69,7 @@ def _left_to_the_kernel() -> Iterator[None]:
 
 
 @pytest.mark.usefixtures("way")
-@pytest.mark.parametrize("name", [case(name, name) for name in STORIES])
+@pytest.mark.parametrize("name", CASES)
 def test_crash_at_any_request_leads_to_the_same_end(name: str) -> None:
     told = lived(name)
     # Each story starts at another write, so that all stories together crash at every kind of write.

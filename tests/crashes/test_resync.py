@@ -4,7 +4,7 @@ import pytest
 
 from fivespot.adapters.kube.control.machine.controller import MachineController
 from fivespot.adapters.telemetry.metrics import Metrics
-from tests.crashes.stories import STORIES, case
+from tests.crashes.stories import CASES, STORIES
 from tests.support.site.lab import REST, lab
 from tests.support.site.site import MACHINES
 from tests.support.site.virtual_time import VirtualClock, run_virtually
@@ -16,7 +16,7 @@ def reconciles(metrics: Metrics) -> float:
 
 
 @pytest.mark.usefixtures("way")
-@pytest.mark.parametrize("name", [case(name, name) for name in STORIES])
+@pytest.mark.parametrize("name", CASES)
 def test_resync_at_rest_sends_no_request(name: str) -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here, here.counted():

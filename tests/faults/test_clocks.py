@@ -187,8 +187,8 @@ def test_controller_suspended_for_an_hour_continues() -> None:
             here.schedule(active=False)
             here.child.world.store.remove("nodes", ("", "desk-2"))
             here.clock.advance(HOUR)
-            for name in ("desk-1", "desk-2"):
-                await here.until_phase("Inactive", name=name)
+            await here.until_phase("Inactive", name="desk-1")
+            await here.until_phase("Inactive" if here.way.resets else "Error", name="desk-2")
             assert here.way.lent() == []
             assert here.way.loans() == 2
 

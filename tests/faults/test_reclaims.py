@@ -10,12 +10,14 @@ from fivespot.core.instant import parse_instant
 from fivespot.core.names import RECLAIM_REQUESTED
 from tests.crashes.stories import ask_for_the_host, has_pod, up
 from tests.support.faultyapi.faults import Answer, Hold, Silence
-from tests.support.site.lab import lab
+from tests.support.site.lab import Lab, lab, story_of_a_lab
+from tests.support.site.plain_way import PlainNodeWay
 from tests.support.site.scenario import DESK
 from tests.support.site.site import CAPI, MACHINES, Site, site
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
 pytestmark = pytest.mark.usefixtures("way")
+NODE_STAYS = pytest.mark.one_way("a Machine is deleted although its status is invalid", way=PlainNodeWay)
 
 PHASES: dict[str, Callable[[Site], bool]] = {
     "request": lambda here: (
@@ -128,6 +130,30 @@ def test_work_stops_while_the_management_cluster_refuses(fault, killed: bool) ->
             await here.end()
 
     run_virtually(story)
+
+
+@pytest.mark.quick(1)
+@pytest.mark.parametrize("code", [500, 403, pytest.param(422, marks=NODE_STAYS)])
+@story_of_a_lab
+async def test_reclaim_stops_the_pods_without_a_status(here: Lab, code: int) -> None:
+    await here.live()
+    await up(here, reclaim={})
+    here.pod("web-0")
+    await here.rest(5)
+    refusal = here.management.faults.add(Answer(code), times=None, resource=MACHINES, subresource="status")
+    ask_for_the_host(here)
+    await here.rest(5)
+    assert (here.there("pods"), here.takes_pods()) == ([], False)
+    here.pod("successor")
+    await here.rest(60)
+    assert not here.there("pods")
+    await here.die()
+    refusal.remove()
+    await here.live()
+    await here.rest(30)
+    assert (here.status()["reclaim"]["state"], here.way.is_back()) == ("Held", True)
+    assert RECLAIM_REQUESTED not in str(here.node())
+    assert {"lentSince", "nodeRef", "shutdown"}.isdisjoint(here.status())
 
 
 def test_next_window_ends_a_hold_across_a_restart() -> None:

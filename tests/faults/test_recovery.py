@@ -1,13 +1,15 @@
 """Urgent work resumes seconds after a fault, and a hanging webhook delays no removal. Time is virtual."""
 
 import asyncio
+from contextlib import aclosing
 
 import pytest
 
 from tests.crashes.stories import ask_for_the_host, has_pod, up
+from tests.faults.seeded.replicas import Deployment
 from tests.support.faultyapi.faults import Answer, EndStream, RequestEffect, Silence
 from tests.support.faultyapi.server import DRY_RUN
-from tests.support.site.lab import Lab, lab
+from tests.support.site.lab import Lab, lab, story_of_a_lab
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
 pytestmark = pytest.mark.usefixtures("way")
@@ -105,3 +107,45 @@ def test_hanging_creations_delay_no_removal(verb: str) -> None:
             await taken_back_within(here, 2)
 
     run_virtually(story)
+
+
+@pytest.mark.quick(1)
+@pytest.mark.parametrize("state", ["in a reclaim", "back", "joining", "lent", "in a drain", "held"])
+@story_of_a_lab
+async def test_second_replica_goes_on_from_each_state(here: Lab, state: str) -> None:
+    async with aclosing(Deployment(here, 2)) as deployment:
+        here.add_agent_namespace()
+        here.protect_pods()
+        here.schedule(active=state != "back")
+        here.add_machine(killIfCommands=["game"], nodeDrainTimeout="40s")
+        await here.until_phase({"back": "Inactive", "joining": "Pending"}.get(state, "Active"))
+        if state == "joining":
+            await here.until(lambda: bool(here.way.lent()))
+        else:
+            await here.rest(5)
+        if here.phase() == "Active":
+            here.pod("web-0")
+        if state == "in a drain":
+            here.schedule(active=False)
+            await here.until(lambda: not here.takes_pods())
+        elif state in ("in a reclaim", "held"):
+            ask_for_the_host(here)
+            await here.until(
+                lambda: here.phase() == "Disabled" if state == "held" else not here.there("pods")
+            )
+        assert bool(here.way.lent()) is (state not in ("back", "held"))
+        (first,), before = deployment.leaders, (here.node(), here.there("pods"))
+        first.kill()
+        await here.rest(25)
+        assert deployment.leaders
+        if state == "in a drain":
+            assert has_pod(here, "web-0"), "the budget holds until the first deadline"
+        await here.rest(40)
+        if state in ("joining", "lent"):
+            assert (here.phase(), here.takes_pods(), here.way.loans()) == ("Active", True, 1)
+        else:
+            assert here.phase() == ("Disabled" if state in ("in a reclaim", "held") else "Inactive")
+            assert here.way.is_back()
+            assert {"lentSince", "nodeRef", "shutdown"}.isdisjoint(here.status())
+        if state in ("back", "lent", "held"):
+            assert (here.node(), here.there("pods")) == before

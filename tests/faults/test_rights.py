@@ -10,17 +10,21 @@ from __future__ import annotations
 import asyncio
 import logging
 import re
+from typing import Any
 
 import pytest
 
-from fivespot.core.names import SYSTEM_NAMESPACE
-from tests.crashes.stories import PROVIDERS, STORIES
+from fivespot.core.names import CAPI_GROUP, SYSTEM_NAMESPACE
+from tests.crashes.stories import ONLY_MACHINES, PROVIDERS, STORIES
 from tests.faults.roles import Right, authorizer, rights
 from tests.support import builders
 from tests.support.site.lab import LEASE, Lab, lab
 from tests.support.site.scenario import NAMESPACE
-from tests.support.site.site import CAPI, MACHINES
+from tests.support.site.site import MACHINES
 from tests.support.site.virtual_time import VirtualClock, run_virtually
+from tests.support.site.way import Way
+
+pytestmark = pytest.mark.usefixtures("way")
 
 CALM = "calm"
 PATIENCE = 200
@@ -83,12 +87,25 @@ def _word(right: Right) -> tuple[str, str]:
     return (right.groups[0] if resource == "*" else resource), right.verb
 
 
+def _why_only_machines(right: Right) -> str:
+    """Return why only Cluster API has a story for a right; empty if both ways have one."""
+    if right.groups[0].endswith(CAPI_GROUP):
+        return "a plain Node has no objects of Cluster API"
+    return ONLY_MACHINES.get(NEEDS.get(_word(right), OPENS), "")
+
+
+def _case(right: Right) -> Any:
+    why = _why_only_machines(right)
+    return pytest.param(right, marks=[pytest.mark.one_way(why)] if why else [])
+
+
 @pytest.mark.slow
-def test_shipped_roles_are_sufficient_and_fully_used() -> None:
+def test_shipped_roles_are_sufficient_and_fully_used(way: type[Way]) -> None:
     used: set[Right] = set()
-    for name in {OPENS, *NEEDS.values()}:
+    for name in {OPENS, *NEEDS.values()}.difference(() if way.resets else ONLY_MACHINES):
         used |= run_virtually(lambda clock, name=name: _told_with_all_rights(clock, name))
-    assert {right for right in rights() if right not in used and _word(right) not in FOR_OTHERS} == set()
+    unused = {right for right in rights() if right not in used and _word(right) not in FOR_OTHERS}
+    assert {right for right in unused if way.resets or not _why_only_machines(right)} == set()
 
 
 async def _told_with_all_rights(clock: VirtualClock, name: str) -> set[Right]:
@@ -127,7 +144,7 @@ async def _begin(here: Lab) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("right", [r for r in rights() if _word(r) not in FOR_OTHERS], ids=str)
+@pytest.mark.parametrize("right", [_case(r) for r in rights() if _word(r) not in FOR_OTHERS], ids=str)
 def test_missing_right_is_named_and_works_after_the_grant(
     right: Right, caplog: pytest.LogCaptureFixture
 ) -> None:
@@ -137,7 +154,9 @@ def test_missing_right_is_named_and_works_after_the_grant(
         async with lab(clock) as here:
             await _begin(here)
             async with here.restarted():
-                here.add_machine(CALM, schedule=builders.reference(CALM), clusterName=CALM)
+                secret = {"kubeconfigSecretRef": {"name": f"{CALM}-kubeconfig"}}
+                cluster = {"clusterName": CALM} if here.way.resets else secret
+                here.add_machine(CALM, schedule=builders.reference(CALM), **cluster)
                 await here.until_phase("Active", name=CALM)
             here.management.world.store.remove("leases.coordination.k8s.io", (SYSTEM_NAMESPACE, LEASE))
             server = here.management if right.cluster == "management" else here.child
@@ -181,5 +200,5 @@ def _is_calm(here: Lab) -> None:
     """Check that the other machine has stayed in the cluster, and reports no lasting problem."""
     assert here.status(CALM)["phase"] == "Active"
     assert here.status(CALM)["ready"] is True
-    assert [c for c in here.changes if c.resource == CAPI and c.key[1] == CALM and c.new is None] == []
+    assert CALM not in here.way.returns()
     assert set(here.phases(CALM)) <= {"Pending", "Active"}

@@ -11,7 +11,8 @@ from fivespot.core.names import EXCLUDE_VOLUME_DETACH, RECLAIM_REQUESTED
 from tests.support.site.site import CAPI, HOSTS, Site, site
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
-pytestmark = pytest.mark.one_way("the wait for the volume is that of Cluster API")
+pytestmark = pytest.mark.usefixtures("way")
+WAIT_OF_CLUSTER_API = pytest.mark.one_way("Cluster API does the waiting")
 
 REMOVALS: dict[str, Callable[[Site], None]] = {
     "reclaim": lambda here: here.annotate_node(**{RECLAIM_REQUESTED: "true"}),
@@ -20,9 +21,39 @@ REMOVALS: dict[str, Callable[[Site], None]] = {
 }
 
 
+async def _remove(here: Site, removal: str) -> None:
+    """Begin to remove a machine whose protected pod has a volume."""
+    here.add_machine(killIfCommands=["java"], nodeDrainTimeout="10s", onDrainTimeout="Force")
+    await here.until_phase("Active")
+    here.add_pod("store", claim="data")
+    here.attach_volume("data")
+    here.protect_pods()
+    REMOVALS[removal](here)
+
+
 @pytest.mark.quick(1)
 @pytest.mark.parametrize("removal", REMOVALS)
-def test_stuck_volume_is_awaited_for_thirty_seconds_and_stays_attached(removal: str) -> None:
+def test_host_is_returned_and_its_volume_stays_attached(removal: str) -> None:
+    async def scenario(clock: VirtualClock) -> None:
+        async with site(clock=clock) as here:
+            await _remove(here, removal)
+            await here.rest(60)
+            assert here.way.is_back()
+
+            written = {(entry.asked.resource, entry.asked.subresource) for entry in here.child.writes}
+            assert {resource for resource, _ in written} <= {"nodes", "pods", "events", "configmaps"}
+            assert ("nodes", "status") not in written
+            nodes = [change.new for change in here.changes if change.resource == "nodes" and change.new]
+            assert nodes[-1]["status"]["volumesAttached"]
+            assert not [found for found in nodes if "out-of-service" in str(found["spec"])]
+
+    run_virtually(scenario)
+
+
+@WAIT_OF_CLUSTER_API
+@pytest.mark.quick(1)
+@pytest.mark.parametrize("removal", REMOVALS)
+def test_stuck_volume_is_awaited_for_thirty_seconds(removal: str) -> None:
     async def scenario(clock: VirtualClock) -> None:
         async with site(clock=clock) as here:
 
@@ -30,12 +61,7 @@ def test_stuck_volume_is_awaited_for_thirty_seconds_and_stays_attached(removal: 
                 ((_, found),) = here.management.world.store.items(CAPI)
                 return field in found["metadata"] and (not key or key in found["metadata"][field])
 
-            here.add_machine(killIfCommands=["java"], nodeDrainTimeout="10s", onDrainTimeout="Force")
-            await here.until_phase("Active")
-            here.add_pod("store", claim="data")
-            here.attach_volume("data")
-            here.protect_pods()
-            REMOVALS[removal](here)
+            await _remove(here, removal)
             await here.until(lambda: machine_has("deletionTimestamp"))
             deleted = clock.monotonic()
 
@@ -49,18 +75,11 @@ def test_stuck_volume_is_awaited_for_thirty_seconds_and_stays_attached(removal: 
             await here.until(lambda: not here.there(HOSTS))
             assert clock.monotonic() - deleted == pytest.approx(2 * VOLUME_RETRY, abs=2)
             await here.until(lambda: not here.there(CAPI) and not here.there("nodes"))
-            await here.rest()
-
-            written = {(entry.asked.resource, entry.asked.subresource) for entry in here.child.writes}
-            assert {resource for resource, _ in written} <= {"nodes", "pods", "events", "configmaps"}
-            assert ("nodes", "status") not in written
-            nodes = [change.new for change in here.changes if change.resource == "nodes" and change.new]
-            assert nodes[-1]["status"]["volumesAttached"]
-            assert not [found for found in nodes if "out-of-service" in str(found["spec"])]
 
     run_virtually(scenario)
 
 
+@WAIT_OF_CLUSTER_API
 @pytest.mark.quick(0)
 def test_cluster_api_of_the_sandbox_waits_as_long() -> None:
     async def scenario(clock: VirtualClock) -> None:

@@ -17,6 +17,8 @@ from tests.live.product import CONTROLLER, IN_CHILD, PROVIDER, World, machine
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.waiting import wait_until
 
+pytestmark = pytest.mark.one_way("it waits minutes for real boundaries; test_plain_node.py has such days")
+
 NAMES = ("desk-1", "desk-2", "desk-3")
 LATE = timedelta(minutes=1)
 """A transition is never early. A busy machine may delay it by this much."""

@@ -10,16 +10,18 @@ from fivespot.core.instant import format_instant
 from fivespot.core.names import LEAVES_AT, LEAVING_TAINT, OVERRIDE
 from tests.live import product
 from tests.live.product import PATIENCE, World
+from tests.live.ways import add_machine
 from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.controlplane.waiting import wait_until
 from tests.support.node.binaries import NodePrograms
 from tests.support.node.scheduler import Scheduler
+from tests.support.site.way import Way
 
 NAMESPACE, DESK = "notice", "desk-1"
 HOUR = timedelta(hours=1)
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def world(
     start_control_plane: StartControlPlane,
     node_programs: NodePrograms,
@@ -57,11 +59,10 @@ def wait_for_scheduler(world: World, name: str, expected: str) -> None:
     wait_until(has_result, seconds=PATIENCE, what=f"{expected} for pod {name}", every=0.5)
 
 
-def test_scheduler_follows_the_announced_end(world: World) -> None:
+def test_scheduler_follows_the_announced_end(world: World, way: type[Way]) -> None:
     now = datetime.now(UTC).replace(second=0, microsecond=0)
-    world.apply(
-        product.schedule(NAMESPACE, now - HOUR, now + 4 * HOUR), product.machine(NAMESPACE, DESK, notice="2h")
-    )
+    world.apply(product.schedule(NAMESPACE, now - HOUR, now + 4 * HOUR))
+    add_machine(world, way, NAMESPACE, DESK, notice="2h")
     world.wait_for_phases(NAMESPACE, {DESK: "Active"})
     room = json.dumps({"status": {"capacity": {"pods": "9"}, "allocatable": {"pods": "9"}}})
     world.plane.kubectl("patch", "node", DESK, "--subresource=status", "--type=merge", "-p", room)

@@ -16,8 +16,10 @@ from fivespot.core.names import RECLAIM_REQUESTED
 from tests.bench import fleets
 from tests.live import managed, product
 from tests.live.product import World, machine
+from tests.live.ways import add_machine
 from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.controlplane.waiting import wait_until
+from tests.support.site.way import Way
 from tests.support.sizes import LONG
 
 NAMESPACE = "owned"
@@ -50,36 +52,39 @@ def reclaim(world: World, line: str, *groups: str) -> str:
     return done.stdout + done.stderr
 
 
-def test_machine_leaves_on_request_and_returns_when_released(world: World) -> None:
-    world.apply(machine(NAMESPACE, "desk-1", reclaim={}))
-    world.wait_for_phases(NAMESPACE, {"desk-1": "Active"})
-    line = f"request sm/desk-1 -n {NAMESPACE} --reason trading"
+def test_machine_leaves_on_request_and_returns_when_released(world: World, way: type[Way]) -> None:
+    desk = f"{way.name}-1"
+    add_machine(world, way, NAMESPACE, desk, reclaim={})
+    world.wait_for_phases(NAMESPACE, {desk: "Active"})
+    line = f"request sm/{desk} -n {NAMESPACE} --reason trading"
     assert "members of the group 5spot:reclaimers" in reclaim(world, line)
     assert "will leave its cluster: trading" in reclaim(world, line, "5spot:reclaimers")
-    world.wait_for_phases(NAMESPACE, {"desk-1": "Disabled"})
+    world.wait_for_phases(NAMESPACE, {desk: "Disabled"})
     (_, row) = reclaim(world, "status").splitlines()
     assert "trading" in row
     command = row.partition("5spot reclaim ")[2]
     assert "is released" in reclaim(world, command)
-    world.wait_for_phases(NAMESPACE, {"desk-1": "Active"})
+    world.wait_for_phases(NAMESPACE, {desk: "Active"})
     assert reclaim(world, "status") == "No machine is reclaimed.\n"
 
 
-def test_request_during_an_outage_has_the_server_time(world: World) -> None:
-    world.apply(machine(NAMESPACE, "desk-2", reclaim={}))
-    world.wait_for_phases(NAMESPACE, {"desk-2": "Active"})
+def test_request_during_an_outage_has_the_server_time(world: World, way: type[Way]) -> None:
+    desk = f"{way.name}-2"
+    add_machine(world, way, NAMESPACE, desk, reclaim={})
+    world.wait_for_phases(NAMESPACE, {desk: "Active"})
     world.controller.stop()
     before = datetime.now(UTC).replace(microsecond=0)
-    assert "will leave" in reclaim(world, f"request sm/desk-2 -n {NAMESPACE}", "5spot:reclaimers")
+    assert "will leave" in reclaim(world, f"request sm/{desk} -n {NAMESPACE}", "5spot:reclaimers")
     after = datetime.now(UTC)
     wait_until(lambda: datetime.now(UTC) > after + timedelta(seconds=2), seconds=60, what="a later second")
-    world.plane.kubectl("annotate", "node", "desk-2", "example.com/later=true")
+    world.plane.kubectl("annotate", "node", desk, "example.com/later=true")
     world.controller.start()
-    world.wait_for_phases(NAMESPACE, {"desk-2": "Disabled"})
-    record = world.get(NAMESPACE, "sm", "desk-2")["status"]["reclaim"]
+    world.wait_for_phases(NAMESPACE, {desk: "Disabled"})
+    record = world.get(NAMESPACE, "sm", desk)["status"]["reclaim"]
     assert before <= parse_instant(record["receivedAt"]) <= after < parse_instant(record["observedAt"])
 
 
+@pytest.mark.one_way("it takes minutes, and counts the deletions of Machines")
 @pytest.mark.long
 @pytest.mark.timeout(1800)
 def test_many_reclaims_do_not_delay_other_machines(world: World) -> None:

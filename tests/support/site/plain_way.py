@@ -55,7 +55,9 @@ class PlainNodeWay(Way):
             node.server.world.store.put("nodes", ("", node.name), node.body | {"status": status})
 
     def lent(self) -> list[str]:
-        return sorted(name for name, node in self.nodes.items() if node.is_lent)
+        return sorted(
+            name for name, node in self.nodes.items() if node.is_lent and name in self.here.there("nodes")
+        )
 
     def is_taken_back(self, name: str = DESK) -> bool:
         return not self.nodes[name].is_open

@@ -7,13 +7,15 @@ from datetime import UTC, datetime
 from fivespot.adapters.clock import SystemClock
 from fivespot.adapters.kube.client.errors import ApiError, NotFound
 from fivespot.adapters.kube.client.gateway import Gateway
-from fivespot.adapters.kube.client.resources import LEASES
+from fivespot.adapters.kube.client.resources import LEASES, NODES, Object, Resource
 from fivespot.adapters.sandbox.kubelets import Kubelets
 
 LEASE_NAMESPACE = "kube-node-lease"
 HEARTBEAT = 10.0
 JOIN = 0.5
 """Seconds until a host's kubelet starts. Real hosts need time to boot, and it makes the steps visible."""
+ALWAYS_ON = "example.com/always-on"
+"""A Node with this label gets a kubelet although no provider has started it, as a plain Node needs."""
 
 
 class BeatingKubelets(Kubelets):
@@ -27,6 +29,13 @@ class BeatingKubelets(Kubelets):
         async with asyncio.TaskGroup() as group:
             group.create_task(super().run())
             group.create_task(self._beat())
+
+    async def look_at(self, resource: Resource, body: Object) -> None:
+        """Run the kubelet of a Node, or of a pod."""
+        meta = body["metadata"]
+        if resource == NODES and ALWAYS_ON in (meta.get("labels") or {}):
+            self.keep_on(meta["name"])
+        await super().look_at(resource, body)
 
     async def _beat(self) -> None:
         """Renew the Leases of our Nodes, as kubelets do. Otherwise the Nodes become Unknown."""
