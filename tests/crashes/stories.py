@@ -10,6 +10,7 @@ import pytest
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.core.names import (
     AGENT_LABEL,
+    CLOSED_TAINT,
     MACHINE_LABEL,
     RECLAIM_REASON,
     RECLAIM_RELEASE,
@@ -19,9 +20,11 @@ from fivespot.core.names import (
 )
 from tests.support import builders
 from tests.support.site.lab import Lab
+from tests.support.site.plain_way import PlainNodeWay
 from tests.support.site.scenario import DESK, NAMESPACE, our_crds
 from tests.support.site.site import CAPI, CLUSTER, MACHINES, SCHEDULES
 from tests.support.site.standins import CLUSTERS
+from tests.support.site.way import ClusterApiWay
 
 PROVIDERS = "spotschedules.5spot.finos.org/v1alpha1"
 
@@ -55,6 +58,12 @@ async def closing(here: Lab, *, told: bool = True, **spec: Any) -> None:
 
 def has_pod(here: Lab, name: str) -> bool:
     return here.child.world.store.get("pods", ("default", name)) is not None
+
+
+def runs(here: Lab, name: str) -> bool:
+    """Whether a pod exists, and is not being deleted. A deleted pod may wait for its kubelet."""
+    found = here.child.world.store.get("pods", ("default", name))
+    return found is not None and not going(found)
 
 
 async def it_opens(here: Lab) -> None:
@@ -422,6 +431,53 @@ async def its_cluster_is_deleted(here: Lab) -> None:
     await here.until(lambda: not here.status().get("lastNode"))
 
 
+async def its_host_sleeps_through_the_morning(here: Lab) -> None:
+    """When the owner wakes the host, a pod that has minutes of grace ends within seconds."""
+    await up(here)
+    here.pod("slow-0", grace=300)
+    here.others.slow_pods.add("slow-0")
+    here.node_is_silent()
+    here.schedule(active=False)
+    await here.until_phase("Inactive")
+    assert has_pod(here, "slow-0"), "only the kubelet proves that it has ended"
+    here.node_wakes()
+    await here.rest(2)
+    assert not has_pod(here, "slow-0")
+
+
+async def a_pod_arrives_on_its_closed_node(here: Lab) -> None:
+    here.add_machine(enabled=False, nodeDrainTimeout="1m")
+    await here.until_phase("Disabled")
+    here.begin()
+    here.budget("web", 0)
+    here.pod("web-0")
+    await here.until(lambda: not has_pod(here, "web-0"))
+
+
+async def its_closed_taint_is_stripped(here: Lab) -> None:
+    await up(here)
+    here.schedule(active=False)
+    await here.until_phase("Inactive")
+    here.begin()
+    here.change_node(taints=[])
+    await here.until(lambda: CLOSED_TAINT in taints(here))
+    await here.rest()
+    assert not here.status().get("failedJoins")
+
+
+async def it_is_created_again_under_a_hold(here: Lab) -> None:
+    await up(here, reclaim={})
+    ask_for_the_host(here)
+    await here.until_phase("Disabled")
+    await here.rest(5)
+    here.begin()
+    here.delete_machine()
+    await here.until(lambda: here.get(MACHINES) is None)
+    here.add_machine(reclaim={})
+    await here.until_phase("Disabled")
+    assert here.way.loans() == 1
+
+
 def going(item: Object | None) -> bool:
     return item is not None and bool(item["metadata"].get("deletionTimestamp"))
 
@@ -459,6 +515,10 @@ STORIES: dict[str, Callable[[Lab], Awaitable[None]]] = {
     "a Node that is left over": its_node_is_left_over,
     "an owner who edits all the time": its_owner_edits_it_all_the_time,
     "a Cluster that is deleted": its_cluster_is_deleted,
+    "a host that sleeps through the morning": its_host_sleeps_through_the_morning,
+    "a pod on a closed Node": a_pod_arrives_on_its_closed_node,
+    "a taint that is stripped": its_closed_taint_is_stripped,
+    "a machine that is created again under a hold": it_is_created_again_under_a_hold,
 }
 ONLY_MACHINES = {
     "a change of mind after the deletion": "the drain of a plain Node can be undone until its end",
@@ -472,7 +532,15 @@ ONLY_MACHINES = {
     "a Cluster that is deleted": "a plain Node has no Cluster",
 }
 """The stories that are about Cluster API only, and why."""
-CASES = [
-    pytest.param(name, marks=[pytest.mark.one_way(ONLY_MACHINES[name])] if name in ONLY_MACHINES else [])
-    for name in STORIES
-]
+ONLY_PLAIN_NODES = {
+    "a host that sleeps through the morning": "a reset ends the pods of a Machine",
+    "a pod on a closed Node": "no Node outlasts its Machine",
+    "a taint that is stripped": "no Node outlasts its Machine",
+    "a machine that is created again under a hold": "the hold is on the Node, which goes with its Machine",
+}
+_MARKS = {
+    name: pytest.mark.one_way(why, way=way)
+    for way, reasons in ((ClusterApiWay, ONLY_MACHINES), (PlainNodeWay, ONLY_PLAIN_NODES))
+    for name, why in reasons.items()
+}
+CASES = [pytest.param(name, marks=_MARKS.get(name, ())) for name in STORIES]

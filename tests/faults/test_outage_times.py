@@ -54,7 +54,11 @@ def test_reclaim_latency_counts_from_the_request(outage: int) -> None:
     ("edit", "minutes"),
     [
         ({"spec": {"enabled": False}}, 10),
-        ({"spec": {"killSwitch": True}}, 5),
+        pytest.param(
+            {"spec": {"killSwitch": True}},
+            5,
+            marks=pytest.mark.one_way("a killed plain Node is back before a status can call it late"),
+        ),
         ({"metadata": {"annotations": {OVERRIDE: "off"}}}, 10),
     ],
     ids=["disabled", "killed", "override"],
@@ -64,7 +68,6 @@ def test_edit_during_an_outage_is_late_at_once(edit: dict, minutes: int) -> None
         async with lab(clock) as here:
             await here.live()
             await up(here)
-            here.pod("web-0")
             await here.die()
             await here.rest(60)
             async with gateway_to(here.management) as gateway:

@@ -8,7 +8,7 @@ import pytest
 
 from fivespot.core.instant import parse_instant
 from fivespot.core.names import RECLAIM_REQUESTED
-from tests.crashes.stories import ask_for_the_host, has_pod, up
+from tests.crashes.stories import ask_for_the_host, runs, up
 from tests.support.faultyapi.faults import Answer, Hold, Silence
 from tests.support.site.lab import Lab, lab, story_of_a_lab
 from tests.support.site.plain_way import PlainNodeWay
@@ -63,7 +63,7 @@ def test_pods_are_deleted_after_a_single_status_write() -> None:
             here.pod("web-0")
             before = len(here.management.writes)
             ask_for_the_host(here)
-            await here.until(lambda: not has_pod(here, "web-0"))
+            await here.until(lambda: not runs(here, "web-0"))
             written = [entry.asked.subresource for entry in here.management.writes[before:]]
             await here.end()
         assert written.count("status") == 1
@@ -123,7 +123,7 @@ def test_work_stops_while_the_management_cluster_refuses(fault, killed: bool) ->
             here.edit(killSwitch=True) if killed else ask_for_the_host(here)
             await here.rest(2)
             ((_, node),) = here.child.world.store.items("nodes")
-            assert (has_pod(here, "web-0"), here.takes_pods()) == (False, False)
+            assert (runs(here, "web-0"), here.takes_pods()) == (False, False)
             assert killed or RECLAIM_REQUESTED in node["metadata"]["annotations"]
             here.management.faults.clear()
             await here.until_phase("Terminated" if killed else "Disabled")

@@ -5,7 +5,7 @@ from contextlib import aclosing
 
 import pytest
 
-from tests.crashes.stories import ask_for_the_host, has_pod, up
+from tests.crashes.stories import ask_for_the_host, runs, up
 from tests.faults.seeded.replicas import Deployment
 from tests.support.faultyapi.faults import Answer, EndStream, RequestEffect, Silence
 from tests.support.faultyapi.server import DRY_RUN
@@ -56,7 +56,7 @@ def test_work_stops_on_a_node_that_status_never_recorded() -> None:
             ask_for_the_host(here)
             await here.rest(2)
             await here.end()
-            assert not has_pod(here, "web-0")
+            assert not runs(here, "web-0")
 
     run_virtually(story)
 
@@ -139,7 +139,7 @@ async def test_second_replica_goes_on_from_each_state(here: Lab, state: str) -> 
         await here.rest(25)
         assert deployment.leaders
         if state == "in a drain":
-            assert has_pod(here, "web-0"), "the budget holds until the first deadline"
+            assert runs(here, "web-0"), "the budget holds until the first deadline"
         await here.rest(40)
         if state in ("joining", "lent"):
             assert (here.phase(), here.takes_pods(), here.way.loans()) == ("Active", True, 1)

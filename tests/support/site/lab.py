@@ -239,8 +239,16 @@ class Lab(Site):
 
     def node_is_silent(self, name: str = DESK) -> None:
         """Set the Ready condition to Unknown, as if the kubelet sent no more heartbeats."""
+        self.others.asleep.add(name)
+        self._set_ready(name, "Unknown")
+
+    def node_wakes(self, name: str = DESK) -> None:
+        self._set_ready(name, "True")
+        self.others.wake(name)
+
+    def _set_ready(self, name: str, status: str) -> None:
         found = self.node(name)
-        conditions = [{"type": "Ready", "status": "Unknown"}]
+        conditions = [{"type": "Ready", "status": status}]
         body = {**found, "status": {**found["status"], "conditions": conditions}}
         self.child.world.store.put("nodes", ("", name), body)
 

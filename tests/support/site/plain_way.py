@@ -89,3 +89,7 @@ class PlainNodeWay(Way):
                 wrong(f"the finalizer of {name} went before its loan")
             if phase != was and phase in RESTING:
                 wrong(f"{name} is {phase}, and its Node is lent")
+        elif change.resource == "pods" and change.old and not change.new:
+            node = change.old["spec"].get("nodeName")
+            if node in self.nodes and node in self.here.others.asleep:
+                wrong(f"pod {name} has vanished, and its kubelet has not confirmed that")

@@ -42,6 +42,7 @@ class Others:
         reaches_child: whether Cluster API can reach the child cluster.
         collects: whether the garbage collector works.
         slow_pods: the names of pods that need their whole grace period to end.
+        asleep: the Nodes whose kubelets confirm the end of no pod, until `wake`.
         joins: whether hosts join the cluster as Nodes.
         adopts: whether Cluster API reconciles Machines.
         drains: whether Cluster API waits for the pods of a deleted Machine, as it does if a budget protects
@@ -64,6 +65,7 @@ class Others:
         self.adopts = True
         self.drains = False
         self.slow_pods: set[str] = set()
+        self.asleep: set[str] = set()
         self._management, self._children = management.world.store, children
         self._timers: set[asyncio.TimerHandle] = set()
         self._booting: set[str] = set()
@@ -83,10 +85,8 @@ class Others:
             self.look_again()
         if resource in (CAPI, MACHINES) and new is None:
             self._later(STEP, self.collect)
-        if resource == "pods" and new is not None and (grace := _grace(new)) < _grace(change.old or {}):
-            self._later(
-                grace if key[1] in self.slow_pods else min(ENDS, grace), self._end_pod, key, _uid(new)
-            )
+        if resource == "pods" and new is not None and _grace(new) < _grace(change.old or {}):
+            self._stop_pod(key, new)
         if resource == "nodes" and new is None:
             self._later(STEP, self._end_pods_of, key[1])
 
@@ -245,10 +245,22 @@ class Others:
 
     # Kubelets
 
+    def wake(self, node: str) -> None:
+        """Let a kubelet work again. The grace periods of its deleted pods begin now."""
+        self.asleep.discard(node)
+        for child in self._children.values():
+            for key, pod in child.world.store.items("pods"):
+                if pod["spec"].get("nodeName") == node and _going(pod):
+                    self._stop_pod(key, pod)
+
+    def _stop_pod(self, key: Key, pod: Object) -> None:
+        grace = _grace(pod)
+        self._later(grace if key[1] in self.slow_pods else min(ENDS, grace), self._end_pod, key, _uid(pod))
+
     def _end_pod(self, key: Key, uid: str) -> None:
         for child in self._children.values():
             pod = child.world.store.get("pods", key)
-            if pod is not None and _uid(pod) == uid:
+            if pod is not None and _uid(pod) == uid and pod["spec"].get("nodeName") not in self.asleep:
                 child.world.store.remove("pods", key)
 
     def _end_pods_of(self, node: str) -> None:
