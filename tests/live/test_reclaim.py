@@ -23,6 +23,7 @@ from tests.support.site.way import Way
 from tests.support.sizes import LONG
 
 NAMESPACE = "owned"
+ANSWERS = {"cluster-api": "will leave its cluster", "plain-node": "will close its Node"}
 
 
 @pytest.fixture(scope="module")
@@ -58,7 +59,7 @@ def test_machine_leaves_on_request_and_returns_when_released(world: World, way: 
     world.wait_for_phases(NAMESPACE, {desk: "Active"})
     line = f"request sm/{desk} -n {NAMESPACE} --reason trading"
     assert "members of the group 5spot:reclaimers" in reclaim(world, line)
-    assert "will leave its cluster: trading" in reclaim(world, line, "5spot:reclaimers")
+    assert f"{ANSWERS[way.name]}: trading" in reclaim(world, line, "5spot:reclaimers")
     world.wait_for_phases(NAMESPACE, {desk: "Disabled"})
     (_, row) = reclaim(world, "status").splitlines()
     assert "trading" in row
@@ -74,7 +75,7 @@ def test_request_during_an_outage_has_the_server_time(world: World, way: type[Wa
     world.wait_for_phases(NAMESPACE, {desk: "Active"})
     world.controller.stop()
     before = datetime.now(UTC).replace(microsecond=0)
-    assert "will leave" in reclaim(world, f"request sm/{desk} -n {NAMESPACE}", "5spot:reclaimers")
+    assert ANSWERS[way.name] in reclaim(world, f"request sm/{desk} -n {NAMESPACE}", "5spot:reclaimers")
     after = datetime.now(UTC)
     wait_until(lambda: datetime.now(UTC) > after + timedelta(seconds=2), seconds=60, what="a later second")
     world.plane.kubectl("annotate", "node", desk, "example.com/later=true")
