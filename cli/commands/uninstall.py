@@ -20,6 +20,7 @@ from fivespot.core.text import counted, listed, one_line
 from fivespot.core.tools.machine_changes import (
     closed_node_notes,
     finalizer_patch,
+    node_warning,
     plain_node,
     propagation,
     reset_warning,
@@ -80,7 +81,7 @@ def command(yes: bool, timeout: timedelta, selection: Selection, output: str, cl
             count = counted(len(machines), "ScheduledMachine")
             # Before the deletion: it removes the conditions, also if the command fails afterwards.
             for machine in machines:
-                if warning := reset_warning(machine):
+                if warning := reset_warning(machine) or node_warning(machine):
                     click.echo(f"warning: {_name(machine)}: {one_line(warning)}", err=True)
             if not yes:
                 summary = f"Nothing was changed. --yes deletes {count}; what stays is in the last column."
@@ -100,6 +101,7 @@ def command(yes: bool, timeout: timedelta, selection: Selection, output: str, cl
     if output == "json":
         entries = [
             {"machine": name, "phase": phase, "stays": stays, "warning": reset_warning(machine)}
+            | ({"nodeReport": report} if (report := node_warning(machine)) else {})
             for (name, phase, stays), machine in zip(rows, machines, strict=True)
         ]
         echo_json({"dryRun": not yes, "machines": entries})
@@ -182,6 +184,7 @@ async def _wait_for_nodes(
         # The next run does not see the machines that are gone by then.
         raise click.ClickException(
             f"these Nodes may still be open: {listed(sorted(map(plain_node, left)), 20)}\n"
+            "A machine also stays while its closed Node has pods.\n"
             f"Only the controller closes them; {_START}. Otherwise see `5spot explain {_name(left[0])}`.\n"
             "Do not delete the CRDs; run this command again. To open the Nodes for good after that:\n"
             f"  {open_command(sorted(set(map(plain_node, machines))))}"
