@@ -15,6 +15,8 @@ from tests.support.site.scenario import DESK, NAMESPACE, gateway_to
 from tests.support.site.site import running
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
+pytestmark = pytest.mark.usefixtures("way")
+
 
 async def _annotate_node(here: Lab, manager: str, annotations: dict[str, str]) -> None:
     async with here.child.gateway() as gateway:
@@ -52,7 +54,11 @@ def test_reclaim_latency_counts_from_the_request(outage: int) -> None:
     ("edit", "minutes"),
     [
         ({"spec": {"enabled": False}}, 10),
-        ({"spec": {"killSwitch": True}}, 5),
+        pytest.param(
+            {"spec": {"killSwitch": True}},
+            5,
+            marks=pytest.mark.one_way("a killed plain Node is back before a status can call it late"),
+        ),
         ({"metadata": {"annotations": {OVERRIDE: "off"}}}, 10),
     ],
     ids=["disabled", "killed", "override"],

@@ -8,12 +8,16 @@ import pytest
 
 from fivespot.core.instant import parse_instant
 from fivespot.core.names import RECLAIM_REQUESTED
-from tests.crashes.stories import ask_for_the_host, has_pod, up
+from tests.crashes.stories import ask_for_the_host, runs, up
 from tests.support.faultyapi.faults import Answer, Hold, Silence
-from tests.support.site.lab import lab
+from tests.support.site.lab import Lab, lab, story_of_a_lab
+from tests.support.site.plain_way import PlainNodeWay
 from tests.support.site.scenario import DESK
 from tests.support.site.site import CAPI, MACHINES, Site, site
 from tests.support.site.virtual_time import VirtualClock, run_virtually
+
+pytestmark = pytest.mark.usefixtures("way")
+NODE_STAYS = pytest.mark.one_way("a Machine is deleted although its status is invalid", way=PlainNodeWay)
 
 PHASES: dict[str, Callable[[Site], bool]] = {
     "request": lambda here: (
@@ -21,7 +25,7 @@ PHASES: dict[str, Callable[[Site], bool]] = {
     ),
     "intent": lambda here: here.phase() == "EmergencyRemove",
     "pods deleted": lambda here: not here.there("pods"),
-    "Machine deleted": lambda here: not here.there(CAPI),
+    "loan ended": lambda here: not here.way.lent(),
 }
 
 
@@ -42,11 +46,11 @@ def test_reclaim_goes_on_after_an_outage(phase: str, server: str) -> None:
             await away.start()
             await here.until_phase("Disabled")
             await here.rest()
-            assert here.created(CAPI) == 1
+            assert here.way.loans() == 1
             assert here.phase() == "Disabled"
             asked = [entry.asked for entry in here.management.writes]
             deletions = [one for one in asked if (one.verb, one.resource) == ("delete", "machines")]
-            assert len(deletions) == 1
+            assert (len(deletions), here.way.returns()) == (here.created(CAPI), [DESK])
 
     run_virtually(scenario)
 
@@ -59,7 +63,7 @@ def test_pods_are_deleted_after_a_single_status_write() -> None:
             here.pod("web-0")
             before = len(here.management.writes)
             ask_for_the_host(here)
-            await here.until(lambda: not has_pod(here, "web-0"))
+            await here.until(lambda: not runs(here, "web-0"))
             written = [entry.asked.subresource for entry in here.management.writes[before:]]
             await here.end()
         assert written.count("status") == 1
@@ -86,6 +90,7 @@ def test_pods_of_a_cordoned_node_are_deleted_without_delay() -> None:
     run_virtually(story)
 
 
+@pytest.mark.one_way("the annotation is on the Machine")
 def test_machine_is_annotated_after_the_reclaim_is_stored() -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
@@ -118,13 +123,37 @@ def test_work_stops_while_the_management_cluster_refuses(fault, killed: bool) ->
             here.edit(killSwitch=True) if killed else ask_for_the_host(here)
             await here.rest(2)
             ((_, node),) = here.child.world.store.items("nodes")
-            assert (has_pod(here, "web-0"), node["spec"]["unschedulable"]) == (False, True)
+            assert (runs(here, "web-0"), here.takes_pods()) == (False, False)
             assert killed or RECLAIM_REQUESTED in node["metadata"]["annotations"]
             here.management.faults.clear()
             await here.until_phase("Terminated" if killed else "Disabled")
             await here.end()
 
     run_virtually(story)
+
+
+@pytest.mark.quick(1)
+@pytest.mark.parametrize("code", [500, 403, pytest.param(422, marks=NODE_STAYS)])
+@story_of_a_lab
+async def test_reclaim_stops_the_pods_without_a_status(here: Lab, code: int) -> None:
+    await here.live()
+    await up(here, reclaim={})
+    here.pod("web-0")
+    await here.rest(5)
+    refusal = here.management.faults.add(Answer(code), times=None, resource=MACHINES, subresource="status")
+    ask_for_the_host(here)
+    await here.rest(5)
+    assert (here.there("pods"), here.takes_pods()) == ([], False)
+    here.pod("successor")
+    await here.rest(60)
+    assert not here.there("pods")
+    await here.die()
+    refusal.remove()
+    await here.live()
+    await here.rest(30)
+    assert (here.status()["reclaim"]["state"], here.way.is_back()) == ("Held", True)
+    assert RECLAIM_REQUESTED not in str(here.node())
+    assert {"lentSince", "nodeRef", "shutdown"}.isdisjoint(here.status())
 
 
 def test_next_window_ends_a_hold_across_a_restart() -> None:
@@ -142,6 +171,6 @@ def test_next_window_ends_a_hold_across_a_restart() -> None:
             await here.live()
             await here.until_phase("Active")
             await here.end()
-            assert (here.created(CAPI), list(here.status()["reclaim"])) == (2, ["history"])
+            assert (here.way.loans(), list(here.status()["reclaim"])) == (2, ["history"])
 
     run_virtually(story)

@@ -1,22 +1,25 @@
 """Urgent work resumes seconds after a fault, and a hanging webhook delays no removal. Time is virtual."""
 
 import asyncio
+from contextlib import aclosing
 
 import pytest
 
-from tests.crashes.stories import ask_for_the_host, has_pod, up
+from tests.crashes.stories import ask_for_the_host, runs, up
+from tests.faults.seeded.replicas import Deployment
 from tests.support.faultyapi.faults import Answer, EndStream, RequestEffect, Silence
 from tests.support.faultyapi.server import DRY_RUN
-from tests.support.site.lab import Lab, lab
-from tests.support.site.site import CAPI
+from tests.support.site.lab import Lab, lab, story_of_a_lab
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
+pytestmark = pytest.mark.usefixtures("way")
 
-async def deleted_within(here: Lab, seconds: float) -> None:
+
+async def taken_back_within(here: Lab, seconds: float) -> None:
     await here.rest(seconds)
-    capi = here.get(CAPI)
+    taken_back = here.way.is_taken_back()
     await here.end()
-    assert capi is None or "deletionTimestamp" in capi["metadata"]
+    assert taken_back
 
 
 @pytest.mark.quick(0)
@@ -36,7 +39,7 @@ def test_kill_switch_resumes_after_a_long_fault(effect: RequestEffect, verb: str
             here.edit(killSwitch=True)
             await here.rest(70)
             rule.remove()
-            await deleted_within(here, 5)
+            await taken_back_within(here, 5)
 
     run_virtually(story)
 
@@ -46,14 +49,14 @@ def test_work_stops_on_a_node_that_status_never_recorded() -> None:
         async with lab(clock) as here:
             await here.live()
             here.add_machine(reclaim={})
-            await here.until(lambda: here.created(CAPI) > 0)
+            await here.until(lambda: here.way.loans() > 0)
             here.management.faults.add(Answer(500), times=None, subresource="status")
             await here.rest(10)
             here.pod("web-0")
             ask_for_the_host(here)
             await here.rest(2)
             await here.end()
-            assert not has_pod(here, "web-0")
+            assert not runs(here, "web-0")
 
     run_virtually(story)
 
@@ -83,11 +86,12 @@ def test_kill_switch_preempts_a_hanging_reconcile() -> None:
             here.schedule(active=False)
             await hanging.hit()
             here.edit(killSwitch=True)
-            await deleted_within(here, 2)
+            await taken_back_within(here, 2)
 
     run_virtually(story)
 
 
+@pytest.mark.one_way("nothing is created for a plain Node")
 @pytest.mark.quick(1)
 @pytest.mark.parametrize("verb", ["create", DRY_RUN])
 def test_hanging_creations_delay_no_removal(verb: str) -> None:
@@ -100,6 +104,48 @@ def test_hanging_creations_delay_no_removal(verb: str) -> None:
                 here.add_machine(f"new-{number}")
             await asyncio.sleep(3)
             here.edit(enabled=False)
-            await deleted_within(here, 2)
+            await taken_back_within(here, 2)
 
     run_virtually(story)
+
+
+@pytest.mark.quick(1)
+@pytest.mark.parametrize("state", ["in a reclaim", "back", "joining", "lent", "in a drain", "held"])
+@story_of_a_lab
+async def test_second_replica_goes_on_from_each_state(here: Lab, state: str) -> None:
+    async with aclosing(Deployment(here, 2)) as deployment:
+        here.add_agent_namespace()
+        here.protect_pods()
+        here.schedule(active=state != "back")
+        here.add_machine(killIfCommands=["game"], nodeDrainTimeout="40s")
+        await here.until_phase({"back": "Inactive", "joining": "Pending"}.get(state, "Active"))
+        if state == "joining":
+            await here.until(lambda: bool(here.way.lent()))
+        else:
+            await here.rest(5)
+        if here.phase() == "Active":
+            here.pod("web-0")
+        if state == "in a drain":
+            here.schedule(active=False)
+            await here.until(lambda: not here.takes_pods())
+        elif state in ("in a reclaim", "held"):
+            ask_for_the_host(here)
+            await here.until(
+                lambda: here.phase() == "Disabled" if state == "held" else not here.there("pods")
+            )
+        assert bool(here.way.lent()) is (state not in ("back", "held"))
+        (first,), before = deployment.leaders, (here.node(), here.there("pods"))
+        first.kill()
+        await here.rest(25)
+        assert deployment.leaders
+        if state == "in a drain":
+            assert runs(here, "web-0"), "the budget holds until the first deadline"
+        await here.rest(40)
+        if state in ("joining", "lent"):
+            assert (here.phase(), here.takes_pods(), here.way.loans()) == ("Active", True, 1)
+        else:
+            assert here.phase() == ("Disabled" if state in ("in a reclaim", "held") else "Inactive")
+            assert here.way.is_back()
+            assert {"lentSince", "nodeRef", "shutdown"}.isdisjoint(here.status())
+        if state in ("back", "lent", "held"):
+            assert (here.node(), here.there("pods")) == before
