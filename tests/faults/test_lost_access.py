@@ -13,36 +13,19 @@ from fivespot.core import names
 from tests.faults.seeded.replicas import Deployment
 from tests.support.faultyapi.faults import CutStream
 from tests.support.site.lab import Lab, story_of_a_lab
-from tests.support.site.plain_node import PlainNode
+from tests.support.site.plain_way import PlainNodeWay
 from tests.support.site.scenario import DESK, NAMESPACE
-from tests.support.site.site import CAPI, MACHINES, SECRET
+from tests.support.site.site import MACHINES, SECRET
 
-both_ways = pytest.mark.parametrize("plain", [True, False], ids=["plain Node", "Cluster API"])
+pytestmark = pytest.mark.usefixtures("way")
 
 
-class Desk:
-    """A machine whose Node is in the child cluster."""
-
-    def __init__(self, here: Lab, *, plain: bool) -> None:
-        self.here = here
-        self.node = PlainNode(here, own=False) if plain else None
-        if self.node is not None:
-            self.node.employs = False
-        (self.node or here).add_machine(reclaim={})
-
-    @property
-    def is_lent(self) -> bool:
-        return self.node.is_lent if self.node is not None else bool(self.here.there(CAPI))
-
-    async def employ(self) -> None:
-        await self.here.until_phase("Active")
-        self.here.add_pod("job")
-        await self.here.rest(5)
-
-    def request(self) -> None:
-        at = self.here.child.world.now()
-        request = {names.RECLAIM_REQUESTED: "true", names.RECLAIM_REQUESTED_AT: at}
-        (self.node.change if self.node is not None else self.here.change_node)(annotations=request)
+async def _employ(here: Lab) -> None:
+    """Lend a host of the child cluster, and run a pod on it."""
+    here.add_machine(reclaim={})
+    await here.until_phase("Active")
+    here.add_pod("job")
+    await here.rest(5)
 
 
 def _delete_secret(here: Lab) -> None:
@@ -79,13 +62,11 @@ LOSSES: dict[str, Callable[[Lab], None]] = {
 
 
 @pytest.mark.quick(2)
-@both_ways
 @pytest.mark.parametrize("loss", LOSSES)
 @story_of_a_lab
-async def test_loan_ends_after_a_loss_and_none_begins(here: Lab, *, plain: bool, loss: str) -> None:
-    desk = Desk(here, plain=plain)
+async def test_loan_ends_after_a_loss_and_none_begins(here: Lab, *, loss: str) -> None:
     await here.live()
-    await desk.employ()
+    await _employ(here)
     LOSSES[loss](here)
     await here.rest(90)
     report = here.condition("ChildClusterReachable")
@@ -94,10 +75,10 @@ async def test_loan_ends_after_a_loss_and_none_begins(here: Lab, *, plain: bool,
     assert (here.phase(), here.there("pods")) == ("Active", ["job"])
     here.schedule(active=False)
     await here.rest(60)
-    assert (here.evicted(), desk.is_lent) == (["job"], False)
+    assert (here.evicted(), here.way.lent()) == (["job"], [])
     here.schedule(active=True)
     await here.rest(60)
-    assert not desk.is_lent
+    assert not here.way.lent()
     here.management.authorizer = None
     here.give_kubeconfig()
     await here.rest(60)
@@ -105,52 +86,44 @@ async def test_loan_ends_after_a_loss_and_none_begins(here: Lab, *, plain: bool,
 
 
 @pytest.mark.quick(1)
-@both_ways
 @story_of_a_lab
-async def test_kept_connection_lends_no_other_host(here: Lab, *, plain: bool) -> None:
-    desk = Desk(here, plain=plain)
+async def test_kept_connection_lends_no_other_host(here: Lab) -> None:
     await here.live()
-    await desk.employ()
+    await _employ(here)
     _delete_secret(here)
     await here.rest(5)
-    other = PlainNode(here, "other", own=False)
-    other.add_machine()
-    here.add_machine("third", reclaim={})
+    here.add_machine("other", reclaim={})
     await here.rest(60)
-    assert not other.is_lent
-    assert not here.made("third")
+    assert here.way.lent() == [DESK]
 
 
 @pytest.mark.quick(1)
-@both_ways
 @story_of_a_lab
-async def test_standby_answers_a_reclaim_after_the_loss(here: Lab, *, plain: bool) -> None:
+async def test_standby_answers_a_reclaim_after_the_loss(here: Lab) -> None:
     async with aclosing(Deployment(here, 2)) as deployment:
-        desk = Desk(here, plain=plain)
-        await desk.employ()
+        await _employ(here)
         _delete_secret(here)
         await here.rest(60)
         (first,) = deployment.leaders
         first.kill()
         await here.rest(25)
-        desk.request()
+        at = here.child.world.now()
+        here.change_node(annotations={names.RECLAIM_REQUESTED: "true", names.RECLAIM_REQUESTED_AT: at})
         await here.rest(5)
         assert not here.there("pods")
         await here.rest(60)
-        assert (here.status()["reclaim"]["state"], desk.is_lent) == ("Held", False)
+        assert (here.status()["reclaim"]["state"], here.way.lent()) == ("Held", [])
 
 
 @pytest.mark.quick(3)
-@both_ways
 @pytest.mark.parametrize("lent", [True, False], ids=["lent", "not lent"])
 @pytest.mark.parametrize("first", [None, _delete_secret, _delete_role])
 @story_of_a_lab
 async def test_deleted_namespace_returns_its_host_and_goes(
-    here: Lab, *, plain: bool, lent: bool, first: Callable[[Lab], None] | None
+    here: Lab, *, lent: bool, first: Callable[[Lab], None] | None
 ) -> None:
-    desk = Desk(here, plain=plain)
     await here.live()
-    await desk.employ()
+    await _employ(here)
     if not lent:
         here.schedule(active=False)
         await here.until_phase("Inactive")
@@ -162,19 +135,18 @@ async def test_deleted_namespace_returns_its_host_and_goes(
     await here.rest(90)
     assert not here.there(MACHINES)
     assert not here.there("pods")
-    assert not desk.is_lent
+    assert not here.way.lent()
     assert names.CLAIMED_BY not in (here.node().get("metadata", {}).get("annotations") or {})
     assert here.management.world.namespace(NAMESPACE) is None
     assert not here.child.streams
 
 
 @pytest.mark.quick(0)
+@pytest.mark.one_way("a closed plain Node needs the connection until its machine is deleted")
 @story_of_a_lab
 async def test_connection_ends_with_the_last_machine(here: Lab) -> None:
-    """A plain Node is different: it needs the connection until its machine is deleted."""
-    desk = Desk(here, plain=False)
     await here.live()
-    await desk.employ()
+    await _employ(here)
     _delete_secret(here)
     await here.rest(60)
     assert here.child.streams
@@ -185,15 +157,15 @@ async def test_connection_ends_with_the_last_machine(here: Lab) -> None:
 
 
 @pytest.mark.quick(0)
+@pytest.mark.one_way("Cluster API resets a host without the kubeconfig", way=PlainNodeWay)
 @story_of_a_lab
 async def test_restart_in_a_deleted_namespace_names_the_remedy(here: Lab) -> None:
-    desk = Desk(here, plain=True)
     await here.live()
-    await desk.employ()
+    await _employ(here)
     await here.die()
     _delete_namespace(here)
     _delete_role(here)
     await here.live()
     await here.rest(30)
-    assert desk.is_lent
+    assert here.way.lent()
     assert f"kubectl drain {DESK}" in here.status()["message"]

@@ -15,10 +15,10 @@ from fivespot.adapters.kube.client.resources import Object
 from fivespot.core import names
 from tests.support.faultyapi.faults import Answer
 from tests.support.site.lab import Lab, story_of_a_lab
-from tests.support.site.plain_node import PROGRAM, PlainNode
+from tests.support.site.plain_way import PlainNodeWay
 from tests.support.site.scenario import DESK
 
-both_ways = pytest.mark.parametrize("plain", [True, False], ids=["plain Node", "Cluster API"])
+pytestmark = pytest.mark.usefixtures("way")
 UNDONE = "another program keeps undoing"
 TAINT = {"key": "desk", "effect": "NoSchedule"}
 
@@ -65,13 +65,8 @@ def _without_closing(node: Object) -> None:
     _without_taint(names.CLOSED_TAINT)(node)
 
 
-async def _lent(here: Lab, *, plain: bool, **spec: Any) -> None:
-    if plain:
-        node = PlainNode(here, own=False)
-        node.employs, node.scans = False, True
-        node.add_machine(**spec)
-    else:
-        here.add_machine(**spec)
+async def _lent(here: Lab, **spec: Any) -> None:
+    here.add_machine(**spec)
     await here.live()
     await here.until_phase("Active")
     await here.rest(5)
@@ -88,20 +83,19 @@ def _requests(here: Lab) -> int:
 
 @pytest.mark.quick(2)
 @pytest.mark.parametrize(
-    ("plain", "what"),
+    "what",
     [
-        (True, names.CLOSED_TAINT),
-        (False, "desk"),
-        (True, "desk"),
-        (True, names.LENT),
-        (False, names.LENT),
-        (True, "cordon"),
-        (False, "cordon"),
+        pytest.param(
+            names.CLOSED_TAINT, marks=pytest.mark.one_way("only a plain Node has it", way=PlainNodeWay)
+        ),
+        "desk",
+        names.LENT,
+        "cordon",
     ],
 )
 @story_of_a_lab
-async def test_undone_write_slows_down_and_is_reported(here: Lab, *, plain: bool, what: str) -> None:
-    await _lent(here, plain=plain, nodeTaints=[TAINT], nodeDrainTimeout="1h", gracefulShutdownTimeout="1h")
+async def test_undone_write_slows_down_and_is_reported(here: Lab, *, what: str) -> None:
+    await _lent(here, nodeTaints=[TAINT], nodeDrainTimeout="1h", gracefulShutdownTimeout="1h")
     if what == "cordon":
         here.add_pod("protected")
         here.protect_pods()
@@ -132,10 +126,9 @@ async def test_undone_write_slows_down_and_is_reported(here: Lab, *, plain: bool
 
 
 @pytest.mark.quick(1)
-@both_ways
 @story_of_a_lab
-async def test_pods_are_evicted_while_the_cordon_waits(here: Lab, *, plain: bool) -> None:
-    await _lent(here, plain=plain)
+async def test_pods_are_evicted_while_the_cordon_waits(here: Lab) -> None:
+    await _lent(here)
     here.pod("protected")
     here.budget("protected", 0)
     tool = Tool(here, _without_closing)
@@ -148,11 +141,10 @@ async def test_pods_are_evicted_while_the_cordon_waits(here: Lab, *, plain: bool
 
 
 @pytest.mark.quick(2)
-@both_ways
 @pytest.mark.parametrize("kill", [False, True], ids=["reclaim", "kill switch"])
 @story_of_a_lab
-async def test_owner_does_not_wait_for_a_paced_write(here: Lab, *, plain: bool, kill: bool) -> None:
-    await _lent(here, plain=plain, reclaim={})
+async def test_owner_does_not_wait_for_a_paced_write(here: Lab, *, kill: bool) -> None:
+    await _lent(here, reclaim={})
     here.add_pod("protected")
     here.protect_pods()
     tool = Tool(here, _without_closing)
@@ -165,7 +157,7 @@ async def test_owner_does_not_wait_for_a_paced_write(here: Lab, *, plain: bool, 
         at = here.child.world.now()
         here.change_node(annotations={names.RECLAIM_REQUESTED: "true", names.RECLAIM_REQUESTED_AT: at})
     await here.rest(2)
-    if plain or not kill:
+    if not (kill and here.way.resets):
         assert len(tool.times) > before
         assert all("deletionTimestamp" in pod["metadata"] for _, pod in here.child.world.store.items("pods"))
     await here.rest(40)
@@ -175,10 +167,9 @@ async def test_owner_does_not_wait_for_a_paced_write(here: Lab, *, plain: bool, 
 
 
 @pytest.mark.quick(0)
-@both_ways
 @story_of_a_lab
-async def test_many_quick_loans_are_not_slowed_down(here: Lab, *, plain: bool) -> None:
-    await _lent(here, plain=plain, nodeTaints=[TAINT], **({"killIfCommands": [PROGRAM]} if plain else {}))
+async def test_many_quick_loans_are_not_slowed_down(here: Lab) -> None:
+    await _lent(here, nodeTaints=[TAINT])
     took = []
     for _ in range(10):
         begun = here.clock.monotonic()
@@ -194,7 +185,7 @@ async def test_many_quick_loans_are_not_slowed_down(here: Lab, *, plain: bool) -
 @pytest.mark.parametrize("code", [409, 500])
 @story_of_a_lab
 async def test_refused_writes_are_not_taken_for_undone(here: Lab, code: int) -> None:
-    await _lent(here, plain=True)
+    await _lent(here)
     refusal = here.child.faults.add(Answer(code), times=8, verb="patch", resource="nodes")
     here.edit(enabled=False)
     await here.until_phase("Disabled")
