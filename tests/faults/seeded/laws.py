@@ -22,6 +22,7 @@ from tests.faults.seeded.office import (
     annotations_of,
     has_hold,
 )
+from tests.faults.seeded.plain_node_laws import skips_the_kubelet
 from tests.faults.seeded.random_faults import Fault
 from tests.support.faultyapi.server import WRITES
 from tests.support.site.plain_node import begins_a_loan
@@ -111,6 +112,10 @@ class Laws:
         del self._since[f"{name} is lent"]
 
     def _changed(self, change: Revision) -> None:
+        if change.resource == "pods" and change.new and skips_the_kubelet(change.new):
+            desk = self._office.desks.get(change.new["spec"]["nodeName"])
+            if desk and desk.plain:
+                self.report(f"plain Node: a pod of {desk.name} vanishes before its kubelet confirms")
         desk = self._office.desks[RECLAIMED]
         if (change.resource, change.key[1], change.old) == (CAPI, TWIN, None) and (
             desk.held or self._here.get(CAPI, RECLAIMED)

@@ -11,6 +11,7 @@ from typing import Any
 from fivespot.adapters.apiserver.definitions import redefined
 from fivespot.adapters.apiserver.kinds import CRD
 from fivespot.core.names import RECLAIM_HOLD
+from tests.faults.seeded.lending_mishaps import LENDING_MISHAPS
 from tests.faults.seeded.night import ALL, Night
 from tests.faults.seeded.office import annotations_of
 from tests.support import builders
@@ -66,7 +67,10 @@ async def deleted_while_off(night: Night, name: str) -> None:
     await night.lend(name)
     with night.fault_of(name):
         night.switched_off.add(name)
-        night.cluster_of(name).node_is_silent(name)
+        if name in night.plain:
+            night.installer.sleep(night.plain[name])
+        else:
+            night.here.node_is_silent(name)
         await night.pause(10, 100)
         if night.chance.random() < 0.5:
             night.answer(name, active=False)
@@ -247,6 +251,7 @@ def _uid(night: Night, name: str) -> str:
 async def webhook_is_slow(night: Night, name: str) -> None:
     """A webhook delays each write to a desk's pods, or also to its Node, while the host is due back."""
     await night.lend(name, reclaim={})
+    night.slowed.add(name)
     rule = night.cluster_of(name).child.faults.add(
         Delay(night.chance.uniform(4, 8)),
         times=None,
@@ -267,14 +272,7 @@ async def wanted_back_in_an_outage(night: Night, name: str) -> None:
 
 
 async def _want_back(night: Night, name: str, way: str) -> None:
-    {
-        "reclaim": lambda: night.reclaim(name),
-        "kill switch": lambda: night.edit(name, killSwitch=True),
-        "schedule": lambda: night.answer(name, active=False),
-        "enabled": lambda: night.edit(name, enabled=False),
-        "override": lambda: night.override(name, "off"),
-        "deletion": lambda: night.here.delete_machine(name),
-    }[way]()
+    night.want_back(name, way)
     await night.until(f"{name} is back after its {way}", lambda: night.is_back(name))
     await night.pause(20, 30)
 
@@ -283,5 +281,5 @@ MISHAPS = (
     access_is_missing, wanted_back_in_an_outage, address_of_a_worker, installation_fails_late, refusal_ends,
     access_is_lost, deleted_while_off, twin_and_kill_switch, twin_waits, hold_is_copied, override_is_dropped,
     kubelet_has_the_taint, quota_just_fits, crd_is_outdated, disabled_without_schedule,
-    health_check_condemns, health_check_is_impatient, webhook_is_slow,
+    health_check_condemns, health_check_is_impatient, webhook_is_slow, *LENDING_MISHAPS,
 )  # fmt: skip

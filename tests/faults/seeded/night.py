@@ -13,12 +13,19 @@ from typing import Any
 from fivespot.adapters.apiserver.requests import RequestInfo
 from fivespot.adapters.apiserver.store import Revision, Store
 from fivespot.adapters.kube.client.resources import Object
-from fivespot.core.names import MACHINE_API_VERSION, OVERRIDE, RECLAIM_REQUESTED, RECLAIM_REQUESTED_AT
+from fivespot.core.names import (
+    MACHINE_API_VERSION,
+    OVERRIDE,
+    RECLAIM_RELEASE,
+    RECLAIM_REQUESTED,
+    RECLAIM_REQUESTED_AT,
+)
 from tests.faults.seeded.office import annotations_of, random_fault
+from tests.faults.seeded.programs import Programs
 from tests.faults.seeded.random_faults import Fault, Weather
 from tests.faults.seeded.replicas import SingleReplica
 from tests.support import builders
-from tests.support.site.installer import Installer, address_of
+from tests.support.site.installer import address_of
 from tests.support.site.lab import Lab
 from tests.support.site.plain_node import PlainNode
 from tests.support.site.scenario import NAMESPACE
@@ -31,6 +38,8 @@ ALL = "*"
 """Matches the name of every machine."""
 PLAIN = "plain-"
 """The beginning of the name of each desk with `spec.node`."""
+UPSTAIRS = "upstairs"
+"""Another namespace, and the beginning of the names in it."""
 OUTAGE = "all controllers are down"
 _KINDS = (
     *("requests fail",) * 3, "requests hang", "requests are lost", "streams end", "a server is away",
@@ -49,19 +58,23 @@ class Night:
         reclaimed: the addresses of the hosts that their owners have taken back.
         protected: the desks whose pods a budget protects.
         switched_off: the desks whose hosts are off.
+        slowed: the desks whose writes a webhook delays.
+        connected: the process that had the Secret of a lent desk when it vanished, by the desk.
         plain: the plain Nodes, by their names.
         given_up: what users have waited for in vain, and what their Nodes have suffered.
     """
 
     def __init__(self, here: Lab, controller: SingleReplica, chance: Random) -> None:
         self.here, self.controller, self.chance = here, controller, chance
-        self.installer = here.others = Installer(here.management, here.children)
+        self.installer = here.others = Programs(here.management, here.children)
         self.weather = Weather((here.management, here.child), {OUTAGE: controller.stay_down})
         self.faulty: Counter[str] = Counter()
         self.unreadable: set[str] = set()
         self.reclaimed: set[str] = set()
         self.protected: set[str] = set()
         self.switched_off: set[str] = set()
+        self.slowed: set[str] = set()
+        self.connected: dict[str, object] = {}
         self.plain: dict[str, PlainNode] = {}
         self.given_up: list[str] = []
         self._stormy = chance.random() < 0.5
@@ -87,7 +100,16 @@ class Night:
     # Facts
 
     def machines(self) -> dict[str, Object]:
-        return {key[1]: item for key, item in self.here.management.world.store.items(MACHINES)}
+        found = self.here.management.world.store.items(MACHINES)
+        return {key[1]: item for key, item in found if key[0] == NAMESPACE}
+
+    def has_event(self, name: str, matches: Callable[[Object], bool]) -> bool:
+        events = self.here.management.world.store.items("events.events.k8s.io")
+        return any(event["regarding"]["name"] == name and matches(event) for _, event in events)
+
+    def answer_for(self, machine: Object) -> Object:
+        """Return the status of a machine's schedule; empty without one."""
+        return (self.here.get(SCHEDULES, machine["spec"]["schedule"]["name"]) or {}).get("status") or {}
 
     def is_killed(self, address: str) -> bool:
         """Whether the kill switch of any machine with this host is on."""
@@ -98,9 +120,20 @@ class Night:
 
     def is_wanted(self, machine: Object) -> bool:
         spec, off = machine["spec"], annotations_of(machine).get(OVERRIDE, "").startswith("off")
-        schedule = self.here.get(SCHEDULES, spec["schedule"]["name"]) or {"status": {"active": False}}
         barred = off or self.owner_waits(machine) or "deletionTimestamp" in machine["metadata"]
-        return bool(schedule["status"]["active"] and spec.get("enabled", True) and not barred)
+        return bool(self.answer_for(machine).get("active") and spec.get("enabled", True) and not barred)
+
+    def may_be_lent(self, machine: Object) -> bool:
+        """Whether a loan may begin. One that has begun outlasts the announced end of its answer."""
+        end = self.answer_for(machine).get("nextTransitionTime")
+        return self.is_wanted(machine) and not (end and end < self._now())
+
+    def is_in_reach(self, name: str, machine: Object) -> bool:
+        """Whether the controller can and may take a host back."""
+        kept = name in self.connected and self.connected[name] is self.controller.metrics
+        return (kept or not self.is_cut_off(machine)) and (
+            name not in self.plain or self.plain[name].consents
+        )
 
     def is_cut_off(self, machine: Object) -> bool:
         """Whether the controller lacks the Cluster of a machine, its Secret, or the right to read that."""
@@ -184,10 +217,11 @@ class Night:
         await self.until(f"{name} joins", lambda: self.here.phase(name) == "Active")
         await self.pause(5, 20)
 
-    def answer(self, name: str, *, active: bool) -> None:
-        """Publish the answer of a machine's schedule, as its provider does."""
+    def answer(self, name: str, *, active: bool, lasts: float = 0) -> None:
+        """Publish the answer of a machine's schedule, as its provider does, and for how many seconds."""
         found = self.here.get(SCHEDULES, name) or {}
         status = {"active": active, "observedGeneration": 1, "lastTransitionTime": self._now()}
+        status |= {"nextTransitionTime": self.here.management.world.later(int(lasts))} if lasts else {}
         fields = {"f:status": {f"f:{field}": {} for field in status}}
         self._put(self.here.management.world.store, SCHEDULES, found | {"status": status}, fields)
 
@@ -199,7 +233,22 @@ class Night:
         self._put(self.here.management.world.store, MACHINES, edited, fields)
 
     def override(self, name: str, value: str) -> None:
-        self._annotate(self.here.management.world.store, MACHINES, self.here.machine(name), {OVERRIDE: value})
+        self.annotate(name, {OVERRIDE: value})
+
+    def annotate(self, name: str, more: dict[str, str]) -> None:
+        self._annotate(self.here.management.world.store, MACHINES, self.here.machine(name), more)
+
+    def release(self, name: str) -> None:
+        self.reclaimed.discard(address_of(self.here.machine(name)))
+        self.annotate(name, {RECLAIM_RELEASE: self.here.status(name)["reclaim"]["observedAt"]})
+
+    def strip(self, name: str, key: str) -> None:
+        """Remove the taint with this key from a Node."""
+        left = [each for each in self.here.node(name)["spec"].get("taints") or () if each["key"] != key]
+        if name in self.plain:
+            self.plain[name].change(taints=left)
+        else:
+            self.here.change_node(name, taints=left)
 
     def reclaim(self, name: str) -> None:
         """Request a reclaim, from a host whose clock may be wrong."""
@@ -233,6 +282,17 @@ class Night:
                 return
         self.given_up.append(what)
         raise TimeoutError(what)
+
+    def want_back(self, name: str, way: str) -> None:
+        """Ask for a host in one of six ways."""
+        {
+            "reclaim": lambda: self.reclaim(name),
+            "kill switch": lambda: self.edit(name, killSwitch=True),
+            "schedule": lambda: self.answer(name, active=False),
+            "enabled": lambda: self.edit(name, enabled=False),
+            "override": lambda: self.override(name, "off"),
+            "deletion": lambda: self.here.delete_machine(name),
+        }[way]()
 
     async def pause(self, least: float, most: float) -> None:
         """Let a random time pass. In a stormy night, a random fault may begin around its end."""

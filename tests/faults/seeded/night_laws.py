@@ -1,61 +1,54 @@
-"""Five laws of lending, checked from outside: by the servers' objects and logs, and by the metrics.
+"""Six laws of lending, checked from outside: by the servers' objects and logs, and by the metrics.
 
 | law     | statement                                                              |
 | ------- | ---------------------------------------------------------------------- |
-| lending | only what can be taken back is lent                                    |
+| lending | only what may be lent, and can be taken back, is lent                  |
 | force   | force needs present proof, and belongs to the host                     |
 | faults  | a fault is a present difference                                        |
 | drain   | every removal drains; a time-out ends the wait, and not the request    |
 | time    | time counts from the cause, and what lasts is reported                 |
+| peace   | no write is repeated in a loop, and no other namespace is named        |
 
-They hold for both ways of lending. `PlainNode` has the further invariants of `spec.node`.
+They hold for both ways of lending. `plain_node_laws.py` has the further laws of `spec.node`.
 """
 
 from __future__ import annotations
 
 import asyncio
-import math
 from collections import defaultdict
-from collections.abc import Callable
-from datetime import datetime
 
 from fivespot.adapters.apiserver.store import Revision
 from fivespot.adapters.kube.client.resources import Object
-from fivespot.core.names import CLAIMED_BY, OVERRIDE
-from tests.faults.seeded.night import ALL, DRAIN, SHUTDOWN, Night
+from fivespot.core.names import CLAIMED_BY, LENT, OVERRIDE
+from tests.faults.seeded.night import ALL, DRAIN, SHUTDOWN, UPSTAIRS, Night
 from tests.faults.seeded.office import annotations_of, has_hold
+from tests.faults.seeded.plain_node_laws import PlainNodeLaws, is_let_go, is_running
+from tests.faults.seeded.referee import SLACK, SOON, TICK, Referee, seconds_of
 from tests.support.site.installer import address_of
-from tests.support.site.plain_node import PlainNode, begins_a_loan, ends_a_loan
-from tests.support.site.scenario import NOON
+from tests.support.site.plain_node import CLOSED, begins_a_loan, ends_a_loan
+from tests.support.site.scenario import NAMESPACE
 from tests.support.site.site import CAPI, HOSTS, MACHINES, SCHEDULES
 
-TICK = 5.0
-_BACK_OFF = 65.0
-"""Seconds after a random fault in which the controller may still wait to repeat a request."""
-_SOON = 30.0
 _HEALS = 660.0
 """Seconds, more than the longest wait before a fault is checked again."""
 _LASTS = 960.0
 """Seconds, more than the time that a host has to join."""
 _RESET = _FIRST_BACK_OFF = 300.0
-_SLACK = 3.0
-"""Seconds: the API server rounds its times."""
+_PROMPTLY = 10.0
+_LOOP, _LOOP_SECONDS = 40, 120.0
+"""So many changes of one Node within so many seconds are a loop. Half of them are the other program's."""
 _FAULTY_GAUGES = ("fivespot_machines_not_joining", "fivespot_machine_faults")
 
 
-class NightLaws:
-    """Watches a night. `broken` has the time of each violation.
-
-    The limits of time count only while the weather is calm. A law that forbids an action applies once the
-    controller has had a calm moment to read the facts.
-    """
+class NightLaws(Referee):
+    """Watches a night."""
 
     def __init__(self, night: Night) -> None:
-        self._night, self._here = night, night.here
-        self.broken: dict[str, float] = {}
-        self._calm_ticks: dict[str, int] = {}
-        self._ticked: set[str] = set()
-        self._owed: list[tuple[float, str, Callable[[], bool]]] = []
+        super().__init__(night)
+        self._here = night.here
+        self._plain = PlainNodeLaws(night, self)
+        self._node_changes: defaultdict[str, list[float]] = defaultdict(list)
+        self._joining: set[str] = set()
         self._due_since: dict[str, float] = {}
         self._failed_joins: defaultdict[str, list[float]] = defaultdict(list)
         for server in (self._here.management, self._here.child):
@@ -65,19 +58,16 @@ class NightLaws:
         """Check the laws that have a time limit, until cancelled."""
         while True:
             await asyncio.sleep(TICK)
-            self._ticked.clear()
             for name, machine in self._night.machines().items():
-                self._check(name, machine)
-            self._calm_ticks = {what: n for what, n in self._calm_ticks.items() if what in self._ticked}
-            while self._owed and self._owed[0][0] + _SOON < self._now():
-                since, what, is_done = self._owed.pop(0)
-                if self._calm_since(since) and not is_done():
-                    self.report(what)
+                if not is_let_go(machine):
+                    self._check(name, machine)
+            self._plain.check()
+            self.end_tick()
 
     def is_settled(self) -> bool:
         """Whether each machine has reached its target and reports that, and no Warning is missing."""
         machines = self._night.machines().items()
-        return not self._owed and all(self._is_as_wanted(name, machine) for name, machine in machines)
+        return not self.owed and all(self._is_as_wanted(name, machine) for name, machine in machines)
 
     def look_back(self) -> None:
         """Check that the controller has let the child cluster answer each write, or a repetition of it."""
@@ -86,13 +76,10 @@ class NightLaws:
             entry.asked
             for entry in writes
             if entry.code
-            or any(end - fault.seconds - _SOON < _seconds(entry.instant) < end + 1 for fault, end in ends)
+            or any(end - fault.seconds - SOON < seconds_of(entry.instant) < end + 1 for fault, end in ends)
         }
         for asked in {entry.asked for entry in writes} - answered:
             self.report(f"drain: each request to {asked.verb} {asked.resource} {asked.name} is cancelled")
-
-    def report(self, what: str) -> None:
-        self.broken.setdefault(what, round(self._now(), 1))
 
     # What must happen in time
 
@@ -101,45 +88,48 @@ class NightLaws:
         wanted, as_wanted = night.is_wanted(machine), here.condition("AsWanted", name).get("status")
         may_join = machine["spec"].get("enabled", True) and not night.is_killed(address)
         cut_off = night.is_cut_off(machine)
-        self._for(f"{name} has a rival", holds=bool(self._rivals(name, address)))
-        self._for(f"the owner of {name} waits", holds=night.owner_waits(machine))
+        self.lasts(f"{name} has a rival", holds=bool(self._rivals(name, address)))
+        self.lasts(f"the owner of {name} waits", holds=night.owner_waits(machine))
+        self.lasts(f"{name} may not be lent", holds=not night.may_be_lent(machine))
         hidden = may_join and cut_off and as_wanted != "False"
-        self._limit(f"lending: {name} does not report that it is cut off", _SOON, wrong=hidden)
-        node = night.plain.get(name)
-        stays = night.owner_waits(machine) and night.has_joined(name) and (node is None or node.consents)
-        self._limit(f"force: {name} keeps a host whose owner waits", _SOON, wrong=stays)
-        if has_hold({"status": machine.get("status", {})}) and address not in night.reclaimed:
-            self.report(f"force: {name} is held, and its host was never reclaimed")
+        self.limit(f"lending: {name} does not report that it is cut off", SOON, wrong=hidden)
+        if not wanted and night.is_in_reach(name, machine):
+            self._check_return(name, machine)
+        held = has_hold({"status": machine.get("status", {})}) and address not in night.reclaimed
+        self.limit(f"force: {name} is held, and its host is not reclaimed", TICK, wrong=held)
         healthy = not (night.faulty[name] or night.faulty[ALL])
         astray = healthy and not self._is_as_wanted(name, machine)
-        self._limit(f"faults: {name} has no fault, and is not as wanted", _HEALS, wrong=astray)
-        if node:
-            self._check_plain_node(node, healthy=healthy, wanted=wanted)
-        else:
+        self.limit(f"faults: {name} has no fault, and is not as wanted", _HEALS, wrong=astray)
+        if name not in night.plain:
             left = bool(here.node(name)) and not here.get(CAPI, name) and not cut_off
-            self._limit(f"drain: the Node of {name} outlasts its Machine", DRAIN + _SOON, wrong=left)
-        if self._for(f"{name} waits", holds=wanted and not night.has_joined(name)) > _LASTS:
-            self._limit(f"time: no gauge counts {name}, which waits", _SOON, wrong=not self._counts_a_fault())
-            unwarned = not night.weather.ends and not self._events(name, lambda e: e["type"] == "Warning")
-            self._limit(f"time: no Warning names {name}, which waits", _SOON, wrong=unwarned)
+            self.limit(f"drain: the Node of {name} outlasts its Machine", DRAIN + SOON, wrong=left)
+        if self.lasts(f"{name} waits", holds=wanted and not night.has_joined(name)) > _LASTS:
+            self.limit(f"time: no gauge counts {name}, which waits", SOON, wrong=not self._counts_a_fault())
+            unwarned = not night.weather.ends and not self._night.has_event(
+                name, lambda e: e["type"] == "Warning"
+            )
+            self.limit(f"time: no Warning names {name}, which waits", SOON, wrong=unwarned)
 
-    def _check_plain_node(self, node: PlainNode, *, healthy: bool, wanted: bool) -> None:
-        name, at_goal = node.name, node.is_at(wanted=wanted)
-        self._limit(f"plain Node: {name} misses its goal", SHUTDOWN + _SOON, wrong=healthy and not at_goal)
-        untrue = node.untrue() if healthy and at_goal else ""
-        self._limit(f"plain Node: the status of {name} has {untrue}", _SOON, wrong=bool(untrue))
-        used = not node.is_lent and bool(node.pods())
-        self._limit(f"plain Node: pods stay on the closed Node {name}", DRAIN + _SOON, wrong=used)
+    def _check_return(self, name: str, machine: Object) -> None:
+        """A host that is not wanted comes back, whatever other fault its machine has."""
+        night = self._night
+        lent = night.plain[name].is_lent if name in night.plain else night.has_joined(name)
+        self.limit(f"lending: {name} keeps a host that is not wanted", SHUTDOWN + 2 * SOON, wrong=lent)
+        if night.owner_waits(machine):
+            self.limit(f"force: {name} keeps a host whose owner waits", SOON, wrong=night.has_joined(name))
+            limit = 2 * SOON if name in night.slowed else _PROMPTLY
+            for pod in filter(is_running, night.pods_on(name)):
+                self.limit(
+                    f"force: pod {pod['metadata']['name']} runs while the owner waits", limit, wrong=True
+                )
 
     def _is_as_wanted(self, name: str, machine: Object) -> bool:
-        at_goal = (
-            self._night.has_joined(name) if self._night.is_wanted(machine) else self._night.is_back(name)
-        )
+        night, wanted = self._night, self._night.is_wanted(machine)
+        if node := night.plain.get(name):
+            at_goal = node.is_at(wanted=wanted)
+        else:
+            at_goal = night.has_joined(name) if wanted else night.is_back(name)
         return at_goal and self._here.condition("AsWanted", name).get("status") == "True"
-
-    def _owe(self, what: str, is_done: Callable[[], bool]) -> None:
-        """Check soon that the controller has reported something, unless a random fault may have lost that."""
-        self._owed.append((self._now(), what, is_done))
 
     # What must never happen
 
@@ -152,32 +142,51 @@ class NightLaws:
                 self._check_deletion(name, machine)
             if new and new["spec"].get("providerID"):
                 self._failed_joins.pop(name, None)
-        if name in self._night.plain and (machine := self._night.machines().get(name)):
-            if begins_a_loan(change):
-                self._check_creation(name, machine)
-            elif ends_a_loan(change):
-                self._check_deletion(name, machine)
+        if change.resource == "nodes" and old and new:
+            self._check_node(name, change)
         if change.resource == HOSTS and new is None and self._night.installer.users_of(address_of(old)):
             self.report(f"force: the deletion of {name} resets a host that is in use")
-        if change.resource == MACHINES and old:
+        if change.resource == MACHINES and old and change.key[0] == NAMESPACE:
             self._check_machine(name, old, new)
         if change.resource in (MACHINES, SCHEDULES, "nodes"):
             self._note_causes()
 
-    def _check_creation(self, name: str, machine: Object) -> None:
-        needs_access = machine["spec"].keys() & {"reclaim", "killIfCommands", "nodeTaints"}
-        if needs_access and self._night.is_cut_off(machine):
+    def _check_node(self, name: str, change: Revision) -> None:
+        times = self._node_changes[name]
+        times.append(self.now())
+        if len(times) > _LOOP and self.now() - times[-_LOOP] < _LOOP_SECONDS:
+            self.report(f"peace: Node {name} is written in a loop")
+        node, machine = self._night.plain.get(name), self._night.machines().get(name)
+        if node is None or machine is None or node.by_user:
+            return
+        if begins_a_loan(change):
+            self._check_creation(name, machine)
+        elif ends_a_loan(change):
+            self._check_deletion(name, machine)
+        elif _signs_of_a_loan(change.new) - _signs_of_a_loan(change.old):
+            self._check_gate(name, machine)
+
+    def _check_gate(self, name: str, machine: Object) -> None:
+        night = self._night
+        barred = self.is_known(f"{name} may not be lent") and not night.may_be_lent(machine)
+        if barred or not night.answer_for(machine):
+            self.report(f"lending: {name} is lent without a valid answer that wants it")
+        needs_access = machine["spec"].keys() & {"node", "reclaim", "killIfCommands", "nodeTaints"}
+        if needs_access and night.is_cut_off(machine):
             self.report(f"lending: {name} joins while it is cut off")
-        if self._is_known(f"{name} has a rival") and self._rivals(name, address_of(machine)):
+
+    def _check_creation(self, name: str, machine: Object) -> None:
+        self._check_gate(name, machine)
+        if self.is_known(f"{name} has a rival") and self._rivals(name, address_of(machine)):
             self.report(f"force: {name} is created for a host that is in use")
         if address_of(machine) in self._night.reclaimed or (
-            self._is_known(f"the owner of {name} waits") and self._night.owner_waits(machine)
+            self.is_known(f"the owner of {name} waits") and self._night.owner_waits(machine)
         ):
             self.report(f"force: {name} takes a host whose owner waits")
         earlier = self._failed_joins[name]
-        if earlier and self._now() - earlier[-1] < _FIRST_BACK_OFF * 2 ** (len(earlier) - 1):
+        if earlier and self.now() - earlier[-1] < _FIRST_BACK_OFF * 2 ** (len(earlier) - 1):
             self.report(f"time: {name} is replaced without a back-off")
-        earlier.append(self._now())
+        earlier.append(self.now())
 
     def _check_deletion(self, name: str, machine: Object) -> None:
         night, pods = self._night, self._night.pods_on(name)
@@ -189,48 +198,50 @@ class NightLaws:
         asked = {entry.asked.name for entry in writes if entry.asked.subresource == "eviction"}
         undrained = any(pod["metadata"]["name"] not in asked for pod in pods)
         urgent = night.owner_waits(machine) or name in night.switched_off
-        if undrained and not urgent and self._calm_since(self._now() - SHUTDOWN):
+        if undrained and not urgent and self.calm_since(self.now() - SHUTDOWN):
             self.report(f"drain: {name} is deleted, and its pods were not evicted")
         if address_of(machine) in night.reclaimed and name in self._due_since:
-            self._expect_latency(self._now() - self._due_since[name])
+            self._expect_latency(self.now() - self._due_since[name])
 
     def _check_machine(self, name: str, old: Object, new: Object | None) -> None:
         if new is None:
-            if name in self._night.plain:
-                self._check_left(self._night.plain[name])
-            elif name in self._night.switched_off and self._calm_since(0):
-                self._owe(
+            if name not in self._night.plain and name in self._night.switched_off and self.calm_since(0):
+                self.owe(
                     f"lending: {name} is gone, and no Warning says how to clean its host up",
-                    lambda: self._events(name, lambda e: e["type"] == "Warning" and "k0s reset" in e["note"]),
+                    lambda: self._night.has_event(
+                        name, lambda e: e["type"] == "Warning" and "k0s reset" in e["note"]
+                    ),
                 )
             return
+        failures = [each.get("status", {}).get("failedJoins", 0) for each in (old, new)]
+        if failures[1] > failures[0] and name not in self._joining:
+            self.report(f"faults: {name} counts a failed join, and was not wanted")
+        if UPSTAIRS in str(new.get("status")):
+            self.report(f"peace: the status of {name} names another namespace")
+        if new.get("status", {}).get("phase") == "Active" and not self._night.answer_for(new):
+            self.report(f"lending: {name} is Active, and its schedule has never answered")
         if OVERRIDE in annotations_of(old) and OVERRIDE not in annotations_of(new):
-            self._owe(
+            self.owe(
                 f"force: no Event says that the override of {name} is removed",
-                lambda: self._events(name, lambda event: event["reason"] == "OverrideRemoved"),
+                lambda: self._night.has_event(name, lambda event: event["reason"] == "OverrideRemoved"),
             )
         if (deadline := new.get("status", {}).get("returnDeadline")) and name in self._due_since:
-            allowed = _RESET + (0 if self._night.owner_waits(new) else SHUTDOWN) + _SLACK
-            if _seconds(datetime.fromisoformat(deadline)) > self._due_since[name] + allowed:
+            allowed = _RESET + (0 if self._night.owner_waits(new) else SHUTDOWN) + SLACK
+            if seconds_of(deadline) > self._due_since[name] + allowed:
                 self.report(f"time: the deadline of {name} does not count from its cause")
-
-    def _check_left(self, node: PlainNode) -> None:
-        if node.is_lent:
-            self.report(f"plain Node: {node.name} is gone, and its Node is lent for ever")
-        if self._calm_since(0):
-            self._owe(
-                f"plain Node: {node.name} is gone, and no Event says how to open its Node",
-                lambda: self._events(node.name, lambda event: "kubectl taint node" in event["note"]),
-            )
 
     def _note_causes(self) -> None:
         for name, machine in self._night.machines().items():
+            if self._night.is_wanted(machine):
+                self._joining.add(name)
+            elif self._here.phase(name) == "Active":
+                self._joining.discard(name)
             # A Node that no machine has claimed yet is not lent, so it is not due back either.
             node = self._night.plain.get(name)
             if self._night.is_wanted(machine) or (node and CLAIMED_BY not in annotations_of(node.body)):
                 self._due_since.pop(name, None)
             else:
-                self._due_since.setdefault(name, self._now())
+                self._due_since.setdefault(name, self.now())
 
     def _expect_latency(self, seconds: float) -> None:
         """Check the figure that the controller records once it has the response to its deletion."""
@@ -241,7 +252,7 @@ class NightLaws:
             return metrics.registry.get_sample_value(f"fivespot_reclaim_latency_seconds_{part}") or 0
 
         def check(count: float, total: float) -> None:
-            if recorded("count") == count + 1 and abs(recorded("sum") - total - seconds) > _SLACK:
+            if recorded("count") == count + 1 and abs(recorded("sum") - total - seconds) > SLACK:
                 self.report("time: the latency of a reclaim does not count from its request")
 
         asyncio.get_running_loop().call_later(1, check, recorded("count"), recorded("sum"))
@@ -252,40 +263,15 @@ class NightLaws:
         hosts = self._here.management.world.store.items(HOSTS)
         return [key[1] for key, host in hosts if key[1] != name and address_of(host) == address]
 
-    def _events(self, name: str, matches: Callable[[Object], bool]) -> bool:
-        events = self._here.management.world.store.items("events.events.k8s.io")
-        return any(event["regarding"]["name"] == name and matches(event) for _, event in events)
-
     def _counts_a_fault(self) -> bool:
         metrics = self._night.controller.metrics
         families = metrics.registry.collect() if metrics is not None else ()
         return any(s.value for family in families if family.name in _FAULTY_GAUGES for s in family.samples)
 
-    def _now(self) -> float:
-        return self._here.clock.monotonic()
 
-    def _calm_since(self, time: float) -> bool:
-        """Whether no random fault has had an effect since then."""
-        return max(self._night.weather.ends.values(), default=-math.inf) + _BACK_OFF < time
-
-    def _for(self, what: str, *, holds: bool) -> float:
-        """Return for how many calm seconds something has been true. Call this once in each tick."""
-        if not holds:
-            return 0
-        self._ticked.add(what)
-        self._calm_ticks[what] = self._calm_ticks.get(what, 0) + self._calm_since(self._now())
-        return self._calm_ticks[what] * TICK
-
-    def _is_known(self, what: str) -> bool:
-        return self._calm_ticks.get(what, 0) > 1
-
-    def _limit(self, what: str, seconds: float, *, wrong: bool) -> None:
-        if self._for(what, holds=wrong) > seconds:
-            self.report(what)
-
-
-def _seconds(instant: datetime) -> float:
-    return (instant - NOON).total_seconds()
+def _signs_of_a_loan(node: Object) -> set[str]:
+    opened = set() if CLOSED in (node["spec"].get("taints") or ()) else {"open"}
+    return opened | {LENT}.intersection(node["metadata"].get("labels") or ())
 
 
 def _is_deleted(item: Object | None) -> bool:

@@ -20,9 +20,10 @@ from fivespot.adapters.kube.client.backoff import JITTER
 from tests.faults.seeded.laws import Laws
 from tests.faults.seeded.mishaps import MISHAPS
 from tests.faults.seeded.night import PLAIN, Night
-from tests.faults.seeded.night_laws import TICK, NightLaws
+from tests.faults.seeded.night_laws import NightLaws
 from tests.faults.seeded.office import CLOSED, KILLED, RECLAIMED, Desk, Office, random_fault
 from tests.faults.seeded.plain_node_mishaps import PLAIN_NODE_MISHAPS
+from tests.faults.seeded.referee import TICK
 from tests.faults.seeded.replicas import Deployment, SingleReplica
 from tests.support.site.lab import lab
 from tests.support.site.virtual_time import VirtualClock, run_virtually
@@ -139,7 +140,7 @@ async def night(clock: VirtualClock, seed: int) -> tuple[Night, NightLaws]:
     return world, laws
 
 
-@pytest.mark.parametrize("seed", _seeds(seeds(2, len(MISHAPS)), one_in=3))
+@pytest.mark.parametrize("seed", _seeds(seeds(2, max(len(MISHAPS), len(PLAIN_NODE_MISHAPS))), one_in=3))
 def test_mishaps_of_a_night_break_no_law(seed: int) -> None:
     world, laws = run_virtually(lambda clock: night(clock, seed))
     reports = (f"{name}: {world.here.condition('AsWanted', name)}" for name in world.machines())

@@ -33,6 +33,8 @@ class PlainNode:
         pod_labels: the labels of those pods.
         scans: whether an agent writes a heartbeat soon after each loan begins.
         foreign_cordon: whether an administrator has cordoned it.
+        needs_cordon: whether the taint has proved too weak since the last opening: our cordon may stay.
+        by_user: whether a user makes the change that the listeners of the store get now.
         report: called with each violated invariant.
     """
 
@@ -45,9 +47,8 @@ class PlainNode:
         self.cluster.child = here.children["own" if own else "other"] = self.server
         self.employs = True
         self.pod_labels: dict[str, str] = {}
-        self.scans = self.foreign_cordon = False
+        self.scans = self.foreign_cordon = self.needs_cordon = self.by_user = False
         self.report: Callable[[str], None] = here.broken.append
-        self._by_user = False
         if self.server.world.namespace(names.SYSTEM_NAMESPACE) is None:
             self.server.create("v1", "namespaces", {"metadata": {"name": names.SYSTEM_NAMESPACE}})
         body = {
@@ -85,6 +86,10 @@ class PlainNode:
         return _is_lent(self.body)
 
     @property
+    def is_silent(self) -> bool:
+        return self.body["status"]["conditions"][0]["status"] == "Unknown"
+
+    @property
     def is_requested(self) -> bool:
         return names.RECLAIM_REQUESTED in _annotations(self.body)
 
@@ -97,9 +102,11 @@ class PlainNode:
         ]
 
     def is_at(self, *, wanted: bool) -> bool:
-        """Whether the Node is open, or else closed and empty. It has no cordon of ours."""
+        """Whether the Node is open, or else closed and empty. It has no needless cordon of ours."""
         cordoned = bool(self.body["spec"].get("unschedulable")) and not self.foreign_cordon
-        return not cordoned and (self.is_open if wanted else not (self.is_lent or self.pods()))
+        if wanted:
+            return self.is_open and not cordoned
+        return not (self.is_open or self.is_lent or self.pods() or (cordoned and not self.needs_cordon))
 
     def untrue(self) -> str:
         """Return what the status of a machine at rest gets wrong about its Node; empty if nothing."""
@@ -121,10 +128,17 @@ class PlainNode:
         for part, more in (("labels", labels), ("annotations", annotations)):
             merged = (meta.get(part) or {}) | (more or {})
             meta[part] = {key: value for key, value in merged.items() if value is not None}
-        self._by_user = True
-        changed = found | {"metadata": meta, "spec": found["spec"] | spec}
-        self.server.world.store.put("nodes", ("", self.name), changed)
-        self._by_user = False
+        self._put(found | {"metadata": meta, "spec": found["spec"] | spec})
+
+    def set_ready(self, status: str) -> None:
+        """Set the condition Ready. It is Unknown while the kubelet sends no heartbeats."""
+        conditions = [{"type": "Ready", "status": status}]
+        self._put(self.body | {"status": self.body["status"] | {"conditions": conditions}})
+
+    def _put(self, body: Object) -> None:
+        self.by_user = True
+        self.server.world.store.put("nodes", ("", self.name), body)
+        self.by_user = False
 
     def consent(self, namespace: str | None = NAMESPACE) -> None:
         self.change(labels={names.CONSENT: namespace})
@@ -159,19 +173,42 @@ class PlainNode:
         self.cluster.add_pod(name, self.name, labels=labels)
         return name
 
+    def place_pod(self, *, owner: str, **labels: str) -> str:
+        """Create a running pod as a controller that bypasses the scheduler, and return its name."""
+        store = self.server.world.store
+        key = "default", f"{self.name}-{store.revision}"
+        self.cluster.add_pod(key[1], self.name, owner, labels=labels)
+        # This server records no managers of pods. A real one does, except for the binding of a scheduler.
+        entry = {"manager": owner, "operation": "Update", "apiVersion": "v1", "time": self.server.world.now()}
+        entry |= {"fieldsType": "FieldsV1", "fieldsV1": {"f:spec": {"f:containers": {}, "f:nodeName": {}}}}
+        pod = store.get("pods", key) or {}
+        store.put("pods", key, pod | {"metadata": pod["metadata"] | {"managedFields": [entry]}})
+        self.needs_cordon = True
+        return key[1]
+
     # Invariants, checked at every change
 
     def _changed(self, change: Revision) -> None:
+        if change.resource == "pods" and not change.old and change.key[1] in self.pods():
+            self.needs_cordon |= not self.is_open
         if (change.resource, change.key[1]) != ("nodes", self.name) or not (old := change.old):
             return
         if not (new := change.new):
             self.report(f"plain Node: Node {self.name} is deleted")
-        elif not self._by_user:
+        elif self.by_user:
+            self.needs_cordon |= _is_open(new) and not _is_open(old)
+        else:
             self._look(old, new)
             if _is_open(new) and not _is_open(old):
+                self.needs_cordon = any(map(self._is_placed, self.pods()))
                 asyncio.get_running_loop().call_soon(self._schedule)
             if self.scans and begins_a_loan(change):
                 asyncio.get_running_loop().call_later(_SCAN, self._scan)
+
+    def _is_placed(self, pod: str) -> bool:
+        return "managedFields" in (self.server.world.store.get("pods", ("default", pod)) or {}).get(
+            "metadata", ()
+        )
 
     def _schedule(self) -> None:
         if self.employs and self.is_open and not self.body["spec"].get("unschedulable"):
@@ -183,7 +220,10 @@ class PlainNode:
             self.change(annotations={names.AGENT_HEARTBEAT: beat})
 
     def _look(self, old: Object, new: Object) -> None:
-        if not _consents(old):
+        consent = (old["metadata"].get("labels") or {}).get(names.CONSENT)
+        # A write names its machine, unless it lets the Node go.
+        claim = _annotations(new).get(names.CLAIMED_BY) or _annotations(old).get(names.CLAIMED_BY, "")
+        if consent != NAMESPACE and not claim.startswith(f"{consent}/"):
             self.report(f"plain Node: Node {self.name} is changed without consent")
         if self.foreign_cordon and old["spec"].get("unschedulable") and not new["spec"].get("unschedulable"):
             self.report(f"plain Node: the foreign cordon of Node {self.name} is lifted")
@@ -217,4 +257,6 @@ def _is_open(node: Object) -> bool:
 
 
 def _is_lent(node: Object) -> bool:
-    return _is_open(node) or names.LENT_SINCE in _annotations(node)
+    """A claimed Node records its loan. Without that, it is open only because its taint was stripped."""
+    found = _annotations(node)
+    return names.LENT_SINCE in found or (_is_open(node) and names.CLAIMED_BY not in found)
