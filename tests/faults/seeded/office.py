@@ -26,6 +26,8 @@ RECLAIMED, KILLED, CLOSED = "reclaimed", "killed", "closed"
 """The desks, named after the way in which their owners get them back."""
 TWIN = "twin"
 """A second machine with the host of RECLAIMED."""
+_KILLED_TWIN = "killed-twin"
+"""A second machine with the host of KILLED. In some runs, it has the kill switch instead."""
 OF_REQUESTS = ("requests fail", "requests hang", "requests are lost")
 OF_SERVERS = (*OF_REQUESTS, "streams end", "a server is away", "etcd is restored", "a backup is restored")
 NEIGHBOUR = "a neighbour's webhook hangs"
@@ -113,6 +115,7 @@ class Office:
         self.weather = Weather(self._servers, more | deployment.faults)
         self._without_pods = here.child.snapshot()
         self._pod_labels = {DRAIN: "skip"} if chance.random() < 0.1 else {}
+        self._twin_has_switch = chance.random() < 0.3
         self._pauses = 0
         here.others.drains = True
         here.protect_pods()
@@ -144,8 +147,9 @@ class Office:
         self.here.management.create(_PROVIDERS, "timebasedspotschedules", body, NAMESPACE)
         self.here.schedule(active=True, name=name)
 
-    def _add_machine(self, namespace: str, name: str, host: int, schedule: str) -> None:
-        body = builders.scheduled_machine(name, schedule=builders.reference(schedule), reclaim={}, **_TIMES)
+    def _add_machine(self, namespace: str, name: str, host: int, schedule: str, **spec: Any) -> None:
+        spec = {"schedule": builders.reference(schedule), "reclaim": {}, **_TIMES, **spec}
+        body = builders.scheduled_machine(name, **spec)
         body["spec"]["infrastructureSpec"]["spec"]["address"] = f"192.0.2.{host}"
         self.here.management.create(body["apiVersion"], "scheduledmachines", body, namespace)
 
@@ -208,7 +212,7 @@ class Office:
     def _ask(self, desk: Desk) -> None:
         here = self.here
         if desk.fate == KILLED:
-            here.edit(desk.name, killSwitch=True)
+            self._kill(desk)
         elif desk.fate == CLOSED:
             here.schedule(active=False, name=desk.name)
         elif desk.plain is not None:
@@ -222,6 +226,14 @@ class Office:
         else:
             return
         desk.wanted_back = here.clock.monotonic()
+
+    def _kill(self, desk: Desk) -> None:
+        if desk.plain or not self._twin_has_switch:
+            self.here.edit(desk.name, killSwitch=True)
+        elif not self.here.get(MACHINES, _KILLED_TWIN):
+            self._add_machine(
+                NAMESPACE, _KILLED_TWIN, list(self.desks).index(KILLED), KILLED, killSwitch=True
+            )
 
     def release(self) -> None:
         """End the holds of the reclaimed desks."""
@@ -269,7 +281,7 @@ class Office:
                 store.remove("nodes", key)
         for desk in self._with_fate(KILLED):
             if desk.wanted_back is not None:
-                self.here.edit(desk.name, killSwitch=True)
+                self._kill(desk)
         self.here.others.restart()
 
     async def _restore_backup(self, fault: Fault) -> None:
