@@ -21,11 +21,12 @@ from fivespot.core.api.machine_spec import (
     SecretKeyReference,
 )
 from fivespot.core.api.machine_status import ScheduledMachineStatus, SpecCheck
-from fivespot.core.decision.knowledge import Absent, Known
+from fivespot.core.decision.knowledge import Absent, Known, Unknown
 from fivespot.core.deprecated.fields import DeprecatedObservationFields, kind_of_phrase
 from fivespot.core.errors import InvalidSpec
 
 _FIVE_MINUTES = Duration.parse("5m")
+_NO_AGES: Final[Mapping[str, timedelta]] = {}
 
 
 @attrs.frozen(kw_only=True)
@@ -49,6 +50,11 @@ class Intent:
     rejoin: Rejoin | None = None
     kubeconfig_secret_ref: SecretKeyReference | None = None
     node_name: str = ""
+
+    @property
+    def names_cluster(self) -> bool:
+        """Whether the spec says where the Node is. An invalid one may not."""
+        return bool(self.cluster_name or self.node_name)
 
     @property
     def in_own_cluster(self) -> bool:
@@ -234,6 +240,7 @@ class PodView:
         skips_drain: whether a label of Cluster API exempts it from graceful drains.
         forced: whether it is being deleted with a grace period of at most a second.
         mirror: whether it is the mirror pod of a static pod.
+        placed: whether its creator has chosen the Node. Only the scheduler heeds a taint.
         claims: its PersistentVolumeClaims.
     """
 
@@ -250,6 +257,7 @@ class PodView:
     grace_seconds: int = 30
     claims: tuple[str, ...] = ()
     controller: OwnerReference | None = None
+    placed: bool = False
 
 
 @attrs.frozen(kw_only=True)
@@ -359,6 +367,8 @@ class Observation(DeprecatedObservationFields):
         agent_config: the node agent's ConfigMap; read only if the spec or a label asks for an agent.
         returning: pods that come back after each eviction, by owner.
         had_volumes: whether a pod that was seen during this drain had a PersistentVolumeClaim.
+        had_placed: whether a pod that had to leave during this drain was `placed`.
+        pod_ages: by uid, for how long this process has seen each pod that has to go. Others count as new.
         volumes: those that the Node still has to detach; None until a decision asks for them.
         failure: that of the last reconcile. Its message must not change from retry to retry.
         same_host: another ScheduledMachine of the namespace with this host, as `namespace/name`, or empty.
@@ -376,6 +386,7 @@ class Observation(DeprecatedObservationFields):
         pods_cached: whether `pods` come from a cache, which may lack some.
         pods_stopped_at: when pods were deleted apart from the plan (`node/stop_work.py`); None if none were.
         machine_confirmed: whether `capi_machine` was read live for this decision.
+        access_lost: why the kubeconfig cannot be read any more, while its connection serves to end the loan.
         heartbeat: None if the caller does not measure its age; then each heartbeat counts as new.
     """
 
@@ -415,6 +426,9 @@ class Observation(DeprecatedObservationFields):
     pods_cached: bool = False
     pods_stopped_at: datetime | None = None
     heartbeat: HeartbeatAge | None = None
+    access_lost: Unknown | None = None
+    had_placed: bool = False
+    pod_ages: Mapping[str, timedelta] = attrs.field(default=_NO_AGES, hash=False)
 
 
 def owned_by(metadata: Metadata, machine: Metadata) -> OwnerReference | None:
@@ -444,3 +458,16 @@ def machine_named_by(node: NodeView) -> str:
 def names_of(machine: Metadata) -> tuple[str, str]:
     """Return the two values that `machine_named_by` can have for this machine's Node."""
     return f"{machine.namespace}/{machine.name}", f"/{machine.name}"
+
+
+def tokens_of(node: NodeView) -> list[str]:
+    """Return by what a Node is found beside its name: its provider id, and the machine that it names."""
+    return [token for token in (node.provider_id, machine_named_by(node)) if token]
+
+
+def last_node_name(machine: MachineView) -> str:
+    """Return the name of the Node that may be left over, else of the Node with the reclaim request."""
+    last, reclaim = machine.status.last_node, machine.status.reclaim
+    if last is not None:
+        return last.name
+    return reclaim.node.name if reclaim is not None and reclaim.node is not None else ""

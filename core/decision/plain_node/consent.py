@@ -8,9 +8,7 @@ from fivespot.core.api.common import Metadata
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plain_node import messages
 
-REFUSED: Final = frozenset({reasons.NO_CONSENT, reasons.NODE_REFUSED})
-"""The reasons of a `refusal`."""
-LEFT_ALONE: Final = REFUSED | {reasons.NODE_NOT_FOUND}
+LEFT_ALONE: Final = frozenset({reasons.NO_CONSENT, reasons.NODE_REFUSED, reasons.NODE_NOT_FOUND})
 """The reasons of a machine that does not touch the Node of its `spec.node`."""
 
 
@@ -25,8 +23,8 @@ def why_never_lent(node: NodeView) -> str:
     """Return why no machine may lend this Node, whatever its consent; empty if one may."""
     if role := next((label for label in names.CONTROL_PLANE_LABELS if label in node.labels), None):
         return messages.of_control_plane(node.name, role)
-    if machine := node.annotations.get(names.NODE_MACHINE) or node.labels.get(names.K0SMOTRON_MACHINE):
-        return messages.of_cluster_api(node.name, machine)
+    if node.annotations.get(names.NODE_MACHINE) or node.labels.get(names.K0SMOTRON_MACHINE):
+        return messages.of_cluster_api(node.name)
     return ""
 
 
@@ -36,7 +34,9 @@ def refusal(machine: Metadata, node: NodeView) -> Refusal | None:
         return Refusal(reasons.NODE_REFUSED, why)
     consent = node.labels.get(names.CONSENT)
     if consent != machine.namespace:
-        return Refusal(reasons.NO_CONSENT, messages.no_consent(node.name, machine.namespace, consent))
+        return Refusal(
+            reasons.NO_CONSENT, messages.no_consent(node.name, machine.namespace, other=bool(consent))
+        )
     # Of two claims, the first stays. It no longer counts once the consent names another namespace.
     first = node.annotations.get(names.CLAIMED_BY, "")
     if first != machine.key and first.startswith(f"{consent}/"):

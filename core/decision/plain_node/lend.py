@@ -9,17 +9,18 @@ from fivespot.core.api import reasons
 from fivespot.core.api.machine_status import Decider
 from fivespot.core.decision import messages as shared
 from fivespot.core.decision.actions import DeleteAgentConfig
-from fivespot.core.decision.context import ReconcileContext
-from fivespot.core.decision.knowledge import CHILD_OUT_OF_REACH, Unknown, value_of
+from fivespot.core.decision.knowledge import CHILD_OUT_OF_REACH, Present, Unknown, value_of
 from fivespot.core.decision.lending import is_due_back_now
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.phase import Presence
-from fivespot.core.decision.plain_node import messages, steps
+from fivespot.core.decision.plain_node import messages, pods, steps
 from fivespot.core.decision.plain_node.closed import keep_closed
 from fivespot.core.decision.plain_node.closing import plan_closing
 from fivespot.core.decision.plain_node.consent import Refusal, refusal
-from fivespot.core.decision.plain_node.opening import begin_loan, keep_lent
-from fivespot.core.decision.plan import ConditionState, Plan, best_effort, groups_of, required
+from fivespot.core.decision.plain_node.context import PlainContext
+from fivespot.core.decision.plain_node.opening import begin_loan, is_out_of_service, keep_lent
+from fivespot.core.decision.plan import ConditionState, Findings, Plan, best_effort, groups_of, required
+from fivespot.core.decision.reclaim.request import held
 from fivespot.core.decision.records import reclaim_record
 from fivespot.core.decision.returned import drop_finalizer, hold_after_reclaim, why_not_lent
 from fivespot.core.instant import later
@@ -27,7 +28,7 @@ from fivespot.core.instant import later
 _NEVER_HAD_ACCESS: Final = CHILD_OUT_OF_REACH - {reasons.CHILD_CLUSTER_UNREACHABLE}
 
 
-def plan_for(context: ReconcileContext) -> Plan:
+def plan_for(context: PlainContext) -> Plan:
     """Return the plan."""
     node = context.joined
     if isinstance(context.node, Unknown):
@@ -42,21 +43,40 @@ def plan_for(context: ReconcileContext) -> Plan:
         plan = _leave(context, node)
     else:
         plan = _returned(context, keep_closed(context, node, Presence.GONE, *why_not_lent(context)))
-    return _with_deletion_limited(context, plan)
+    return _with_deletion_limited(context, _with_taints_of_others(context, plan))
 
 
-def node_to_stop(context: ReconcileContext) -> NodeView | None:
+def node_to_stop(context: PlainContext) -> NodeView | None:
     """Return the Node on which no work may run any more; None if there is none, or if it is closed."""
     waits = is_due_back_now(context.target.manner, context.target.decider)
     return context.joined if waits and context.keeps_host else None
 
 
-def _returned(context: ReconcileContext, plan: Plan) -> Plan:
-    """Extend the plan for a host that its owner has: a reclaim becomes a hold."""
+def _with_taints_of_others(context: PlainContext, plan: Plan) -> Plan:
+    """Extend a plan by the report of a taint that is missing, or that keeps a woken Node out of use."""
+    if (node := context.joined) is None:
+        return plan
+    if context.stripped:
+        found = ConditionState("False", reasons.CLOSED_TAINT_REMOVED, messages.taint_removed(node.name))
+    elif is_out_of_service(node):
+        found = ConditionState("False", reasons.NODE_OUT_OF_SERVICE, messages.out_of_service(node.name))
+    else:
+        return plan
+    return attrs.evolve(plan, disturbed=found)
+
+
+def _returned(context: PlainContext, plan: Plan) -> Plan:
+    """Extend the plan for a host that is back: a reclaim becomes a hold, and names its survivors."""
     record, events = hold_after_reclaim(context)
+    running: tuple[str, ...] = ()
+    if record is not None and held(record) and context.joined is not None:
+        stored = context.status.reclaim.running_pods if context.status.reclaim is not None else None
+        running = pods.survivors(context) if isinstance(context.obs.pods, Present) else stored or ()
+        record = attrs.evolve(record, running_pods=running or None)
     until = record.hold_until if record is not None else None
     return attrs.evolve(
         plan,
+        message=f"{messages.pods_survive(running)}; {plan.message}" if running else plan.message,
         reclaim=record,
         events=plan.events + events,
         scheduled=plan.message if plan.reason == reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE else "",
@@ -64,7 +84,7 @@ def _returned(context: ReconcileContext, plan: Plan) -> Plan:
     )
 
 
-def _as_stored(context: ReconcileContext, state: Presence | None, reason: str, message: str) -> Plan:
+def _as_stored(context: PlainContext, state: Presence | None, reason: str, message: str) -> Plan:
     """Return a plan without actions. While the host may be lent, status keeps what it knows of the loan."""
     status, lent = context.status, context.keeps_host
     return Plan(
@@ -78,7 +98,7 @@ def _as_stored(context: ReconcileContext, state: Presence | None, reason: str, m
     )
 
 
-def _unreadable(context: ReconcileContext, why: Unknown) -> Plan:
+def _unreadable(context: PlainContext, why: Unknown) -> Plan:
     name, status = context.machine.intent.node_name, context.status
     state = None if status.phase is not None else Presence.FAILING
     plan = _as_stored(context, state, why.reason, messages.node_unreadable(name, why.why))
@@ -92,7 +112,7 @@ def _unreadable(context: ReconcileContext, why: Unknown) -> Plan:
     )
 
 
-def _left_alone(context: ReconcileContext) -> Plan:
+def _left_alone(context: PlainContext) -> Plan:
     """Report a Node that does not exist, or that the machine may not touch."""
     meta, seen = context.machine.metadata, value_of(context.obs.node)
     missing = Refusal(reasons.NODE_NOT_FOUND, messages.not_found(context.machine.intent.node_name))
@@ -109,8 +129,12 @@ def _left_alone(context: ReconcileContext) -> Plan:
     return plan if context.keeps_host else _returned(context, plan)
 
 
-def _leave(context: ReconcileContext, node: NodeView) -> Plan:
+def _leave(context: PlainContext, node: NodeView) -> Plan:
     """Remove the finalizer of a deleted machine. Its Node stays closed, or it would be lent for ever."""
+    unread = isinstance(context.obs.pods, Unknown) and context.status.last_node is not None
+    if unread or pods.need_us(context, node):
+        text = messages.awaits_pods(node.name)
+        return keep_closed(context, node, Presence.LEAVING, reasons.NODE_DRAINING, text)
     config = value_of(context.obs.agent_config)
     removal = (DeleteAgentConfig(node=node.name, uid=config.uid),) if config is not None else ()
     return Plan(
@@ -121,12 +145,13 @@ def _leave(context: ReconcileContext, node: NodeView) -> Plan:
             best_effort(*removal), required(*steps.leave(context, node)), drop_finalizer(context)
         ),
         clear=True,
+        disturbed=pods.condition_of(context, node),
         reclaim=context.status.reclaim,
         last_node=context.status.last_node,
     )
 
 
-def _with_deletion_limited(context: ReconcileContext, plan: Plan) -> Plan:
+def _with_deletion_limited(context: PlainContext, plan: Plan) -> Plan:
     """Extend the plan of a deleted machine. After too long, remove its finalizer, or tell the user how."""
     meta, drop = context.machine.metadata, drop_finalizer(context)
     if drop is None or meta.deleting_since is None or context.paused_by is not None or plan.confirm:
@@ -142,3 +167,10 @@ def _with_deletion_limited(context: ReconcileContext, plan: Plan) -> Plan:
         return plan
     remedy = shared.stuck(shared.remove_finalizers("sm", meta.namespace, meta.name))
     return attrs.evolve(plan, reason=reasons.FINALIZER_CLEANUP_TIMED_OUT, remedy=remedy, if_stalled="")
+
+
+def findings_of(context: PlainContext, _plan: Plan) -> Findings:
+    """Return what the report needs to know about the Node."""
+    machine, other = context.machine, context.obs.same_host
+    shared_with = messages.node_shared(machine.metadata.key, other, machine.intent.node_name) if other else ""
+    return Findings(lent_since=context.lent_since, host_shared=shared_with)
