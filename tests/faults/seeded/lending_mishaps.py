@@ -94,7 +94,12 @@ async def tool_owns_the_taints(night: Night, name: str) -> None:
         async with taint_is_stripped(
             night.here, name, _TAINT["key"], lambda: night.strip(name, _TAINT["key"])
         ):
-            await night.pause(60, 200)
+            await night.until(
+                f"{name} reports the tool",
+                lambda: night.here.condition("AsWanted", name)["status"] == "False",
+            )
+            await night.pause(10, 200)
+        await night.pause(60, 70)  # the controller's longest wait before it repeats the write
 
 
 LENDING_MISHAPS = (

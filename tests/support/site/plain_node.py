@@ -199,6 +199,7 @@ class PlainNode:
             self.needs_cordon |= _is_open(new) and not _is_open(old)
         else:
             self._look(old, new)
+            self.needs_cordon |= not _is_lent(old) and bool(self.pods())
             if _is_open(new) and not _is_open(old):
                 self.needs_cordon = any(map(self._is_placed, self.pods()))
                 asyncio.get_running_loop().call_soon(self._schedule)
