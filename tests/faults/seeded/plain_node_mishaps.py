@@ -130,7 +130,10 @@ async def foreign_finalizer_stays(night: Night, name: str) -> None:
         await night.pause(15, 30)
         night.strip(name, names.CLOSED_TAINT)
         node.add_pod()
-        night.want_back(name, night.chance.choice(("kill switch", "kill switch", "reclaim")))
+        if night.chance.choice(("kill switch", "kill switch", "request")) == "request":
+            node.request()
+        else:
+            night.edit(name, killSwitch=True)
         await night.pause(10, 30)
         store.remove(MACHINES, key)
 
