@@ -149,7 +149,8 @@ class FaultyPorts(FakePorts):
         )
 
     def _observe_plain_node(self, machine: MachineView, memory: Memory) -> Observation:
-        obs = Observation(machine=machine, provider=self.provider, pods_cached=True)
+        same_host = self.hosts.other(machine.metadata.key)
+        obs = Observation(machine=machine, provider=self.provider, pods_cached=True, same_host=same_host)
         if not self.life.reaches_child:
             return attrs.evolve(obs, node=model.OUT_OF_REACH, pods=model.OUT_OF_REACH)
         way, config = way_of(machine), self.fake.agent_config
@@ -319,10 +320,8 @@ class FaultyPorts(FakePorts):
             return False
         if isinstance(action, act.EvictPod | act.DeletePod):
             outcome.evicted.add(action.uid)
-        if isinstance(action, act.EvictPod):
-            before = fake.pods
-            fake.pods = tuple(attrs.evolve(p, deleting=True) if p.uid == action.uid else p for p in before)
-            return fake.pods != before
+            if isinstance(action, act.EvictPod) or (life.plain and action.grace_seconds):
+                return self._terminate(action)
         if isinstance(action, act.UnblockDeletion):
             # With the right key, or without the finalizer, the deletion ends.
             fake.infrastructure = None
@@ -333,6 +332,15 @@ class FaultyPorts(FakePorts):
             life.stray, fake.agent_config = beside.node, beside.agent_config
             return changed
         return self._without_the_agent(action) if life.plain else fake.perform(action, self.at)
+
+    def _terminate(self, action: act.EvictPod | act.DeletePod) -> bool:
+        """Begin the grace period of a pod, or shorten it. The pod stays until the move `pods_end`."""
+        before, forced = self.fake.pods, self.life.plain and action.grace_seconds == 1
+        self.fake.pods = tuple(
+            attrs.evolve(pod, deleting=True, forced=pod.forced or forced) if pod.uid == action.uid else pod
+            for pod in before
+        )
+        return self.fake.pods != before
 
     def _without_the_agent(self, action: act.Action) -> bool:
         """Perform an action, but without the heartbeat that the simulation adds: the scan is a move."""

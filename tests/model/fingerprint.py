@@ -19,6 +19,7 @@ from fivespot.core.instant import format_instant, parse_instant
 from fivespot.core.names import (
     AGENT_HEARTBEAT,
     CLAIMED_BY,
+    CONSENT,
     HOURS_LEFT,
     LENT_SINCE,
     PAUSED,
@@ -85,9 +86,16 @@ def _plain_node_mark(life: Life) -> Any:
     return (
         *(_loan_mark(node, life.now) for node in (life.fake.node, life.cache.get(Part.NODE))),
         life.foreign_cordon, life.scanned, life.fake.agent_config is None, status.lent_since is None,
-        tuple(pod.skips_drain for pod in life.fake.pods),
+        tuple((pod.skips_drain, pod.forced, _age(life, pod.uid)) for pod in life.fake.pods),
+        life.history.needs_cordon, life.history.may_stay_cordoned, life.history.stripped,
         disturbed and (disturbed.reason, _past(disturbed.last_transition_time, life.now, 120)),
     )  # fmt: skip
+
+
+def _age(life: Life, uid: str) -> int | None:
+    """Return how many of its two minutes a pod has had on the closed Node."""
+    arrived = life.history.arrivals.get(uid)
+    return arrived and max(0, min(2, (life.now - arrived) // timedelta(minutes=1)))
 
 
 def _loan_mark(node: NodeView | None, now: datetime) -> Any:
@@ -95,7 +103,8 @@ def _loan_mark(node: NodeView | None, now: datetime) -> Any:
         return None
     since = node.annotations.get(LENT_SINCE)
     return (
-        frozenset(node.labels), node.annotations.get(CLAIMED_BY), AGENT_HEARTBEAT in node.annotations,
+        frozenset(node.labels), node.labels.get(CONSENT), node.annotations.get(CLAIMED_BY),
+        AGENT_HEARTBEAT in node.annotations,
         since and not states.is_open(node) and _past(parse_instant(since), now, 30),
     )  # fmt: skip
 

@@ -3,6 +3,7 @@
 The controller never reads this, and a crash does not lose it.
 """
 
+from collections.abc import Mapping
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Final
 
@@ -16,6 +17,7 @@ from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.want.override import Override
 from fivespot.core.names import RECLAIM_HOLD, RECLAIM_REQUESTED
 from tests.model import model
+from tests.model.plain_node import states
 
 if TYPE_CHECKING:
     from tests.model.life import Life
@@ -49,6 +51,11 @@ class History:
         clock_was_set: whether the controller's wall clock was ever set.
         causes: the reasons to end a pod that the world has had since the stored removal began, else now.
         deleted_at: when the last Machine was deleted, if a reconcile has seen that.
+        arrivals: when each pod has arrived on the closed plain Node, by its uid.
+        needs_cordon: whether the controller has ended a pod there whose creator heeds only a cordon.
+        may_stay_cordoned: whether the taint has been too little for a pod since the Node was last opened.
+        held_on: the uid of the Node whose loan a reclaim has last ended.
+        stripped: whether our taint was removed from a Node that is not wanted, since the last rest.
     """
 
     events: frozenset[str] = frozenset()
@@ -71,6 +78,11 @@ class History:
     clock_was_set: bool = False
     causes: frozenset[act.Cause] = frozenset()
     deleted_at: datetime | None = None
+    arrivals: Mapping[str, datetime] = attrs.field(factory=dict)
+    needs_cordon: bool = False
+    may_stay_cordoned: bool = False
+    held_on: str = ""
+    stripped: bool = False
 
     def restored(self, life: "Life", *, released: bool) -> "History":
         """Return the history of the new ScheduledMachine that a restore creates."""
@@ -82,7 +94,16 @@ class History:
             untimed=True,
             wanted_at=self.wanted_at,
             clock_was_set=self.clock_was_set,
+            arrivals=self.arrivals,
+            held_on=self.held_on,
+            may_stay_cordoned=self.may_stay_cordoned,
         )
+
+    def note_restart(self, life: "Life") -> None:
+        """Record that the controller has forgotten the pods of a plain Node."""
+        if life.plain:
+            self.needs_cordon &= not life.lent
+            self.refused_since = self.refused_since if life.lent else None
 
     def note_report(self, life: "Life", events: tuple[act.Event, ...]) -> None:
         """Record a status that is stored, with its Events."""
@@ -100,6 +121,15 @@ class History:
 
     def note_action(self, life: "Life", action: act.Action) -> None:
         """Record an action that is about to take effect."""
+        if isinstance(action, act.EvictPod | act.DeletePod):
+            self.needs_cordon |= any(
+                pod.uid == action.uid and pod.name == "replica-1" for pod in life.fake.pods
+            )
+        if states.ends_loan(action):
+            record = life.view.status.reclaim
+            self.held_on = life.fake.node.uid if record is not None and record.state is not None else ""
+        if states.opens(life.fake.node, action) or states.begins_loan(action):
+            self.needs_cordon = False
         if not deletes_machine(life, action):
             return
         self.deleted_at = life.now
@@ -117,6 +147,11 @@ class History:
         self.causes = (earlier - {act.Cause.DRAIN_TIMEOUT}) | _causes(life)
         if "disabled" in life.edits:
             self.restored_hold = False  # `enabled: false` releases a hold
+        if life.plain:
+            pods = [pod for pod in life.fake.pods if not pod.daemon]
+            arrived = not life.lent and any(map(states.works, pods))
+            before = self.may_stay_cordoned and not life.view.status.ready
+            self.may_stay_cordoned = before or arrived or any(pod.name == "replica-1" for pod in pods)
         if life.fake.capi is not None:
             self.deleted_at = life.fake.capi.metadata.deleting_since
 
@@ -143,7 +178,7 @@ class History:
 
     def note_rest(self, life: "Life") -> None:
         """Record a reconcile that has changed nothing."""
-        self.events, self.override = frozenset(), life.override
+        self.events, self.override, self.stripped = frozenset(), life.override, False
         if waits_for_host(life):
             self.waiting_since = self.waiting_since or life.now
 

@@ -35,7 +35,9 @@ from fivespot.core.names import (
     CORDONED_BY,
     EXCLUDE_NODE_DRAINING,
     EXCLUDE_VOLUME_DETACH,
+    FINALIZER,
     LEAVING_TAINT,
+    LENT_SINCE,
     PAUSED,
     SKIP_REMEDIATION,
 )
@@ -215,6 +217,18 @@ class Life:
         return states.is_lent(self.fake.node) if self.plain else self.fake.capi is not None
 
     @property
+    def is_let_go(self) -> bool:
+        """Whether the machine is deleted, and at most another program's finalizer keeps it."""
+        meta = self.fake.machine.metadata
+        return meta.deleting and FINALIZER not in meta.finalizers
+
+    @property
+    def answer_has_expired(self) -> bool:
+        """Whether the answer that decides is past its announced end. An unreadable one keeps its last end."""
+        end = self.ends_at if self.says in model.RESOLVED else self.view.status.next_cleanup
+        return end is not None and end <= self.now and self.override is None
+
+    @property
     def nodes(self) -> list[NodeView]:
         return [node for node in (self.fake.node, self.stray) if node is not None]
 
@@ -284,6 +298,7 @@ class Life:
         process = Process(capped=self.other is not None and self.other.view.host != self.view.host)
         for life in self.machines:
             life.memory, life.process, life.watched, life.wake = Memory(), process, frozenset(), None
+            life.history.note_restart(life)
 
     def step(self, crash_after: int | None = None) -> bool:
         """Run one reconcile, and the work that it causes in the controller's other loops.
@@ -328,6 +343,11 @@ class Life:
         if result.progress is Progress.WAITING:
             self.now += timedelta(seconds=result.at[0] - ports.monotonic())
             return self.stop_work()
+        if result.again:
+            self.stop_work()
+        elif result.error is None and not ports.touched:
+            for wrong in rules.broken_after_stop(self):
+                raise LawBroken(wrong)
         return ports.touched or self.memory.stops_work != before
 
     def _ports(self, crash_after: int | None = None) -> FaultyPorts:
@@ -432,7 +452,9 @@ class Life:
         reclaim, spot = status.reclaim, status.spot_schedule
         held = spot.active if spot is not None else None
         # A restored fleet without status keeps running.
-        never = self.lent and (not self.plain or states.is_open(self.fake.node))
+        never, node = self.lent, self.fake.node
+        if self.plain and never:
+            never = states.is_open(node) and LENT_SINCE in node.annotations and status.shutdown is None
         active = model.RESOLVED.get(self.says, never if held is None else held)
         cluster = self.fake.cluster
         if self.fake.machine.metadata.deleting:

@@ -30,6 +30,7 @@ from tests.model import model
 from tests.model.life import DAEMON, OF_REMOVALS, POD, Life, edited, is_empty
 
 Move: TypeAlias = Callable[[Life], bool]
+FOREIGN_FINALIZER: Final = "example.com/backup"
 
 
 def _says(name: str) -> Move:
@@ -93,6 +94,16 @@ def delete_object(life: Life) -> bool:
     _metadata(life, deleting_since=life.now)
     # An object without a finalizer is deleted at once.
     life.fake.gone = not life.fake.machine.metadata.finalizers
+    return True
+
+
+def toggle_foreign_finalizer(life: Life) -> bool:
+    """Add the finalizer of another program, or remove it. A deleted object accepts no new one."""
+    meta = life.fake.machine.metadata
+    if meta.deleting and FOREIGN_FINALIZER not in meta.finalizers:
+        return False
+    _metadata(life, finalizers=tuple(sorted({*meta.finalizers} ^ {FOREIGN_FINALIZER})))
+    life.fake.gone = meta.deleting and not life.fake.machine.metadata.finalizers
     return True
 
 
@@ -339,6 +350,9 @@ def pods_appear(life: Life) -> bool:
 
 
 def pods_end(life: Life) -> bool:
+    """Let the kubelet confirm the end of the terminating pods. That of a plain Node has to be awake."""
+    if life.plain and life.fake.pods and not life.fake.node.reachable:
+        return False
     kept = tuple(pod for pod in life.fake.pods if not pod.deleting)
     changed = kept != life.fake.pods
     life.fake.pods = kept

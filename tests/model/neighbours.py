@@ -94,7 +94,8 @@ def _second(life: Life, *edits: str) -> bool:
 
 
 def second_on_same_host(life: Life) -> bool:
-    return _second(life)
+    """One that names a plain Node never finds it, so it has only its switches to offer."""
+    return _second(life, "node") if life.plain else _second(life)
 
 
 def second_on_another_host(life: Life) -> bool:

@@ -34,6 +34,7 @@ def mend(life: Life) -> None:
         (PAUSED in fake.machine.metadata.annotations, moves.toggle_pause),
         (cluster is not None and cluster.paused, moves.toggle_cluster_pause),
         (fake.capi is not None and PAUSED in fake.capi.metadata.annotations, moves.toggle_machine_pause),
+        (moves.FOREIGN_FINALIZER in fake.machine.metadata.finalizers, moves.toggle_foreign_finalizer),
         ("misspelt" in life.edits, moves.toggle_typo),
         (life.other is not None and life.other.says == "active", neighbours.toggle_second),
         (life.other is not None and "killed" in life.other.edits, mishaps.toggle_kill_of_second),

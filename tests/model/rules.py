@@ -13,8 +13,8 @@ from fivespot.core.decision import actions as act
 from fivespot.core.decision.knowledge import Absent, value_of
 from fivespot.core.decision.status.judge import is_joining, judge
 from fivespot.core.decision.want.override import Override, override_of
-from fivespot.core.names import OVERRIDE
-from tests.model import borrower_laws
+from fivespot.core.names import LENT_SINCE, OVERRIDE
+from tests.model import borrower_laws, model
 from tests.model.history import deletes_machine, should_join, waits_for_host
 from tests.model.plain_node import node_laws, states
 
@@ -62,6 +62,23 @@ def no_host_joins_a_cluster_out_of_reach(life: "Life", action: act.Action) -> bo
     return _lends(action) and not life.reaches_child
 
 
+def no_loan_begins_on_an_expired_answer(life: "Life", action: act.Action) -> bool:
+    """The provider has died, and the owner may be at the desk."""
+    return (_lends(action) or states.opens(life.fake.node, action)) and life.answer_has_expired
+
+
+def no_loan_begins_without_any_answer(life: "Life", action: act.Action) -> bool:
+    """Only a loan that the cluster records goes on. An open Node is recorded only to be drained."""
+    spot, node = life.view.status.spot_schedule, life.fake.node
+    if life.says in model.RESOLVED or life.override or (spot is not None and spot.active is not None):
+        return False
+    if not life.plain:
+        return _creates(action) and not life.cache
+    closes = not states.is_open(node) or states.CLOSED in (getattr(action, "taints", None) or ())
+    keeps_open = states.records_loan(action) and not closes and LENT_SINCE not in node.annotations
+    return keeps_open or states.begins_loan(action) or states.opens(node, action)
+
+
 def a_cluster_out_of_reach_is_reported_before_the_join(life: "Life") -> bool:
     if not _may_join(life) or life.host_is_killed or act.Part.CLUSTER in life.unreadable:
         return False
@@ -107,6 +124,19 @@ def _is_being_stopped(life: "Life") -> bool:
     works = any(map(states.works, life.fake.pods)) and not life.memory.drain.returning
     stopped = not states.is_open(life.fake.node) and not works
     return stopped and record is not None and record.state is ReclaimState.IN_PROGRESS
+
+
+def no_work_outlasts_a_kill_switch(life: "Life") -> bool:
+    """This holds after `stop_work`, whichever machine of the host has the switch, and also in a pause."""
+    if not (life.host_is_killed and life.lent and life.faultless) or life.is_let_go:
+        return False
+    joined = life.plain or (life.fake.node and life.fake.node.provider_id == life.fake.capi.provider_id)
+    return bool(joined) and any(map(states.works, life.fake.pods)) and not life.memory.drain.returning
+
+
+def a_machine_that_is_let_go_touches_nothing(life: "Life", _action: act.Action) -> bool:
+    """Another machine, or a user, may have the Node by now."""
+    return life.is_let_go
 
 
 def only_a_reclaimed_host_is_held(life: "Life") -> bool:
@@ -285,6 +315,9 @@ def a_failed_join_is_reported(life: "Life") -> bool:
 
 OF_ACTIONS: Final = (
     no_host_joins_a_cluster_out_of_reach,
+    no_loan_begins_on_an_expired_answer,
+    no_loan_begins_without_any_answer,
+    a_machine_that_is_let_go_touches_nothing,
     no_host_in_use_is_installed,
     no_host_in_use_is_reset,
     no_killed_host_is_installed,
@@ -315,12 +348,18 @@ def broken_by(life: "Life", action: act.Action) -> Iterator[str]:
     return (f"{law.__name__}: {action}" for law in (*OF_ACTIONS, *more) if law(life, action))
 
 
+def broken_after_stop(life: "Life") -> Iterator[str]:
+    """Return every law that is broken when `stop_work` has nothing more to do."""
+    if no_work_outlasts_a_kill_switch(life):
+        yield no_work_outlasts_a_kill_switch.__name__
+
+
 def broken_after_step(life: "Life", asked_at: datetime | None, *, at_rest: bool) -> Iterator[str]:
     """Return every law that is broken after a reconcile. `asked_at`: when the owner had asked before it."""
     if no_host_is_forgotten_without_a_warning(life):
         yield no_host_is_forgotten_without_a_warning.__name__
     if a_reclaim_is_measured_from_the_request(life, asked_at):
         yield f"{a_reclaim_is_measured_from_the_request.__name__}: {life.history.latency}"
-    if at_rest and not life.fake.gone:
-        checked = (*AT_REST, *node_laws.AT_REST) if life.plain else AT_REST
+    if at_rest and not life.is_let_go:
+        checked = (*AT_REST, *node_laws.at_rest(life)) if life.plain else AT_REST
         yield from (f"{law.__name__}: {sorted(_reported(life))}" for law in checked if law(life))

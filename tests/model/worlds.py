@@ -19,6 +19,9 @@ NEAR = 400
 
 _DRAINING = (*UP, happens(moves.pods_appear, moves.toggle_budget, INACTIVE))
 _OUT = (happens(moves.caches_remember_deletions), *UP, happens(INACTIVE), goes_on)
+EXPIRES = happens(moves.toggle_pause, ACTIVE, moves.ENDS_SOON, moves.an_hour_passes, moves.an_hour_passes)
+"""A window passes during a pause, and the provider dies in it."""
+KEPT = happens(moves.toggle_foreign_finalizer, moves.toggle_kill, moves.delete_object)
 STARTS: Mapping[str, Sequence[Step]] = {
     "new": (),
     "up": UP,
@@ -52,6 +55,10 @@ STARTS: Mapping[str, Sequence[Step]] = {
     "off": (*UP, happens(moves.lose_node)),
     "missed its reset": (*UP, happens(moves.lose_node, INACTIVE), goes_on),
     "wrong address": (happens(ACTIVE), lambda told: mishaps.permanent_worker_has_the_host(told.life)),
+    "expired": (*_OUT, EXPIRES),
+    "never answered": (happens(NOT_FOUND),),
+    "busy, and shared": (happens(neighbours.second_on_same_host), *UP, happens(moves.pods_appear)),
+    "let go": (*UP, KEPT, goes_on),
     "two up": (happens(neighbours.second_on_another_host, neighbours.toggle_second), *UP),
 }
 """Where walks begin. A walk with a limit would not get far from a new machine."""
@@ -88,7 +95,28 @@ def life_at(start: str) -> Life:
     return life_after(*STARTS[start])
 
 
+OF_BOTH_WAYS = {
+    "answers that have expired, or never came": World(
+        (moves.toggle_pause, moves.override_on_for_an_hour, moves.restore, NOT_FOUND, ACTIVE, INACTIVE),
+        starts=("expired", "never answered"),
+        limit=NEAR,
+    ),
+    "whose work is stopped": World(
+        (
+            mishaps.toggle_kill_of_second,
+            moves.work_is_stopped,
+            moves.toggle_pause,
+            moves.pods_appear,
+            moves.toggle_foreign_finalizer,
+            moves.delete_object,
+        ),
+        starts=("busy, and shared", "let go"),
+        limit=NEAR,
+    ),
+}
+"""`plain_node/worlds.py` has the same starts for its way."""
 WORLDS = {
+    **OF_BOTH_WAYS,
     "a provider that flips and vanishes": World((ACTIVE, INACTIVE, NOT_FOUND)),
     "crashes after the first write of any pass": World((ACTIVE, INACTIVE), crashes=True),
     "people who enable and kill": World((ACTIVE, moves.toggle_enabled, moves.toggle_kill)),

@@ -247,6 +247,22 @@ def test_sleeping_desk_is_closed_and_names_its_pods() -> None:
     assert (found(life, "NodeUndisturbed"), state(life, "AsWanted")[0]) == (None, "True")
 
 
+def test_loan_outlasts_the_deletion_of_its_last_pod() -> None:
+    life = at("draining").life
+    life.wait_until(life.now + timedelta(minutes=3))
+    moves.next_action_fails(life)
+    life.step()
+    assert (len(working(life)), life.lent) == (1, True)
+
+
+def test_overdue_pod_that_returns_has_a_back_off() -> None:
+    told = at("draining", time_passes, desk.pod_arrives)
+    life, returned = told.life, told.life.now
+    assert len(working(life)) == 1
+    happens(time_passes)(told)
+    assert (working(life), life.now - returned) == ([], timedelta(seconds=1))
+
+
 # A closed Node
 
 

@@ -7,7 +7,7 @@ from fivespot.core.decision import actions as act
 from fivespot.core.decision.knowledge import Present, Unknown, value_of
 from fivespot.core.decision.node.drain import owner_of
 from fivespot.core.decision.phase import RESTING_VALUES
-from fivespot.core.names import CORDONED_BY
+from fivespot.core.names import CLAIMED_BY, CONSENT, CORDONED_BY, NODE_MACHINE
 from tests.model.plain_node import states
 
 if TYPE_CHECKING:
@@ -35,10 +35,12 @@ def only_our_cordon_is_lifted_or_marked(seen: "Seen") -> str | None:
 
 def no_taint_evicts_and_those_of_others_stay(seen: "Seen") -> str | None:
     """NoExecute would ignore disruption budgets. The model's spec has no such taint."""
+    node = value_of(seen.obs.node)
+    theirs = {states.ADMINISTRATORS, states.OUT_OF_SERVICE}.intersection(node.taints if node else ())
     for action in seen.actions:
         if (taints := getattr(action, "taints", None)) is None:
             continue
-        if states.ADMINISTRATORS not in taints or any(taint.effect == "NoExecute" for taint in taints):
+        if not theirs <= {*taints} or any(taint.effect == "NoExecute" for taint in {*taints} - theirs):
             return repr(action)
     return None
 
@@ -98,6 +100,16 @@ def a_deleted_machine_leaves_its_node_closed(seen: "Seen") -> str | None:
     return "still lent" if states.is_lent(value_of(seen.obs.node)) else None
 
 
+def no_status_names_what_another_namespace_has(seen: "Seen") -> str | None:
+    """Users of one namespace could probe the Nodes of the whole cluster."""
+    if (node := value_of(seen.obs.node)) is None or seen.status.conditions is seen.stored.conditions:
+        return None
+    found = (node.labels.get(CONSENT), *map(node.annotations.get, (CLAIMED_BY, NODE_MACHINE)))
+    secrets = {text.partition("/")[0] for text in found if text} - {states.NAMESPACE}
+    texts = (each.message for each in (seen.status, *seen.status.conditions, *seen.decision.events))
+    return next((text for text in texts if any(secret in (text or "") for secret in secrets)), None)
+
+
 LAWS: Final = (
     the_node_is_never_deleted,
     only_a_node_that_consents_is_touched,
@@ -109,4 +121,5 @@ LAWS: Final = (
     only_the_owner_overrules_hold,
     a_pause_neither_opens_nor_closes,
     a_deleted_machine_leaves_its_node_closed,
+    no_status_names_what_another_namespace_has,
 )

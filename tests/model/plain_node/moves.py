@@ -1,6 +1,7 @@
 """What can happen to a plain Node, beside the moves of `moves.py`."""
 
 from collections.abc import Mapping
+from datetime import timedelta
 from typing import Any, Final
 
 import attrs
@@ -9,10 +10,13 @@ from fivespot.core import names
 from fivespot.core.agent.heartbeat import confirmation
 from fivespot.core.api.machine_status import ReclaimState
 from fivespot.core.decision.actions import Part
+from fivespot.core.decision.observation import PodView
 from tests.model import moves
-from tests.model.life import DAEMON, POD, Life
+from tests.model.life import DAEMON, POD, Life, start
 from tests.model.moves import Move
 from tests.model.plain_node import states
+
+REPLICA: Final = PodView(namespace="storage", name="replica-1", uid="")
 
 
 def _change(life: Life, **changes: Any) -> bool:
@@ -50,6 +54,41 @@ def toggle_consent(life: Life) -> bool:
     return node is not None and _change(life, labels=_toggled(node.labels, names.CONSENT, states.NAMESPACE))
 
 
+def consent_moves_away(life: Life) -> bool:
+    node = life.fake.node
+    return states.may_touch(node) and _change(life, labels={**node.labels, names.CONSENT: states.OTHERS})
+
+
+def _begin_again(life: Life) -> bool:
+    """Replace the machine by a new one with the same spec. Only the Node knows the past."""
+    machine, record = life.fake.machine, life.view.status.reclaim
+    held = record is not None and record.state is ReclaimState.HELD and life.wanted != "Active"
+    held &= names.RECLAIM_RELEASE not in machine.metadata.annotations and "disabled" not in life.edits
+    life.history = life.history.restored(life, released=True)
+    life.history.restored_hold = held and life.history.held_on == life.fake.node.uid
+    fresh = start(edits=life.edits).fake.machine
+    meta = attrs.evolve(fresh.metadata, uid=f"{machine.metadata.uid}'")
+    life.fake.machine, life.fake.gone = attrs.evolve(fresh, metadata=meta, edited_at=life.server_time), False
+    life.restart()
+    return True
+
+
+def consent_moves_here(life: Life) -> bool:
+    """Turn the past into that of another namespace's machine, from which the consent moves to a new one."""
+    node = life.fake.node
+    if not states.may_touch(node) or not node.annotations.get(names.CLAIMED_BY, "").startswith(
+        states.NAMESPACE
+    ):
+        return False
+    ours, theirs = f"{states.NAMESPACE}/", f"{states.OTHERS}/"
+    _change(life, annotations={key: text.replace(ours, theirs) for key, text in node.annotations.items()})
+    return _begin_again(life)
+
+
+def machine_is_created_again(life: Life) -> bool:
+    return life.is_let_go and states.may_touch(life.fake.node) and _begin_again(life)
+
+
 def toggle_control_plane(life: Life) -> bool:
     node = life.fake.node
     return node is not None and _change(life, labels=_toggled(node.labels, states.CONTROL_PLANE, ""))
@@ -66,6 +105,8 @@ def toggle_rival(life: Life) -> bool:
 def node_is_deleted(life: Life) -> bool:
     found = life.fake.node is not None
     life.fake.node, life.fake.pods, life.fake.agent_config, life.foreign_cordon = None, (), None, False
+    life.history.needs_cordon = life.history.stripped = False
+    life.history.restored_hold &= names.RECLAIM_HOLD in life.fake.machine.metadata.annotations
     return found
 
 
@@ -94,7 +135,7 @@ def toggle_cordon(life: Life) -> bool:
     node = life.fake.node
     if node is None or (not node.unschedulable and names.CORDONED_BY in node.annotations):
         return False
-    life.foreign_cordon = not node.unschedulable
+    life.foreign_cordon, life.history.needs_cordon = not node.unschedulable, False
     return _change(life, unschedulable=life.foreign_cordon)
 
 
@@ -102,7 +143,19 @@ def taint_is_removed(life: Life) -> bool:
     node = life.fake.node
     if node is None or states.is_open(node):
         return False
+    life.history.stripped = names.CLAIMED_BY in node.annotations and life.wanted != "Active"
     return _change(life, taints=tuple(taint for taint in node.taints if taint != states.CLOSED))
+
+
+def toggle_out_of_service(life: Life) -> bool:
+    """Run the command that we advise for a host that stays off, or undo it. Kubernetes removes the pods."""
+    node = life.fake.node
+    if node is not None and states.OUT_OF_SERVICE in node.taints:
+        return _change(life, taints=tuple(taint for taint in node.taints if taint != states.OUT_OF_SERVICE))
+    if node is None or node.reachable:
+        return False
+    life.fake.pods = ()
+    return _change(life, taints=(*node.taints, states.OUT_OF_SERVICE))
 
 
 # The host
@@ -140,21 +193,42 @@ def owner_asks(life: Life) -> bool:
     return asked
 
 
-def _pod_arrives(life: Life, **fields: Any) -> bool:
-    """Start a pod that tolerates everything."""
-    if life.fake.node is None or any(map(states.works, life.fake.pods)):
+def _pod_arrives(life: Life, pod: PodView) -> bool:
+    """Start a pod that no taint keeps out. If the kubelet is awake, it replaces one that terminates."""
+    fake, history = life.fake, life.history
+    if fake.node is None or any(
+        it.name == pod.name and not (it.deleting and fake.node.reachable) for it in fake.pods
+    ):
         return False
     life.serial += 1
-    life.fake.pods = (attrs.evolve(POD, uid=f"uid-pod-{life.serial}", **fields), DAEMON)
+    new = attrs.evolve(pod, uid=f"uid-pod-{life.serial}")
+    others = (it for it in fake.pods if it.name != pod.name and not it.daemon)
+    fake.pods = (*sorted((*others, new), key=lambda it: it.name), DAEMON)
+    if not life.lent:
+        history.arrivals, history.refused_since = {**history.arrivals, new.uid: life.now}, None
     return True
 
 
 def pod_arrives(life: Life) -> bool:
-    return _pod_arrives(life)
+    return _pod_arrives(life, POD)
 
 
 def pod_that_skips_drains_arrives(life: Life) -> bool:
-    return _pod_arrives(life, skips_drain=True)
+    return _pod_arrives(life, attrs.evolve(POD, skips_drain=True))
+
+
+def pod_is_placed(life: Life) -> bool:
+    """Let a program such as Longhorn write the Node's name into a pod. It knows only the cordon."""
+    node = life.fake.node
+    return node is not None and not node.unschedulable and _pod_arrives(life, REPLICA)
+
+
+def a_minute_passes(life: Life) -> bool:
+    """Use up half the time of a pod on the closed Node."""
+    if life.lent or life.now not in life.history.arrivals.values():
+        return False
+    life.wait_until(life.now + timedelta(minutes=1))
+    return True
 
 
 NODE_LAGS: Final = moves.lags(Part.NODE)
@@ -169,7 +243,9 @@ def mend(life: Life) -> None:
     node = life.fake.node
     for applies, move in (
         ("invalid" in life.edits, INVALID),
-        (names.CONSENT not in node.labels, toggle_consent),
+        (node.labels.get(names.CONSENT) == states.OTHERS, toggle_consent),
+        (node.labels.get(names.CONSENT) != states.NAMESPACE, toggle_consent),
+        (states.OUT_OF_SERVICE in node.taints, toggle_out_of_service),
         (states.CONTROL_PLANE in node.labels, toggle_control_plane),
         (node.annotations.get(names.CLAIMED_BY) == states.RIVAL, toggle_rival),
     ):

@@ -12,7 +12,8 @@ from fivespot.core.api.common import condition
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.phase import RESTING_VALUES
 from fivespot.core.instant import parse_instant
-from tests.model.plain_node import states
+from tests.model.plain_node import pod_laws, states
+from tests.model.plain_node.pod_laws import unwanted
 
 if TYPE_CHECKING:
     from tests.model.life import Life
@@ -25,7 +26,7 @@ def _has_taint(life: "Life", key: str) -> bool:
 
 
 def _opens(life: "Life", action: act.Action) -> bool:
-    return life.fake.node is not None and states.opens(life.fake.node, action)
+    return states.opens(life.fake.node, action)
 
 
 # Actions, also those of `stop_work`
@@ -50,6 +51,18 @@ def only_a_wanted_node_opens(life: "Life", action: act.Action) -> bool:
     return life.wanted != "Active" or life.paused or unfit
 
 
+def no_node_opens_out_of_service(life: "Life", action: act.Action) -> bool:
+    """Kubernetes would delete each pod, and detach its volumes by force."""
+    opens = _opens(life, action) or states.begins_loan(action)
+    return opens and states.OUT_OF_SERVICE in life.fake.node.taints
+
+
+def a_stripped_taint_begins_no_loan(life: "Life", action: act.Action) -> bool:
+    if not states.is_stripped(life.fake.node) or life.cache:
+        return False
+    return states.records_loan(action) and not states.begins_loan(action)
+
+
 def a_node_opens_after_its_other_taints(life: "Life", action: act.Action) -> bool:
     if not _opens(life, action):
         return False
@@ -65,48 +78,53 @@ def a_node_opens_after_the_scan_or_its_time_out(life: "Life", action: act.Action
     return not life.scanned and parse_instant(since) <= life.now < parse_instant(since) + SCAN
 
 
-def no_pod_of_a_wanted_and_lent_node_is_ended(life: "Life", action: act.Action) -> bool:
-    if not isinstance(action, act.EvictPod | act.DeletePod) or life.cache or not life.lent:
-        return False
-    spot, asked = life.view.status.spot_schedule, names.RECLAIM_REQUESTED in life.fake.node.annotations
-    return life.wanted == "Active" and not asked and (spot is None or spot.ignored_answer is None)
-
-
-def only_force_ends_a_pod_that_skips_drains(life: "Life", action: act.Action) -> bool:
-    """On a closed Node, only the kill switch does: an upgrade has to run also while a desk is held."""
-    uid = action.uid if isinstance(action, act.EvictPod | act.DeletePod) else None
-    if life.cache or not any(pod.uid == uid and pod.skips_drain for pod in life.fake.pods):
-        return False
-    forced = action.why.cause in (act.Cause.RECLAIM, act.Cause.KILL_SWITCH)
-    return not (forced if life.lent else life.host_is_killed)
-
-
 # At rest
-
-
-def _is_in_charge(life: "Life") -> bool:
-    return life.sees_everything and life.memory.failure is None and states.may_touch(life.fake.node)
-
-
-def _unwanted_pods(life: "Life") -> bool:
-    return any(not pod.daemon and (life.host_is_killed or not pod.skips_drain) for pod in life.fake.pods)
 
 
 def an_unwanted_node_takes_no_pods(life: "Life") -> bool:
     waits = life.paused and not life.host_is_killed
-    return _is_in_charge(life) and life.wanted != "Active" and not waits and states.is_open(life.fake.node)
+    return life.wanted != "Active" and not waits and states.is_open(life.fake.node)
 
 
 def status_at_rest_says_whether_the_node_is_lent(life: "Life") -> bool:
     status = life.view.status
     says_closed = status.lent_since is None or status.phase in RESTING_VALUES
-    return _is_in_charge(life) and (says_closed if life.lent else status.lent_since is not None)
+    return says_closed if life.lent else status.lent_since is not None
 
 
-def pods_on_a_closed_node_are_reported(life: "Life") -> bool:
-    if not _is_in_charge(life) or life.lent or not _unwanted_pods(life):
+def a_stripped_taint_is_reported(life: "Life") -> bool:
+    history = life.history
+    return (
+        history.stripped and not states.is_open(life.fake.node) and "ClosedTaintRemoved" not in history.events
+    )
+
+
+def a_node_out_of_service_is_reported(life: "Life") -> bool:
+    node, conditions = life.fake.node, life.view.status.conditions
+    if not node.ready or states.OUT_OF_SERVICE not in node.taints:
         return False
-    return condition(life.view.status.conditions, "NodeUndisturbed") is None
+    reported = any(each.reason == "NodeOutOfService" for each in conditions)
+    return not reported or condition(conditions, "AsWanted").status != "False"
+
+
+def our_cordon_ends_with_the_opening(life: "Life") -> bool:
+    """Whichever machine has set it."""
+    node = life.fake.node
+    return (
+        life.lent
+        and states.is_open(node)
+        and not life.paused
+        and node.unschedulable
+        and not life.foreign_cordon
+    )
+
+
+def our_mark_ends_with_our_cordon(life: "Life") -> bool:
+    """Otherwise, an administrator's next cordon would count as ours."""
+    node = life.fake.node
+    return (
+        not life.lent and not life.paused and names.CORDONED_BY in node.annotations and not node.unschedulable
+    )
 
 
 def a_node_that_is_left_alone_is_reported(life: "Life") -> bool:
@@ -118,7 +136,9 @@ def a_node_that_is_left_alone_is_reported(life: "Life") -> bool:
 
 def a_closed_node_is_healthy_also_asleep(life: "Life") -> bool:
     """Sleeping desks must not stop the failover of servers either."""
-    if not _is_in_charge(life) or life.lent or life.wanted == "Active" or life.paused:
+    if life.lent or life.wanted == "Active" or life.paused or unwanted(life):
+        return False
+    if life.fake.node.ready and states.OUT_OF_SERVICE in life.fake.node.taints:
         return False
     conditions = life.view.status.conditions
     if condition(conditions, "SpotScheduleResolved").reason != "Resolved" or "invalid" in life.edits:
@@ -131,18 +151,30 @@ OF_ACTIONS: Final = (
     no_node_is_touched_without_its_consent,
     a_foreign_cordon_stays,
     only_a_wanted_node_opens,
+    no_node_opens_out_of_service,
+    a_stripped_taint_begins_no_loan,
     a_node_opens_after_its_other_taints,
     a_node_opens_after_the_scan_or_its_time_out,
-    no_pod_of_a_wanted_and_lent_node_is_ended,
-    only_force_ends_a_pod_that_skips_drains,
+    *pod_laws.OF_ACTIONS,
 )
-AT_REST: Final = (
+AT_REST: Final = (a_node_that_is_left_alone_is_reported,)
+IN_CHARGE: Final = (
     an_unwanted_node_takes_no_pods,
     status_at_rest_says_whether_the_node_is_lent,
-    pods_on_a_closed_node_are_reported,
-    a_node_that_is_left_alone_is_reported,
+    a_stripped_taint_is_reported,
+    a_node_out_of_service_is_reported,
+    our_cordon_ends_with_the_opening,
+    our_mark_ends_with_our_cordon,
     a_closed_node_is_healthy_also_asleep,
+    *pod_laws.IN_CHARGE,
 )
+"""These hold at rest if the machine sees its Node, may touch it, and its last actions have succeeded."""
+
+
+def at_rest(life: "Life") -> tuple[Callable[["Life"], bool], ...]:
+    """Return the laws that hold after a reconcile that changes nothing."""
+    in_charge = life.sees_everything and life.memory.failure is None and states.may_touch(life.fake.node)
+    return (*AT_REST, *IN_CHARGE) if in_charge else AT_REST
 
 
 def _or_unseen(cause: Callable[["Life"], bool]) -> Callable[["Life"], bool]:
@@ -153,8 +185,10 @@ CAUSES: Final = {
     "NoConsent": _or_unseen(lambda life: not states.may_touch(life.fake.node)),
     "NodeRefused": _or_unseen(lambda life: not states.may_touch(life.fake.node)),
     "ForeignCordon": _or_unseen(lambda life: life.foreign_cordon),
-    "PodsOnClosedNode": _or_unseen(lambda life: not life.lent and _unwanted_pods(life)),
-    "PodsWaitForHost": _or_unseen(lambda life: _unwanted_pods(life) and not life.fake.node.reachable),
+    "PodsOnClosedNode": _or_unseen(lambda life: not life.lent and bool(unwanted(life))),
+    "PodsEnding": _or_unseen(lambda life: not life.lent and bool(unwanted(life))),
+    "NodeOutOfService": _or_unseen(lambda life: states.OUT_OF_SERVICE in life.fake.node.taints),
+    "PodsWaitForHost": _or_unseen(lambda life: bool(unwanted(life)) and not life.fake.node.reachable),
 }
 """For a reason, whether the world has its cause now."""
 
@@ -166,13 +200,16 @@ def not_arrived(life: "Life") -> str | None:
         return None  # `a_deleted_machine_leaves_its_node_closed` has checked its last step
     if fake.machine.status.phase != wanted:
         return f"{fake.machine.status.phase} instead of {wanted}"
-    if node.unschedulable != life.foreign_cordon or names.CORDONED_BY in node.annotations:
+    cordoned = node.unschedulable != life.foreign_cordon or names.CORDONED_BY in node.annotations
+    if cordoned and (wanted == "Active" or not life.history.may_stay_cordoned):
         return "still cordoned"
+    if names.RECLAIM_HOLD in node.annotations and names.RECLAIM_HOLD not in fake.machine.metadata.annotations:
+        return "it still has a hold"
     if not _has_taint(life, "lent"):
         return "without its taint"
     if wanted == "Active":
         return None if states.is_open(node) and names.LENT in node.labels else "it is not open"
-    if not states.is_closed(node) or _unwanted_pods(life):
+    if not states.is_closed(node) or any(node.reachable or not pod.forced for pod in unwanted(life)):
         return "it is not closed and empty"
     promises = node.labels.keys() & {names.LENT, names.LEAVES_AT, names.HOURS_LEFT}
     return f"it still has {promises}" if promises or _has_taint(life, names.LEAVING_TAINT) else None

@@ -12,6 +12,9 @@ CLOSED: Final = FoundTaint(key=names.CLOSED_TAINT, effect="NoSchedule")
 CONTROL_PLANE: Final = "node-role.kubernetes.io/control-plane"
 RIVAL: Final = f"{NAMESPACE}/rival"
 """Another machine that names the same Node."""
+OTHERS: Final = "labs"
+"""Another namespace."""
+OUT_OF_SERVICE: Final = FoundTaint(key="node.kubernetes.io/out-of-service", value="off", effect="NoExecute")
 ADMINISTRATORS: Final = FoundTaint(key="example.com/desk", effect="NoSchedule")
 """A taint that 5-Spot has not set."""
 
@@ -36,6 +39,15 @@ def is_closed(node: NodeView | None) -> bool:
     return node is not None and CLOSED in node.taints and names.LENT_SINCE not in node.annotations
 
 
+def is_stripped(node: NodeView | None) -> bool:
+    """Whether another program has removed our taint from a claimed Node that was not lent."""
+    return is_open(node) and names.CLAIMED_BY in node.annotations and names.LENT_SINCE not in node.annotations
+
+
+def is_asked_back(node: NodeView) -> bool:
+    return names.RECLAIM_REQUESTED in node.annotations
+
+
 def may_touch(node: NodeView | None) -> bool:
     """Whether the Node exists, consents, and belongs to nothing else."""
     if node is None or CONTROL_PLANE in node.labels or names.NODE_MACHINE in node.annotations:
@@ -44,7 +56,7 @@ def may_touch(node: NodeView | None) -> bool:
 
 
 def is_lent(node: NodeView | None) -> bool:
-    return may_touch(node) and not is_closed(node)
+    return may_touch(node) and not is_closed(node) and not is_stripped(node)
 
 
 def works(pod: PodView) -> bool:
@@ -56,11 +68,17 @@ def begins_loan(action: act.Action) -> bool:
     return isinstance(action, act.ChangeNode) and action.step is act.NodeStep.LEND
 
 
+def records_loan(action: act.Action) -> bool:
+    """Whether an action writes the annotation or the label of a loan."""
+    marks = {**getattr(action, "annotations", {}), **getattr(action, "labels", {})}
+    return any(marks.get(key) is not None for key in (names.LENT_SINCE, names.LENT))
+
+
 def ends_loan(action: act.Action) -> bool:
     return isinstance(action, act.ChangeNode) and action.annotations.get(names.LENT_SINCE, "") is None
 
 
-def opens(node: NodeView, action: act.Action) -> bool:
+def opens(node: NodeView | None, action: act.Action) -> bool:
     """Whether an action removes our taint."""
     taints = getattr(action, "taints", None)
-    return taints is not None and CLOSED in node.taints and CLOSED not in taints
+    return taints is not None and node is not None and CLOSED in node.taints and CLOSED not in taints

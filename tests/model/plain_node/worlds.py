@@ -2,14 +2,16 @@
 
 from collections.abc import Mapping, Sequence
 
+import attrs
+
 from fivespot.core.decision.actions import Part
 from tests.model import life as lives
-from tests.model import mishaps, moves
+from tests.model import mishaps, moves, neighbours
 from tests.model.moves import ACTIVE, INACTIVE, NOT_FOUND, UNREADABLE, Move
 from tests.model.plain_node import moves as desk
 from tests.model.plain_node import states
 from tests.model.scenarios import UP, Step, Told, goes_on, happens
-from tests.model.worlds import World
+from tests.model.worlds import EXPIRES, KEPT, OF_BOTH_WAYS, World
 
 LIMIT = 800
 
@@ -41,6 +43,14 @@ STARTS: Mapping[str, Sequence[Step]] = {
     "with notice": (*_OPEN, happens(moves.toggle_notice, moves.ENDS_LATE)),
     "stopping": (*_BUSY, happens(desk.owner_asks)),
     "held": (*_BUSY, happens(desk.owner_asks), goes_on),
+    "asleep": (*_BUSY, happens(moves.lose_node)),
+    "evicted": (*_BUSY, happens(INACTIVE)),
+    "with a replica": (*_OPEN, happens(desk.pod_is_placed)),
+    "protecting a replica": (*_OPEN, happens(INACTIVE, moves.toggle_budget, desk.pod_is_placed)),
+    "expired": (*_OPEN, happens(INACTIVE), EXPIRES),
+    "never answered": (begins(closed=False), happens(NOT_FOUND)),
+    "busy, and shared": (*_BUSY, happens(neighbours.second_on_same_host)),
+    "let go": (*_OPEN, KEPT, goes_on, happens(desk.taint_is_removed)),
 }
 
 
@@ -49,6 +59,10 @@ def _world(starts: Sequence[str], *some: Move, crashes: bool = False) -> World:
 
 
 WORLDS = {
+    **{
+        name: attrs.evolve(world, moves=(*world.moves, *desk.GOES_ON), steps=STARTS)
+        for name, world in OF_BOTH_WAYS.items()
+    },
     "evenings, mornings and crashes": _world(
         ("closed", "busy"), ACTIVE, INACTIVE, desk.pod_arrives, crashes=True
     ),
@@ -84,6 +98,21 @@ WORLDS = {
     "desks that sleep": _world(
         ("new, without an agent", "closed", "scanning", "busy", "draining"),
         *(moves.lose_node, desk.host_wakes, desk.pod_arrives, ACTIVE, INACTIVE),
+    ),
+    "desks that sleep with their pods": _world(
+        ("asleep", "evicted"),
+        *(moves.lose_node, desk.host_wakes, desk.toggle_out_of_service, moves.toggle_kill, ACTIVE, INACTIVE),
+        moves.delete_object,
+    ),
+    "pods that are placed, and their time": _world(
+        ("with a replica", "protecting a replica"),
+        *(desk.pod_is_placed, desk.pod_arrives, desk.a_minute_passes, desk.toggle_cordon, ACTIVE, INACTIVE),
+        *(moves.delete_object, moves.controller_restarts),
+    ),
+    "Nodes that change hands": _world(
+        ("held", "draining", "closed"),
+        *(desk.consent_moves_here, desk.consent_moves_away, desk.machine_is_created_again, ACTIVE),
+        *(moves.release_reclaim, moves.toggle_foreign_finalizer, moves.delete_object, desk.toggle_cordon),
     ),
     "agents that are required, or silent": _world(
         ("new", "closed", "scanning"),

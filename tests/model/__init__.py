@@ -1,0 +1,14 @@
+"""A model of one machine and its world, and the laws that the controller must keep in it.
+
+| part                  | modules                                                                          |
+| --------------------- | -------------------------------------------------------------------------------- |
+| the world             | `life`, `history`, `process`; `faulty_ports` connects it to the real reconcile   |
+| what can happen       | `moves`, `mishaps`, `neighbours`; `recovery` ends all faults                     |
+| laws of a decision    | `laws`: they know only what was observed                                         |
+| laws of the world     | `effects`, `rules`, `borrower_laws`: they know what exists, and what has happened |
+| ways through it       | `worlds` for `walk`, which tells states apart by `fingerprint`; `scenarios`      |
+| values for other tests | `model` (all combinations), `observations` (defaults), `situations` (statuses)  |
+
+`plain_node/` adds the states, moves, laws and worlds of `spec.node`.
+The tests that run the model are in `tests/core/decision/`: `test_model*`, `test_crash` and `test_invariants`.
+"""
