@@ -18,7 +18,7 @@ from fivespot.core.decision.cluster_api import nodes
 from fivespot.core.decision.cluster_api.manifest import creations
 from fivespot.core.decision.cluster_api.spec_check import DryRunError, result_of
 from fivespot.core.decision.decide import decide
-from fivespot.core.decision.knowledge import Absent, Known, Present, value_of
+from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, value_of
 from fivespot.core.decision.node.agent_setup import needs_agent_config
 from fivespot.core.decision.observation import (
     BlockedEviction,
@@ -58,6 +58,7 @@ _IN_CHILD: Final = (Part.LAST_NODE, Part.PODS, Part.VOLUMES)
 _UNKNOWN_FIELD: Final = f'unknown field "spec.{effects.MISSPELT}"'
 
 _NOT_IN_OLD_CRD: Final = dict.fromkeys(("shutdown", "return_deadline", "last_join"))
+_NO_SECRET: Final = Unknown("KubeconfigNotFound", "the Secret does not exist")
 _NOT_SERVED: Final = "the server could not find the requested resource"
 _OVER_QUOTA: Final = (
     "is forbidden: exceeded quota: desks, requested: count=1, used: count=1, limited: count=1"
@@ -130,8 +131,11 @@ class FaultyPorts(FakePorts):
 
     def observe(self, machine: MachineView, memory: Memory) -> Observation:
         life = self.life
-        if life.plain:
-            return self._observe_plain_node(machine, memory)
+        obs = (self._observe_plain_node if life.plain else self._observe_machine)(machine, memory)
+        return attrs.evolve(obs, access_lost=_NO_SECRET) if life.access_lost else obs
+
+    def _observe_machine(self, machine: MachineView, memory: Memory) -> Observation:
+        life = self.life
         parts = {part.value: self.cached(part) for part in OBJECTS} | {"cluster": self.fake.cluster}
         parts |= {part.value: model.UNREAD for part in life.unreadable if part.value in parts}
         if life.reaches_child:

@@ -53,7 +53,7 @@ def _machine_mark(life: Life) -> Any:
         (life.history.missed_reset, life.history.restored_hold),
         (life.users_machine is not None, life.reserved, _node_mark(life.stray, capi)),
         _memory_mark(life.memory, now - life.set_by),
-        life.child,
+        (life.child, life.access_lost),
         life.budget,
         life.theirs,
         life.unrecorded,
@@ -88,14 +88,20 @@ def _plain_node_mark(life: Life) -> Any:
         life.foreign_cordon, life.scanned, life.fake.agent_config is None, status.lent_since is None,
         tuple((pod.skips_drain, pod.forced, _age(life, pod.uid)) for pod in life.fake.pods),
         life.history.needs_cordon, life.history.may_stay_cordoned, life.history.stripped,
-        disturbed and (disturbed.reason, _past(disturbed.last_transition_time, life.now, 120)),
+        life.memory.drain.placed, bool(life.memory.forced), life.history.held_on != "",
+        tuple(_minutes(life.monotonic - since) for since in (life.memory.pods_since or {}).values()),
+        disturbed and disturbed.reason,
     )  # fmt: skip
 
 
 def _age(life: Life, uid: str) -> int | None:
     """Return how many of its two minutes a pod has had on the closed Node."""
     arrived = life.history.arrivals.get(uid)
-    return arrived and max(0, min(2, (life.now - arrived) // timedelta(minutes=1)))
+    return arrived and _minutes((life.now - arrived).total_seconds())
+
+
+def _minutes(seconds: float) -> int:
+    return max(0, min(2, int(seconds // 60)))
 
 
 def _loan_mark(node: NodeView | None, now: datetime) -> Any:

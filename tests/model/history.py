@@ -123,7 +123,7 @@ class History:
         """Record an action that is about to take effect."""
         if isinstance(action, act.EvictPod | act.DeletePod):
             self.needs_cordon |= any(
-                pod.uid == action.uid and pod.name == "replica-1" for pod in life.fake.pods
+                pod.uid == action.uid and pod.placed for pod in life.fake.pods
             )
         if states.ends_loan(action):
             record = life.view.status.reclaim
@@ -151,7 +151,7 @@ class History:
             pods = [pod for pod in life.fake.pods if not pod.daemon]
             arrived = not life.lent and any(map(states.works, pods))
             before = self.may_stay_cordoned and not life.view.status.ready
-            self.may_stay_cordoned = before or arrived or any(pod.name == "replica-1" for pod in pods)
+            self.may_stay_cordoned = before or arrived or any(pod.placed for pod in pods)
         if life.fake.capi is not None:
             self.deleted_at = life.fake.capi.metadata.deleting_since
 

@@ -124,6 +124,7 @@ class Life:
         ends_at: the end that an active provider announces.
         set_by: how far the wall clock was set.
         child: whether the child cluster can be reached.
+        access_lost: whether its kubeconfig is gone, and the controller has only kept its connection.
         budget: whether a budget protects the pods.
         silent: whether the node agent has stopped.
         old_crd: whether the API server drops some fields of status.
@@ -156,6 +157,7 @@ class Life:
     now: datetime = model.NOW
     set_by: timedelta = timedelta()
     child: bool = True
+    access_lost: bool = False
     budget: bool = False
     silent: bool = False
     old_crd: bool = False
@@ -286,6 +288,10 @@ class Life:
     def server_time(self) -> datetime:
         """Return the time of the API server, whose clock is never set."""
         return (self.now - self.set_by).replace(microsecond=0)
+
+    @property
+    def monotonic(self) -> float:
+        return self._ports().monotonic()
 
     def wait_until(self, instant: datetime) -> None:
         self.now = instant

@@ -470,6 +470,12 @@ def toggle_child(life: Life) -> bool:
     return True
 
 
+def toggle_access(life: Life) -> bool:
+    """Delete the Secret with the kubeconfig, or create it again. The connection still works."""
+    life.access_lost = not life.access_lost
+    return True
+
+
 def _unreadable(part: act.Part) -> Move:
     def move(life: Life) -> bool:
         life.unreadable ^= {part}

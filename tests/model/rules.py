@@ -41,6 +41,10 @@ def _lends(action: act.Action) -> bool:
     return isinstance(action, act.Create) or states.begins_loan(action)
 
 
+def _opens(life: "Life", action: act.Action) -> bool:
+    return _lends(action) or states.opens(life.fake.node, action)
+
+
 def _is_fault(life: "Life") -> bool:
     found = condition(life.view.status.conditions, "AsWanted")
     return found is not None and found.status == "False"
@@ -59,12 +63,12 @@ def _may_join(life: "Life") -> bool:
 
 def no_host_joins_a_cluster_out_of_reach(life: "Life", action: act.Action) -> bool:
     """The model's machine accepts reclaims, and has taints."""
-    return _lends(action) and not life.reaches_child
+    return _opens(life, action) and (life.access_lost or not life.reaches_child)
 
 
 def no_loan_begins_on_an_expired_answer(life: "Life", action: act.Action) -> bool:
     """The provider has died, and the owner may be at the desk."""
-    return (_lends(action) or states.opens(life.fake.node, action)) and life.answer_has_expired
+    return _opens(life, action) and life.answer_has_expired
 
 
 def no_loan_begins_without_any_answer(life: "Life", action: act.Action) -> bool:
@@ -83,7 +87,7 @@ def a_cluster_out_of_reach_is_reported_before_the_join(life: "Life") -> bool:
     if not _may_join(life) or life.host_is_killed or act.Part.CLUSTER in life.unreadable:
         return False
     cluster = life.fake.cluster
-    missing = isinstance(cluster, Absent) or (not life.reaches_child and not cluster.value.deleting)
+    missing = isinstance(cluster, Absent) or ((life.access_lost or not life.reaches_child) and not cluster.value.deleting)
     return missing and not _is_fault(life)
 
 
@@ -188,6 +192,7 @@ _CAUSES: Final[dict[str, Callable[["Life"], bool]]] = {
         or isinstance(life.fake.cluster, Absent)
         or life.fake.cluster.value.deleting
     ),
+    "KubeconfigNotFound": lambda life: life.access_lost,
     "HostShared": lambda life: life.twin is not None or life.permanent is not None,
     **node_laws.CAUSES,
 }

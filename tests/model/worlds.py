@@ -101,6 +101,11 @@ OF_BOTH_WAYS = {
         starts=("expired", "never answered"),
         limit=NEAR,
     ),
+    "a kubeconfig that vanishes": World(
+        (moves.toggle_access, ACTIVE, INACTIVE, moves.toggle_kill, moves.delete_object),
+        starts=("new", "busy", "draining"),
+        limit=NEAR,
+    ),
     "whose work is stopped": World(
         (
             mishaps.toggle_kill_of_second,

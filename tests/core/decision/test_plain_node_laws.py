@@ -36,7 +36,10 @@ _NODES = (
     attrs.evolve(_OPEN, annotations=_LENT, unschedulable=True),
     attrs.evolve(_OPEN, annotations={names.LENT_SINCE: "soon"}),
     attrs.evolve(_OPEN, annotations={**_LENT, names.CLAIMED_BY: states.RIVAL}),
-    attrs.evolve(_OPEN, annotations={names.NODE_MACHINE: model.NAME}),
+    attrs.evolve(_OPEN, annotations={names.NODE_MACHINE: "worker-1"}),
+    attrs.evolve(_OPEN, annotations={names.CLAIMED_BY: model.MARK}),
+    attrs.evolve(_OPEN, labels={names.CONSENT: states.OTHERS}),
+    attrs.evolve(_CLOSED, taints=(*_CLOSED.taints, states.OUT_OF_SERVICE)),
     attrs.evolve(_OPEN, labels={**_OPEN.labels, states.CONTROL_PLANE: ""}),
 )
 NODES: tuple[Known[NodeView], ...] = (model.CACHED, model.OUT_OF_REACH, *map(Present, _NODES))

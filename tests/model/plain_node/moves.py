@@ -16,7 +16,7 @@ from tests.model.life import DAEMON, POD, Life, start
 from tests.model.moves import Move
 from tests.model.plain_node import states
 
-REPLICA: Final = PodView(namespace="storage", name="replica-1", uid="")
+REPLICA: Final = PodView(namespace="storage", name="replica-1", uid="", placed=True)
 
 
 def _change(life: Life, **changes: Any) -> bool:
