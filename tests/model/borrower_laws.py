@@ -28,6 +28,10 @@ def every_ended_pod_has_its_true_cause(life: "Life", action: act.Action) -> bool
     if not isinstance(action, act.EvictPod | act.DeletePod):
         return False
     why = action.why
+    if why is None and any(pod.uid == action.uid and pod.deleting for pod in life.fake.pods):
+        return (
+            life.fake.node.reachable and not life.cache
+        )  # only a sleeping desk needs a shorter grace period
     if (
         why is None
         or why.about.uid != action.uid

@@ -58,7 +58,7 @@ _IN_CHILD: Final = (Part.LAST_NODE, Part.PODS, Part.VOLUMES)
 _UNKNOWN_FIELD: Final = f'unknown field "spec.{effects.MISSPELT}"'
 
 _NOT_IN_OLD_CRD: Final = dict.fromkeys(("shutdown", "return_deadline", "last_join"))
-_NO_SECRET: Final = Unknown("KubeconfigNotFound", "the Secret does not exist")
+_NO_SECRET: Final = Unknown("KubeconfigMissing", "the Secret does not exist")
 _NOT_SERVED: Final = "the server could not find the requested resource"
 _OVER_QUOTA: Final = (
     "is forbidden: exceeded quota: desks, requested: count=1, used: count=1, limited: count=1"

@@ -53,7 +53,7 @@ class History:
         deleted_at: when the last Machine was deleted, if a reconcile has seen that.
         arrivals: when each pod has arrived on the closed plain Node, by its uid.
         needs_cordon: whether the controller has ended a pod there whose creator heeds only a cordon.
-        may_stay_cordoned: whether the taint has been too little for a pod since the Node was last opened.
+        may_stay_cordoned: whether the taint has failed to keep pods out since the Node was last opened.
         held_on: the uid of the Node whose loan a reclaim has last ended.
         stripped: whether our taint was removed from a Node that is not wanted, since the last rest.
     """
@@ -122,9 +122,7 @@ class History:
     def note_action(self, life: "Life", action: act.Action) -> None:
         """Record an action that is about to take effect."""
         if isinstance(action, act.EvictPod | act.DeletePod):
-            self.needs_cordon |= any(
-                pod.uid == action.uid and pod.placed for pod in life.fake.pods
-            )
+            self.needs_cordon |= any(pod.uid == action.uid and pod.placed for pod in life.fake.pods)
         if states.ends_loan(action):
             record = life.view.status.reclaim
             self.held_on = life.fake.node.uid if record is not None and record.state is not None else ""
@@ -149,7 +147,7 @@ class History:
             self.restored_hold = False  # `enabled: false` releases a hold
         if life.plain:
             pods = [pod for pod in life.fake.pods if not pod.daemon]
-            arrived = not life.lent and any(map(states.works, pods))
+            arrived = not life.lent and (states.is_open(life.fake.node) or any(map(states.works, pods)))
             before = self.may_stay_cordoned and not life.view.status.ready
             self.may_stay_cordoned = before or arrived or any(pod.placed for pod in pods)
         if life.fake.capi is not None:

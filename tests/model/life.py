@@ -482,6 +482,8 @@ class Life:
         """Return None if the machine is where it is wanted, else what is wrong."""
         fake, wanted = self.fake, self.wanted
         status = fake.machine.status
+        if wanted == "Active" and status.phase == "Pending" and self.answer_has_expired:
+            return None  # only its provider can end this wait
         if self.plain:
             return node_laws.not_arrived(self)
         if wanted == "gone" or fake.gone:

@@ -87,7 +87,9 @@ def a_cluster_out_of_reach_is_reported_before_the_join(life: "Life") -> bool:
     if not _may_join(life) or life.host_is_killed or act.Part.CLUSTER in life.unreadable:
         return False
     cluster = life.fake.cluster
-    missing = isinstance(cluster, Absent) or ((life.access_lost or not life.reaches_child) and not cluster.value.deleting)
+    missing = isinstance(cluster, Absent) or (
+        (life.access_lost or not life.reaches_child) and not cluster.value.deleting
+    )
     return missing and not _is_fault(life)
 
 
@@ -192,7 +194,7 @@ _CAUSES: Final[dict[str, Callable[["Life"], bool]]] = {
         or isinstance(life.fake.cluster, Absent)
         or life.fake.cluster.value.deleting
     ),
-    "KubeconfigNotFound": lambda life: life.access_lost,
+    "KubeconfigMissing": lambda life: life.access_lost,
     "HostShared": lambda life: life.twin is not None or life.permanent is not None,
     **node_laws.CAUSES,
 }

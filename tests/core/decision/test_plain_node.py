@@ -15,13 +15,13 @@ from fivespot.core.decision.policy import Policy
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.reconcile.memory import Memory
 from fivespot.core.tools.simulation.fake_cluster import FakeCluster
-from tests.model import model, moves
+from tests.model import mishaps, model, moves
 from tests.model.life import DAEMON, Life, edited
 from tests.model.moves import ACTIVE, INACTIVE, NOT_FOUND, UNREADABLE, Move, time_passes
 from tests.model.plain_node import moves as desk
 from tests.model.plain_node import states
-from tests.model.plain_node.worlds import STARTS
-from tests.model.scenarios import Told, goes_on, happens
+from tests.model.plain_node.worlds import STARTS, begins
+from tests.model.scenarios import Told, after, goes_on, happens
 from tests.model.worlds import life_after
 
 OPEN_COMMAND = "kubectl taint node desk-7 5spot.finos.org/closed:NoSchedule-"
@@ -83,9 +83,9 @@ def test_node_without_consent_is_untouched_and_reported() -> None:
     ("labels", "annotations", "reason", "words"),
     [
         *(({role: ""}, {}, "NodeRefused", role) for role in names.CONTROL_PLANE_LABELS),
-        ({}, {names.NODE_MACHINE: "worker-1"}, "NodeRefused", "Machine worker-1 of Cluster API"),
-        ({names.K0SMOTRON_MACHINE: "worker-1"}, {}, "NodeRefused", "Machine worker-1 of Cluster API"),
-        ({names.CONSENT: "labs"}, {}, "NoConsent", "lets only the namespace labs lend it"),
+        ({}, {names.NODE_MACHINE: "worker-1"}, "NodeRefused", "a Machine of Cluster API"),
+        ({names.K0SMOTRON_MACHINE: "worker-1"}, {}, "NodeRefused", "a Machine of Cluster API"),
+        ({names.CONSENT: "labs"}, {}, "NoConsent", "lets only another namespace lend it"),
     ],
 )
 def test_node_of_others_is_refused(labels, annotations, reason, words) -> None:
@@ -96,6 +96,7 @@ def test_node_of_others_is_refused(labels, annotations, reason, words) -> None:
     ready = condition(fake.machine.status.conditions, "Ready")
     assert (fake.node, ready.reason) == (node, reason)
     assert words in ready.message
+    assert not any(name in ready.message for name in ("worker-1", "labs"))
 
 
 def test_first_of_two_claims_stays_until_its_machine_is_deleted() -> None:
@@ -185,6 +186,7 @@ def test_request_of_the_owners_day_is_cleared_in_the_evening() -> None:
         (desk.INVALID, "ReferencesInvalid"),
         (moves.toggle_pause, "Paused"),
         (moves.lose_node, "NodeNotReady"),
+        (moves.toggle_access, "KubeconfigMissing"),
         (UNREADABLE[act.Part.PODS], "ChildClusterUnreachable"),
     ],
 )
@@ -196,6 +198,38 @@ def test_node_keeps_its_taint_and_says_why(start: str, obstacle: Move, reason: s
 def test_only_an_open_node_stays_open_without_any_answer() -> None:
     assert at("busy", NOT_FOUND, moves.restore).life.view.status.ready
     assert at("draining", NOT_FOUND, moves.restore).life.view.status.phase == "ShuttingDown"
+
+
+def test_expired_answer_opens_no_node_but_an_override_does() -> None:
+    told = at("expired", moves.toggle_pause)
+    assert (told.life.lent, state(told.life, "Ready")[1]) == (False, "ProviderStale")
+    happens(moves.override_on_for_an_hour, desk.agent_scans)(told)
+    assert told.life.view.status.ready
+
+
+def test_expired_answer_closes_no_node() -> None:
+    assert at("busy", moves.ENDS_SOON, moves.an_hour_passes, moves.an_hour_passes).life.view.status.ready
+
+
+@pytest.mark.parametrize(("answer", "seconds"), [(NOT_FOUND, 0), (moves.NOT_READY, 30)])
+def test_open_node_without_any_answer_is_drained(answer: Move, seconds: int) -> None:
+    """A provider that exists may be new, too, and answer in a moment."""
+    told = after(begins(closed=False), lambda told: desk.pod_arrives(told.life), happens(answer))
+    life = told.life
+    assert (states.is_open(life.fake.node), names.LENT in life.fake.node.labels) == (False, False)
+    if working(life):
+        happens(time_passes)(told)
+    assert (working(life), life.now - model.NOW) == ([], timedelta(seconds=seconds))
+
+
+def test_woken_node_out_of_service_stays_closed_and_says_why() -> None:
+    told = at("asleep", INACTIVE, desk.toggle_out_of_service)
+    assert state(told.life, "AsWanted")[0] == "True"
+    happens(desk.host_wakes, ACTIVE)(told)
+    assert (told.life.lent, state(told.life, "AsWanted")) == (False, ("False", "NodeOutOfService"))
+    assert told.life.view.status.message.endswith("desk-7 node.kubernetes.io/out-of-service-")
+    happens(desk.toggle_out_of_service, desk.agent_scans)(told)
+    assert told.life.view.status.ready
 
 
 def test_drain_that_is_called_off_ends_in_one_patch() -> None:
@@ -238,12 +272,49 @@ def test_hold_after_a_reclaim_outlasts_a_removed_taint() -> None:
     assert (states.is_closed(life.fake.node), working(life)) == (True, [])
 
 
+def test_loan_ends_although_the_kubeconfig_is_gone() -> None:
+    life = at("busy", moves.toggle_access, desk.owner_asks).life
+    assert (working(life), state(life, "ChildClusterReachable")[1]) == ([], "KubeconfigMissing")
+
+
+def test_kill_switch_of_another_machine_ends_pods_in_a_pause() -> None:
+    life = at("busy, and shared", moves.toggle_pause).life
+    mishaps.toggle_kill_of_second(life)
+    life.stop_work()
+    assert (working(life), life.fake.node.unschedulable) == ([], True)
+
+
+def test_killed_pod_stays_until_its_kubelet_confirms() -> None:
+    told = at("busy", moves.toggle_kill)
+    life = told.life
+    assert (state(life, "NodeUndisturbed")[1], state(life, "AsWanted")[0]) == ("PodsEnding", "Unknown")
+    happens(moves.pods_end)(told)
+    assert state(life, "AsWanted")[0] == "True"
+
+
+def test_grace_period_is_cut_only_when_the_desk_falls_asleep() -> None:
+    told = at("evicted")
+    assert not told.life.fake.pods[0].forced
+    happens(moves.lose_node)(told)
+    assert (told.life.fake.pods[0].forced, told.life.lent) == (True, False)
+
+
+def test_budget_protects_a_pod_on_a_sleeping_desk() -> None:
+    life = at("asleep", moves.toggle_budget, INACTIVE).life
+    assert (len(working(life)), life.lent) == (1, True)
+
+
+def test_pod_of_the_last_loan_is_named_but_not_blamed() -> None:
+    message = found(at("evicted", moves.toggle_kill).life, "NodeUndisturbed").message
+    assert ("default/web-1" in message, "toleration" in message) == (True, False)
+
+
 def test_sleeping_desk_is_closed_and_names_its_pods() -> None:
     told = at("busy", moves.lose_node, INACTIVE)
     life = told.life
     assert (life.view.status.phase, state(life, "NodeUndisturbed")[1]) == ("Inactive", "PodsWaitForHost")
     assert "default/web-1" in found(life, "NodeUndisturbed").message
-    happens(moves.pods_end)(told)
+    happens(desk.host_wakes, moves.pods_end)(told)
     assert (found(life, "NodeUndisturbed"), state(life, "AsWanted")[0]) == (None, "True")
 
 
@@ -273,8 +344,63 @@ def test_protected_pod_on_a_closed_node_ends_at_the_time_out(edits: tuple[Move, 
     assert "default/web-1" in found(life, "NodeUndisturbed").message
     unreadable = UNREADABLE[act.Part.PODS]
     life.wait_until(began + timedelta(minutes=1))
-    happens(unreadable, moves.controller_restarts, unreadable, time_passes)(told)
-    assert (life.fake.pods, life.now - began) == ((DAEMON,), timedelta(minutes=2))
+    happens(unreadable, unreadable, time_passes)(told)
+    assert (working(life), life.now - began) == ([], timedelta(minutes=2))
+
+
+def test_new_pod_on_a_closed_node_has_its_own_time() -> None:
+    told = at("protecting a replica", desk.a_minute_passes, desk.pod_arrives, time_passes)
+    assert [pod.name for pod in working(told.life)] == ["web-1"]
+    happens(time_passes)(told)
+    assert (working(told.life), told.life.now - model.NOW) == ([], timedelta(minutes=3))
+
+
+def test_pod_that_returns_to_a_held_node_lives_a_second() -> None:
+    told = at("held")
+    for _ in range(6):
+        arrived = told.life.now
+        happens(desk.pod_arrives)(told)
+        if working(told.life):
+            happens(time_passes)(told)
+        assert (working(told.life), told.life.now - arrived <= timedelta(seconds=1)) == ([], True)
+
+
+def test_hold_names_the_pods_that_still_run() -> None:
+    status = at("held").life.view.status
+    assert (status.reclaim.running_pods, "kube-system/cni-1" in status.message) == (
+        ("kube-system/cni-1",),
+        True,
+    )
+
+
+@pytest.mark.parametrize(("start", "stays"), [("with a replica", True), ("busy", False)])
+def test_cordon_stays_only_if_the_taint_is_not_enough(start: str, stays: bool) -> None:
+    told = at(start, INACTIVE, moves.pods_end)
+    assert (told.life.lent, told.life.fake.node.unschedulable) == (False, stays)
+    happens(ACTIVE, desk.agent_scans)(told)
+    assert not told.life.fake.node.unschedulable
+
+
+def test_cordon_after_a_lifted_one_of_ours_is_foreign() -> None:
+    told = at("with a replica", INACTIVE, moves.pods_end, desk.toggle_cordon, desk.toggle_cordon)
+    happens(ACTIVE, desk.agent_scans)(told)
+    assert state(told.life, "NodeUndisturbed")[1] == "ForeignCordon"
+
+
+def test_stripped_taint_warns_and_is_no_loan() -> None:
+    life = at("closed").life
+    assert desk.taint_is_removed(life)
+    assert desk.owner_asks(life)
+    life.step()
+    status, node = life.view.status, life.fake.node
+    assert (states.is_closed(node), node.unschedulable) == (True, True)
+    assert "ClosedTaintRemoved" in life.history.events
+    assert (status.phase, status.lent_since, status.reclaim, status.failed_joins or 0) == (
+        "Inactive",
+        None,
+        None,
+        0,
+    )
 
 
 @pytest.mark.parametrize("start", ["closed", "held"])
@@ -282,7 +408,7 @@ def test_only_the_kill_switch_ends_a_pod_that_skips_drains(start: str) -> None:
     told = at(start, desk.pod_that_skips_drains_arrives)
     assert (len(working(told.life)), state(told.life, "NodeUndisturbed")[1]) == (1, "PodsSpared")
     happens(moves.toggle_kill)(told)
-    assert told.life.fake.pods == (DAEMON,)
+    assert working(told.life) == []
 
 
 def test_memory_of_a_closed_nodes_pods_is_bounded() -> None:
@@ -293,7 +419,45 @@ def test_memory_of_a_closed_nodes_pods_is_bounded() -> None:
     assert 100 <= len(memory.drain.owners) <= 2500
 
 
+# Another machine takes the Node over
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        (desk.consent_moves_here,),
+        (moves.toggle_foreign_finalizer, moves.delete_object, desk.machine_is_created_again),
+    ],
+    ids=["consent", "created again"],
+)
+def test_next_machine_takes_over_the_hold_until_a_release(change: tuple[Move, ...]) -> None:
+    told = at("held", *change)
+    life = told.life
+    assert (life.lent, life.view.status.phase) == (False, "Disabled")
+    assert "java" not in str(life.fake.node.annotations) + life.view.status.message
+    happens(moves.release_reclaim, desk.agent_scans)(told)
+    assert (life.view.status.ready, names.RECLAIM_HOLD in life.fake.node.annotations) == (True, False)
+
+
+def test_next_machine_lifts_the_cordon_of_the_last_one() -> None:
+    life = at("draining", desk.consent_moves_here, ACTIVE).life
+    assert (life.view.status.ready, life.fake.node.unschedulable) == (True, False)
+
+
 # Deletion
+
+
+def test_deleted_machine_waits_for_the_pod_on_its_closed_node() -> None:
+    told = at("protecting a replica", moves.delete_object)
+    assert not told.life.fake.gone
+    happens(time_passes)(told)
+    assert (told.life.fake.gone, working(told.life)) == (True, [])
+
+
+def test_machine_that_is_let_go_stops_no_work() -> None:
+    life = at("let go", desk.pod_arrives).life
+    life.stop_work()
+    assert (len(working(life)), life.fake.node.unschedulable) == (1, False)
 
 
 def test_deleted_machine_leaves_only_the_taint() -> None:

@@ -204,8 +204,10 @@ def _pod_arrives(life: Life, pod: PodView) -> bool:
     new = attrs.evolve(pod, uid=f"uid-pod-{life.serial}")
     others = (it for it in fake.pods if it.name != pod.name and not it.daemon)
     fake.pods = (*sorted((*others, new), key=lambda it: it.name), DAEMON)
+    if not (life.lent and states.is_open(fake.node)):
+        history.arrivals = {**history.arrivals, new.uid: life.now}
     if not life.lent:
-        history.arrivals, history.refused_since = {**history.arrivals, new.uid: life.now}, None
+        history.refused_since = None
     return True
 
 

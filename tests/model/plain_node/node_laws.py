@@ -136,7 +136,7 @@ def a_node_that_is_left_alone_is_reported(life: "Life") -> bool:
 
 def a_closed_node_is_healthy_also_asleep(life: "Life") -> bool:
     """Sleeping desks must not stop the failover of servers either."""
-    if life.lent or life.wanted == "Active" or life.paused or unwanted(life):
+    if life.lent or life.wanted == "Active" or life.paused or life.access_lost or unwanted(life):
         return False
     if life.fake.node.ready and states.OUT_OF_SERVICE in life.fake.node.taints:
         return False

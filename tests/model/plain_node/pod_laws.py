@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Final
 from fivespot.core.api.common import condition
 from fivespot.core.api.machine_status import ReclaimState
 from fivespot.core.decision import actions as act
+from fivespot.core.decision.node.drain import owner_of
 from fivespot.core.decision.observation import PodView
 from tests.model.plain_node import states
 
@@ -21,7 +22,8 @@ _SECOND: Final = timedelta(seconds=1)
 
 def unwanted(life: "Life") -> list[PodView]:
     """Return the pods that must not stay on a closed Node, terminating or not."""
-    return [pod for pod in life.fake.pods if not pod.daemon and (life.host_is_killed or not pod.skips_drain)]
+    pods = (pod for pod in life.fake.pods if not pod.daemon)
+    return [pod for pod in pods if life.host_is_killed or pod.deleting or not pod.skips_drain]
 
 
 def _name(pod: PodView) -> str:
@@ -55,10 +57,9 @@ def no_loan_ends_with_time_left_for_a_sleeping_pod(life: "Life", action: act.Act
 
 
 def each_pod_on_a_closed_node_has_its_own_time(life: "Life", action: act.Action) -> bool:
-    if not isinstance(action, act.DeletePod) or action.why.cause is not act.Cause.DRAIN_TIMEOUT:
-        return False
-    pods = [pod for pod in life.fake.pods if pod.uid == action.uid and not pod.deleting]
-    return not life.lent and any(_has_time_left(life, pod) for pod in pods)
+    pod = states.ended_by(life.fake.pods, action)
+    overdue = pod is not None and action.why.cause is act.Cause.DRAIN_TIMEOUT
+    return overdue and not life.lent and _has_time_left(life, pod)
 
 
 def a_deleted_machine_ends_the_pods_first(life: "Life", action: act.Action) -> bool:
@@ -69,8 +70,8 @@ def a_deleted_machine_ends_the_pods_first(life: "Life", action: act.Action) -> b
 
 def only_force_ends_a_pod_that_skips_drains(life: "Life", action: act.Action) -> bool:
     """On a closed Node, only the kill switch does: an upgrade has to run also while a desk is held."""
-    uid = action.uid if isinstance(action, act.EvictPod | act.DeletePod) else None
-    if life.cache or not any(pod.uid == uid and pod.skips_drain for pod in life.fake.pods):
+    pod = states.ended_by(life.fake.pods, action)
+    if life.cache or pod is None or not pod.skips_drain:
         return False
     forced = action.why.cause in (act.Cause.RECLAIM, act.Cause.KILL_SWITCH)
     return not (forced if life.lent else life.host_is_killed)
@@ -101,7 +102,7 @@ def pods_on_a_closed_node_are_reported(life: "Life") -> bool:
         return True
     if not life.fake.node.reachable and all(pod.deleting for pod in pods):
         return found.reason != "PodsWaitForHost" or not all(_name(pod) in found.message for pod in pods)
-    return not any(_name(pod) in found.message for pod in pods)
+    return not any(_name(pod) in found.message or owner_of(pod) in found.message for pod in pods)
 
 
 def no_pod_of_the_last_loan_is_blamed(life: "Life") -> bool:

@@ -1,5 +1,6 @@
 """The states of a plain Node, as the laws see them. The controller has its own functions."""
 
+from collections.abc import Iterable
 from typing import Final
 
 from fivespot.core import names
@@ -62,6 +63,12 @@ def is_lent(node: NodeView | None) -> bool:
 def works(pod: PodView) -> bool:
     """Whether a pod runs, and 5-Spot could end it."""
     return not (pod.daemon or pod.deleting)
+
+
+def ended_by(pods: Iterable[PodView], action: act.Action) -> PodView | None:
+    """Return the running pod that an action ends. One that terminates already can only be hurried."""
+    uid = action.uid if isinstance(action, act.EvictPod | act.DeletePod) else None
+    return next((pod for pod in pods if pod.uid == uid and not pod.deleting), None)
 
 
 def begins_loan(action: act.Action) -> bool:
