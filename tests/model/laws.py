@@ -110,8 +110,9 @@ class Seen:
 
     @property
     def closed(self) -> bool:
-        """Whether that Node is closed and drained."""
-        return self.plain and states.is_closed(value_of(self.obs.node))
+        """Whether that Node is closed and drained, even if it has lost its taint since."""
+        node = value_of(self.obs.node)
+        return self.plain and (states.is_closed(node) or states.is_stripped(node))
 
     @property
     def urgent(self) -> bool:

@@ -63,12 +63,13 @@ def status_says_whether_the_node_is_lent(seen: "Seen") -> str | None:
     return f"lent, {status.phase}" if lent and (node is None or states.is_closed(node)) else None
 
 
-def a_loan_ends_only_on_a_tainted_and_drained_node(seen: "Seen") -> str | None:
+def a_loan_ends_only_on_a_closed_and_drained_node(seen: "Seen") -> str | None:
     """No reset follows, so each pod has been told to end, or waits for its back-off."""
     node, pods = value_of(seen.obs.node), seen.obs.pods
     if not any(map(states.ends_loan, seen.actions)):
         return None
-    if states.is_open(node) or not isinstance(pods, Present):
+    # If another program keeps removing the taint, the cordon has to do.
+    if (states.is_open(node) and not node.unschedulable) or not isinstance(pods, Present):
         return f"with {node} and {pods}"
     if seen.urgent and seen.obs.pods_cached:
         return "believes a cache"
@@ -80,9 +81,10 @@ def a_loan_ends_only_on_a_tainted_and_drained_node(seen: "Seen") -> str | None:
 
 def only_the_owner_overrules_hold(seen: "Seen") -> str | None:
     """Hold is for the drain. On a closed Node, the owner could not end the wait."""
-    node = value_of(seen.obs.node)
-    holds = seen.obs.machine.intent.on_drain_timeout is DrainTimeout.HOLD and not states.is_closed(node)
-    return repr(seen.actions) if holds and not seen.urgent and seen.some(act.DeletePod) else None
+    holds = seen.obs.machine.intent.on_drain_timeout is DrainTimeout.HOLD and not seen.closed
+    deletions = (a for a in seen.actions if isinstance(a, act.DeletePod))
+    ends = any(states.ended_by(value_of(seen.obs.pods), each) for each in deletions)
+    return repr(seen.actions) if holds and not seen.urgent and ends else None
 
 
 def a_pause_neither_opens_nor_closes(seen: "Seen") -> str | None:
@@ -117,7 +119,7 @@ LAWS: Final = (
     no_taint_evicts_and_those_of_others_stay,
     a_request_on_a_closed_node_starts_no_reclaim,
     status_says_whether_the_node_is_lent,
-    a_loan_ends_only_on_a_tainted_and_drained_node,
+    a_loan_ends_only_on_a_closed_and_drained_node,
     only_the_owner_overrules_hold,
     a_pause_neither_opens_nor_closes,
     a_deleted_machine_leaves_its_node_closed,

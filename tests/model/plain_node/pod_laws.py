@@ -100,6 +100,8 @@ def pods_on_a_closed_node_are_reported(life: "Life") -> bool:
     found = condition(conditions, "NodeUndisturbed")
     if found is None or condition(conditions, "AsWanted").status == "True":
         return True
+    if found.reason in ("ClosedTaintRemoved", "NodeOutOfService"):
+        return False  # these come first
     if not life.fake.node.reachable and all(pod.deleting for pod in pods):
         return found.reason != "PodsWaitForHost" or not all(_name(pod) in found.message for pod in pods)
     return not any(_name(pod) in found.message or owner_of(pod) in found.message for pod in pods)
