@@ -77,6 +77,7 @@ class FaultyPorts(FakePorts):
         crash_after: after how many more writes the process ends.
         touched: whether this step has changed anything, or met a fault.
         refused: whether a budget has refused an eviction in this step.
+        failed: whether an action has met a fault or a conflict in this step.
         seen: the last observation and its decision.
     """
 
@@ -84,6 +85,7 @@ class FaultyPorts(FakePorts):
     crash_after: int | None = None
     touched: bool = False
     refused: bool = False
+    failed: bool = False
     seen: laws.Seen | None = None
     asked: frozenset[Part] = frozenset()
 
@@ -291,6 +293,7 @@ class FaultyPorts(FakePorts):
     def attempt(self, action: act.Action, outcome: Outcome) -> Exception | None:
         life, fault = self.life, self._begin_write(status=False)
         stale = life.cache.get(Part.NODE, life.fake.node) != life.fake.node
+        self.failed |= stale or bool(fault)
         if stale and hasattr(action, "node") and hasattr(action, "resource_version"):
             return Outdated("Conflict")
         for wrong in (*effects.broken(life, action), *rules.broken_by(life, action)):

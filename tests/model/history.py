@@ -55,7 +55,7 @@ class History:
         needs_cordon: whether the controller has ended a pod there whose creator heeds only a cordon.
         may_stay_cordoned: whether the taint has failed to keep pods out since the Node was last opened.
         held_on: the uid of the Node whose loan a reclaim has last ended.
-        stripped: whether our taint was removed from a Node that is not wanted, since the last rest.
+        stripped: whether our taint was removed during a drain or after it, since the last rest.
     """
 
     events: frozenset[str] = frozenset()
@@ -161,8 +161,11 @@ class History:
         if due is None and not asked and not overdue and life.wanted == "Active":
             self.wanted_at = life.now
 
-    def note_step(self, life: "Life", *, refused: bool) -> None:
-        """Record a reconcile. `refused`: a budget has refused one of its evictions."""
+    def note_step(self, life: "Life", *, refused: bool, failed: bool) -> None:
+        """Record a reconcile. `refused`: a budget has refused one of its evictions. `failed`: an action has."""
+        if failed and self.needs_cordon:
+            # No pod waits for a cordon that has failed. The next one brings it.
+            self.needs_cordon = life.lent or life.fake.node.unschedulable
         self.refused_since = (self.refused_since or life.now) if refused else None
         if not waits_for_host(life):
             self.waiting_since = None
@@ -184,9 +187,9 @@ class History:
 def _drain_has_timed_out(life: "Life") -> bool:
     status = life.view.status
     returned = condition(status.conditions, "NodeRemoved")
-    arrived = condition(status.conditions, "NodeUndisturbed")
+    if life.plain and not life.lent:
+        return True  # see `each_pod_on_a_closed_node_has_its_own_time`
     starts = (
-        arrived and arrived.reason == "PodsOnClosedNode" and arrived.last_transition_time,
         status.shutdown and status.shutdown.started_at,
         returned and returned.status == "Unknown" and returned.last_transition_time,
     )

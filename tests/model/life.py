@@ -314,7 +314,7 @@ class Life:
         asked_at, self.history.latency = self.fake.node and self.fake.node.requested_at, None
         ports = self._ports(crash_after)
         changed = self._reconcile(ports)
-        self.history.note_step(self, refused=ports.refused)
+        self.history.note_step(self, refused=ports.refused, failed=ports.failed)
         for wrong in rules.broken_after_step(self, asked_at, at_rest=not changed):
             raise LawBroken(wrong)
         if not changed:

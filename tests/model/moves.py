@@ -28,6 +28,7 @@ from fivespot.core.names import (
 from fivespot.core.reconcile.memory import Memory
 from tests.model import model
 from tests.model.life import DAEMON, OF_REMOVALS, POD, Life, edited, is_empty
+from tests.model.plain_node import states
 
 Move: TypeAlias = Callable[[Life], bool]
 FOREIGN_FINALIZER: Final = "example.com/backup"
@@ -345,6 +346,8 @@ def take_mark_off(life: Life) -> bool:
 def pods_appear(life: Life) -> bool:
     if life.fake.node is None or life.fake.pods or life.fake.node.unschedulable:
         return False
+    if life.plain and not (life.lent and states.is_open(life.fake.node)):
+        return False
     life.fake.pods = (POD, DAEMON)
     return True
 
@@ -360,7 +363,8 @@ def pods_end(life: Life) -> bool:
 
 
 def pod_with_a_volume_appears(life: Life) -> bool:
-    if not pods_appear(life):
+    """Only a Node that has been Ready can have mounted one."""
+    if life.fake.node is None or not life.fake.node.ready or not pods_appear(life):
         return False
     life.fake.pods = (attrs.evolve(POD, claims=("data",)),)
     life.fake.node = attrs.evolve(life.fake.node, volumes_attached=("pv-1",))

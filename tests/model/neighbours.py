@@ -95,7 +95,7 @@ def _second(life: Life, *edits: str) -> bool:
 
 def second_on_same_host(life: Life) -> bool:
     """One that names a plain Node never finds it, so it has only its switches to offer."""
-    return _second(life, "node") if life.plain else _second(life)
+    return "invalid" not in life.edits and _second(life, "node") if life.plain else _second(life)
 
 
 def second_on_another_host(life: Life) -> bool:

@@ -68,8 +68,9 @@ def a_loan_ends_only_on_a_closed_and_drained_node(seen: "Seen") -> str | None:
     node, pods = value_of(seen.obs.node), seen.obs.pods
     if not any(map(states.ends_loan, seen.actions)):
         return None
-    # If another program keeps removing the taint, the cordon has to do.
-    if (states.is_open(node) and not node.unschedulable) or not isinstance(pods, Present):
+    # A program that keeps removing the taint must not keep the loan going.
+    closes = any(getattr(action, "step", None) is act.NodeStep.CLOSE for action in seen.actions)
+    if (states.is_open(node) and not closes) or not isinstance(pods, Present):
         return f"with {node} and {pods}"
     if seen.urgent and seen.obs.pods_cached:
         return "believes a cache"

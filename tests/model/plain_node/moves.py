@@ -8,7 +8,7 @@ import attrs
 
 from fivespot.core import names
 from fivespot.core.agent.heartbeat import confirmation
-from fivespot.core.api.machine_status import ReclaimState
+from fivespot.core.api.machine_status import Manner, ReclaimState
 from fivespot.core.decision.actions import Part
 from fivespot.core.decision.observation import PodView
 from tests.model import moves
@@ -37,7 +37,8 @@ def _toggled(found: Mapping[str, str], key: str, value: str) -> dict[str, str]:
 
 def _edit(name: str) -> Move:
     def move(life: Life) -> bool:
-        return moves.toggle(life, name)
+        # An invalid spec names no host, so it would have no twin.
+        return (name != "invalid" or life.other is None) and moves.toggle(life, name)
 
     move.__name__ = f"the spec: {name}, or not"
     return move
@@ -140,10 +141,17 @@ def toggle_cordon(life: Life) -> bool:
 
 
 def taint_is_removed(life: Life) -> bool:
-    node = life.fake.node
-    if node is None or states.is_open(node):
+    """Strip our taint. If status has missed the whole removal, no controller could tell that from a loan."""
+    node, status = life.fake.node, life.view.status
+    if (
+        node is None
+        or states.is_open(node)
+        or (states.is_closed(node) and status.lent_since and not status.shutdown)
+    ):
         return False
-    life.history.stripped = names.CLAIMED_BY in node.annotations and life.wanted != "Active"
+    graceful = status.shutdown is not None and status.shutdown.manner is Manner.GRACEFUL
+    drained = graceful and node.unschedulable and not life.foreign_cordon and life.wanted != "Active"
+    life.history.stripped = names.CLAIMED_BY in node.annotations if states.is_closed(node) else drained
     return _change(life, taints=tuple(taint for taint in node.taints if taint != states.CLOSED))
 
 

@@ -145,7 +145,17 @@ SCENARIOS: Mapping[str, Sequence[Step]] = {
     "a Node: a change of mind during the drain": (*_DRAINING, *_EVENING),
     "a Node: the kill switch, taken back": (*_BUSY, happens(moves.toggle_kill, moves.toggle_kill), goes_on),
     "a Node: a reclaim, released": (*STARTS["held"], happens(moves.release_reclaim), goes_on),
-    "a Node: a pod on the closed Node": (*STARTS["closed"], happens(desk.pod_arrives), goes_on),
+    "a Node: a pod that returns to the closed Node": (
+        *STARTS["closed"],
+        *(happens(desk.pod_arrives), goes_on) * 2,
+        happens(moves.controller_restarts),
+    ),
+    "a Node: a desk that sleeps through the morning": (
+        *STARTS["asleep"],
+        happens(INACTIVE, desk.host_wakes),
+        goes_on,
+    ),
+    "a Node: a hold that changes hands": (*STARTS["held"], happens(desk.consent_moves_here), goes_on),
     "a Node: deletion": (*_BUSY, happens(moves.delete_object), goes_on),
     "a Node: a restored backup": (*_DRAINING, happens(moves.restore), goes_on),
 }
