@@ -293,6 +293,9 @@ class FaultyPorts(FakePorts):
     def attempt(self, action: act.Action, outcome: Outcome) -> Exception | None:
         life, fault = self.life, self._begin_write(status=False)
         stale = life.cache.get(Part.NODE, life.fake.node) != life.fake.node
+        if isinstance(action, act.ChangeNode):
+            # An earlier patch of the same decision has changed the resourceVersion.
+            stale |= life.fake.node != value_of(self.seen.obs.node)
         self.failed |= stale or bool(fault)
         if stale and hasattr(action, "node") and hasattr(action, "resource_version"):
             return Outdated("Conflict")

@@ -88,7 +88,8 @@ def _plain_node_mark(life: Life) -> Any:
         life.foreign_cordon, life.scanned, life.fake.agent_config is None, status.lent_since is None,
         tuple((pod.skips_drain, pod.forced, _age(life, pod.uid)) for pod in life.fake.pods),
         life.history.needs_cordon, life.history.may_stay_cordoned, life.history.stripped,
-        life.memory.drain.placed, any(pod.uid in life.memory.forced for pod in life.fake.pods), life.history.held_on != "",
+        life.memory.drain.placed, any(pod.uid in life.memory.forced for pod in life.fake.pods),
+        life.history.held_on != "",
         tuple(_minutes(life.monotonic - since) for since in (life.memory.pods_since or {}).values()),
         disturbed and disturbed.reason,
     )  # fmt: skip

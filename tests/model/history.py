@@ -162,7 +162,7 @@ class History:
             self.wanted_at = life.now
 
     def note_step(self, life: "Life", *, refused: bool, failed: bool) -> None:
-        """Record a reconcile. `refused`: a budget has refused one of its evictions. `failed`: an action has."""
+        """Record a reconcile. `refused`: a budget has refused an eviction. `failed`: an action has."""
         if failed and self.needs_cordon:
             # No pod waits for a cordon that has failed. The next one brings it.
             self.needs_cordon = life.lent or life.fake.node.unschedulable
@@ -206,6 +206,7 @@ def _causes(life: "Life") -> set[act.Cause]:
         override is not None and not override.active,
         cluster is not None and cluster.deleting,
     )
+    node = life.fake.node
     faulty = capi is not None and (
         capi.failure or capi.unhealthy or life.outdated or (ours and not ours.host)
     )
@@ -216,7 +217,8 @@ def _causes(life: "Life") -> set[act.Cause]:
         act.Cause.REPLACEMENT: faulty,
         act.Cause.LEFT_OVER: not life.lent or act.Part.NODE in life.cache,
         act.Cause.DRAIN_TIMEOUT: _drain_has_timed_out(life),
-        act.Cause.RECLAIM: life.history.reclaimed,
+        act.Cause.RECLAIM: life.history.reclaimed
+        or (states.is_stripped(node) and states.is_asked_back(node)),
         act.Cause.KILL_SWITCH: life.host_is_killed,
     }
     return {cause for cause, holds in present.items() if holds}

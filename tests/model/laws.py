@@ -112,7 +112,13 @@ class Seen:
     def closed(self) -> bool:
         """Whether that Node is closed and drained, even if it has lost its taint since."""
         node = value_of(self.obs.node)
-        return self.plain and (states.is_closed(node) or states.is_stripped(node))
+        return self.plain and (states.is_closed(node) or (states.is_stripped(node) and not self.lent))
+
+    @property
+    def lent(self) -> bool:
+        """Whether that Node is lent. If status shows an undisturbed loan, it has only lost its annotation."""
+        node, goes_on = value_of(self.obs.node), is_lent(self.stored) and self.stored.shutdown is None
+        return states.is_lent(node) or (goes_on and states.may_touch(node) and states.is_stripped(node))
 
     @property
     def urgent(self) -> bool:
@@ -121,7 +127,10 @@ class Seen:
         found = {status.reclaim.state for status in (self.stored, first) if status.reclaim is not None}
         # A hold counts only if it decides.
         held = ReclaimState.HELD in found and self.status.decided_by == "Reclaim"
-        return self.killed or self.now_stored or held or ReclaimState.IN_PROGRESS in found
+        # The agent takes a stripped Node for lent. Its request starts no hold, but the owner waits.
+        node = value_of(self.obs.node)
+        asked = self.closed and states.is_open(node) and states.is_asked_back(node)
+        return self.killed or self.now_stored or held or asked or ReclaimState.IN_PROGRESS in found
 
     @property
     def paused(self) -> bool:
@@ -467,7 +476,7 @@ def a_reclaim_in_progress_goes_on(seen: Seen) -> str | None:
         if not isinstance(part, Absent)
     )
     if seen.plain:
-        left = isinstance(seen.obs.node, Unknown) or states.is_lent(value_of(seen.obs.node))
+        left = isinstance(seen.obs.node, Unknown) or seen.lent
     return None if state is ReclaimState.HELD and not left else f"becomes {state} too early"
 
 

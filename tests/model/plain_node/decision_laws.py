@@ -48,7 +48,7 @@ def no_taint_evicts_and_those_of_others_stay(seen: "Seen") -> str | None:
 def a_request_on_a_closed_node_starts_no_reclaim(seen: "Seen") -> str | None:
     before, after = seen.stored.reclaim, seen.status.reclaim
     begins = after is not None and after.node is not None and (before is None or before.state is None)
-    return "begins" if begins and not states.is_lent(value_of(seen.obs.node)) else None
+    return "begins" if begins and not seen.lent else None
 
 
 def status_says_whether_the_node_is_lent(seen: "Seen") -> str | None:
@@ -57,7 +57,7 @@ def status_says_whether_the_node_is_lent(seen: "Seen") -> str | None:
         return None  # no report; `node_laws.py` checks the status at rest
     if isinstance(seen.obs.node, Unknown):
         return None if status.lent_since == seen.stored.lent_since else "guesses"
-    if states.is_lent(node) and (status.lent_since is None or status.phase in RESTING_VALUES):
+    if seen.lent and (status.lent_since is None or status.phase in RESTING_VALUES):
         return f"not lent, {status.phase}"
     lent = status.lent_since or status.node_ref or status.shutdown or status.ready
     return f"lent, {status.phase}" if lent and (node is None or states.is_closed(node)) else None
@@ -100,7 +100,7 @@ def a_deleted_machine_leaves_its_node_closed(seen: "Seen") -> str | None:
         return None
     if isinstance(seen.obs.node, Unknown):
         return "unseen" if seen.stored.last_node is not None else None
-    return "still lent" if states.is_lent(value_of(seen.obs.node)) else None
+    return "still lent" if seen.lent else None
 
 
 def no_status_names_what_another_namespace_has(seen: "Seen") -> str | None:
