@@ -127,7 +127,7 @@ class History:
             record = life.view.status.reclaim
             self.held_on = life.fake.node.uid if record is not None and record.state is not None else ""
         if states.opens(life.fake.node, action) or states.begins_loan(action):
-            self.needs_cordon = False
+            self.needs_cordon = self.stripped = False
         if not deletes_machine(life, action):
             return
         self.deleted_at = life.now

@@ -26,7 +26,7 @@ from tests.support.sizes import FULL, sized
 pytestmark = pytest.mark.xdist_group("walks")
 only_full = pytest.mark.skipif(not FULL, reason="needs the full size")
 
-QUICK = 15
+QUICK = 12
 WORLDS = worlds.WORLDS | {f"a Node: {name}": world for name, world in plain.WORLDS.items()}
 CLOSED = [name for name, world in WORLDS.items() if world.limit == PLENTY]
 

@@ -152,6 +152,8 @@ def taint_is_removed(life: Life) -> bool:
     graceful = status.shutdown is not None and status.shutdown.manner is Manner.GRACEFUL
     drained = graceful and node.unschedulable and not life.foreign_cordon and life.wanted != "Active"
     life.history.stripped = names.CLAIMED_BY in node.annotations if states.is_closed(node) else drained
+    # A Warning that still stands is not repeated.
+    life.history.stripped &= all(each.reason != "ClosedTaintRemoved" for each in status.conditions)
     return _change(life, taints=tuple(taint for taint in node.taints if taint != states.CLOSED))
 
 
