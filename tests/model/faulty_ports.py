@@ -18,7 +18,7 @@ from fivespot.core.decision.cluster_api import nodes
 from fivespot.core.decision.cluster_api.manifest import creations
 from fivespot.core.decision.cluster_api.spec_check import DryRunError, result_of
 from fivespot.core.decision.decide import decide
-from fivespot.core.decision.knowledge import Absent, Known, Present, value_of
+from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, value_of
 from fivespot.core.decision.node.agent_setup import needs_agent_config
 from fivespot.core.decision.observation import (
     BlockedEviction,
@@ -58,6 +58,7 @@ _IN_CHILD: Final = (Part.LAST_NODE, Part.PODS, Part.VOLUMES)
 _UNKNOWN_FIELD: Final = f'unknown field "spec.{effects.MISSPELT}"'
 
 _NOT_IN_OLD_CRD: Final = dict.fromkeys(("shutdown", "return_deadline", "last_join"))
+_NO_SECRET: Final = Unknown("KubeconfigMissing", "the Secret does not exist")
 _NOT_SERVED: Final = "the server could not find the requested resource"
 _OVER_QUOTA: Final = (
     "is forbidden: exceeded quota: desks, requested: count=1, used: count=1, limited: count=1"
@@ -76,6 +77,7 @@ class FaultyPorts(FakePorts):
         crash_after: after how many more writes the process ends.
         touched: whether this step has changed anything, or met a fault.
         refused: whether a budget has refused an eviction in this step.
+        failed: whether an action has met a fault or a conflict in this step.
         seen: the last observation and its decision.
     """
 
@@ -83,6 +85,7 @@ class FaultyPorts(FakePorts):
     crash_after: int | None = None
     touched: bool = False
     refused: bool = False
+    failed: bool = False
     seen: laws.Seen | None = None
     asked: frozenset[Part] = frozenset()
 
@@ -130,8 +133,11 @@ class FaultyPorts(FakePorts):
 
     def observe(self, machine: MachineView, memory: Memory) -> Observation:
         life = self.life
-        if life.plain:
-            return self._observe_plain_node(machine, memory)
+        obs = (self._observe_plain_node if life.plain else self._observe_machine)(machine, memory)
+        return attrs.evolve(obs, access_lost=_NO_SECRET) if life.access_lost else obs
+
+    def _observe_machine(self, machine: MachineView, memory: Memory) -> Observation:
+        life = self.life
         parts = {part.value: self.cached(part) for part in OBJECTS} | {"cluster": self.fake.cluster}
         parts |= {part.value: model.UNREAD for part in life.unreadable if part.value in parts}
         if life.reaches_child:
@@ -150,7 +156,8 @@ class FaultyPorts(FakePorts):
         )
 
     def _observe_plain_node(self, machine: MachineView, memory: Memory) -> Observation:
-        obs = Observation(machine=machine, provider=self.provider, pods_cached=True)
+        same_host = self.hosts.other(machine.metadata.key)
+        obs = Observation(machine=machine, provider=self.provider, pods_cached=True, same_host=same_host)
         if not self.life.reaches_child:
             return attrs.evolve(obs, node=model.OUT_OF_REACH, pods=model.OUT_OF_REACH)
         way, config = way_of(machine), self.fake.agent_config
@@ -286,6 +293,10 @@ class FaultyPorts(FakePorts):
     def attempt(self, action: act.Action, outcome: Outcome) -> Exception | None:
         life, fault = self.life, self._begin_write(status=False)
         stale = life.cache.get(Part.NODE, life.fake.node) != life.fake.node
+        if isinstance(action, act.ChangeNode):
+            # An earlier patch of the same decision has changed the resourceVersion.
+            stale |= life.fake.node != value_of(self.seen.obs.node)
+        self.failed |= stale or bool(fault)
         if stale and hasattr(action, "node") and hasattr(action, "resource_version"):
             return Outdated("Conflict")
         for wrong in (*effects.broken(life, action), *rules.broken_by(life, action)):
@@ -320,10 +331,8 @@ class FaultyPorts(FakePorts):
             return False
         if isinstance(action, act.EvictPod | act.DeletePod):
             outcome.evicted.add(action.uid)
-        if isinstance(action, act.EvictPod):
-            before = fake.pods
-            fake.pods = tuple(attrs.evolve(p, deleting=True) if p.uid == action.uid else p for p in before)
-            return fake.pods != before
+            if isinstance(action, act.EvictPod) or (life.plain and action.grace_seconds):
+                return self._terminate(action)
         if isinstance(action, act.UnblockDeletion):
             # With the right key, or without the finalizer, the deletion ends.
             fake.infrastructure = None
@@ -334,6 +343,15 @@ class FaultyPorts(FakePorts):
             life.stray, fake.agent_config = beside.node, beside.agent_config
             return changed
         return self._without_the_agent(action) if life.plain else fake.perform(action, self.at)
+
+    def _terminate(self, action: act.EvictPod | act.DeletePod) -> bool:
+        """Begin the grace period of a pod, or shorten it. The pod stays until the move `pods_end`."""
+        before, forced = self.fake.pods, self.life.plain and action.grace_seconds == 1
+        self.fake.pods = tuple(
+            attrs.evolve(pod, deleting=True, forced=pod.forced or forced) if pod.uid == action.uid else pod
+            for pod in before
+        )
+        return self.fake.pods != before
 
     def _without_the_agent(self, action: act.Action) -> bool:
         """Perform an action, but without the heartbeat that the simulation adds: the scan is a move."""

@@ -35,7 +35,9 @@ from fivespot.core.names import (
     CORDONED_BY,
     EXCLUDE_NODE_DRAINING,
     EXCLUDE_VOLUME_DETACH,
+    FINALIZER,
     LEAVING_TAINT,
+    LENT_SINCE,
     PAUSED,
     SKIP_REMEDIATION,
 )
@@ -122,6 +124,7 @@ class Life:
         ends_at: the end that an active provider announces.
         set_by: how far the wall clock was set.
         child: whether the child cluster can be reached.
+        access_lost: whether its kubeconfig is gone, and the controller has only kept its connection.
         budget: whether a budget protects the pods.
         silent: whether the node agent has stopped.
         old_crd: whether the API server drops some fields of status.
@@ -154,6 +157,7 @@ class Life:
     now: datetime = model.NOW
     set_by: timedelta = timedelta()
     child: bool = True
+    access_lost: bool = False
     budget: bool = False
     silent: bool = False
     old_crd: bool = False
@@ -215,6 +219,18 @@ class Life:
         return states.is_lent(self.fake.node) if self.plain else self.fake.capi is not None
 
     @property
+    def is_let_go(self) -> bool:
+        """Whether the machine is deleted, and at most another program's finalizer keeps it."""
+        meta = self.fake.machine.metadata
+        return meta.deleting and FINALIZER not in meta.finalizers
+
+    @property
+    def answer_has_expired(self) -> bool:
+        """Whether the answer that decides is past its announced end. An unreadable one keeps its last end."""
+        end = self.ends_at if self.says in model.RESOLVED else self.view.status.next_cleanup
+        return end is not None and end <= self.now and self.override is None
+
+    @property
     def nodes(self) -> list[NodeView]:
         return [node for node in (self.fake.node, self.stray) if node is not None]
 
@@ -273,6 +289,10 @@ class Life:
         """Return the time of the API server, whose clock is never set."""
         return (self.now - self.set_by).replace(microsecond=0)
 
+    @property
+    def monotonic(self) -> float:
+        return self._ports().monotonic()
+
     def wait_until(self, instant: datetime) -> None:
         self.now = instant
         self.history.note_time(self)
@@ -284,6 +304,7 @@ class Life:
         process = Process(capped=self.other is not None and self.other.view.host != self.view.host)
         for life in self.machines:
             life.memory, life.process, life.watched, life.wake = Memory(), process, frozenset(), None
+            life.history.note_restart(life)
 
     def step(self, crash_after: int | None = None) -> bool:
         """Run one reconcile, and the work that it causes in the controller's other loops.
@@ -293,7 +314,7 @@ class Life:
         asked_at, self.history.latency = self.fake.node and self.fake.node.requested_at, None
         ports = self._ports(crash_after)
         changed = self._reconcile(ports)
-        self.history.note_step(self, refused=ports.refused)
+        self.history.note_step(self, refused=ports.refused, failed=ports.failed)
         for wrong in rules.broken_after_step(self, asked_at, at_rest=not changed):
             raise LawBroken(wrong)
         if not changed:
@@ -328,6 +349,11 @@ class Life:
         if result.progress is Progress.WAITING:
             self.now += timedelta(seconds=result.at[0] - ports.monotonic())
             return self.stop_work()
+        if result.again:
+            self.stop_work()
+        elif result.error is None and not ports.touched:
+            for wrong in rules.broken_after_stop(self):
+                raise LawBroken(wrong)
         return ports.touched or self.memory.stops_work != before
 
     def _ports(self, crash_after: int | None = None) -> FaultyPorts:
@@ -432,7 +458,9 @@ class Life:
         reclaim, spot = status.reclaim, status.spot_schedule
         held = spot.active if spot is not None else None
         # A restored fleet without status keeps running.
-        never = self.lent and (not self.plain or states.is_open(self.fake.node))
+        never, node = self.lent, self.fake.node
+        if self.plain and never:
+            never = states.is_open(node) and LENT_SINCE in node.annotations and status.shutdown is None
         active = model.RESOLVED.get(self.says, never if held is None else held)
         cluster = self.fake.cluster
         if self.fake.machine.metadata.deleting:
@@ -454,6 +482,8 @@ class Life:
         """Return None if the machine is where it is wanted, else what is wrong."""
         fake, wanted = self.fake, self.wanted
         status = fake.machine.status
+        if wanted == "Active" and status.phase == "Pending" and self.answer_has_expired:
+            return None  # only its provider can end this wait
         if self.plain:
             return node_laws.not_arrived(self)
         if wanted == "gone" or fake.gone:

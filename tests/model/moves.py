@@ -28,8 +28,10 @@ from fivespot.core.names import (
 from fivespot.core.reconcile.memory import Memory
 from tests.model import model
 from tests.model.life import DAEMON, OF_REMOVALS, POD, Life, edited, is_empty
+from tests.model.plain_node import states
 
 Move: TypeAlias = Callable[[Life], bool]
+FOREIGN_FINALIZER: Final = "example.com/backup"
 
 
 def _says(name: str) -> Move:
@@ -93,6 +95,16 @@ def delete_object(life: Life) -> bool:
     _metadata(life, deleting_since=life.now)
     # An object without a finalizer is deleted at once.
     life.fake.gone = not life.fake.machine.metadata.finalizers
+    return True
+
+
+def toggle_foreign_finalizer(life: Life) -> bool:
+    """Add the finalizer of another program, or remove it. A deleted object accepts no new one."""
+    meta = life.fake.machine.metadata
+    if meta.deleting and FOREIGN_FINALIZER not in meta.finalizers:
+        return False
+    _metadata(life, finalizers=tuple(sorted({*meta.finalizers} ^ {FOREIGN_FINALIZER})))
+    life.fake.gone = meta.deleting and not life.fake.machine.metadata.finalizers
     return True
 
 
@@ -334,11 +346,16 @@ def take_mark_off(life: Life) -> bool:
 def pods_appear(life: Life) -> bool:
     if life.fake.node is None or life.fake.pods or life.fake.node.unschedulable:
         return False
+    if life.plain and not (life.lent and states.is_open(life.fake.node)):
+        return False
     life.fake.pods = (POD, DAEMON)
     return True
 
 
 def pods_end(life: Life) -> bool:
+    """Let the kubelet confirm the end of the terminating pods. That of a plain Node has to be awake."""
+    if life.plain and life.fake.pods and not life.fake.node.reachable:
+        return False
     kept = tuple(pod for pod in life.fake.pods if not pod.deleting)
     changed = kept != life.fake.pods
     life.fake.pods = kept
@@ -346,7 +363,8 @@ def pods_end(life: Life) -> bool:
 
 
 def pod_with_a_volume_appears(life: Life) -> bool:
-    if not pods_appear(life):
+    """Only a Node that has been Ready can have mounted one."""
+    if life.fake.node is None or not life.fake.node.ready or not pods_appear(life):
         return False
     life.fake.pods = (attrs.evolve(POD, claims=("data",)),)
     life.fake.node = attrs.evolve(life.fake.node, volumes_attached=("pv-1",))
@@ -453,6 +471,12 @@ def next_action_fails(life: Life) -> bool:
 
 def toggle_child(life: Life) -> bool:
     life.child = not life.child
+    return True
+
+
+def toggle_access(life: Life) -> bool:
+    """Delete the Secret with the kubeconfig, or create it again. The connection still works."""
+    life.access_lost = not life.access_lost
     return True
 
 

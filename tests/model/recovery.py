@@ -25,7 +25,7 @@ def mend(life: Life) -> None:
     """End all faults and pauses, and take away what belongs to others."""
     fake, cluster = life.fake, value_of(life.fake.cluster)
     life.child, life.budget, life.unreadable, life.cache, life.fault = True, False, frozenset(), {}, None
-    life.old_crd = life.refuses = False
+    life.old_crd = life.refuses = life.access_lost = False
     # The model's provider does not keep its word, so the Node would keep the taint of its notice.
     life.ends_at = None
     if fake.infrastructure is not None and fake.infrastructure.access is not None:
@@ -34,6 +34,7 @@ def mend(life: Life) -> None:
         (PAUSED in fake.machine.metadata.annotations, moves.toggle_pause),
         (cluster is not None and cluster.paused, moves.toggle_cluster_pause),
         (fake.capi is not None and PAUSED in fake.capi.metadata.annotations, moves.toggle_machine_pause),
+        (moves.FOREIGN_FINALIZER in fake.machine.metadata.finalizers, moves.toggle_foreign_finalizer),
         ("misspelt" in life.edits, moves.toggle_typo),
         (life.other is not None and life.other.says == "active", neighbours.toggle_second),
         (life.other is not None and "killed" in life.other.edits, mishaps.toggle_kill_of_second),

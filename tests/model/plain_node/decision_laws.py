@@ -7,7 +7,7 @@ from fivespot.core.decision import actions as act
 from fivespot.core.decision.knowledge import Present, Unknown, value_of
 from fivespot.core.decision.node.drain import owner_of
 from fivespot.core.decision.phase import RESTING_VALUES
-from fivespot.core.names import CORDONED_BY
+from fivespot.core.names import CLAIMED_BY, CONSENT, CORDONED_BY, NODE_MACHINE
 from tests.model.plain_node import states
 
 if TYPE_CHECKING:
@@ -35,10 +35,12 @@ def only_our_cordon_is_lifted_or_marked(seen: "Seen") -> str | None:
 
 def no_taint_evicts_and_those_of_others_stay(seen: "Seen") -> str | None:
     """NoExecute would ignore disruption budgets. The model's spec has no such taint."""
+    node = value_of(seen.obs.node)
+    theirs = {states.ADMINISTRATORS, states.OUT_OF_SERVICE}.intersection(node.taints if node else ())
     for action in seen.actions:
         if (taints := getattr(action, "taints", None)) is None:
             continue
-        if states.ADMINISTRATORS not in taints or any(taint.effect == "NoExecute" for taint in taints):
+        if not theirs <= {*taints} or any(taint.effect == "NoExecute" for taint in {*taints} - theirs):
             return repr(action)
     return None
 
@@ -46,7 +48,7 @@ def no_taint_evicts_and_those_of_others_stay(seen: "Seen") -> str | None:
 def a_request_on_a_closed_node_starts_no_reclaim(seen: "Seen") -> str | None:
     before, after = seen.stored.reclaim, seen.status.reclaim
     begins = after is not None and after.node is not None and (before is None or before.state is None)
-    return "begins" if begins and not states.is_lent(value_of(seen.obs.node)) else None
+    return "begins" if begins and not seen.lent else None
 
 
 def status_says_whether_the_node_is_lent(seen: "Seen") -> str | None:
@@ -55,18 +57,20 @@ def status_says_whether_the_node_is_lent(seen: "Seen") -> str | None:
         return None  # no report; `node_laws.py` checks the status at rest
     if isinstance(seen.obs.node, Unknown):
         return None if status.lent_since == seen.stored.lent_since else "guesses"
-    if states.is_lent(node) and (status.lent_since is None or status.phase in RESTING_VALUES):
+    if seen.lent and (status.lent_since is None or status.phase in RESTING_VALUES):
         return f"not lent, {status.phase}"
     lent = status.lent_since or status.node_ref or status.shutdown or status.ready
     return f"lent, {status.phase}" if lent and (node is None or states.is_closed(node)) else None
 
 
-def a_loan_ends_only_on_a_tainted_and_drained_node(seen: "Seen") -> str | None:
+def a_loan_ends_only_on_a_closed_and_drained_node(seen: "Seen") -> str | None:
     """No reset follows, so each pod has been told to end, or waits for its back-off."""
     node, pods = value_of(seen.obs.node), seen.obs.pods
     if not any(map(states.ends_loan, seen.actions)):
         return None
-    if states.is_open(node) or not isinstance(pods, Present):
+    # A program that keeps removing the taint must not keep the loan going.
+    closes = any(getattr(action, "step", None) is act.NodeStep.CLOSE for action in seen.actions)
+    if (states.is_open(node) and not closes) or not isinstance(pods, Present):
         return f"with {node} and {pods}"
     if seen.urgent and seen.obs.pods_cached:
         return "believes a cache"
@@ -78,9 +82,10 @@ def a_loan_ends_only_on_a_tainted_and_drained_node(seen: "Seen") -> str | None:
 
 def only_the_owner_overrules_hold(seen: "Seen") -> str | None:
     """Hold is for the drain. On a closed Node, the owner could not end the wait."""
-    node = value_of(seen.obs.node)
-    holds = seen.obs.machine.intent.on_drain_timeout is DrainTimeout.HOLD and not states.is_closed(node)
-    return repr(seen.actions) if holds and not seen.urgent and seen.some(act.DeletePod) else None
+    holds = seen.obs.machine.intent.on_drain_timeout is DrainTimeout.HOLD and not seen.closed
+    deletions = (a for a in seen.actions if isinstance(a, act.DeletePod))
+    ends = any(states.ended_by(value_of(seen.obs.pods), each) for each in deletions)
+    return repr(seen.actions) if holds and not seen.urgent and ends else None
 
 
 def a_pause_neither_opens_nor_closes(seen: "Seen") -> str | None:
@@ -95,7 +100,17 @@ def a_deleted_machine_leaves_its_node_closed(seen: "Seen") -> str | None:
         return None
     if isinstance(seen.obs.node, Unknown):
         return "unseen" if seen.stored.last_node is not None else None
-    return "still lent" if states.is_lent(value_of(seen.obs.node)) else None
+    return "still lent" if seen.lent else None
+
+
+def no_status_names_what_another_namespace_has(seen: "Seen") -> str | None:
+    """Users of one namespace could probe the Nodes of the whole cluster."""
+    if (node := value_of(seen.obs.node)) is None or seen.status.conditions is seen.stored.conditions:
+        return None
+    found = (node.labels.get(CONSENT), *map(node.annotations.get, (CLAIMED_BY, NODE_MACHINE)))
+    secrets = {text.partition("/")[0] for text in found if text} - {states.NAMESPACE}
+    texts = (each.message for each in (seen.status, *seen.status.conditions, *seen.decision.events))
+    return next((text for text in texts if any(secret in (text or "") for secret in secrets)), None)
 
 
 LAWS: Final = (
@@ -105,8 +120,9 @@ LAWS: Final = (
     no_taint_evicts_and_those_of_others_stay,
     a_request_on_a_closed_node_starts_no_reclaim,
     status_says_whether_the_node_is_lent,
-    a_loan_ends_only_on_a_tainted_and_drained_node,
+    a_loan_ends_only_on_a_closed_and_drained_node,
     only_the_owner_overrules_hold,
     a_pause_neither_opens_nor_closes,
     a_deleted_machine_leaves_its_node_closed,
+    no_status_names_what_another_namespace_has,
 )
