@@ -1,4 +1,4 @@
-"""The least that a controller has to do when machines are killed or reclaimed. `test_opening` uses it.
+"""The least that a controller has to do when machines are new, killed or reclaimed.
 
 It follows the watches and sends the requests. It has no rules, and does not survive an error.
 """
@@ -12,22 +12,33 @@ from fivespot.adapters.kube.client.resources import NODES, PODS, Object
 from fivespot.adapters.kube.runtime.reflector import Reflector
 from fivespot.adapters.kube.runtime.watch_state import whole
 from fivespot.adapters.sandbox.clusterapi import MACHINES as CAPI_MACHINES
-from fivespot.core.names import RECLAIM_REQUESTED
-from tests.bench.fleets import SM
+from fivespot.core.names import CLUSTER_LABEL, FINALIZER, MACHINE_LABEL, RECLAIM_REQUESTED
+from tests.bench.fleets import AT_ONCE, SM
+from tests.support.k0smotron.releases import V1
 
 
 async def run(kubeconfig: str, namespace: str) -> None:
-    """Remove the machines that are killed, or whose Node NAMESPACE-NAME is reclaimed. Print when ready."""
-    removals: dict[str, asyncio.Task[None]] = {}
+    """Create new machines. Remove those that are killed, or whose Node NAMESPACE-NAME is reclaimed.
 
-    def changed(key: tuple[str, str], _old: Object | None, new: Object | None) -> None:
+    Print a line when the watches have begun.
+    """
+    removals: dict[str, asyncio.Task[None]] = {}
+    new_machines: asyncio.Queue[Object] = asyncio.Queue()
+
+    def changed(key: tuple[str, str], old: Object | None, new: Object | None) -> None:
         name = key[1].removeprefix(f"{namespace}-")
         if new is None or name in removals:
             return
+        if old is None and key[0] and not new["metadata"].get("finalizers"):
+            new_machines.put_nowait(new)
         reclaimed = RECLAIM_REQUESTED in new["metadata"].get("annotations", {})
         if reclaimed or new["spec"].get("killSwitch"):
             removal = remove(gateway, namespace, name, node=key[1] if reclaimed else "")
             removals[name] = asyncio.create_task(removal)
+
+    async def creator() -> None:
+        while True:
+            await create(gateway, namespace, await new_machines.get())
 
     async with await Gateway.connect(kubeconfig=kubeconfig) as gateway, asyncio.TaskGroup() as group:
         for resource, where in ((SM, namespace), (NODES, None)):
@@ -36,7 +47,28 @@ async def run(kubeconfig: str, namespace: str) -> None:
             )
             group.create_task(watch.run())
             await watch.synced.wait()
+        for _ in range(AT_ONCE):
+            group.create_task(creator())
         print("ready", flush=True)
+
+
+async def create(gateway: Gateway, namespace: str, machine: Object) -> None:
+    """Send the finalizer and three creates."""
+    name, spec = machine["metadata"]["name"], machine["spec"]
+    await gateway.merge_patch(SM, namespace, name, {"metadata": {"finalizers": [FINALIZER]}})
+    owner = {"apiVersion": SM.api_version, "kind": SM.kind, "name": name, "uid": machine["metadata"]["uid"]}
+    labels = {MACHINE_LABEL: name, CLUSTER_LABEL: spec["clusterName"]}
+    metadata = {"name": name, "labels": labels, "ownerReferences": [owner]}
+    references = []
+    for kind, field in ((V1.configs, "bootstrapSpec"), (V1.remote_machines, "infrastructureSpec")):
+        await gateway.create(kind, namespace, {"metadata": metadata, "spec": spec[field]["spec"]})
+        references.append({"apiGroup": kind.group, "kind": kind.kind, "name": name})
+    body = {
+        "clusterName": spec["clusterName"],
+        "bootstrap": {"configRef": references[0]},
+        "infrastructureRef": references[1],
+    }
+    await gateway.create(CAPI_MACHINES, namespace, {"metadata": metadata, "spec": body})
 
 
 async def remove(gateway: Gateway, namespace: str, name: str, node: str) -> None:
