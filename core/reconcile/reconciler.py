@@ -7,7 +7,7 @@ from typing import Any, Final
 import attrs
 
 from fivespot.core.decision.actions import Decision, Part
-from fivespot.core.decision.cluster_api.spec_check import current_check, next_check
+from fivespot.core.decision.cluster_api.spec_check import current_check, for_full_check, next_check
 from fivespot.core.decision.decide import decide, node_to_stop
 from fivespot.core.decision.knowledge import Known, Unknown, value_of
 from fivespot.core.decision.node.stop_work import HEAD_START, stop_work
@@ -47,6 +47,7 @@ class Reconciler:
 
     Attributes:
         check_later: has `check_spec` called for a key when no other work waits.
+        created: called with the key of a machine whose objects were just created.
         dirty: returns whether another reconcile of a key follows at once.
         fleet_size: returns the number of machines.
         urgent: whether a person waits for the machines that it gets.
@@ -62,6 +63,7 @@ class Reconciler:
     policy: Policy
     metrics: ReconcileMetrics | None = None
     check_later: Callable[[str], None] = lambda _: None
+    created: Callable[[str], None] = lambda _: None
     dirty: Callable[[str], bool] = lambda _: False
     fleet_size: Callable[[], int] = lambda: 1
     urgent: bool = False
@@ -102,6 +104,8 @@ class Reconciler:
             result = result.failed(outcome.failed, outcome.failed.retry_after)
             if begins(view.status, decision) is Stage.PROVISIONING:
                 self.slots.refused(key)
+        elif begins(view.status, decision) is Stage.PROVISIONING and not outcome.outdated:
+            self.created(key)
         elif self.metrics is not None and (times := reclaim_times(decision, self.clock.now())) is not None:
             self.metrics.reclaimed(times)
         # If the next step follows at once, it replaces this report: save the write.
@@ -139,7 +143,8 @@ class Reconciler:
         obs = self._observe(view, memory)
         now = self.clock.now()
         if (due := next_check(obs, current_check(obs, None), now)) is not None and due <= now:
-            memory.spec_check = value_of((await self.observer.confirm(obs, [Part.SPEC_CHECK])).spec_check)
+            obs = await self.observer.confirm(for_full_check(obs), [Part.SPEC_CHECK])
+            memory.spec_check = value_of(obs.spec_check)
 
     def _count_answer(self, view: MachineView, decision: Decision) -> tuple[float, ...]:
         """Count the read of the provider's answer. Return when to count again."""

@@ -53,7 +53,7 @@ def urgency_of(
         or (exists and _may_have_to_leave(machine, provider))
     ):
         return Urgency.REMOVAL
-    unreported = created and not is_lent(status)
+    unreported = created and not is_lent(status) and node is None
     return Urgency.CHANGE if changed and not unreported else Urgency.ROUTINE
 
 

@@ -3,6 +3,10 @@
 The API server silently drops unknown fields of the embedded objects, and some fields select the host. So each
 new spec is checked once, and one with unknown fields creates nothing. Other refusals may pass, such as a full
 quota: they only cause a warning. A dry run that has not passed is repeated until it does.
+
+A new machine that is wanted at once gets a *short check*: only the infrastructure object has a dry run. The
+creates check the rest, because the bootstrap object is the first and is strict, and the Machine has no field
+that the user names. After any error, all three objects get a dry run.
 """
 
 import re
@@ -15,10 +19,10 @@ import attrs
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition, in_brief
 from fivespot.core.api.machine_status import SpecCheck
-from fivespot.core.decision.actions import Create
+from fivespot.core.decision.actions import Create, Role
 from fivespot.core.decision.cluster_api import messages
-from fivespot.core.decision.cluster_api.manifest import drift
-from fivespot.core.decision.knowledge import value_of
+from fivespot.core.decision.cluster_api.manifest import creations, drift
+from fivespot.core.decision.knowledge import Absent, Present, value_of
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.observation import CapiMachineView, MachineView, Observation
 from fivespot.core.decision.plan import ConditionState
@@ -37,6 +41,38 @@ class DryRunError:
     create: Create
     message: str
     answered: bool = True
+
+
+def passed_short_check(machine: MachineView) -> SpecCheck:
+    """Return the result of a short check without errors. It has no reason yet."""
+    return SpecCheck(digest=machine.digest)
+
+
+def short_check(obs: Observation) -> Create | None:
+    """Return the only object that needs a dry run before the creates; None if all three do."""
+    machine, parts = obs.machine, (obs.bootstrap, obs.infrastructure, obs.capi_machine)
+    if (
+        machine.spec is None
+        or obs.failure is not None
+        or obs.spec_check == Present(passed_short_check(machine))
+    ):
+        return None
+    if not all(isinstance(part, Absent) for part in parts):
+        return None  # an object that exists gets no create
+    creates = creations(machine.metadata, machine.spec, machine.made_of, obs.capi_version)
+    return next(create for create in creates if create.role is Role.INFRASTRUCTURE)
+
+
+def for_full_check(obs: Observation) -> Observation:
+    """Return the observation for dry runs that no create follows: it skips the short check."""
+    return attrs.evolve(obs, spec_check=Present(passed_short_check(obs.machine)))
+
+
+def needs_check_first(obs: Observation, check: SpecCheck) -> bool:
+    """Whether the creates have to wait for a dry run."""
+    if check.reason is not None or obs.spec_check is None:
+        return False
+    return obs.failure is not None or obs.spec_check != Present(passed_short_check(obs.machine))
 
 
 def result_of(machine: MachineView, errors: Sequence[DryRunError], now: datetime) -> SpecCheck:
@@ -82,12 +118,13 @@ def current_check(obs: Observation, capi: CapiMachineView | None) -> SpecCheck |
     elif check.digest != machine.digest:
         check = SpecCheck(digest=machine.digest)
     result = value_of(obs.spec_check)
-    if result is not None and result.digest == check.digest:
+    short = result == passed_short_check(machine) and check.reason is None
+    if result is not None and result.digest == check.digest and result.reason is not None:
         check = attrs.evolve(result, lenient=check.lenient)
     created = (
         capi is not None and not is_lent(status) and not drift(machine.made_of, capi.metadata.annotations)
     )
-    if created and check.reason == reasons.DRY_RUN_REFUSED:
+    if created and (short or check.reason == reasons.DRY_RUN_REFUSED):
         # The API server has accepted the real objects since.
         return SpecCheck(digest=check.digest, lenient=check.lenient, reason=reasons.DRY_RUN_PASSED)
     return check
@@ -98,6 +135,8 @@ def is_news(result: SpecCheck, machine: MachineView) -> bool:
     stored = machine.status.spec_check
     if stored is None or stored.digest != result.digest:
         return result.digest == machine.digest
+    if result.reason is None:
+        return stored.reason is None
     same = (stored.reason, stored.checked_at) == (result.reason, result.checked_at)
     return not same and stored.reason != reasons.DRY_RUN_PASSED
 
@@ -113,7 +152,9 @@ def next_check(obs: Observation, check: SpecCheck | None, now: datetime) -> date
     if check is None or obs.spec_check is None or machine.spec is None or machine.metadata.deleting:
         return None
     if check.reason is None:
-        return now
+        # Until status has a new Machine, a quota would count it twice.
+        unreported = isinstance(obs.capi_machine, Present) and machine.status.phase is None
+        return None if unreported else now
     if check.checked_at is None:
         return None
     found = condition(machine.status.conditions, reasons.SPEC_ACCEPTED)

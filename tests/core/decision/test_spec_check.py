@@ -3,10 +3,17 @@
 import attrs
 import pytest
 
-from fivespot.core.decision.actions import Part
+from fivespot.core.decision.actions import Part, Role
 from fivespot.core.decision.cluster_api.manifest import creations
-from fivespot.core.decision.cluster_api.spec_check import DryRunError, result_of
+from fivespot.core.decision.cluster_api.spec_check import (
+    DryRunError,
+    for_full_check,
+    passed_short_check,
+    result_of,
+    short_check,
+)
 from fivespot.core.decision.knowledge import Present, Unknown
+from fivespot.core.decision.observation import Failure
 from tests.model.observations import (
     CACHED,
     GONE,
@@ -126,3 +133,41 @@ def test_check_is_repeated_when_a_missing_kind_arrives():
 def test_quota_does_not_count_a_running_machine_twice(obs, accepted):
     full = 'machines "desk-042" is forbidden: exceeded quota: desks, requested: count/machines=1'
     assert condition(look(_answered(obs, full)).status, "SpecAccepted").status == accepted
+
+
+def _shortly_checked(obs):
+    return attrs.evolve(obs, spec_check=Present(passed_short_check(obs.machine)))
+
+
+def test_short_check_lets_strict_creates_check_the_rest():
+    new = down(provider=provider(), spec_check=CACHED)
+    assert short_check(new).role is Role.INFRASTRUCTURE
+    made = look(_shortly_checked(new))
+    assert (kinds(made), [create.strict for create in actions(made)]) == (_CREATES, [True, True, False])
+    created = look(_shortly_checked(standing(new.machine)))
+    assert (condition(created.status, "SpecAccepted").status, created.check_spec) == ("True", False)
+
+
+def test_short_check_alone_accepts_no_spec():
+    made = look(_shortly_checked(down()))
+    assert (made.status.spec_check.reason, made.check_spec) == (None, True)
+    assert short_check(for_full_check(down(spec_check=CACHED))) is None
+
+
+def test_machine_of_another_process_proves_nothing():
+    """After a restore without status, it may be from a release that allowed unknown fields."""
+    found = standing(down().machine, spec_check=CACHED)
+    assert look(at_rest(found)).check_spec
+    assert short_check(found) is None
+
+
+def test_failed_create_brings_all_three_dry_runs():
+    failure = Failure(step="create machine", reason="Forbidden", message="no", since=NOW)
+    obs = down(provider=provider(), spec_check=CACHED, failure=failure)
+    assert look(_shortly_checked(obs)).confirm == (Part.SPEC_CHECK,)
+    assert short_check(obs) is None
+
+
+def test_typo_that_is_found_late_leaves_nothing_behind():
+    begun = standing(down().machine, capi_machine=GONE, infrastructure=GONE, node=GONE)
+    assert kinds(look(_answered(begun, _TYPO))) == ["Delete bootstrap"]

@@ -9,6 +9,7 @@ from typing import Final
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Resource
 from fivespot.adapters.kube.control.machine.dry_run import LaterDryRuns
+from fivespot.adapters.kube.control.machine.later_reports import LaterReports
 from fivespot.adapters.kube.control.machine.live_reads import LiveReads
 from fivespot.adapters.kube.control.machine.observe import CacheObserver
 from fivespot.adapters.kube.control.machine.perform import KubePerformer
@@ -95,6 +96,7 @@ class MachineController:
         )
         self._slots = Slots(caps or {}, policy, clock, lambda key: self._loop.enqueue([key]))
         self._dry_runs = LaterDryRuns(clock, self._loop.quiet)
+        self._reports = LaterReports(clock, self._loop.enqueue)
         self._triggers = Triggers(
             gateway,
             clock,
@@ -117,19 +119,21 @@ class MachineController:
             KindNotServed: the ScheduledMachine CRD is not installed.
         """
         resource = await self._gateway.resolve(MACHINES.group, MACHINES.kind, MACHINES.version)
-        reconcilers = {urgent: self._reconciler(resource, urgent=urgent) for urgent in (False, True)}
+        ordinary, reserved = (self._reconciler(resource, urgent=urgent) for urgent in (False, True))
 
-        def reconcile(key: str, *, urgent: bool) -> Awaitable[Result]:
-            return reconcilers[urgent].reconcile(
-                key, self._views[key], self._memory.setdefault(key, Memory())
-            )
+        async def reconcile(key: str, *, urgent: bool) -> Result:
+            if key in self._reports and self._urgency(key) is Urgency.ROUTINE:
+                return Result()
+            reconciler = reserved if urgent else ordinary
+            return await reconciler.reconcile(key, self._views[key], self._memory.setdefault(key, Memory()))
 
         def stop_work(key: str, *, urgent: bool) -> Awaitable[Result]:
-            return reconcilers[urgent].stop_work(self._views[key], self._memory.setdefault(key, Memory()))
+            reconciler = reserved if urgent else ordinary
+            return reconciler.stop_work(self._views[key], self._memory.setdefault(key, Memory()))
 
         async def check_spec(key: str) -> None:
             if key in self._views and key in self._memory:
-                await reconcilers[False].check_spec(self._views[key], self._memory[key])
+                await ordinary.check_spec(self._views[key], self._memory[key])
                 self._loop.enqueue([key], self._triggers.urgency(key, changed=False))
 
         self._watches.want("controller", [self._machines])
@@ -143,6 +147,7 @@ class MachineController:
             await self._loop.run(
                 reconcile,
                 self._slots.run,
+                self._reports.run,
                 lambda: self._dry_runs.run(check_spec),
                 lambda: self._stopping.run(stop_work),
             )
@@ -201,6 +206,7 @@ class MachineController:
             policy=self._policy,
             metrics=metrics,
             check_later=self._dry_runs.add,
+            created=self._reports.created,
             dirty=self._loop.dirty,
             fleet_size=self._views.__len__,
             urgent=urgent,

@@ -20,8 +20,13 @@ from fivespot.adapters.kube.runtime.workqueue import WorkQueue, namespace_of
 from fivespot.core.api.machine_status import SpecCheck
 from fivespot.core.decision.actions import Create
 from fivespot.core.decision.cluster_api.manifest import creations
-from fivespot.core.decision.cluster_api.spec_check import DryRunError, result_of
-from fivespot.core.decision.observation import MachineView
+from fivespot.core.decision.cluster_api.spec_check import (
+    DryRunError,
+    passed_short_check,
+    result_of,
+    short_check,
+)
+from fivespot.core.decision.observation import MachineView, Observation
 from fivespot.core.ports import Clock
 from fivespot.core.reconcile.outcome import StepFailed
 
@@ -29,6 +34,14 @@ _LOG: Final = logging.getLogger(__name__)
 _PATIENCE: Final = 10.0
 _WORKERS: Final = 2
 """Each sends three requests at once, so they leave slots free. As many spares serve other namespaces."""
+
+
+async def check_of(client: Operations, obs: Observation, now: datetime) -> SpecCheck:
+    """Return the result of the short check if that is enough and passes, else of all three dry runs."""
+    machine, first = obs.machine, short_check(obs)
+    if first is not None and await _try(client, machine.metadata.namespace, first) is None:
+        return passed_short_check(machine)
+    return await dry_run(client, machine, obs.capi_version, now)
 
 
 async def dry_run(client: Operations, machine: MachineView, capi_version: str, now: datetime) -> SpecCheck:

@@ -10,7 +10,7 @@ from fivespot.adapters.kube.client.errors import ApiError, KindNotServed, unless
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.operations import Operations
 from fivespot.adapters.kube.control.machine.children import Child, Children, child_key
-from fivespot.adapters.kube.control.machine.dry_run import dry_run
+from fivespot.adapters.kube.control.machine.dry_run import check_of
 from fivespot.adapters.kube.control.streams import CLUSTERS, NODES, pods_stream, role_stream, unreadable
 from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
 from fivespot.core.decision.actions import Part, Role
@@ -51,7 +51,7 @@ class LiveReads:
         machine, meta = obs.machine, obs.machine.metadata
         client = self._gateway.operations(urgent=self._urgent)
         if part is Part.SPEC_CHECK:
-            return Present(await dry_run(client, machine, obs.capi_version, self._clock.now()))
+            return Present(await check_of(client, obs, self._clock.now()))
         if part is Part.POOLED_HOST and (host := value_of(obs.infrastructure)) is not None:
             pool = await client.resolve(group_of(host.api_version), K0SMOTRON_POOLED_KIND)
             return read_pooled_host((await client.list(pool, meta.namespace)).each(), meta.name)

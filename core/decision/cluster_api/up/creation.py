@@ -10,6 +10,7 @@ from typing import Any, Final
 import attrs
 
 from fivespot.core.api import reasons
+from fivespot.core.api.common import condition
 from fivespot.core.api.machine_status import Decider, Provisioning
 from fivespot.core.decision.actions import Event, Group, Part, Role
 from fivespot.core.decision.cluster_api import messages
@@ -21,17 +22,20 @@ from fivespot.core.decision.cluster_api.leftovers.stuck_deletion import await_de
 from fivespot.core.decision.cluster_api.machine_annotations import unpause
 from fivespot.core.decision.cluster_api.manifest import creations, drift
 from fivespot.core.decision.cluster_api.ownership import has_capi_owner
-from fivespot.core.decision.cluster_api.spec_check import blocks_creation
+from fivespot.core.decision.cluster_api.spec_check import blocks_creation, needs_check_first
 from fivespot.core.decision.context import decided_by_override
 from fivespot.core.decision.gate import obstacle_to_loan
 from fivespot.core.decision.knowledge import Absent, Present, Unknown, value_of
 from fivespot.core.decision.messages import RUN_DOCTOR, host_in_use
 from fivespot.core.decision.node.deadlines import has_timed_out
 from fivespot.core.decision.observation import DependentView, Slot
-from fivespot.core.decision.phase import RESTING_VALUES, Presence
+from fivespot.core.decision.phase import RESTING_VALUES, Phase, Presence
 from fivespot.core.decision.plan import ConditionState, Plan, ask, best_effort, groups_of, required
 from fivespot.core.decision.records import reclaim_record
 from fivespot.core.names import HOST_IN_USE
+
+_REFUSALS: Final = (reasons.MACHINE_CREATION_FAILED, reasons.PERMISSION_DENIED, reasons.REFERENCES_INVALID)
+"""The reasons of the condition Ready after a create has failed."""
 
 
 def _pending(context: CapiContext, reason: str, message: str, **more: Any) -> Plan:
@@ -58,6 +62,29 @@ def _unreadable(context: CapiContext) -> Plan | None:
     state = Presence.JOINING if context.status.phase in RESTING_VALUES else None
     ready = ConditionState("Unknown", unknown.reason, unknown.why)
     return _pending(context, unknown.reason, text, state=state, machine_ready=ready, if_stalled=RUN_DOCTOR)
+
+
+def _refused(context: CapiContext) -> Plan | None:
+    """Delete what a refused spec has created. The next dry run, or the next window, brings another try.
+
+    Status has to report the failed create first, so that a restarted controller also waits.
+    """
+    status, check = context.status, context.spec_check
+    if check is None or check.reason != reasons.DRY_RUN_REFUSED or check != status.spec_check:
+        return None
+    ready = condition(status.conditions, reasons.READY)
+    if status.phase != Phase.ERROR.value or ready is None or ready.reason not in _REFUSALS:
+        return None
+    if not isinstance(context.capi, Absent) or status.machine_ref or status.shutdown or _gate(context):
+        return None
+    return _without_objects(context, _pending(context, ready.reason, "", state=Presence.FAILING))
+
+
+def _without_objects(context: CapiContext, plan: Plan) -> Plan:
+    """Extend a plan by the deletion of the next object that has no Machine."""
+    if (left := remains(context, lambda _role, _view: True, hands_off=False)) is None:
+        return plan
+    return ask(*left.confirm) if left.confirm else attrs.evolve(plan, groups=left.groups)
 
 
 def _previous_machine(context: CapiContext) -> Plan | None:
@@ -193,9 +220,12 @@ def _unknown_fields(context: CapiContext) -> Plan | None:
     check = context.spec_check
     if check is None or check.lenient:
         return None
-    if check.reason is None and context.obs.spec_check is not None:
+    if needs_check_first(context.obs, check):
         return ask(Part.SPEC_CHECK)
-    return _pending(context, reasons.UNKNOWN_FIELDS, check.message or "") if blocks_creation(check) else None
+    if not blocks_creation(check):
+        return None
+    # The bootstrap object exists if the first dry run got no answer.
+    return _without_objects(context, _pending(context, reasons.UNKNOWN_FIELDS, check.message or ""))
 
 
 def _waits_for_host(context: CapiContext) -> Plan | None:
@@ -253,6 +283,7 @@ def _next_attempt(context: CapiContext) -> Provisioning | None:
 
 WITHOUT_MACHINE: Final = (
     _unreadable,
+    _refused,
     _previous_machine,
     _shutdown_is_over,
     _vanished,

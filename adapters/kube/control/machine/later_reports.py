@@ -1,0 +1,48 @@
+"""While machines are being created, their first statuses wait (ADR/0009).
+
+A status costs the API server as much as the three creates, and no host waits for it.
+"""
+
+import asyncio
+from collections.abc import Callable, Iterable
+from typing import Final
+
+from fivespot.core.ports import Clock
+
+_LULL: Final = 0.5
+"""Seconds without a creation after which the reports follow."""
+_LONGEST: Final = 60.0
+"""The most seconds for which a report waits."""
+
+
+class LaterReports:
+    """The machines that were created shortly after another one. `wake` gets them when their wait is over."""
+
+    def __init__(self, clock: Clock, wake: Callable[[Iterable[str]], None]) -> None:
+        self._clock = clock
+        self._wake = wake
+        self._waiting: set[str] = set()
+        self._begun = asyncio.Event()
+        self._lull_at = float("-inf")
+
+    def __contains__(self, key: str) -> bool:
+        return key in self._waiting
+
+    def created(self, key: str) -> None:
+        """Record that the objects of a machine were created. The report of a single one does not wait."""
+        now = self._clock.monotonic()
+        if now < self._lull_at:
+            self._waiting.add(key)
+            self._begun.set()
+        self._lull_at = now + _LULL
+
+    async def run(self) -> None:
+        """End each wait, until cancelled."""
+        while True:
+            await self._begun.wait()
+            latest = self._clock.monotonic() + _LONGEST
+            while (until := min(self._lull_at, latest)) > self._clock.monotonic():
+                await self._clock.sleep_until(until)
+            keys, self._waiting = self._waiting, set()
+            self._begun.clear()
+            self._wake(keys)
