@@ -16,7 +16,7 @@ from fivespot.core.decision import actions as act
 from fivespot.core.decision.actions import Part, Role
 from fivespot.core.decision.cluster_api import nodes
 from fivespot.core.decision.cluster_api.manifest import creations
-from fivespot.core.decision.cluster_api.spec_check import DryRunError, result_of
+from fivespot.core.decision.cluster_api.spec_check import DryRunError, passed_short_check, result_of, short_check
 from fivespot.core.decision.decide import decide
 from fivespot.core.decision.knowledge import Absent, Known, Present, value_of
 from fivespot.core.decision.node.agent_setup import needs_agent_config
@@ -205,7 +205,9 @@ class FaultyPorts(FakePorts):
     def read(self, obs: Observation, part: Part) -> Known[Any]:
         life, last = self.life, value_of(obs.last_node)
         if part is Part.SPEC_CHECK:
-            return Present(self._dry_run(obs.machine))
+            first = None if part in life.unreadable else short_check(obs)
+            passed = first is not None and not self._objection(first)
+            return Present(passed_short_check(obs.machine) if passed else self._dry_run(obs.machine))
         if part in _IN_CHILD and (part in life.unreadable or not life.child):
             return model.OUT_OF_REACH
         if part in life.unreadable:
