@@ -22,7 +22,7 @@ from fivespot.core.reconcile.caps import Stage, begins
 from fivespot.core.reconcile.hosts import Hosts
 from fivespot.core.reconcile.memory import Memory
 from fivespot.core.reconcile.result import Progress, Result
-from fivespot.core.reconcile.urgency import URGENT_PATIENCE, patience_with
+from fivespot.core.reconcile.urgency import URGENT_PATIENCE, only_reports_creation, patience_with
 
 _CONFIRMATIONS: Final = len(Part)
 _RECOUNT: Final = 60.0
@@ -48,6 +48,7 @@ class Reconciler:
     Attributes:
         check_later: has `check_spec` called for a key when no other work waits.
         created: called with the key of a machine whose objects were just created.
+        reports_later: returns whether the first report of such a machine waits. It is enqueued again then.
         dirty: returns whether another reconcile of a key follows at once.
         fleet_size: returns the number of machines.
         urgent: whether a person waits for the machines that it gets.
@@ -64,6 +65,7 @@ class Reconciler:
     metrics: ReconcileMetrics | None = None
     check_later: Callable[[str], None] = lambda _: None
     created: Callable[[str], None] = lambda _: None
+    reports_later: Callable[[str], bool] = lambda _: False
     dirty: Callable[[str], bool] = lambda _: False
     fleet_size: Callable[[], int] = lambda: 1
     urgent: bool = False
@@ -85,6 +87,8 @@ class Reconciler:
         recount = self._count_answer(view, decision)
         if decision.check_spec:
             self.check_later(key)
+        if self.reports_later(key) and only_reports_creation(view.status, decision):
+            return Result(at=memory.wake_times(decision, now, self.clock.monotonic()))
         resend = not decision.groups and memory.must_resend(view.status, now)
         changed = resend or decision.status != view.status
         reports_only = changed and not decision.groups and not self.urgent

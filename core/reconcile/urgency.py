@@ -3,8 +3,11 @@
 from enum import IntEnum
 from typing import Final
 
+from fivespot.core.api.machine_status import ScheduledMachineStatus
+from fivespot.core.decision.actions import Decision, EventType
 from fivespot.core.decision.lending import is_lent, must_leave_now
 from fivespot.core.decision.observation import CapiMachineView, MachineView, NodeView, ProviderView
+from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.want.override import Override, override_of
 from fivespot.core.names import EXCLUDE_NODE_DRAINING
@@ -53,7 +56,7 @@ def urgency_of(
         or (exists and _may_have_to_leave(machine, provider))
     ):
         return Urgency.REMOVAL
-    unreported = created and not is_lent(status) and node is None
+    unreported = created and not is_lent(status)
     return Urgency.CHANGE if changed and not unreported else Urgency.ROUTINE
 
 
@@ -65,6 +68,15 @@ def _may_have_to_leave(machine: MachineView, provider: ProviderView | None) -> b
         or (isinstance(override, Override) and not override.active)
         or (provider is not None and (provider.status or {}).get("active") is False)
     )
+
+
+def only_reports_creation(stored: ScheduledMachineStatus, decision: Decision) -> bool:
+    """Whether a decision only records a new Machine whose host has not joined. No host waits for that."""
+    new = decision.status
+    if decision.groups or any(event.severity is EventType.WARNING for event in decision.events):
+        return False
+    quiet = new.shutdown is None and new.node_ref is None and new.reclaim == stored.reclaim
+    return quiet and new.phase == Phase.PENDING.value and is_lent(new) and not is_lent(stored)
 
 
 URGENT_PATIENCE: Final = 3.0

@@ -54,15 +54,17 @@ async def test_new_machines_take_five_requests_each(here: Lab) -> None:
     }
 
 
+@pytest.mark.quick(1)
+@pytest.mark.parametrize("change", [{"enabled": False}, {"killSwitch": True}])
 @story_of_a_lab
-async def test_waiting_report_delays_no_kill_switch(here: Lab) -> None:
+async def test_waiting_report_delays_no_removal(here: Lab, change: dict[str, bool]) -> None:
     here.others.joins = False
     await here.live()
     for number in range(8):
         here.add_machine(f"desk-{number}")
         await here.rest(0.1)
         if number == 2:
-            here.edit("desk-1", killSwitch=True)
+            here.edit("desk-1", **change)
     assert ("delete", "machines") in writes(here)
 
 

@@ -121,11 +121,9 @@ class MachineController:
         resource = await self._gateway.resolve(MACHINES.group, MACHINES.kind, MACHINES.version)
         ordinary, reserved = (self._reconciler(resource, urgent=urgent) for urgent in (False, True))
 
-        async def reconcile(key: str, *, urgent: bool) -> Result:
-            if key in self._reports and self._urgency(key) is Urgency.ROUTINE:
-                return Result()
+        def reconcile(key: str, *, urgent: bool) -> Awaitable[Result]:
             reconciler = reserved if urgent else ordinary
-            return await reconciler.reconcile(key, self._views[key], self._memory.setdefault(key, Memory()))
+            return reconciler.reconcile(key, self._views[key], self._memory.setdefault(key, Memory()))
 
         def stop_work(key: str, *, urgent: bool) -> Awaitable[Result]:
             reconciler = reserved if urgent else ordinary
@@ -207,6 +205,7 @@ class MachineController:
             metrics=metrics,
             check_later=self._dry_runs.add,
             created=self._reports.created,
+            reports_later=self._reports.waits,
             dirty=self._loop.dirty,
             fleet_size=self._views.__len__,
             urgent=urgent,

@@ -1,6 +1,6 @@
 """While machines are being created, their first statuses wait (ADR/0009).
 
-A status costs the API server as much as the three creates, and no host waits for it.
+A status is the slowest write, and no host waits for it.
 """
 
 import asyncio
@@ -25,7 +25,8 @@ class LaterReports:
         self._begun = asyncio.Event()
         self._lull_at = float("-inf")
 
-    def __contains__(self, key: str) -> bool:
+    def waits(self, key: str) -> bool:
+        """Return whether the first report of a machine has to wait."""
         return key in self._waiting
 
     def created(self, key: str) -> None:
