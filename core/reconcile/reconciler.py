@@ -6,7 +6,7 @@ from typing import Any, Final
 
 import attrs
 
-from fivespot.core.decision.actions import Decision, Part
+from fivespot.core.decision.actions import Decision, DeleteNode, Part
 from fivespot.core.decision.cluster_api.spec_check import current_check, for_full_check, next_check
 from fivespot.core.decision.decide import decide, node_to_stop
 from fivespot.core.decision.knowledge import Known, Unknown, value_of
@@ -99,6 +99,9 @@ class Reconciler:
         if changed and decision.intent and not await self.writer.write(view, decision, memory):
             return Result(Progress.OUTDATED)
         outcome = await self.performer.perform(view, decision.groups)
+        if any(isinstance(action, DeleteNode) for group in decision.groups for action in group.actions):
+            # End the stream of its pods before that opens a connection: the next reconcile is not urgent.
+            self.observer.follow(view, memory)
         outcome.outdated = outcome.outdated or unread
         # No watch reports a write that changes nothing, but its answer may have ended a fault.
         again = memory.remember(outcome, now) or resend

@@ -42,6 +42,8 @@ _PATIENCE = 60.0
 """The longest Retry-After to respect, in seconds: a wrong header must not stop the reflector for good."""
 _MOMENT = 0.5
 """Seconds before the watch of a `brief` reflector. It saves a connection if the cache is dropped by then."""
+_MOMENT_IF_EMPTY = 1.0
+"""The same after an empty list. It is `HEAD_START`: by then, a Node without pods is usually deleted."""
 _PUNCTUAL = 5.0
 """A watch that ends within so many seconds of its timeout was not interrupted."""
 _SETTLED = 30.0
@@ -68,7 +70,7 @@ class Reflector(Generic[V]):
         random: for jitter.
         lasting: the shortest and the longest timeout of a watch, in seconds.
         brief: whether the cache is needed at once, and perhaps only for a moment. Then the first list comes
-            from the server's cache, and the watch begins half a second later.
+            from the server's cache, and the watch begins up to a second later.
         urgent: whether reclaims and kill switches need the cache. Then it always retries within seconds.
 
     Attributes:
@@ -197,7 +199,7 @@ class Reflector(Generic[V]):
         for change in changes:
             self._report(change)
         self.synced.set()
-        return _MOMENT if brief else 0.0
+        return (_MOMENT if len(self) else _MOMENT_IF_EMPTY) if brief else 0.0
 
     async def _watch(self, version: str) -> float:
         seconds = self._random.uniform(*self._lasting)
