@@ -21,6 +21,7 @@ from fivespot.core.ports import Observer, Performer, ReconcileMetrics, SlotAlloc
 from fivespot.core.reconcile.caps import Stage, begins
 from fivespot.core.reconcile.hosts import Hosts
 from fivespot.core.reconcile.memory import Memory
+from fivespot.core.reconcile.outcome import Outcome
 from fivespot.core.reconcile.result import Progress, Result
 from fivespot.core.reconcile.urgency import URGENT_PATIENCE, only_reports_creation, patience_with
 
@@ -98,10 +99,7 @@ class Reconciler:
             return Result(Progress.WAITING, at=(due,))
         if changed and decision.intent and not await self.writer.write(view, decision, memory):
             return Result(Progress.OUTDATED)
-        outcome = await self.performer.perform(view, decision.groups)
-        if any(isinstance(action, DeleteNode) for group in decision.groups for action in group.actions):
-            # End the stream of its pods before that opens a connection: the next reconcile is not urgent.
-            self.observer.follow(view, memory)
+        outcome = await self._perform(view, decision, memory)
         outcome.outdated = outcome.outdated or unread
         # No watch reports a write that changes nothing, but its answer may have ended a fault.
         again = memory.remember(outcome, now) or resend
@@ -152,6 +150,13 @@ class Reconciler:
         if (due := next_check(obs, current_check(obs, None), now)) is not None and due <= now:
             obs = await self.observer.confirm(for_full_check(obs), [Part.SPEC_CHECK])
             memory.spec_check = value_of(obs.spec_check)
+
+    async def _perform(self, view: MachineView, decision: Decision, memory: Memory) -> Outcome:
+        outcome = await self.performer.perform(view, decision.groups)
+        if any(isinstance(action, DeleteNode) for group in decision.groups for action in group.actions):
+            # End the stream of its pods before that opens a connection: the next reconcile is not urgent.
+            self.observer.follow(view, memory)
+        return outcome
 
     def _count_answer(self, view: MachineView, decision: Decision) -> tuple[float, ...]:
         """Count the read of the provider's answer. Return when to count again."""
