@@ -35,7 +35,7 @@ def left(here: Lab) -> list[str]:
 
 
 @story_of_a_lab
-async def test_new_machines_take_five_requests_each(here: Lab) -> None:
+async def test_new_machines_take_four_requests_each(here: Lab) -> None:
     """They arrive so slowly that the controller has time for statuses. Only the first one gets its own."""
     names = [f"desk-{number}" for number in range(6)]
     here.others.joins = False
@@ -49,7 +49,7 @@ async def test_new_machines_take_five_requests_each(here: Lab) -> None:
     assert {here.condition("SpecAccepted", name)["reason"] for name in names} == {"DryRunPassed"}
     assert Counter(write for write in writes(here) if write[1] not in ("events", "status")) == {
         ("patch", "scheduledmachines"): len(names),
-        (DRY_RUN, "remotemachines"): len(names),
+        (DRY_RUN, "remotemachines"): 1,
         **{("create", label.partition(".")[0]): len(names) for label in MADE},
     }
 
@@ -79,6 +79,19 @@ async def test_typo_creates_nothing(here: Lab, label: str) -> None:
     assert not any(map(here.created, MADE))
     assert here.phases() == ["Pending"]
     assert {here.condition(name)["reason"] for name in ("Ready", "SpecAccepted")} == {"UnknownFields"}
+
+
+@story_of_a_lab
+async def test_field_that_was_known_earlier_leaves_nothing(here: Lab) -> None:
+    """An upgrade of the provider has removed a field, so only the create finds it."""
+    await here.live()
+    here.add_machine("first")
+    await here.until(lambda: here.created(CAPI))
+    refuse(here, HOSTS, TYPO)
+    here.add_machine()
+    await here.rest(10)
+    assert [here.there(label) for label in MADE] == [["first"]] * 3
+    assert here.condition("SpecAccepted")["reason"] == "UnknownFields"
 
 
 @pytest.mark.quick(1)

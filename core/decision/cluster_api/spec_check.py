@@ -6,11 +6,12 @@ quota: they only cause a warning. A dry run that has not passed is repeated unti
 
 A new machine that is wanted at once gets a *short check*: only the infrastructure object has a dry run. The
 creates check the rest, because the bootstrap object is the first and is strict, and the Machine has no field
-that the user names. After any error, all three objects get a dry run.
+that the user names. That dry run is skipped if an object with the same kind and field names has passed it.
+After any error, all three objects get a dry run.
 """
 
 import re
-from collections.abc import Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime
 from typing import Final
 
@@ -61,6 +62,22 @@ def short_check(obs: Observation) -> Create | None:
         return None  # an object that exists gets no create
     creates = creations(machine.metadata, machine.spec, machine.made_of, obs.capi_version)
     return next(create for create in creates if create.role is Role.INFRASTRUCTURE)
+
+
+def field_names(create: Create) -> frozenset[tuple[str, ...]]:
+    """Return what decides whether an object has unknown fields: version, kind and the paths in its spec."""
+    manifest = create.manifest
+    return frozenset(_paths(manifest["spec"], (manifest["apiVersion"], manifest["kind"])))
+
+
+def _paths(value: object, path: tuple[str, ...]) -> Iterator[tuple[str, ...]]:
+    yield path
+    if isinstance(value, Mapping):
+        for name, item in value.items():
+            yield from _paths(item, (*path, name))
+    elif isinstance(value, list | tuple):
+        for item in value:
+            yield from _paths(item, (*path, "[]"))
 
 
 def for_full_check(obs: Observation) -> Observation:

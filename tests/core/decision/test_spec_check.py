@@ -3,10 +3,11 @@
 import attrs
 import pytest
 
-from fivespot.core.decision.actions import Part, Role
+from fivespot.core.decision.actions import Create, Part, Role
 from fivespot.core.decision.cluster_api.manifest import creations
 from fivespot.core.decision.cluster_api.spec_check import (
     DryRunError,
+    field_names,
     for_full_check,
     passed_short_check,
     result_of,
@@ -171,3 +172,18 @@ def test_failed_create_brings_all_three_dry_runs():
 def test_typo_that_is_found_late_leaves_nothing_behind():
     begun = standing(down().machine, capi_machine=GONE, infrastructure=GONE, node=GONE)
     assert kinds(look(_answered(begun, _TYPO))) == ["Delete bootstrap"]
+
+
+def test_only_equal_field_names_share_a_short_check():
+    def names(spec, kind="RemoteMachine", version="v1"):
+        manifest = {"apiVersion": version, "kind": kind, "spec": spec}
+        return field_names(Create(role=Role.INFRASTRUCTURE, name="desk", manifest=manifest))
+
+    usual = {"port": 22, "files": [{"path": "a"}]}
+    assert names(usual) == names({"files": [{"path": "b"}, {"path": "c"}], "port": 2222})
+    assert names(usual) not in (
+        names(usual, kind="Metal3Machine"),
+        names(usual, version="v2"),
+        names(usual | {"usesudo": None}),
+        names(usual | {"files": [{"path": "a"}, {"pth": "b"}]}),
+    )

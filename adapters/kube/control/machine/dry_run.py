@@ -2,6 +2,7 @@
 
 import asyncio
 import logging
+from collections import deque
 from collections.abc import Awaitable, Callable
 from datetime import datetime
 from typing import Final
@@ -22,6 +23,7 @@ from fivespot.core.decision.actions import Create
 from fivespot.core.decision.cluster_api.manifest import creations
 from fivespot.core.decision.cluster_api.spec_check import (
     DryRunError,
+    field_names,
     passed_short_check,
     result_of,
     short_check,
@@ -32,16 +34,30 @@ from fivespot.core.reconcile.outcome import StepFailed
 
 _LOG: Final = logging.getLogger(__name__)
 _PATIENCE: Final = 10.0
+_MOST_REMEMBERED: Final = 64
 _WORKERS: Final = 2
 """Each sends three requests at once, so they leave slots free. As many spares serve other namespaces."""
 
 
-async def check_of(client: Operations, obs: Observation, now: datetime) -> SpecCheck:
-    """Return the result of the short check if that is enough and passes, else of all three dry runs."""
-    machine, first = obs.machine, short_check(obs)
-    if first is not None and await _try(client, machine.metadata.namespace, first) is None:
-        return passed_short_check(machine)
-    return await dry_run(client, machine, obs.capi_version, now)
+class SpecChecks:
+    """Checks specs, and remembers the field names that have passed a short check."""
+
+    def __init__(self) -> None:
+        self._passed: deque[frozenset[tuple[str, ...]]] = deque(maxlen=_MOST_REMEMBERED)
+
+    async def check(self, client: Operations, obs: Observation, now: datetime) -> SpecCheck:
+        """Return the result of the short check if that is enough and passes, else of all three dry runs."""
+        machine, first = obs.machine, short_check(obs)
+        if first is not None and await self._passes(client, machine.metadata.namespace, first):
+            return passed_short_check(machine)
+        return await dry_run(client, machine, obs.capi_version, now)
+
+    async def _passes(self, client: Operations, namespace: str, create: Create) -> bool:
+        if (names := field_names(create)) not in self._passed:
+            if await _try(client, namespace, create) is not None:
+                return False
+            self._passed.append(names)
+        return True
 
 
 async def dry_run(client: Operations, machine: MachineView, capi_version: str, now: datetime) -> SpecCheck:

@@ -10,7 +10,7 @@ from fivespot.adapters.kube.client.errors import ApiError, KindNotServed, unless
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.operations import Operations
 from fivespot.adapters.kube.control.machine.children import Child, Children, child_key
-from fivespot.adapters.kube.control.machine.dry_run import check_of
+from fivespot.adapters.kube.control.machine.dry_run import SpecChecks
 from fivespot.adapters.kube.control.streams import CLUSTERS, NODES, pods_stream, role_stream, unreadable
 from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
 from fivespot.core.decision.actions import Part, Role
@@ -34,6 +34,7 @@ class LiveReads:
     _children: Children
     _clock: Clock
     _urgent: bool
+    _checks: SpecChecks = attrs.field(init=False, factory=SpecChecks)
 
     async def read(self, obs: Observation, part: Part) -> Known[Any]:
         """Return one part; Unknown if it cannot be read."""
@@ -51,7 +52,7 @@ class LiveReads:
         machine, meta = obs.machine, obs.machine.metadata
         client = self._gateway.operations(urgent=self._urgent)
         if part is Part.SPEC_CHECK:
-            return Present(await check_of(client, obs, self._clock.now()))
+            return Present(await self._checks.check(client, obs, self._clock.now()))
         if part is Part.POOLED_HOST and (host := value_of(obs.infrastructure)) is not None:
             pool = await client.resolve(group_of(host.api_version), K0SMOTRON_POOLED_KIND)
             return read_pooled_host((await client.list(pool, meta.namespace)).each(), meta.name)
