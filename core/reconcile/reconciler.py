@@ -6,8 +6,8 @@ from typing import Any, Final
 
 import attrs
 
-from fivespot.core.decision.actions import Decision, Part
-from fivespot.core.decision.cluster_api.spec_check import current_check, next_check
+from fivespot.core.decision.actions import Decision, DeleteNode, Part
+from fivespot.core.decision.cluster_api.spec_check import current_check, for_full_check, next_check
 from fivespot.core.decision.decide import decide, node_to_stop
 from fivespot.core.decision.knowledge import Known, Unknown, value_of
 from fivespot.core.decision.node.stop_work import HEAD_START, stop_work
@@ -21,8 +21,9 @@ from fivespot.core.ports import Observer, Performer, ReconcileMetrics, SlotAlloc
 from fivespot.core.reconcile.caps import Stage, begins
 from fivespot.core.reconcile.hosts import Hosts
 from fivespot.core.reconcile.memory import Memory
+from fivespot.core.reconcile.outcome import Outcome
 from fivespot.core.reconcile.result import Progress, Result
-from fivespot.core.reconcile.urgency import URGENT_PATIENCE, patience_with
+from fivespot.core.reconcile.urgency import URGENT_PATIENCE, only_reports_creation, patience_with
 
 _CONFIRMATIONS: Final = len(Part)
 _RECOUNT: Final = 60.0
@@ -47,6 +48,8 @@ class Reconciler:
 
     Attributes:
         check_later: has `check_spec` called for a key when no other work waits.
+        created: called with the key of a machine whose objects were just created.
+        reports_later: returns whether the first report of such a machine waits. It is enqueued again then.
         dirty: returns whether another reconcile of a key follows at once.
         fleet_size: returns the number of machines.
         urgent: whether a person waits for the machines that it gets.
@@ -62,6 +65,8 @@ class Reconciler:
     policy: Policy
     metrics: ReconcileMetrics | None = None
     check_later: Callable[[str], None] = lambda _: None
+    created: Callable[[str], None] = lambda _: None
+    reports_later: Callable[[str], bool] = lambda _: False
     dirty: Callable[[str], bool] = lambda _: False
     fleet_size: Callable[[], int] = lambda: 1
     urgent: bool = False
@@ -83,6 +88,8 @@ class Reconciler:
         recount = self._count_answer(view, decision)
         if decision.check_spec:
             self.check_later(key)
+        if self.reports_later(key) and only_reports_creation(view.status, decision):
+            return Result(at=memory.wake_times(decision, now, self.clock.monotonic()))
         resend = not decision.groups and memory.must_resend(view.status, now)
         changed = resend or decision.status != view.status
         reports_only = changed and not decision.groups and not self.urgent
@@ -92,7 +99,7 @@ class Reconciler:
             return Result(Progress.WAITING, at=(due,))
         if changed and decision.intent and not await self.writer.write(view, decision, memory):
             return Result(Progress.OUTDATED)
-        outcome = await self.performer.perform(view, decision.groups)
+        outcome = await self._perform(view, decision, memory)
         outcome.outdated = outcome.outdated or unread
         # No watch reports a write that changes nothing, but its answer may have ended a fault.
         again = memory.remember(outcome, now) or resend
@@ -102,6 +109,8 @@ class Reconciler:
             result = result.failed(outcome.failed, outcome.failed.retry_after)
             if begins(view.status, decision) is Stage.PROVISIONING:
                 self.slots.refused(key)
+        elif begins(view.status, decision) is Stage.PROVISIONING and not outcome.outdated:
+            self.created(key)
         elif self.metrics is not None and (times := reclaim_times(decision, self.clock.now())) is not None:
             self.metrics.reclaimed(times)
         # If the next step follows at once, it replaces this report: save the write.
@@ -139,7 +148,15 @@ class Reconciler:
         obs = self._observe(view, memory)
         now = self.clock.now()
         if (due := next_check(obs, current_check(obs, None), now)) is not None and due <= now:
-            memory.spec_check = value_of((await self.observer.confirm(obs, [Part.SPEC_CHECK])).spec_check)
+            obs = await self.observer.confirm(for_full_check(obs), [Part.SPEC_CHECK])
+            memory.spec_check = value_of(obs.spec_check)
+
+    async def _perform(self, view: MachineView, decision: Decision, memory: Memory) -> Outcome:
+        outcome = await self.performer.perform(view, decision.groups)
+        if any(isinstance(action, DeleteNode) for group in decision.groups for action in group.actions):
+            # End the stream of its pods before that opens a connection: the next reconcile is not urgent.
+            self.observer.follow(view, memory)
+        return outcome
 
     def _count_answer(self, view: MachineView, decision: Decision) -> tuple[float, ...]:
         """Count the read of the provider's answer. Return when to count again."""
