@@ -1,8 +1,12 @@
 """A watch takes a connection. Twenty TLS handshakes would delay twenty reclaims."""
 
+import pytest
+
 from tests.crashes.stories import ask_for_the_host, up
 from tests.support.faultyapi.faults import Delay
 from tests.support.site.lab import Lab, story_of_a_lab
+
+pytestmark = pytest.mark.one_way("a plain Node keeps the watch of its pods while it is closed")
 
 
 @story_of_a_lab

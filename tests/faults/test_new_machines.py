@@ -12,6 +12,8 @@ from tests.support.site.lab import Death, Lab, lab, story_of_a_lab
 from tests.support.site.site import BOOTSTRAPS, CAPI, HOSTS
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
+pytestmark = pytest.mark.one_way("only Cluster API has objects to create")
+
 MADE = (BOOTSTRAPS, HOSTS, CAPI)
 TYPO = Answer(400, "BadRequest", 'strict decoding error: unknown field "spec.usesudo"')
 INVALID = Answer(422, "Invalid", "spec.port: Invalid value")

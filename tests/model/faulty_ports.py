@@ -16,7 +16,12 @@ from fivespot.core.decision import actions as act
 from fivespot.core.decision.actions import Part, Role
 from fivespot.core.decision.cluster_api import nodes
 from fivespot.core.decision.cluster_api.manifest import creations
-from fivespot.core.decision.cluster_api.spec_check import DryRunError, passed_short_check, result_of, short_check
+from fivespot.core.decision.cluster_api.spec_check import (
+    DryRunError,
+    passed_short_check,
+    result_of,
+    short_check,
+)
 from fivespot.core.decision.decide import decide
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, value_of
 from fivespot.core.decision.node.agent_setup import needs_agent_config

@@ -22,7 +22,14 @@ from fivespot.core.instant import later
 
 _ROUTINE: Final = frozenset(name for name, row in reasons.REASONS.items() if row.severity is Severity.ROUTINE)
 _SWITCHED_OFF: Final = frozenset({reasons.SCHEDULE_DISABLED, reasons.KILL_SWITCH_ACTIVATED})
-_PODS_LEFT: Final = frozenset({reasons.PODS_ON_CLOSED_NODE, reasons.PODS_WAIT_FOR_HOST, reasons.PODS_ENDING})
+_NOT_CLOSED: Final = frozenset(
+    {
+        reasons.PODS_ON_CLOSED_NODE,
+        reasons.PODS_WAIT_FOR_HOST,
+        reasons.PODS_ENDING,
+        reasons.CLOSED_TAINT_REMOVED,
+    }
+)
 _ORDER: Final = (
     reasons.RETURNED_ON_TIME, reasons.STATUS_STORED, reasons.REFERENCES_VALID, reasons.SPEC_ACCEPTED,
     reasons.SPOT_SCHEDULE_RESOLVED, reasons.CHILD_CLUSTER_REACHABLE, reasons.RECLAIM_HONOURED, reasons.READY,
@@ -70,9 +77,9 @@ def as_wanted(phase: str | None, conditions: Mapping[str, Condition]) -> Conditi
         return ConditionState("Unknown", agent.reason, agent.message)
     # During a wait, the phase may be the stored one.
     arrived = arrived and reasons.PROGRESSING not in conditions
-    pods = conditions.get(reasons.NODE_UNDISTURBED)
-    if pods is not None and pods.reason in _PODS_LEFT:
-        return ConditionState("Unknown", pods.reason, pods.message)
+    node = conditions.get(reasons.NODE_UNDISTURBED)
+    if node is not None and node.reason in _NOT_CLOSED:
+        return ConditionState("Unknown", node.reason, node.message)
     return ConditionState("True" if arrived else "Unknown", ready.reason, ready.message)
 
 
