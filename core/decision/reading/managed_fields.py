@@ -1,4 +1,4 @@
-"""What `metadata.managedFields` says: who has written a field, and when.
+"""Read `metadata.managedFields`: the fields that each manager has written, and its time.
 
 An entry has the time of its manager's last change, in whole seconds. So a field has had its value at least
 since that time. The removal of a field leaves no time.
