@@ -133,7 +133,7 @@ async def its_object_is_deleted_in_the_drain(here: Lab) -> None:
 async def its_object_is_deleted_while_it_opens(here: Lab) -> None:
     here.way.let_hosts_join(join=False)
     here.add_machine()
-    await here.until(lambda: bool(here.way.lent()) or here.phase() == "Pending")
+    await here.until(lambda: DESK in here.way.lent() or here.phase() == "Pending")
     here.delete_machine()
     await here.until(lambda: here.get(MACHINES) is None)
 

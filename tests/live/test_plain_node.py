@@ -30,7 +30,14 @@ import pytest
 
 from fivespot.core.api import reasons
 from fivespot.core.decision.policy import DEFAULT_POLICY
-from fivespot.core.names import AGENT_HEARTBEAT, CLOSED_TAINT, CONSENT, LENT_SINCE, RECLAIM_REQUESTED
+from fivespot.core.names import (
+    AGENT_HEARTBEAT,
+    CLOSED_TAINT,
+    CONSENT,
+    CORDONED_BY,
+    LENT_SINCE,
+    RECLAIM_REQUESTED,
+)
 from tests.adapters.node.started import program
 from tests.docs import pages, sections
 from tests.live import product
@@ -256,6 +263,10 @@ def owners_day(office: Office) -> None:
         office.create(pod("default", "intruder", NAME))
         office.event(reasons.PODS_ON_CLOSED_NODE, "default/intruder")
         until("the intruder is gone", lambda: not office.get("pods"))
+        # The intruder has caused a cordon. Without it, the taint alone keeps the Job out.
+        assert office.get("node", NAME)["spec"].get("unschedulable")
+        office.plane.kubectl("uncordon", NAME)
+        until("our mark is gone", lambda: CORDONED_BY not in annotations(office.get("node", NAME)))
 
         submit_job(office)
         office.event("FailedScheduling", "untolerated taint")
