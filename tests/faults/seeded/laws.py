@@ -9,7 +9,7 @@ import asyncio
 from collections.abc import Callable
 
 from fivespot.adapters.apiserver.store import Revision
-from fivespot.core.names import EXCLUDE_NODE_DRAINING, RECLAIM_REQUESTED
+from fivespot.core.names import EXCLUDE_NODE_DRAINING, RECLAIM_HOLD, RECLAIM_REQUESTED
 from tests.faults.seeded.office import (
     CLOSED,
     NEIGHBOUR,
@@ -137,6 +137,8 @@ class Laws:
         if change.resource != "nodes" or RECLAIM_REQUESTED not in annotations_of(change.old or {}):
             return
         erased = change.new and RECLAIM_REQUESTED not in annotations_of(change.new)
+        # The patch that ends the loan of a plain Node stores the hold there. It counts like that in status.
+        desk.held = desk.held or RECLAIM_HOLD in annotations_of(change.new or {})
         if erased and not desk.held and not begins_a_loan(change):
             self.report(f"law 3: the request of {desk.name} is erased before its hold is stored")
         if not change.new and self._works(desk.name) and not self._lasts(_of_child):
