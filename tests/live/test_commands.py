@@ -1,6 +1,7 @@
 """What commands report if the cluster lacks our CRDs, or refuses the user."""
 
 import json
+import re
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -18,7 +19,7 @@ from tests.support.controlplane.waiting import wait_until
 STRANGER = "test:stranger"
 COMMANDS = [
     (("controller", "run"), "ScheduledMachine", "5spot.finos.org"),
-    (("provider", "run"), "TimeBasedSpotSchedule", "spotschedules.5spot.finos.org"),
+    (("provider", "run"), r"\w+SpotSchedule", "spotschedules.5spot.finos.org"),
 ]
 
 
@@ -54,9 +55,11 @@ def test_missing_crd_ends_the_command_with_the_remedy(
 ) -> None:
     status, said = _ended(*command, "--kubeconfig", str(plane.kubeconfig(STRANGER)))
     assert status == 1
-    assert said[-1] == (
+    # The providers ask for their kinds at the same time, and the first answer ends the command.
+    assert re.fullmatch(
         f"Error: the cluster serves no kind {kind} in group {group}; install its CustomResourceDefinition: "
-        "5spot crds | kubectl apply -f -"
+        + re.escape("5spot crds | kubectl apply -f -"),
+        said[-1],
     )
     assert len(said) == 2, "connected, and that"
 
