@@ -14,7 +14,8 @@ ignored. Versions of one resource can be compared as integers (KEP-5504, for Kub
 of etcd before that). If they are not decimal, the last event wins.
 
 After a restore of etcd, versions go back and deleted objects return. So a list overrules all that was known
-when it was requested (`listing`), whatever the versions say.
+when it was requested (`listing`), whatever the versions say. The server also gives a version out a second
+time, to another content. So a list compares contents.
 
 The cache keeps what `read` returns for an object, with its uid and version. Ten thousand objects as decoded
 JSON would need 150 MB, and every user of the cache would have to parse them again and again.
@@ -22,6 +23,7 @@ JSON would need 150 MB, and every user of the cache would have to parse them aga
 The result is a `CacheChange` for each key. There is no I/O, no clock and no callback here.
 """
 
+import marshal
 import sys
 from collections.abc import Callable, Iterable
 from typing import Any, Generic, NamedTuple, TypeAlias, TypeVar
@@ -69,6 +71,7 @@ class CacheChange(Generic[V]):
 class _Stamp(NamedTuple):
     uid: str
     version: str
+    content: int = 0
 
 
 class Watching(Generic[V]):
@@ -122,13 +125,13 @@ class Watching(Generic[V]):
         for item in items:
             if (key := key_of(item)) is None:
                 continue
-            stamp = _stamp(item)
+            stamp = _with_content(_stamp(item), item)
             if key in graves and self._is_buried(key, stamp):
                 buried[key] = self._buried[key]
                 continue
             stamped[key] = stamp
-            kept = key in before and _same(stamps[key], stamp)
-            after[key] = before[key] if kept else self._read(item, before.get(key))
+            # Nothing of a changed object is used again: a restored server also repeats generations.
+            after[key] = before[key] if key in before and stamps[key] == stamp else self._read(item, None)
         ahead = {
             key
             for key in self._ahead
@@ -143,7 +146,7 @@ class Watching(Generic[V]):
         changes = [
             CacheChange(key, old, after.get(key))
             for key, old in before.items()
-            if key not in after or not _same(stamps[key], stamped[key])
+            if key not in after or stamps[key] != stamped[key]
         ]
         changes += [CacheChange(key, None, new) for key, new in after.items() if key not in before]
         for change in changes:
@@ -259,7 +262,7 @@ class Watching(Generic[V]):
         old = self.objects.get(key)
         self._gone.discard(key)
         new = self._read(item, old)
-        self.objects[key], self._stamps[key] = new, stamp
+        self.objects[key], self._stamps[key] = new, _with_content(stamp, item)
         self._by_token.put(key, self._tokens(new))
         return CacheChange(key, old, new)
 
@@ -295,6 +298,13 @@ def _stamp(item: Object) -> _Stamp:
     )
 
 
+def _with_content(stamp: _Stamp, item: Object) -> _Stamp:
+    """Add a hash of the object. Only single objects name their kind, the items of a list need not."""
+    parts = [value for name, value in item.items() if name not in {"apiVersion", "kind"}]
+    # Format 2 is the last one in which equal values have equal bytes.
+    return _Stamp(stamp.uid, stamp.version, hash(marshal.dumps(parts, 2)))
+
+
 def older(one: str, other: str, *, unknown: bool = False) -> bool:
     """Whether version `one` is older than `other`; `unknown` if they cannot be compared."""
     if not (_decimal(one) and _decimal(other)):
@@ -308,4 +318,4 @@ def _decimal(version: str) -> bool:
 
 def _same(old: _Stamp, new: _Stamp) -> bool:
     """Whether two stamps are the same version of the same object."""
-    return bool(old.version) and old == new
+    return bool(old.version) and (old.uid, old.version) == (new.uid, new.version)

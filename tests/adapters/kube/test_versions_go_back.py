@@ -36,3 +36,19 @@ def test_standby_claims_a_restored_lease_after_its_duration(holder: str) -> None
     write = electing.step(35, NOON)
     assert isinstance(write, Write)
     assert write.record.version == "100"
+
+
+def test_list_finds_another_content_under_a_known_version() -> None:
+    lost, restored = (item("desk", 60) | {"spec": {"unschedulable": value}} for value in (True, False))
+    state = Watching(lambda found, before: before or found)
+    state.listed([], "50")
+    state.fed(lost)
+    state.listing()
+    assert [(change.old, change.new) for change in state.listed([restored], "70")] == [(lost, restored)]
+
+
+def test_list_spares_an_object_that_only_lacks_its_kind() -> None:
+    state = Watching(whole)
+    state.fed({"kind": "Node", "apiVersion": "v1"} | item("desk", 60))
+    state.listing()
+    assert state.listed([item("desk", 60)], "70") == []
