@@ -48,8 +48,10 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> CapiContext:
     infrastructure = ownership.only_our_dependent(
         obs.infrastructure, machine, referring, Role.INFRASTRUCTURE, foreign
     )
+    cluster = value_of(obs.cluster)
+    paused_by = _paused_by(machine, seen, cluster)
     node = our_node(obs, meta, capi)
-    joined = joined_node(obs, meta, node)
+    joined = joined_node(obs, meta, capi, paused=paused_by is not None)
     request = reclaims.request_on(value_of(joined))
     awaited = request if request is not None and reclaims.is_awaited(machine) else None
     stale = awaited if awaited is not None and reclaims.is_stale(awaited, machine, seen) else None
@@ -62,7 +64,7 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> CapiContext:
     bootstrap = _without_unserved(bootstrap, status.bootstrap_ref, capi, up=target.up)
     infrastructure = _without_unserved(infrastructure, status.infrastructure_ref, capi, up=target.up)
     capi = _without_unserved(capi, status.machine_ref, None, up=target.up)
-    cluster, check = value_of(obs.cluster), current_check(obs, seen)
+    check = current_check(obs, seen)
     return CapiContext(
         obs=obs,
         now=now,
@@ -81,7 +83,7 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> CapiContext:
         stale=stale,
         foreign=tuple(foreign),
         cluster=cluster,
-        paused_by=_paused_by(machine, seen, cluster),
+        paused_by=paused_by,
         joined=value_of(joined),
         spec_check=check,
         check_at=next_check(obs, check, now),

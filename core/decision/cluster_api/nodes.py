@@ -48,8 +48,12 @@ def find_node(machine: MachineView, capi: CapiMachineView | None, nodes: Nodes) 
     if capi.node_name:
         return nodes.named(capi.node_name)
     # k0smotron sets the provider id of a Node after it has joined.
-    joined = [node for node in nodes.matching(*names_of(machine.metadata)) if not node.provider_id]
-    return Present(joined[0]) if joined else Absent(live=not capi.provider_id)
+    named = nodes.matching(*names_of(machine.metadata))
+    if joined := [node for node in named if not node.provider_id]:
+        return Present(joined[0])
+    if named and not capi.provider_id:
+        return Present(max(named, key=lambda node: node.ready))
+    return Absent(live=not capi.provider_id)
 
 
 def find_last_node(
@@ -89,6 +93,9 @@ def our_node(obs: Observation, machine: Metadata, capi: Known[CapiMachineView]) 
     wanted = capi.value.provider_id
     if not node.provider_id:
         return Unknown(reasons.NO_NODE_YET, f"Node {node.name} has no provider id yet")
+    if not wanted and not capi.value.node_name:
+        # It is left from an earlier Machine, or Cluster API has not recorded it yet.
+        return Absent(live=True)
     if not wanted:
         return Unknown(
             reasons.NO_NODE_YET,
@@ -104,15 +111,21 @@ def _is_another(obs: Observation, node: NodeView) -> bool:
     return isinstance(obs.capi_machine, Unknown) and recorded is not None and recorded.uid != node.uid
 
 
-def joined_node(obs: Observation, machine: Metadata, node: Known[NodeView]) -> Known[NodeView]:
-    """Return `node`, or a Node that names this machine and has no provider id yet.
+def joined_node(
+    obs: Observation, machine: Metadata, capi: Known[CapiMachineView], *, paused: bool
+) -> Known[NodeView]:
+    """Return `our_node`, or a Node that names this machine and that Cluster API cannot find yet.
 
-    Until Cluster API can find it, the machine is not Active. But it may have pods, and a reclaim request.
+    Until then, the machine is not Active. But the Node may have pods, and a reclaim request.
     """
-    seen = value_of(obs.node)
-    if not isinstance(node, Unknown) or seen is None or seen.provider_id or _is_another(obs, seen):
+    node, seen, ours = our_node(obs, machine, capi), value_of(obs.node), value_of(capi)
+    if seen is None or _is_another(obs, seen):
         return node
-    return obs.node if machine_named_by(seen) in names_of(machine) else node
+    if paused and ours is not None and not ours.provider_id and seen in obs.unclaimed_nodes:
+        # Cluster API records no provider id during a pause, and the owner must not wait for its end.
+        return obs.node
+    joining = isinstance(node, Unknown) and not seen.provider_id
+    return obs.node if joining and machine_named_by(seen) in names_of(machine) else node
 
 
 def needs_pods(machine: MachineView, node: NodeView) -> bool:

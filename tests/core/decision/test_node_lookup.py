@@ -51,8 +51,9 @@ def test_machine_names_its_node_if_the_provider_id_does_not():
     assert find_node(machine(), young_capi(node_name="node-2").value, _ALL) == _SECOND
 
 
-def test_joining_machine_gets_no_node_with_a_provider_id():
-    assert find_node(machine(), young_capi().value, _ALL) == GONE
+def test_joining_machine_sees_only_a_node_that_names_it():
+    assert find_node(machine(), young_capi().value, _ALL) == _FIRST
+    assert find_node(machine(), young_capi().value, _Nodes([_OTHER])) == GONE
     assert find_node(machine(), young_capi(provider_id="metal://new").value, _ALL) == CACHED
 
 

@@ -13,6 +13,7 @@ from tests.model.observations import (
     NOW,
     UNREADABLE,
     capi,
+    cluster,
     cordoned,
     down,
     leaving,
@@ -39,6 +40,11 @@ def _killed(**parts):
     return told(up(**parts), killSwitch=True)
 
 
+def _unrecorded(**parts):
+    """Cluster API has not recorded the Node, as after a restore of etcd."""
+    return {"capi_machine": young_capi(), "unclaimed_nodes": (node().value,)} | parts
+
+
 def _left(view=_KILLED, **parts):
     return down(view, **{"last_node": node()} | parts)
 
@@ -55,6 +61,9 @@ def test_work_stops_on_a_lent_host_whose_owner_waits(subtests):
         "Machine is not in status yet": standing(_KILLED),
         "Machine is unreadable": _killed(capi_machine=UNREADABLE),
         "Node has no provider id yet": _killed(capi_machine=young_capi(), node=node(provider_id="")),
+        "a pause keeps the provider id from the Machine": _killed(
+            **_unrecorded(cluster=cluster(paused=True))
+        ),
     }.items():
         with subtests.test(name):
             assert _stops(obs) is True
@@ -69,7 +78,10 @@ def test_work_goes_on_if_the_node_may_be_a_users(subtests):
     for name, obs in {
         "Machine is unreadable, and not in status": standing(_KILLED, capi_machine=UNREADABLE),
         "Machine is unreadable, Node names another": _killed(capi_machine=UNREADABLE, node=_THEIRS),
-        "only the Node has a provider id": _killed(capi_machine=young_capi()),
+        "only the Node has a provider id": _killed(**_unrecorded()),
+        "in a pause, another Machine has that id": _killed(
+            **_unrecorded(cluster=cluster(paused=True), unclaimed_nodes=())
+        ),
         "Machine was taken over": _killed(capi_machine=capi(ours=False), node=node(provider_id="")),
         "Machine has another Node": _killed(node=GONE, last_node=node()),
         "a user's Machine has the name": _left(capi_machine=capi(ours=False)),
