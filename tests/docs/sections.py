@@ -9,19 +9,20 @@ from tests.cli.running import ROOT
 from tests.docs import pages
 
 
-def _section(page: str, heading: str) -> str:
+def section(page: str, heading: str) -> str:
+    """Return the text between a heading and the next one."""
     sections = re.split(r"^##+ (.*)\n", (ROOT / "docs" / page).read_text(), flags=re.MULTILINE)
     return sections[sections.index(heading) + 1]
 
 
 def blocks(page: str, heading: str, language: str) -> list[str]:
     """Return the code blocks of a language between a heading and the next one."""
-    return pages.blocks(_section(page, heading), language)
+    return pages.blocks(section(page, heading), language)
 
 
 def script(page: str, heading: str) -> tuple[str, ...]:
     """Return a shell command that runs the commands below a heading, and stops at the first failure."""
-    commands = pages.commands(_section(page, heading))
+    commands = pages.commands(section(page, heading))
     assert commands, f"{page} has no commands below {heading}"
     return ("bash", "-euo", "pipefail", "-c", "\n".join(commands))
 

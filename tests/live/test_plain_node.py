@@ -1,14 +1,8 @@
-"""The five commands of the README on an existing cluster, and then the days and nights of its desk.
+"""The commands of the README on an existing cluster, the days and nights of its desk, and the removal.
 
-There is no stand-in, and no Cluster API. Kubelet, containerd, the agent's service and the owner's program
-run on one host with systemd. These things are not as a user has them:
+There is no Cluster API. `office.py` says how the desk differs from a user's. Besides:
 
-* The host is a container of systemd-nspawn. The kernel announces no programs there, so the agent polls.
-* The kubelet is no service, and has its own mounts. The host gets a copy of its kubeconfig, where kubeadm
-  puts it.
-* The host's shell is root's, so `sudo` is left out.
 * Evenings and mornings are edits of the schedule. The first precedes the controller, so any hour will do.
-* The controller has a longer Lease.
 * The Job has two short indexes, and a folder as its volume. The machine gets the `notice` that it needs.
 """
 
@@ -16,38 +10,36 @@ from __future__ import annotations
 
 import contextlib
 import json
-import shutil
 import signal
-import subprocess
 import time
-from collections.abc import Callable, Iterator
-from datetime import UTC, datetime, timedelta
+from collections.abc import Iterator
 from pathlib import Path
-from typing import Any
 
-import attrs
 import pytest
 
+from fivespot._version import VERSION
 from fivespot.core.api import reasons
 from fivespot.core.decision.policy import DEFAULT_POLICY
-from fivespot.core.names import (
-    AGENT_HEARTBEAT,
-    CLOSED_TAINT,
-    CONSENT,
-    CORDONED_BY,
-    LENT_SINCE,
-    RECLAIM_REQUESTED,
-)
-from tests.adapters.node.started import program
+from fivespot.core.names import AGENT_HEARTBEAT, CLOSED_TAINT, CORDONED_BY, RECLAIM_REQUESTED
 from tests.docs import pages, sections
 from tests.live import product
+from tests.live.office import (
+    NAME,
+    Object,
+    Office,
+    annotations,
+    is_closed,
+    is_open,
+    prepare_desk,
+    prepare_terminal,
+    until,
+)
 from tests.live.product import Process
 from tests.live.test_jobs import STEP, STEPS, from_page
 from tests.support.controlplane.commands import DEFAULT_CONTROLLERS
-from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.errors import KubectlFailed
 from tests.support.controlplane.pytest_plugin import StartControlPlane
-from tests.support.controlplane.waiting import wait_until
+from tests.support.gobuild.programs import skip_or_fail
 from tests.support.node.binaries import NodePrograms
 from tests.support.node.node import Node
 from tests.support.node.pods import pod
@@ -57,108 +49,9 @@ from tests.support.nodeagent.systemd_host import SystemdHost
 # Run these tests one after the other, because `test_node.py` compares the state of the whole machine.
 pytestmark = pytest.mark.xdist_group("node")
 
-NAME = "desk-7"
-Object = dict[str, Any]
-
-
-@attrs.frozen
-class Office:
-    """A cluster, its administrator's terminal, and the desk. `work` is the folder of the claim `work`."""
-
-    plane: ControlPlane
-    host: SystemdHost
-    node: Node
-    work: Path
-    environment: dict[str, str]
-    watch: Process
-
-    def type(self, command: str) -> subprocess.CompletedProcess[str]:
-        """Type a command into the administrator's shell."""
-        shell = ("bash", "-o", "pipefail", "-c", command)
-        done = subprocess.run(shell, env=self.environment, capture_output=True, text=True, check=False)
-        assert done.returncode == 0, f"{command}: {done.stderr}"
-        return done
-
-    def type_on_desk(self, command: str, *, check: bool = True) -> str:
-        """Type a command into root's shell on the desk."""
-        return self.host.run("env", "-i", "PATH=/usr/local/bin:/usr/bin", "bash", "-c", command, check=check)
-
-    def agent_says(self, text: str) -> None:
-        """Ask the agent until it answers so. It reads its Node for that, and delivers what has matched."""
-        until(f"the desk {text}", lambda: text in self.type_on_desk("5spot-agent status", check=False))
-
-    def get(self, *what: str) -> Any:
-        """Return an object, or the objects of a kind."""
-        found = json.loads(self.plane.kubectl("get", *what, "-o", "json"))
-        return found.get("items", found)
-
-    def create(self, manifest: Object) -> None:
-        self.plane.kubectl("create", "-f", "-", input=json.dumps(manifest))
-
-    def status(self) -> Object:
-        """Return the status of the machine."""
-        return self.get("sm", NAME).get("status", {})
-
-    def versions(self) -> list[Object]:
-        """Return each version of the Node since before the first command, up to the present one at least."""
-        present = self.get("node", NAME)["metadata"]["resourceVersion"]
-
-        def complete() -> list[Object]:
-            # The last line may be incomplete.
-            seen = [json.loads(line)["object"] for line in self.watch.log.read_text().split("\n")[:-1]]
-            return seen if present in {node["metadata"]["resourceVersion"] for node in seen} else []
-
-        return wait_until(complete, seconds=60, what="the watch has the present Node")
-
-    def job_process(self) -> str:
-        """Return the id of the Job's process on the host; empty if there is none."""
-        return self.host.run("pgrep", "--oldest", "--full", "state=/work/sums", check=False)
-
-    def set_schedule(self, *, night: bool) -> None:
-        now = datetime.now(UTC)
-        opens = now + timedelta(hours=-1 if night else 2)
-        spec = product.schedule("default", opens, opens + timedelta(hours=8))["spec"] | {"timezone": "UTC"}
-        (schedule,) = self.plane.kubectl("get", "timebasedspotschedules", "-o", "name").split()
-        self.plane.kubectl("patch", schedule, "--type=merge", "-p", json.dumps({"spec": spec}))
-
-    @contextlib.contextmanager
-    def steam(self) -> Iterator[None]:
-        """Run the owner's program during the block."""
-        self.host.run("systemd-run", "--service-type=exec", "--unit=steam", "/tmp/steam", "infinity")
-        yield
-        self.host.run("systemctl", "stop", "steam")
-
-    def reach(self, phase: str) -> None:
-        """Wait for a phase, and then check that the Node is open or closed accordingly."""
-        until(f"the phase is {phase}", lambda: self.status().get("phase") == phase)
-        node = self.get("node", NAME)
-        assert is_open(node) if phase == "Active" else is_closed(node), node
-        assert not node["spec"].get("unschedulable")
-
-    def event(self, reason: str, containing: str = "") -> str:
-        """Wait for an Event, and return its message."""
-
-        def message() -> str:
-            found = self.get("events", f"--field-selector=reason={reason}")
-            return next((event["message"] for event in found if containing in event["message"]), "")
-
-        return wait_until(message, seconds=60, what=f"the Event {reason} {containing}", every=0.5)
-
-
-def until(what: str, done: Callable[[], object]) -> None:
-    wait_until(done, seconds=60, what=what, every=0.3)
-
-
-def annotations(node: Object) -> dict[str, str]:
-    return node["metadata"].get("annotations", {})
-
-
-def is_open(node: Object) -> bool:
-    return CLOSED_TAINT not in {taint["key"] for taint in node["spec"].get("taints", ())}
-
-
-def is_closed(node: Object) -> bool:
-    return not is_open(node) and LENT_SINCE not in annotations(node)
+_SECTION = (product.ROOT / "README.md").read_text().partition("## Lend a Node of your cluster\n")[2]
+README = pages.commands(_SECTION.partition("\n## ")[0])
+_OUTAGE = 60
 
 
 @pytest.fixture
@@ -167,14 +60,16 @@ def office(
     control_plane_programs: Path,
     node_programs: NodePrograms,
     start_systemd: type[SystemdHost],
-    agent_file: Path,
+    debian_13: Path,
     tmp_path: Path,
 ) -> Iterator[Office]:
-    """What the README assumes: a cluster with an ordinary Node, on whose host the agent's file is."""
+    """What the README assumes: a cluster with an ordinary Node, and a shell with pipx and kubectl."""
+    if not Path("/usr/bin/pipx").exists():
+        skip_or_fail("no pipx on this machine: install the distribution's package pipx")
     with (
         start_control_plane(controllers=("*", *DEFAULT_CONTROLLERS)) as plane,
         Scheduler(plane, node_programs),
-        start_systemd() as host,
+        start_systemd(debian_13) as host,
         Node(
             plane,
             node_programs,
@@ -183,26 +78,16 @@ def office(
             inside=(*host.beside, "unshare", "--mount", "--mount-proc"),
         ) as node,
     ):
-        for source, target in (
-            (node.kubeconfig, host.root / "etc/kubernetes/kubelet.conf"),
-            (agent_file, host.root / "usr/local/bin/5spot-agent"),
-        ):
-            target.parent.mkdir(exist_ok=True)
-            shutil.copy(source, target)
-        program(host.root / "tmp", "steam")
-        plane.kubectl("label", "node", NAME, "role=desk")
+        prepare_desk(host, node)
         plane.kubectl("wait", "--for=condition=Ready", "node", NAME, "--timeout=300s")
-        environment = sections.environment_with(control_plane_programs) | {
-            "KUBECONFIG": str(plane.admin_kubeconfig),
-            "HOME": str(tmp_path),
-        }
+        environment = prepare_terminal(tmp_path, plane, control_plane_programs, host)
         watching = ("kubectl", "get", "--raw", "/api/v1/nodes?watch=true&timeoutSeconds=3600")
         watch = Process(watching, tmp_path / "nodes.log", environment)
-        watch.start()
+        found = Office(plane, host, node, tmp_path, environment, watch)
         try:
-            until("the Node is watched", watch.log.read_text)
-            (tmp_path / "work").mkdir()
-            yield Office(plane, host, node, tmp_path / "work", environment, watch)
+            found.watch_nodes()
+            found.work.mkdir()
+            yield found
         finally:
             watch.stop()
             # pytest shows this after a failure.
@@ -211,25 +96,22 @@ def office(
 
 
 @contextlib.contextmanager
-def five_commands(office: Office) -> Iterator[None]:
-    """Type them. The controller runs during the block, and ends with Ctrl-C."""
-    section = (product.ROOT / "README.md").read_text().partition("## Lend a Node of your cluster\n")[2]
-    install, describe, consent, run, agent = pages.commands(section.partition("\n## ")[0])
+def trial(office: Office) -> Iterator[None]:
+    """Type the commands of the README. The controller runs during the block, and ends with Ctrl-C."""
+    install, definitions, describe, consent, *agent, run = README
     office.type(install)
-    office.plane.wait_for_definitions()
-    printed = office.type(describe).stderr
-    assert printed[printed.index("kubectl label") :].splitlines()[0] == consent
+    office.type(definitions)
+    assert consent in office.type(describe).stderr.splitlines()
     with pytest.raises(KubectlFailed, match="not allowed to modify labels"):
         office.plane.kubectl(*consent.split()[1:], kubeconfig=office.node.kubeconfig)
-    office.type(consent)
+    for command in (consent, *agent):
+        office.type(command)
     office.set_schedule(night=False)
-    controller = Process(("bash", "-c", f"exec {run}"), office.work.with_name("run.log"), office.environment)
-    controller.start()
+    controller = office.keep_running(run)
     assert controller.popen is not None
     try:
-        office.reach("Inactive")
-        office.type_on_desk(agent.removeprefix("sudo "))
         yield
+        assert controller.popen.poll() is None
         controller.popen.send_signal(signal.SIGINT)
         assert controller.popen.wait(timeout=240) == 0
     finally:
@@ -313,8 +195,8 @@ def release(office: Office) -> None:
     office.type(shown[shown.index("5spot reclaim release") :])
 
 
-def reclaim_and_release(office: Office) -> None:
-    """The first release comes while the program still runs, and lets no pod in."""
+def reclaim(office: Office) -> None:
+    """A release while the program still runs lets no pod in."""
     with office.steam():
         office.reach("Disabled")
         until("no container runs", lambda: not office.job_process())
@@ -329,8 +211,45 @@ def reclaim_and_release(office: Office) -> None:
     held = office.status()["reclaim"]
     assert (held["state"], held["reason"]) == ("Held", "process-match: steam")
     (office.work / "sums-0.go").touch()
+
+
+def outage(office: Office) -> None:
+    """The API server is gone for a minute, which is longer than the controller's Lease."""
+    office.plane.kill("kube-apiserver")
+    time.sleep(_OUTAGE)
+    office.plane.restart("kube-apiserver")
+    office.watch_nodes()
+
+
+def next_evening(office: Office) -> None:
+    """The hold lasts through the day, and ends without a person."""
+    office.set_schedule(night=False)
+    until("the controller has seen the morning", lambda: office.status()["inSchedule"] is False)
+    assert is_closed(office.get("node", NAME))
     with opens(office):
-        release(office)
+        office.set_schedule(night=True)
+
+
+def upgrade_agent(office: Office) -> None:
+    """The same three commands install another version. The Job runs on."""
+    (file,) = office.folder.glob("pipx/venvs/*/lib/*/site-packages/fivespot/_version.py")
+    file.write_text(file.read_text().replace(VERSION, f"{VERSION}.post1"))
+    agent, job = office.host.agent_pid(), office.job_process()
+    for command in README[4:7]:
+        office.type(command)
+    assert f"{VERSION}.post1" in office.type(f"ssh {NAME} 5spot-agent --version").stdout
+    assert office.host.agent_pid() not in {0, agent}
+    office.agent_says(f"is lent to a cluster, as {NAME}")
+    assert office.job_process() == job != ""
+
+
+def reclaim_by_a_new_program(office: Office) -> None:
+    """An edit of the spec reaches the new agent, and finds a program that runs already."""
+    office.host.run("install", "/usr/bin/sleep", "/usr/games/chess")
+    office.host.run("systemd-run", "--service-type=exec", "--uid=owner", "/usr/games/chess", "infinity")
+    office.plane.kubectl("patch", "sm", NAME, "--type=merge", "-p", '{"spec": {"killIfCommands": ["chess"]}}')
+    office.reach("Disabled")
+    assert office.status()["reclaim"]["reason"] == "process-match: chess"
 
 
 def morning(office: Office) -> None:
@@ -357,16 +276,17 @@ def await_results(office: Office) -> None:
     assert (office.work / "sums-1.steps").read_text().split() == [str(step) for step in range(STEPS)]
 
 
-def delete_machine(office: Office) -> None:
-    """The Node stays closed, until the printed command opens it. Only the consent is left on it."""
-    office.type(f"kubectl delete sm {NAME} --timeout=300s")
-    assert is_closed(office.get("node", NAME))
-    message = office.event(reasons.NODE_LEFT_CLOSED)
-    office.type(message[message.index("kubectl") :])
+def assert_nothing_is_left(office: Office) -> None:
     node = office.get("node", NAME)
-    assert is_open(node)
-    marks = node["metadata"]["labels"] | annotations(node)
-    assert [key for key, value in marks.items() if "5spot" in key + value] == [CONSENT]
+    node["metadata"].pop("managedFields", None)
+    assert "5spot" not in json.dumps([node["metadata"], node["spec"]])
+    assert not node["spec"].get("unschedulable")
+    kinds = (
+        "crds,namespaces,leases,configmaps,secrets,serviceaccounts,clusterroles,validatingadmissionpolicies"
+    )
+    assert "spot" not in office.plane.kubectl("get", kinds, "--all-namespaces", "-o", "name")
+    assert office.host.left_of_agent() == []
+    assert office.host.run("find", "/", "-xdev", "-iname", "*5spot*", "-o", "-iname", "*fivespot*") == ""
 
 
 def _last_reclaim(office: Office) -> str | None:
@@ -378,20 +298,28 @@ def _has(status: Object, condition: str) -> bool:
 
 
 @pytest.mark.timeout(1200)
-def test_five_commands_lend_a_desk_night_after_night(office: Office) -> None:
-    with five_commands(office):
+def test_readme_lends_a_desk_night_after_night(office: Office) -> None:
+    assert len(README) <= 8
+    *leave, delete = pages.commands(sections.section("trial.md", "Remove it"))
+    with trial(office):
         owners_day(office)
         with opens(office):
             office.set_schedule(night=True)
         await_half_done(office, 0)
         restart_at_night(office)
-        reclaim_and_release(office)
+        reclaim(office)
+        outage(office)
+        next_evening(office)
         # The Job controller doubles its delay of 10 s, unless an index has succeeded since the last failure.
         await_half_done(office, 1)
+        upgrade_agent(office)
         morning(office)
         with opens(office):
             office.set_schedule(night=True)
         await_results(office)
-        delete_machine(office)
+        reclaim_by_a_new_program(office)
+        for command in leave:
+            office.type(command)
+    office.type(delete)
+    assert_nothing_is_left(office)
     assert len({node["metadata"]["uid"] for node in office.versions()}) == 1
-    assert "x-k8s.io" not in office.plane.kubectl("get", "crds", "-o", "name")

@@ -1,4 +1,4 @@
-"""The fixtures `agent_file` (the static agent), `image` (the image's archive) and `start_systemd`."""
+"""The fixtures `agent_file` (the static agent), `image` (an archive), `start_systemd` and `debian_13`."""
 
 from __future__ import annotations
 
@@ -14,6 +14,7 @@ from fivespot._version import VERSION
 from tests.support.gobuild.build import Report, cache, only_one
 from tests.support.gobuild.errors import ProgramsUnavailable
 from tests.support.gobuild.programs import Programs
+from tests.support.nodeagent import debian
 from tests.support.nodeagent.systemd_host import SystemdHost
 
 IMAGE = f"localhost/5spot:{VERSION}"
@@ -106,6 +107,7 @@ def _systemd(_report: Report) -> type[SystemdHost]:
 _PROGRAMS = Programs(what="the single-file agent", how="with", find=_build, fixtures=("agent_file",))
 _IMAGES = Programs(what="the image", how="with", find=_build_image, fixtures=("image",))
 _HOSTS = Programs(what="a real systemd", how="on", find=_systemd, fixtures=("start_systemd",))
+_DEBIAN = Programs(what="a fresh Debian 13", how="on", find=debian.find_or_build, fixtures=("debian_13",))
 
 
 @pytest.fixture(scope="session")
@@ -124,3 +126,9 @@ def image(pytestconfig: pytest.Config) -> Path:
 def start_systemd(pytestconfig: pytest.Config) -> type[SystemdHost]:
     """A class that starts a host with systemd. Use it in a `with` statement."""
     return _HOSTS.require(pytestconfig)
+
+
+@pytest.fixture(scope="session")
+def debian_13(pytestconfig: pytest.Config) -> Path:
+    """The root folder of a fresh Debian 13, for `start_systemd`."""
+    return _DEBIAN.require(pytestconfig)

@@ -19,12 +19,15 @@ _PARENT = (
 
 
 class SystemdHost(StoppedAtTheEnd):
-    """A systemd that runs from now until `stop`. It has this machine's programs, but own files."""
+    """A systemd that runs from now until `stop`.
 
-    def __init__(self) -> None:
+    It has a copy of the root folder `system`. Without one, it has this machine's programs, but own files.
+    """
+
+    def __init__(self, system: Path | None = None) -> None:
         self._processes = SupervisedProcesses(("-I", "-c", _PARENT))
         try:
-            self._boot(self._processes.folder / "root")
+            self._boot(self._processes.folder / "root", system)
         except BaseException:
             self.stop()
             raise
@@ -33,27 +36,19 @@ class SystemdHost(StoppedAtTheEnd):
         """Stop the host. A second call does nothing."""
         self._processes.close()
 
-    def _boot(self, root: Path) -> None:
-        for name in ("usr", "etc", "proc", "sys", "dev", "run", "tmp", "var", "root"):
-            (root / name).mkdir(parents=True)
-        for name in ("bin", "sbin", "lib", "lib64"):
-            (root / name).symlink_to(f"usr/{name}")
-        for name in ("machine-id", "passwd", "group"):
-            shutil.copy(f"/etc/{name}", root / "etc")
-        shutil.copy("/usr/lib/os-release", root / "etc")
-        self._processes.start(
-            "systemd",
-            [
-                "systemd-nspawn",
-                f"--directory={root}",
-                "--boot",
-                "--register=no",
-                "--keep-unit",
-                "--console=read-only",
-                "--bind-ro=/usr",
-                "--tmpfs=/usr/local",
-            ],
-        )
+    def _boot(self, root: Path, system: Path | None) -> None:
+        command = ["systemd-nspawn", f"--directory={root}", "--boot", "--register=no", "--keep-unit"]
+        command += ["--console=read-only"]
+        if system is None:
+            _make_empty_root(root)
+            command += ["--bind-ro=/usr", "--tmpfs=/usr/local"]
+        else:
+            subprocess.run(["cp", "--archive", system, root], check=True)
+            # The kubelet reports the id of this machine.
+            shutil.copy("/etc/machine-id", root / "etc")
+            # Since version 256, systemd refuses cgroup v1.
+            command = ["env", "SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1", *command]
+        self._processes.start("systemd", command)
         wait_until(self._is_running, seconds=60, what="systemd runs")
         # The host's kubelet runs outside the container and reports the machine's boot id.
         # Show the host the same id.
@@ -105,3 +100,13 @@ class SystemdHost(StoppedAtTheEnd):
         units = self.run("systemctl", "list-units", "--all", "--plain", "--no-legend", "*5spot*")
         processes = self.run("pgrep", "--list-full", "--exact", "5spot-agent", check=False)
         return [*files.splitlines(), *units.splitlines(), *processes.splitlines()]
+
+
+def _make_empty_root(root: Path) -> None:
+    for name in ("usr", "etc", "proc", "sys", "dev", "run", "tmp", "var", "root"):
+        (root / name).mkdir(parents=True)
+    for name in ("bin", "sbin", "lib", "lib64"):
+        (root / name).symlink_to(f"usr/{name}")
+    for name in ("machine-id", "passwd", "group"):
+        shutil.copy(f"/etc/{name}", root / "etc")
+    shutil.copy("/usr/lib/os-release", root / "etc")

@@ -1,0 +1,198 @@
+"""A cluster, its administrator's terminal with a bare clone, and a desk with a fresh Debian 13.
+
+Kubelet, containerd, the agent's service and the owner's program run on the desk. These things are not as a
+user has them:
+
+* The desk is a container of systemd-nspawn. The kernel announces no programs there, so the agent polls.
+* The kubelet is no service, and has its own mounts. The desk gets a copy of its kubeconfig, where kubeadm
+  puts it.
+* `ssh` and `scp` are scripts that enter the container, as a user with `sudo`.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import shutil
+import subprocess
+from collections.abc import Callable, Iterator
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
+from typing import Any
+
+import attrs
+
+from fivespot.core.names import CLOSED_TAINT, LENT_SINCE
+from tests.live import product
+from tests.live.product import Process
+from tests.support.controlplane.controlplane import ControlPlane
+from tests.support.controlplane.waiting import wait_until
+from tests.support.node.node import Node
+from tests.support.nodeagent.systemd_host import SystemdHost
+
+NAME = "desk-7"
+STEAM = "/usr/games/steam"
+Object = dict[str, Any]
+
+
+@attrs.frozen
+class Office:
+    """`folder` has the folders `clone`, in which commands are typed, and `work`, that of the claim `work`."""
+
+    plane: ControlPlane
+    host: SystemdHost
+    node: Node
+    folder: Path
+    environment: dict[str, str]
+    watch: Process
+
+    @property
+    def work(self) -> Path:
+        return self.folder / "work"
+
+    def type(self, command: str) -> subprocess.CompletedProcess[str]:
+        """Type a command into the administrator's shell."""
+        shell = ("bash", "-o", "pipefail", "-c", command)
+        done = subprocess.run(
+            shell,
+            cwd=self.folder / "clone",
+            env=self.environment,
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            text=True,
+            check=False,
+        )
+        assert done.returncode == 0, f"{command}: {done.stderr}"
+        return done
+
+    def keep_running(self, command: str) -> Process:
+        """Type a command into a second shell."""
+        variables = (f"{key}={value}" for key, value in self.environment.items())
+        process = Process(("env", "-i", *variables, "bash", "-c", f"exec {command}"), self.folder / "run.log")
+        process.start()
+        return process
+
+    def agent_says(self, text: str) -> None:
+        """Ask the agent until it answers so. It reads its Node for that, and delivers what has matched."""
+        asked = f"ssh {NAME} 5spot-agent status || true"
+        until(f"the desk {text}", lambda: text in self.type(asked).stdout)
+
+    def get(self, *what: str) -> Any:
+        """Return an object, or the objects of a kind."""
+        found = json.loads(self.plane.kubectl("get", *what, "-o", "json"))
+        return found.get("items", found)
+
+    def create(self, manifest: Object) -> None:
+        self.plane.kubectl("create", "-f", "-", input=json.dumps(manifest))
+
+    def status(self) -> Object:
+        """Return the status of the machine."""
+        return self.get("sm", NAME).get("status", {})
+
+    def versions(self) -> list[Object]:
+        """Return each version of the Node since `watch_nodes`, up to the present one at least."""
+        present = self.get("node", NAME)["metadata"]["resourceVersion"]
+
+        def complete() -> list[Object]:
+            # The last line may be incomplete.
+            seen = [json.loads(line)["object"] for line in self.watch.log.read_text().split("\n")[:-1]]
+            return seen if present in {node["metadata"]["resourceVersion"] for node in seen} else []
+
+        return wait_until(complete, seconds=60, what="the watch has the present Node")
+
+    def watch_nodes(self) -> None:
+        """Begin `versions`, or begin it again after the API server has ended."""
+        if self.watch.popen is not None:
+            self.watch.stop()
+        self.watch.log.write_text("")
+        self.watch.start()
+        until("the Node is watched", self.watch.log.read_text)
+
+    def job_process(self) -> str:
+        """Return the id of the Job's process on the host; empty if there is none."""
+        return self.host.run("pgrep", "--oldest", "--full", "state=/work/sums", check=False)
+
+    def set_schedule(self, *, night: bool) -> None:
+        now = datetime.now(UTC)
+        opens = now + timedelta(hours=-1 if night else 2)
+        spec = product.schedule("default", opens, opens + timedelta(hours=8))["spec"] | {"timezone": "UTC"}
+        (schedule,) = self.plane.kubectl("get", "timebasedspotschedules", "-o", "name").split()
+        self.plane.kubectl("patch", schedule, "--type=merge", "-p", json.dumps({"spec": spec}))
+
+    @contextlib.contextmanager
+    def steam(self) -> Iterator[None]:
+        """Run the owner's program during the block."""
+        self.host.run("systemd-run", "--service-type=exec", "--unit=steam", "--uid=owner", STEAM, "infinity")
+        yield
+        self.host.run("systemctl", "stop", "steam")
+
+    def reach(self, phase: str) -> None:
+        """Wait for a phase, and then check that the Node is open or closed accordingly."""
+        until(f"the phase is {phase}", lambda: self.status().get("phase") == phase)
+        node = self.get("node", NAME)
+        assert is_open(node) if phase == "Active" else is_closed(node), node
+        assert not node["spec"].get("unschedulable")
+
+    def event(self, reason: str, containing: str = "") -> str:
+        """Wait for an Event, and return its message."""
+
+        def message() -> str:
+            found = self.get("events", f"--field-selector=reason={reason}")
+            return next((event["message"] for event in found if containing in event["message"]), "")
+
+        return wait_until(message, seconds=60, what=f"the Event {reason} {containing}", every=0.5)
+
+
+def until(what: str, done: Callable[[], object]) -> None:
+    wait_until(done, seconds=120, what=what, every=0.3)
+
+
+def annotations(node: Object) -> dict[str, str]:
+    return node["metadata"].get("annotations", {})
+
+
+def is_open(node: Object) -> bool:
+    return CLOSED_TAINT not in {taint["key"] for taint in node["spec"].get("taints", ())}
+
+
+def is_closed(node: Object) -> bool:
+    return not is_open(node) and LENT_SINCE not in annotations(node)
+
+
+def prepare_desk(host: SystemdHost, node: Node) -> None:
+    """Give the desk its owner, the owner's program, and what a join leaves there."""
+    host.run("useradd", "--create-home", "owner")
+    (host.root / "etc/sudoers.d/owner").write_text("owner ALL=(ALL) NOPASSWD: ALL\n")
+    host.run("install", "-D", "/usr/bin/sleep", STEAM)
+    (host.root / "etc/kubernetes").mkdir()
+    shutil.copy(node.kubeconfig, host.root / "etc/kubernetes/kubelet.conf")
+
+
+def prepare_terminal(folder: Path, plane: ControlPlane, kubectl: Path, host: SystemdHost) -> dict[str, str]:
+    """Make `clone` in the folder, and return the environment of a shell that has nothing of this checkout."""
+    ignored = (product.ROOT / ".gitignore").read_text().split()
+    names = [pattern.strip("/") for pattern in ignored if "/" not in pattern.strip("/")]
+    shutil.copytree(
+        product.ROOT, folder / "clone", symlinks=True, ignore=shutil.ignore_patterns(".git", *names)
+    )
+    for link in filter(Path.is_symlink, (folder / "clone/src/fivespot").iterdir()):
+        link.unlink()
+    (programs := folder / "bin").mkdir()
+    as_owner = f"nsenter --target={host.pid} --all -- /usr/sbin/runuser --login owner --command"
+    for name, script in (
+        ("ssh", f'[ "$1" = -t ] && shift; [ "$1" = {NAME} ] && shift && exec {as_owner} "$*"'),
+        ("scp", f'[ "$2" = {NAME}: ] && exec {as_owner} "cat >$1" <"$1"'),
+    ):
+        (programs / name).write_text(f"#!/bin/sh\n{script}\n")
+        (programs / name).chmod(0o755)
+    inherited = {
+        key: value for key, value in os.environ.items() if not key.startswith(("FIVESPOT", "PYTHON"))
+    }
+    return inherited | {
+        "PATH": f"{programs}:{kubectl}:/usr/bin:/bin",
+        "PIPX_HOME": str(folder / "pipx"),
+        "PIPX_BIN_DIR": str(programs),
+        "KUBECONFIG": str(plane.admin_kubeconfig),
+        "KUBECACHEDIR": str(folder / "kubectl"),
+    }
