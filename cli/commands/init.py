@@ -20,8 +20,10 @@ from fivespot.cli.output import echo_manifests, output_option
 from fivespot.cli.terminal import progress
 from fivespot.core import zones
 from fivespot.core.api.allowed import AllowedGroups
+from fivespot.core.errors import InvalidSpec
 from fivespot.core.text import counted, listed
 from fivespot.core.tools.fleet import Fleet
+from fivespot.core.tools.inventory.choice import names_in
 from fivespot.core.tools.inventory.columns import COLUMNS
 from fivespot.core.tools.inventory.labels import inherited_columns, without_own_labels
 from fivespot.core.tools.inventory.manifests import manifests_of
@@ -34,6 +36,7 @@ from fivespot.core.tools.inventory.pattern import (
     with_value,
     without_state,
 )
+from fivespot.core.tools.inventory.rejoin import rejoin_field, with_rejoin
 from fivespot.core.tools.inventory.reservation import DISK, MEMORY, SIZE, with_reservation
 from fivespot.core.tools.inventory.sheet import MAX_BYTES, Sheet, column_name, filled_columns, read_sheet
 from fivespot.core.tools.inventory.spelling import label_key
@@ -61,6 +64,13 @@ def _size(_context: click.Context, _option: click.Parameter, text: str | None) -
     return text
 
 
+def _rejoin(_context: click.Context, _option: click.Parameter, text: str | None) -> dict[str, str]:
+    try:
+        return {} if text is None else rejoin_field(text)
+    except InvalidSpec as error:
+        raise click.BadParameter(f"{text!r}: {error.remedy}") from error
+
+
 def _mapping(_context: click.Context, _option: click.Parameter, texts: Sequence[str]) -> dict[str, str]:
     mapped: dict[str, str] = {}
     for text in texts:
@@ -76,8 +86,10 @@ def _mapping(_context: click.Context, _option: click.Parameter, texts: Sequence[
 @click.argument("sheet", type=click.File("rb"), metavar="[SHEET]", required=False)
 @click.option(
     "--nodes",
-    metavar="SELECTOR",
-    help="Instead of SHEET: the Nodes with these labels, such as role=desk.  [default: none]",
+    multiple=True,
+    metavar="NAMES|SELECTOR",
+    help="Instead of SHEET: these Nodes, such as desk-7,desk-8, or those with these labels, such as "
+    "role=desk. May be repeated for more names.  [default: none]",
 )
 @click.option(
     "--program",
@@ -86,6 +98,13 @@ def _mapping(_context: click.Context, _option: click.Parameter, texts: Sequence[
     metavar="NAME",
     help="With --nodes: a program that gives the host back. May be repeated.  "
     "[default: those of --like; else none]",
+)
+@click.option(
+    "--rejoin",
+    metavar="WHEN",
+    callback=_rejoin,
+    help="When a reclaimed machine is lent again: next-window, or after a time such as 2h.  "
+    "[default: that of --like; else when a person releases it]",
 )
 @click.option(
     "--cluster",
@@ -155,8 +174,9 @@ def _mapping(_context: click.Context, _option: click.Parameter, texts: Sequence[
 @cluster_and_user_options
 def command(
     sheet: BinaryIO | None,
-    nodes: str | None,
+    nodes: tuple[str, ...],
     programs: tuple[str, ...],
+    rejoin: Mapping[str, str],
     cluster_name: str | None,
     namespace: str | None,
     like: str | None,
@@ -189,7 +209,7 @@ def command(
     reads them. On standard error, it prints the command by which they consent to be lent.
 
     \b
-      5spot init --nodes role=desk --program steam | kubectl apply -f -
+      5spot init --nodes desk-7 --program steam --taint --rejoin next-window | kubectl apply -f -
 
     Exit status: 1 if a row is wrong, or if no Node can be lent; then nothing is printed.
     """  # noqa: D301 - \b is click's mark for a block
@@ -210,13 +230,15 @@ def command(
         pattern = attrs.evolve(pattern, machine=with_value(pattern.machine, "metadata.namespace", namespace))
     if taint:
         pattern = attrs.evolve(pattern, machine=with_taint(pattern.machine))
+    if rejoin:
+        pattern = attrs.evolve(pattern, machine=with_rejoin(pattern.machine, rejoin))
     if sizes := {name: size for name, size in ((MEMORY, reserve_memory), (DISK, reserve_disk)) if size}:
         pattern = attrs.evolve(pattern, machine=with_reservation(pattern.machine, sizes))
     notes += _taint_notes(pattern)
     if sheet is None:
         pattern, label_notes = without_own_labels(pattern, (), ())
         notes += label_notes
-        print_machines(str(nodes), cluster, pattern, notes, programs=programs, allowed=allowed, output=output)
+        print_machines(nodes, cluster, pattern, notes, programs=programs, allowed=allowed, output=output)
         return
     notes += _memory_notes(pattern)
     labels = [*dict.fromkeys([*map(column_name, label_columns), *(it for it in mapped if it not in COLUMNS)])]
@@ -241,13 +263,14 @@ def command(
     click.echo(f"{counted(len(rows), 'machine')} " + "\n".join(notes), err=True)
 
 
-def _require_one_source(sheet: BinaryIO | None, nodes: str | None) -> None:
+def _require_one_source(sheet: BinaryIO | None, nodes: Sequence[str]) -> None:
     """Refuse SHEET with --nodes, neither of them, and the options of the one that is not given."""
-    if (sheet is None) == (nodes is None):
-        raise click.UsageError(f"give SHEET or --nodes SELECTOR{'' if sheet is None else ', but not both'}")
-    if nodes is not None:
-        checked_selector(nodes, "--nodes")
-    refused, source = (_ONLY_WITH_NODES, "SHEET") if nodes is None else (_ONLY_WITH_SHEET, "--nodes")
+    if (sheet is None) == (not nodes):
+        raise click.UsageError(f"give SHEET or --nodes NAME{'' if sheet is None else ', but not both'}")
+    for text in nodes:
+        if not names_in(text):
+            checked_selector(text, "--nodes")
+    refused, source = (_ONLY_WITH_SHEET, "--nodes") if nodes else (_ONLY_WITH_NODES, "SHEET")
     context = click.get_current_context()
     for option in context.command.params:
         name = option.name or ""

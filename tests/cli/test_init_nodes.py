@@ -42,7 +42,7 @@ def test_each_lendable_node_gets_a_machine(floors: Floors) -> None:
     assert machines[1]["spec"]["nodeTaints"][0]["key"] == LENT
     for body in (schedule, *machines):
         floors.add(body["metadata"]["namespace"], body)
-    assert ended.err.endswith(f"\n  kubectl label node {LONG} desk-7 --overwrite {CONSENT}=default\n")
+    assert ended.err.endswith(f"\nkubectl label node {LONG} desk-7 --overwrite {CONSENT}=default\n")
     assert [line.split()[3] for line in lines(ended.err, "left out")] == ["joined", "master"]
     assert CLOSED_TAINT in one_line(ended.err, "--register-with-taints")
     assert not [word for word in ("k0s", "SSH", "--reserve") if word in ended.err]
@@ -74,6 +74,58 @@ def test_selector_without_a_lendable_node_is_an_error(floors: Floors) -> None:
 
 
 @on_floors
+def test_words_are_names_unless_a_node_has_the_label(floors: Floors) -> None:
+    add_node(floors, "desk-7", ("gpu", ""), ("row", "a"))
+    add_node(floors, "desk-8", ("row", "b"))
+    add_node(floors, "gpu")
+    add_node(floors, LONG)
+    for texts, names, said in (
+        (["desk-7"], ["desk-7"], ""),
+        ([f"desk-8, {LONG}"], [LONG, "desk-8"], ""),
+        (["desk-8", "desk-7,desk-8"], ["desk-7", "desk-8"], ""),
+        (["node/gpu\nnode/desk-8\n"], ["desk-8", "gpu"], ""),
+        (["desk-8", "row=a"], ["desk-7", "desk-8"], ""),
+        (["gpu"], ["desk-7"], "write node/gpu"),
+        (["row,role"], ["desk-7", "desk-8"], ""),
+        (["row,!gpu"], ["desk-8"], ""),
+        (["row=a", "row in (b)"], ["desk-8"], "ignored: --nodes row=a"),
+    ):
+        ended = floors.run("init", *(f"--nodes={text}" for text in texts))
+        assert [one["spec"]["node"]["name"] for one in printed(ended)[1:]] == names, texts
+        assert said in ended.err
+
+
+@on_floors
+def test_one_misspelt_name_prints_nothing(floors: Floors) -> None:
+    add_node(floors, "desk-7")
+    add_node(floors, "den.example.com")
+    for text, said in {
+        "desk-7,dsek-7": "no Node is called dsek-7, or has such a label; did you mean desk-7?",
+        "DEN": "did you mean den.example.com?",
+        "xyz": "there are delhi-desk-1",
+        "desk-7,role": "no Node is called role; as a label",
+    }.items():
+        ended = floors.run("init --nodes", text)
+        assert (ended.status, ended.out, said in ended.err) == (1, "", True), ended
+
+
+@on_floors
+def test_rejoin_replaces_only_that_of_the_pattern(floors: Floors) -> None:
+    add_node(floors, "desk-7")
+    assert "reclaim" not in printed(floors.run(DESKS))[1]["spec"]
+    schedule, machine = printed(floors.run(f"{DESKS} --rejoin next-window"))
+    assert machine["spec"]["reclaim"] == {"rejoin": "NextWindow"}
+    machine["spec"]["reclaim"]["onUnlock"] = True
+    like = written(floors.kubeconfig.parent, schedule, machine)
+    _, copy = printed(floors.run("init --nodes desk-7 --rejoin 2h --like", str(like)))
+    assert copy["spec"]["reclaim"] == {"onUnlock": True, "rejoinAfter": "2h"}
+    sheet = like.with_name("hosts.csv")
+    sheet.write_text("name,address\ndesk-1,192.0.2.1\n")
+    _, row = printed(run("init", sheet, "--cluster", "night", "--rejoin", "90m"))
+    assert row["spec"]["reclaim"] == {"rejoinAfter": "90m"}
+
+
+@on_floors
 def test_like_copies_all_but_the_node_and_its_state(floors: Floors) -> None:
     add_node(floors, "desk-7")
     folder = floors.kubeconfig.parent
@@ -97,6 +149,9 @@ def test_options_of_the_other_source_are_refused(tmp_path: Path, subtests: pytes
         "SHEET --nodes a=b": "not both",
         "--nodes=": "'--nodes'",
         "--nodes a=(": "'--nodes'",
+        "--nodes a,,b": "'--nodes'",
+        "--nodes a --rejoin tomorrow": "'--rejoin': 'tomorrow': write next-window",
+        "--nodes a --rejoin 25h": "at most 24h",
         "--nodes a=b --program=": "'--program'",
         "--nodes a=b --cluster c": "--cluster does not work with --nodes",
         "--nodes a=b --column a=b": "--column does not work with --nodes",

@@ -30,18 +30,16 @@ def machine_name(node: str) -> str:
     return f"{node[: _LONGEST - len(digest) - 1].rstrip('.-')}-{digest}"
 
 
-def lendable(nodes: Sequence[NodeView], selector: str) -> tuple[list[NodeView], list[str]]:
+def lendable(nodes: Sequence[NodeView]) -> tuple[list[NodeView], list[str]]:
     """Return the Nodes that a machine may lend, by name, and a note for each other one.
 
     Raises:
         FivespotError: there is no such Node.
     """
-    if not nodes:
-        raise FivespotError(f"no Node has the labels {selector}; see `kubectl get nodes --show-labels`")
     ordered = sorted(nodes, key=lambda node: node.name)
     refused = [why for node in ordered if (why := why_never_lent(node))]
     if len(refused) == len(nodes):
-        raise FivespotError(f"no Node with the labels {selector} can be lent: {refused[0]}")
+        raise FivespotError(f"no Node of --nodes can be lent: {refused[0]}")
     return [node for node in ordered if not why_never_lent(node)], [f"left out: {why}" for why in refused]
 
 
@@ -78,5 +76,5 @@ def consent_notes(nodes: Sequence[NodeView], namespace: str) -> list[str]:
         notes.append(f"the next command takes these Nodes from another namespace: {listed(taken, 20)}")
     if missing := [name for name, consent in consents.items() if consent != namespace]:
         notes.append("5-Spot drains and closes a Node outside its hours, but only after this consent:")
-        notes.append(f"  {messages.consent_command(missing, namespace)}")
+        notes.append(messages.consent_command(missing, namespace))
     return notes

@@ -1,0 +1,73 @@
+"""The Nodes that the values of `5spot init --nodes` mean: names, or a label selector.
+
+A bare word can be both. It is a label if a Node has that label, as in 0.3.0; otherwise it is a name.
+"""
+
+import difflib
+import re
+from collections.abc import Collection, Mapping, Sequence
+from typing import Final
+
+from fivespot.core.errors import FivespotError, InvalidSpec
+from fivespot.core.text import listed
+from fivespot.core.tools.labels import parse_selector
+
+_WORD: Final = re.compile(r"(?:node/)?([A-Za-z0-9](?:[A-Za-z0-9._-]*[A-Za-z0-9])?)")
+"""`kubectl get nodes -o name` prints the prefix."""
+
+
+def names_in(text: str) -> list[str]:
+    """Return the names between commas or blanks; none if the text has anything else."""
+    words = [_WORD.fullmatch(word) for word in re.split(r"\s*,\s*|\s+", text.strip())]
+    return [word[1] for word in words if word] if all(words) else []
+
+
+def chosen(texts: Sequence[str], labels: Mapping[str, Mapping[str, str]]) -> tuple[set[str], list[str]]:
+    """Return the names of the Nodes that the texts mean, and notes. `labels` has those of each Node.
+
+    Names add up. Of several selectors, the last counts, as for `kubectl -l`.
+
+    Raises:
+        FivespotError: no Node has one of the names, or the labels of the selector.
+    """
+    found: set[str] = set()
+    selectors = []
+    for text in texts:
+        if _matching(text, labels) or not (names := names_in(text)):
+            selectors.append(text)
+        elif unknown := [name for name in dict.fromkeys(names) if name not in labels]:
+            raise FivespotError("\n".join(_unknown(name, labels) for name in unknown))
+        else:
+            found.update(names)
+    if not selectors:
+        return found, []
+    *earlier, last = selectors
+    if not (matching := _matching(last, labels)):
+        raise FivespotError(f"no Node has the labels {last}; see `kubectl get nodes --show-labels`")
+    notes = [f"ignored: --nodes {text}; only the last selector counts" for text in earlier if text != last]
+    notes += [
+        f"{name} is read as a label, because a Node has it; for the Node of that name, write node/{name}"
+        for name in names_in(last)
+        if name in labels and matching != {name}
+    ]
+    return found | matching, notes
+
+
+def _matching(text: str, labels: Mapping[str, Mapping[str, str]]) -> set[str]:
+    try:
+        wanted = parse_selector(text)
+    except InvalidSpec:  # names with blanks between them
+        return set()
+    return {name for name, its in labels.items() if all(each.holds(its) for each in wanted)}
+
+
+def _unknown(name: str, labels: Mapping[str, Collection[str]]) -> str:
+    if any(name in keys for keys in labels.values()):
+        return (
+            f"--nodes: no Node is called {name}; as a label, it selects no Node together with the other words"
+        )
+    short = name.lower().partition(".")[0]
+    near = [it for it in labels if it.partition(".")[0] == short]
+    near = near or difflib.get_close_matches(name.lower(), labels, n=1)
+    remedy = f"did you mean {near[0]}?" if near else f"there are {listed(labels, 10) or 'no Nodes'}"
+    return f"--nodes: no Node is called {name}, or has such a label; {remedy}"
