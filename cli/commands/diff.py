@@ -3,7 +3,7 @@
 import asyncio
 import contextlib
 import traceback
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Final
 
 import attrs
@@ -22,6 +22,7 @@ from fivespot.cli.terminal import console, drop_output, progress
 from fivespot.cli.views.difference import as_json, as_markdown, as_text
 from fivespot.cli.views.words import warn_unchecked
 from fivespot.core.api.allowed import AllowedGroups
+from fivespot.core.decision.observation import NodeView
 from fivespot.core.errors import FivespotError
 from fivespot.core.names import LEADER_LEASE
 from fivespot.core.text import listed
@@ -31,6 +32,7 @@ from fivespot.core.tools.selection import Selection
 from fivespot.core.tools.typed_time import TypedTime
 from fivespot.core.tools.views.applying import applied, applied_pauses, in_namespace, namespaces_of
 from fivespot.core.tools.views.difference import Difference, compare, edited_specs, shared_hosts
+from fivespot.core.tools.views.first_drain import new_nodes, with_first_drains
 from fivespot.core.tools.views.obstacles import Obstacles
 
 if TYPE_CHECKING:
@@ -42,13 +44,17 @@ _FAILED: Final = 2
 
 @attrs.frozen
 class _Change:
-    """The fleet before and after. `others` has the machines of the namespaces that are not compared."""
+    """The fleet before and after. `others` has the machines of the namespaces that are not compared.
+
+    `nodes` has the plain Nodes of new machines; it is None if they were not read.
+    """
 
     old: Fleet
     new: Fleet
     obstacles: Obstacles = attrs.field(factory=Obstacles)
     others: Fleet = attrs.field(factory=Fleet)
     guesses: tuple[str, ...] = ()
+    nodes: Mapping[str, NodeView] | None = None
 
 
 @click.command("diff")
@@ -127,7 +133,7 @@ def command(
                 )
             old, new = _selected(change.old, change.new, selection)
             begin, until = time_range(start, end, new if new.machines else old, display_tz)
-            found = compare(old, new, begin, until, display_tz)
+            found = with_first_drains(compare(old, new, begin, until, display_tz), old, new, change.nodes)
         no_leader = (f"{each.subject}: {each.message}" for each in change.obstacles.no_leader)
         everywhere = (*change.others.machines, *change.new.machines)
         hosts = shared_hosts(everywhere, {each.key for each in new.machines})
@@ -205,7 +211,7 @@ async def _from_cluster(
     from fivespot.adapters.kube.client.apply_preview import preview_apply  # noqa: PLC0415 - not for two paths
     from fivespot.adapters.kube.client.errors import ApiError  # noqa: PLC0415
     from fivespot.adapters.kube.client.fleet import read_fleet, read_other_machines, with_providers  # noqa: PLC0415
-    from fivespot.adapters.kube.doctor.obstacles import read_obstacles  # noqa: PLC0415
+    from fivespot.adapters.kube.doctor.obstacles import read_nodes, read_obstacles  # noqa: PLC0415
 
     documents = _documents(path)
     async with await cluster.connect() as gateway:
@@ -234,6 +240,8 @@ async def _from_cluster(
             read = _sound(await with_providers(gateway, new, scopes)).providers
             new = _joined(new, Fleet(providers=tuple(each for each in read if each.key not in known)))
         obstacles = await read_obstacles(gateway, new.machines, *lease)
+        nodes, unread = await read_nodes(gateway, new_nodes(old, new))
+        obstacles = attrs.evolve(obstacles, unchecked=(*obstacles.unchecked, *unread))
         others = Fleet()
         try:
             if None not in scopes:
@@ -245,7 +253,7 @@ async def _from_cluster(
         await follow_clock(gateway)
     guesses = tuple(_guesses(preview, old, new, allowed))
     new = new.with_pauses(obstacles.pauses).with_pauses(edited)
-    return _Change(old.with_pauses(obstacles.pauses), new, obstacles, others, guesses)
+    return _Change(old.with_pauses(obstacles.pauses), new, obstacles, others, guesses, nodes)
 
 
 def _guesses(preview: "Preview", old: Fleet, new: Fleet, allowed: AllowedGroups) -> Iterator[str]:

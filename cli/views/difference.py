@@ -83,6 +83,7 @@ def as_json(found: Difference) -> dict[str, Any]:
         "joinNow": [{"machine": key, "why": why} for key, why in found.joining.items()],
         "afterPause": [{"machine": key, "why": why} for key, why in found.after_pause.items()],
         "possible": [{"machine": key, "why": why} for key, why in found.possible.items()],
+        "mayDrain": [{"machine": key, "why": why} for key, why in found.may_drain.items()],
         "hoursBefore": round(found.hours_before, 4),
         "hoursAfter": round(found.hours_after, 4),
         **_gain_as_json(found),
@@ -128,11 +129,13 @@ def _by_reason(machines: Mapping[str, str], limit: int) -> Iterator[tuple[str, s
 
 
 def _no_machine(found: Difference) -> str:
-    return f"No machine {'is certain to' if found.possible else 'would'} leave or join right now"
+    uncertain = found.possible or found.may_drain
+    return f"No machine {'is certain to' if uncertain else 'would'} leave or join right now"
 
 
 def _conditional(found: Difference) -> Iterator[tuple[str, Mapping[str, str]]]:
     for machines, words in (
+        (found.may_drain, "may drain a Node that works now"),
         (found.after_pause, "would follow the change only after a pause"),
         (found.possible, "may change, depending on an answer that cannot be foreseen"),
     ):

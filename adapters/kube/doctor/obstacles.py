@@ -1,19 +1,21 @@
-"""Read what keeps a schedule from having an effect: a missing leader, and a pause of Cluster API.
+"""Read what keeps a schedule from having an effect: a missing leader, a pause, and the state of a Node.
 
-Many users may read neither. That is no error, but it is reported.
+Many users may read none of them. That is no error, but it is reported.
 """
 
 import contextlib
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from datetime import UTC, datetime, timedelta
 
 from fivespot.adapters.kube.client.errors import ApiError, Forbidden, KindNotServed, NotFound
 from fivespot.adapters.kube.client.gateway import Gateway
-from fivespot.adapters.kube.client.resources import LEASES, Object
+from fivespot.adapters.kube.client.resources import LEASES, NODES, Object
 from fivespot.adapters.kube.client.sandbox_time import sandbox_time
 from fivespot.adapters.kube.doctor.access import unread
 from fivespot.adapters.kube.runtime.election.lease import read_lease
 from fivespot.core.decision.lending import is_lent
+from fivespot.core.decision.observation import NodeView
+from fivespot.core.decision.reading.child_cluster import read_node
 from fivespot.core.names import CAPI_GROUP, LEADER_LEASE, MACHINE_LABEL, V1BETA2
 from fivespot.core.tools.doctor import checks
 from fivespot.core.tools.doctor.checks import Diagnosis
@@ -58,6 +60,17 @@ async def read_pauses(gateway: Gateway, machines: Iterable[Machine]) -> tuple[Pa
             except ApiError as error:
                 unchecked[kind] = _unknown(f"pause of {kind}s", error)
     return pauses, list(unchecked.values())
+
+
+async def read_nodes(
+    gateway: Gateway, names: Collection[str]
+) -> tuple[dict[str, NodeView] | None, list[Diagnosis]]:
+    """Return those of these Nodes that exist; or None and a warning, if they cannot be read."""
+    try:
+        listed = (await gateway.list(NODES)).each() if names else ()
+        return {name: read_node(it) for it in listed if (name := it["metadata"]["name"]) in names}, []
+    except ApiError as error:
+        return None, [_unknown("Nodes of new machines", error)]
 
 
 def _unknown(subject: str, error: ApiError) -> Diagnosis:

@@ -29,7 +29,8 @@ from fivespot.core.decision.plan import Plan, ask, best_effort, required
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.reclaim.messages import reclaim_in_progress
 from fivespot.core.decision.records import new_reclaim, reclaim_events, reclaim_record
-from fivespot.core.decision.want.verdict import STALE_GRACE
+from fivespot.core.decision.want.target import Target
+from fivespot.core.decision.want.verdict import STALE_GRACE, Verdict
 from fivespot.core.instant import later
 
 _NO_PROVIDER: Final = (reasons.PROVIDER_NOT_FOUND, reasons.PROVIDER_CRD_NOT_INSTALLED)
@@ -75,10 +76,15 @@ def _drain(context: PlainContext, shutdown: Shutdown, node: NodeView) -> Plan:
     )
 
 
+def awaits_first_answer(target: Target, verdict: Verdict) -> bool:
+    """Whether the machine is unwanted only because its provider, which exists, has never answered."""
+    return target.decider is Decider.NEVER_RESOLVED and verdict.reason not in _NO_PROVIDER
+
+
 def _awaits_answer(context: PlainContext, step: DrainStep, node: NodeView) -> Plan | None:
     """Spare the pods while a new provider may still answer. It is often applied together with the machine."""
     started, deadline = step.shutdown.started_at, step.shutdown.drain_deadline
-    if context.target.decider is not Decider.NEVER_RESOLVED or context.verdict.reason in _NO_PROVIDER:
+    if not awaits_first_answer(context.target, context.verdict):
         return None
     if started is None or deadline is None:
         return None

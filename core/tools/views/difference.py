@@ -55,6 +55,7 @@ class Difference:
         leaving, joining: the machines that do so at `start`, each with the reason.
         after_pause: the machines for which a pause delays the change, each with the paused object.
         possible: the machines that change otherwise with another answer of a provider, each with the effect.
+        may_drain: the new machines that drain a plain Node under a condition, each with both.
         relabelled: the machines whose labels differ, each with the changes.
         guesses: why the new fleet may not be what an apply stores.
         added, removed: the machines that only one fleet has.
@@ -79,6 +80,7 @@ class Difference:
     possible: Mapping[str, str] = attrs.field(factory=dict)
     relabelled: Mapping[str, str] = attrs.field(factory=dict)
     guesses: tuple[str, ...] = ()
+    may_drain: Mapping[str, str] = attrs.field(factory=dict)
 
     @property
     def hours_gained(self) -> float:

@@ -1,0 +1,106 @@
+"""What a new machine does to a plain Node that works now. A simulation begins with a closed Node."""
+
+from collections.abc import Iterator, Mapping
+
+import attrs
+
+from fivespot.core.api import reasons
+from fivespot.core.api.machine_status import Decider
+from fivespot.core.decision.observation import NodeView
+from fivespot.core.decision.plain_node import messages
+from fivespot.core.decision.plain_node.closing import awaits_first_answer
+from fivespot.core.decision.plain_node.consent import Refusal, refusal
+from fivespot.core.decision.plain_node.steps import has_taint, is_closed, lent_since
+from fivespot.core.tools.explanation import Explanation, verdicts
+from fivespot.core.tools.fleet import Fleet, Machine
+from fivespot.core.tools.simulation.plain_nodes import by_node
+from fivespot.core.tools.views.difference import Difference
+
+
+def new_nodes(old: Fleet, new: Fleet) -> set[str]:
+    """Return the Nodes of the controller's own cluster that new machines name."""
+    return {it.view.intent.node_name for it in _added(old, new) if it.view.intent.in_own_cluster}
+
+
+def with_first_drains(
+    found: Difference, old: Fleet, new: Fleet, nodes: Mapping[str, NodeView] | None
+) -> Difference:
+    """Return the difference with the effect of new machines on their Nodes.
+
+    `nodes` has those of `new_nodes` that exist; it is None if they were not read.
+    """
+    if not (machines := list(_first_on_node(old, new, nodes))):
+        return found
+    wanted = {it.machine: it for it in verdicts(attrs.evolve(new, machines=tuple(machines)), found.start)}
+    leaving, joining, may_drain, warnings = dict(found.leaving), dict(found.joining), {}, []
+    for machine in machines:
+        key, node, conditions = machine.key, None, ["if its Node is open and has consented"]
+        if nodes is not None and machine.view.intent.in_own_cluster:
+            node, conditions = nodes.get(machine.view.intent.node_name), []
+            if refused := _left_alone(machine, nodes):
+                warnings.append(f"{key} lends nothing yet: {refused.message}")
+                if (why := joining.pop(key, None)) and node is None:
+                    joining[key] = f"if its Node registers and consents: {why}"
+                if refused.reason != reasons.NO_CONSENT:
+                    continue
+                conditions = ["as soon as its Node consents"]
+        if not _drains(wanted[key], node):
+            continue
+        if conditions := conditions + _delays(machine, wanted[key]):
+            may_drain[key] = f"{', '.join(conditions)}: {_effect(machine, wanted[key])}"
+        else:
+            leaving[key] = _effect(machine, wanted[key])
+    return attrs.evolve(
+        found,
+        leaving=dict(sorted(leaving.items())),
+        joining=joining,
+        may_drain=dict(sorted(may_drain.items())),
+        warnings=(*found.warnings, *warnings),
+    )
+
+
+def _added(old: Fleet, new: Fleet) -> list[Machine]:
+    known = {it.key for it in old.machines}
+    return [it for it in new.machines if it.view.intent.node_name and it.key not in known]
+
+
+def _first_on_node(old: Fleet, new: Fleet, nodes: Mapping[str, NodeView] | None) -> Iterator[Machine]:
+    """Yield one new machine for each Node: the one that gets it, if any does."""
+    lent = {it.host_key for it in old.machines}
+    for sharing in by_node(_added(old, new)):
+        if nodes is not None and sharing[0].view.intent.in_own_cluster:
+            yield min(sharing, key=lambda it: _left_alone(it, nodes) is not None)
+        elif sharing[0].host_key not in lent:  # else the comparison knows the state of the Node
+            yield sharing[0]
+
+
+def _left_alone(machine: Machine, nodes: Mapping[str, NodeView]) -> Refusal | None:
+    name = machine.view.intent.node_name
+    if name not in nodes:
+        return Refusal(reasons.NODE_NOT_FOUND, messages.not_found(name))
+    return refusal(machine.view.metadata, nodes[name])
+
+
+def _drains(wanted: Explanation, node: NodeView | None) -> bool:
+    if wanted.target.up:
+        return False
+    if node is None:
+        return True
+    # Without any answer, a Node stays open only if 5-Spot has opened it.
+    opened = not has_taint(node) and lent_since(node) is not None
+    return not is_closed(node) and not (opened and wanted.target.decider is Decider.NEVER_RESOLVED)
+
+
+def _delays(machine: Machine, wanted: Explanation) -> list[str]:
+    if machine.view.intent.kill_switch:
+        return []
+    awaits = awaits_first_answer(wanted.target, wanted.verdict)
+    return ["after its pause"] * bool(machine.paused_by) + ["unless its provider is active at once"] * awaits
+
+
+def _effect(machine: Machine, wanted: Explanation) -> str:
+    intent = machine.view.intent
+    # Without the name, the machines of a floor share one line.
+    node = "the Node" if intent.node_name == machine.view.metadata.name else f"Node {intent.node_name}"
+    effect = f"{node} is drained by deleting its pods at once" if intent.kill_switch else f"{node} is drained"
+    return f"{effect}, because {wanted.target.why}"
