@@ -3,13 +3,14 @@
 import os
 import re
 from collections.abc import Mapping, Sequence
-from typing import BinaryIO, Final
+from pathlib import Path
+from typing import IO, Any, BinaryIO, Final
 
 import attrs
 import click
 from click.core import ParameterSource
 
-from fivespot.cli.commands.init_nodes import print_machines
+from fivespot.cli.commands.init_nodes import Wish, print_machines
 from fivespot.cli.fleets import PATH, kustomize_option, load_documents, require_no_problems, require_sound
 from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
 from fivespot.cli.options.groups import group_options
@@ -40,7 +41,7 @@ from fivespot.core.tools.inventory.rejoin import rejoin_field, with_rejoin
 from fivespot.core.tools.inventory.reservation import DISK, MEMORY, SIZE, with_reservation
 from fivespot.core.tools.inventory.sheet import MAX_BYTES, Sheet, column_name, filled_columns, read_sheet
 from fivespot.core.tools.inventory.spelling import label_key
-from fivespot.core.tools.inventory.taint import TAINT, is_registered, is_tainted, with_taint
+from fivespot.core.tools.inventory.taint import TAINT, taint_notes, with_taint
 from fivespot.core.tools.linting.reservation import reserves_memory
 
 _K0S_VERSION: Final = re.compile(r"v[0-9]+\.[0-9]+\.[0-9]+(-[a-z]+\.[0-9]+)?\+k0s\.[0-9]+")
@@ -54,8 +55,25 @@ _ONLY_WITH_SHEET: Final = {
 }
 _ONLY_WITH_NODES: Final = {
     "programs": "a sheet has the column programs",
-    **dict.fromkeys(("kubeconfig", "context", "acting_as", "as_group"), "a sheet is read without a cluster"),
+    **dict.fromkeys(
+        ("overwrite", "kubeconfig", "context", "acting_as", "as_group"), "a sheet is read without a cluster"
+    ),
 }
+
+
+class _SheetFile(click.File):
+    """The file of a sheet. After --nodes, the argument is more likely a second name."""
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> IO[Any]:
+        """Open the file."""
+        if (
+            ctx is not None
+            and (nodes := ctx.params.get("nodes"))
+            and value != "-"
+            and not Path(value).exists()
+        ):
+            raise click.UsageError(f"put commas between the names: --nodes {nodes[-1]},{value}", ctx)
+        return super().convert(value, param, ctx)
 
 
 def _size(_context: click.Context, _option: click.Parameter, text: str | None) -> str | None:
@@ -83,7 +101,7 @@ def _mapping(_context: click.Context, _option: click.Parameter, texts: Sequence[
 
 
 @click.command("init")
-@click.argument("sheet", type=click.File("rb"), metavar="[SHEET]", required=False)
+@click.argument("sheet", type=_SheetFile("rb"), metavar="[SHEET]", required=False)
 @click.option(
     "--nodes",
     multiple=True,
@@ -105,6 +123,12 @@ def _mapping(_context: click.Context, _option: click.Parameter, texts: Sequence[
     callback=_rejoin,
     help="When a reclaimed machine is lent again: next-window, or after a time such as 2h.  "
     "[default: that of --like; else when a person releases it]",
+)
+@click.option(
+    "--overwrite",
+    is_flag=True,
+    help="With --nodes: also print the schedules and machines that would replace those of the cluster.  "
+    "[default: leave them out]",
 )
 @click.option(
     "--cluster",
@@ -177,6 +201,7 @@ def command(
     nodes: tuple[str, ...],
     programs: tuple[str, ...],
     rejoin: Mapping[str, str],
+    overwrite: bool,
     cluster_name: str | None,
     namespace: str | None,
     like: str | None,
@@ -206,12 +231,13 @@ def command(
       ssh_secret  the Secret with the private key; CLUSTER-ssh
 
     With --nodes, the hosts are plain Nodes, and need no Cluster API. The command only
-    reads them. On standard error, it prints the command by which they consent to be lent.
+    reads the cluster, and leaves out what would replace a schedule or a machine there. On
+    standard error, it prints the command by which the Nodes consent to be lent.
 
     \b
       5spot init --nodes desk-7 --program steam --taint --rejoin next-window | kubectl apply -f -
 
-    Exit status: 1 if a row is wrong, or if no Node can be lent; then nothing is printed.
+    Exit status: 1 if a row or a name is wrong, or if there is nothing to print.
     """  # noqa: D301 - \b is click's mark for a block
     _require_one_source(sheet, nodes)
     if like is not None and (timezone or k0s_version):
@@ -234,11 +260,12 @@ def command(
         pattern = attrs.evolve(pattern, machine=with_rejoin(pattern.machine, rejoin))
     if sizes := {name: size for name, size in ((MEMORY, reserve_memory), (DISK, reserve_disk)) if size}:
         pattern = attrs.evolve(pattern, machine=with_reservation(pattern.machine, sizes))
-    notes += _taint_notes(pattern)
+    notes += taint_notes(pattern.machine)
     if sheet is None:
         pattern, label_notes = without_own_labels(pattern, (), ())
         notes += label_notes
-        print_machines(nodes, cluster, pattern, notes, programs=programs, allowed=allowed, output=output)
+        wish = Wish(nodes=nodes, pattern=pattern, notes=notes, own_zone=bool(timezone), overwrite=overwrite)
+        print_machines(wish, cluster, programs=programs, allowed=allowed, output=output)
         return
     notes += _memory_notes(pattern)
     labels = [*dict.fromkeys([*map(column_name, label_columns), *(it for it in mapped if it not in COLUMNS)])]
@@ -260,6 +287,9 @@ def command(
         require_no_problems(problems, "printed")
         echo_manifests(manifests, output)
     notes += cell_notes(rows, labels)
+    notes.append(
+        "an apply replaces schedules and machines of the same names; preview it with `5spot diff FILE`"
+    )
     click.echo(f"{counted(len(rows), 'machine')} " + "\n".join(notes), err=True)
 
 
@@ -328,23 +358,6 @@ def _copy_notes(pattern: FleetPattern) -> list[str]:
         f"its spec contains {word}, and so do the copies; for a key of each host, add the column ssh_secret"
         for word in pattern.repeated
     ]
-
-
-def _taint_notes(pattern: FleetPattern) -> list[str]:
-    if not is_tainted(pattern.machine) and not is_registered(pattern.machine):
-        return ["with --taint, only pods that ask for lent machines run on them"]
-    notes = [
-        f"pods must tolerate {TAINT}; see docs/borrowers.md",
-        "CoreDNS does not tolerate it, so keep one worker without taints in the cluster",
-    ]
-    # A plain Node gets its taints before it opens.
-    if not is_registered(pattern.machine) and not pattern.machine["spec"].get("node"):
-        kind = pattern.machine["spec"]["bootstrapSpec"]["kind"]
-        notes.append(
-            f"the {kind} lacks the taint, so a pod may come first; "
-            f"start the kubelet with --register-with-taints={TAINT}"
-        )
-    return notes
 
 
 def _memory_notes(pattern: FleetPattern) -> list[str]:

@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import Sequence
+from typing import TYPE_CHECKING, Final
 
 import attrs
 import click
@@ -10,54 +11,120 @@ from fivespot.cli.options.cluster import ClusterAccess
 from fivespot.cli.output import echo_manifests
 from fivespot.cli.terminal import progress
 from fivespot.core.api.allowed import AllowedGroups
-from fivespot.core.decision.observation import NodeView
-from fivespot.core.decision.reading.child_cluster import read_node
-from fivespot.core.errors import shown
+from fivespot.core.decision.observation import NodeView, PodView
+from fivespot.core.decision.plain_node.steps import is_closed
+from fivespot.core.decision.reading.child_cluster import read_node, read_pod
+from fivespot.core.errors import FivespotError, shown
 from fivespot.core.text import counted
 from fivespot.core.tools.inventory.choice import chosen
-from fivespot.core.tools.inventory.nodes import consent_notes, lendable, node_manifests, program_mistake
-from fivespot.core.tools.inventory.pattern import FleetPattern, with_value
+from fivespot.core.tools.inventory.existing import Addition, Existing, addition
+from fivespot.core.tools.inventory.node_notes import consent_notes, drain_notes, system_notes
+from fivespot.core.tools.inventory.nodes import lendable, node_manifests, program_mistake
+from fivespot.core.tools.inventory.pattern import FleetPattern, beside_other_zone, with_value
+from fivespot.core.tools.inventory.rejoin import rejoin_notes
+
+if TYPE_CHECKING:
+    from fivespot.adapters.kube.client.gateway import Gateway
+
+_WITH_PODS: Final = 10
+"""The pods of at most so many Nodes are named."""
+
+
+@attrs.frozen(kw_only=True)
+class Wish:
+    """What the options ask for.
+
+    Attributes:
+        nodes: the values of `--nodes`.
+        notes: about the pattern. The first one describes its schedule.
+        own_zone: whether the user has named the time zone.
+    """
+
+    nodes: Sequence[str]
+    pattern: FleetPattern
+    notes: Sequence[str]
+    own_zone: bool
+    overwrite: bool
 
 
 def print_machines(
-    texts: Sequence[str],
-    cluster: ClusterAccess,
-    pattern: FleetPattern,
-    notes: Sequence[str],
-    *,
-    programs: Sequence[str],
-    allowed: AllowedGroups,
-    output: str,
+    wish: Wish, cluster: ClusterAccess, *, programs: Sequence[str], allowed: AllowedGroups, output: str
 ) -> None:
     """Print the manifests for the Nodes of `--nodes`, and on standard error what to do next."""
+    machine, notes = wish.pattern.machine, list(wish.notes)
     if programs:
-        machine = with_value(pattern.machine, "spec.killIfCommands", [*dict.fromkeys(programs)])
+        machine = with_value(machine, "spec.killIfCommands", [*dict.fromkeys(programs)])
         if (mistake := program_mistake(machine, allowed)) is not None:
             raise click.BadParameter(f"{shown(mistake.value)}: {mistake.text}", param_hint="'--program'")
-        pattern = attrs.evolve(pattern, machine=machine)
-        notes = [*notes, "programs give a host back only if it runs the node agent; see docs/agent.md"]
-    if secret := pattern.machine["spec"].get("kubeconfigSecretRef"):
-        notes = [*notes, f"the Nodes must be those of the cluster in Secret {secret['name']}"]
-    found, of_choice, of_context = asyncio.run(_read(cluster, texts))
-    nodes, left_out = lendable(found)
-    namespace = pattern.machine["metadata"].get("namespace") or of_context
-    echo_manifests(node_manifests(nodes, pattern, namespace), output)
-    lines = "\n".join([*notes, *of_choice, *left_out, *consent_notes(nodes, namespace)])
-    click.echo(f"{counted(len(nodes), 'machine')} in namespace {namespace} {lines}", err=True)
+    if machine["spec"].get("killIfCommands"):
+        notes.append(
+            "programs give a host back only if it runs the node agent, which needs no list: "
+            "it follows its machine; see docs/agent.md"
+        )
+        notes += rejoin_notes(machine)
+    if secret := machine["spec"].get("kubeconfigSecretRef"):
+        notes.append(f"the Nodes must be those of the cluster in Secret {secret['name']}")
+    wish = attrs.evolve(wish, pattern=attrs.evolve(wish.pattern, machine=machine), notes=notes)
+    found, notes = asyncio.run(_compute(wish, cluster))
+    echo_manifests([*found.providers, *found.machines], output)
+    click.echo("\n".join(notes), err=True)
 
 
-async def _read(cluster: ClusterAccess, texts: Sequence[str]) -> tuple[list[NodeView], list[str], str]:
-    """Return the Nodes, and the namespace of the context."""
+async def _compute(wish: Wish, cluster: ClusterAccess) -> tuple[Addition, list[str]]:
+    """Return the manifests, and the lines for standard error."""
     from fivespot.adapters.kube.client.resources import NODES  # noqa: PLC0415 - not for --help
 
     async with await cluster.connect() as gateway:
-        with progress("reading Nodes"):
-            listed = await gateway.list(NODES)
-        names, notes = chosen(
-            texts, {it["metadata"]["name"]: it["metadata"].get("labels") or {} for it in listed.each()}
-        )
-        return (
-            [read_node(it) for it in listed.each() if it["metadata"]["name"] in names],
-            notes,
-            gateway.namespace,
-        )
+        with progress("reading the cluster"):
+            pattern, listed = wish.pattern, await gateway.list(NODES)
+            namespace = pattern.machine["metadata"].get("namespace") or gateway.namespace
+            labels = {it["metadata"]["name"]: it["metadata"].get("labels") or {} for it in listed.each()}
+            names, of_choice = chosen(wish.nodes, labels)
+            nodes, refused = lendable(
+                [read_node(it) for it in listed.each() if it["metadata"]["name"] in names]
+            )
+            existing = Existing() if wish.overwrite else await _existing(gateway, namespace, pattern)
+            pattern, renamed = beside_other_zone(pattern, existing.here) if wish.own_zone else (pattern, [])
+            found = addition(node_manifests(nodes, pattern, namespace), nodes, existing)
+            printed = {it["spec"]["node"]["name"]: it["metadata"]["name"] for it in found.machines}
+            nodes = [node for node in nodes if node.name in printed]
+            working = [node for node in nodes if not is_closed(node)]
+            pods = {node.name: await _pods(gateway, node) for node in working[:_WITH_PODS]}
+    heading = f"{counted(len(nodes), 'machine')} in namespace {namespace}"
+    of_found = [*of_choice, *refused, *found.notes]
+    if not nodes:
+        return found, [heading, *of_found]
+    schedule, *of_pattern = wish.notes
+    return found, [
+        heading if found.follows_stored else f"{heading} {schedule}",
+        *renamed,
+        *of_pattern,
+        *of_found,
+        *system_notes(it for it in listed.each() if it["metadata"]["name"] in printed),
+        *consent_notes(nodes, namespace, drain_notes(working, pods)),
+    ]
+
+
+async def _existing(gateway: "Gateway", namespace: str, pattern: FleetPattern) -> Existing:
+    from fivespot.adapters.kube.client.errors import Forbidden  # noqa: PLC0415 - not for --help
+    from fivespot.adapters.kube.client.existing import read_existing  # noqa: PLC0415
+
+    try:
+        return await read_existing(gateway, namespace, pattern.providers)
+    except Forbidden as error:
+        raise FivespotError(
+            f"{error}\nnothing was printed, because it might replace a schedule or a machine; "
+            "--overwrite prints it without this check, and `kubectl create` replaces nothing"
+        ) from error
+
+
+async def _pods(gateway: "Gateway", node: NodeView) -> list[PodView] | None:
+    """Return the pods of a Node; None if they cannot be read."""
+    from fivespot.adapters.kube.client.errors import ApiError  # noqa: PLC0415 - not for --help
+    from fivespot.adapters.kube.client.resources import PODS  # noqa: PLC0415
+
+    try:
+        listed = await gateway.list(PODS, field_selector=f"spec.nodeName={node.name}")
+    except ApiError:
+        return None
+    return [read_pod(each) for each in listed.each()]

@@ -1,4 +1,4 @@
-"""`5spot init --nodes` writes machines for the Nodes of a selector, and says how they consent."""
+"""`5spot init --nodes` writes machines for the Nodes of names or a selector, and says how they consent."""
 
 import json
 from pathlib import Path
@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 import yaml
 
-from fivespot.core.names import CLAIMED_BY, CLOSED_TAINT, CONSENT, LENT, NODE_MACHINE
+from fivespot.core.names import CLAIMED_BY, CLOSED_TAINT, CONSENT, DRAIN, LENT, NODE_MACHINE
 from fivespot.core.tools.inventory.nodes import machine_name
 from tests.cli.floors import Floors, on_floors
 from tests.cli.running import Ended, lines, one_line, run, written
@@ -126,6 +126,47 @@ def test_rejoin_replaces_only_that_of_the_pattern(floors: Floors) -> None:
 
 
 @on_floors
+def test_windows_and_wsl_nodes_get_a_warning(floors: Floors) -> None:
+    add_node(floors, "labelled", ("kubernetes.io/os", "windows"))
+    for name, info in {
+        "reported": {"operatingSystem": "windows"},
+        "inside": {"operatingSystem": "linux", "kernelVersion": "4.19.104-microsoft-standard"},
+        "plain": {"operatingSystem": "linux", "kernelVersion": "6.12.48+deb13-amd64"},
+    }.items():
+        add_node(floors, name)
+        floors.server.world.store.get("nodes", ("", name))["status"] = {"nodeInfo": info}
+    ended = floors.run(DESKS)
+    assert [line.rpartition(": ")[2] for line in lines(ended.err, "warning")] == [
+        "labelled, reported",
+        "inside",
+    ]
+    assert "warning" not in floors.run("init --nodes plain").err
+
+
+@on_floors
+def test_first_drain_names_the_pods_that_it_evicts(floors: Floors) -> None:
+    add_node(floors, "desk-7", (CONSENT, "default"))
+    add_node(floors, "desk-8")
+    for name, node, owner, labels in (
+        ("bare", "desk-7", "", {}),
+        ("shop", "desk-7", "ReplicaSet", {}),
+        ("cni", "desk-7", "DaemonSet", {}),
+        ("upgrade", "desk-7", "Job", {DRAIN: "skip"}),
+        ("far", "tokyo-desk-1", "", {}),
+    ):
+        owners = [{"apiVersion": "apps/v1", "kind": owner, "name": "o", "uid": "u", "controller": True}]
+        metadata = {"name": name, "labels": labels, "ownerReferences": owners if owner else []}
+        spec = {"nodeName": node, "containers": [{"name": "c", "image": "i"}]}
+        floors.server.create("v1", "pods", {"metadata": metadata, "spec": spec}, "default")
+    said = floors.run(DESKS).err
+    assert "  desk-7 now has default/bare, default/shop; no controller replaces default/bare\n" in said
+    assert "  desk-8 now has none\n" in said
+    assert "begins with the apply: desk-7\n" in said
+    floors.server.authorizer = lambda _, asked: asked.resource != "pods"
+    assert "desk-8: its pods could not be read" in floors.run(DESKS).err
+
+
+@on_floors
 def test_like_copies_all_but_the_node_and_its_state(floors: Floors) -> None:
     add_node(floors, "desk-7")
     folder = floors.kubeconfig.parent
@@ -149,6 +190,8 @@ def test_options_of_the_other_source_are_refused(tmp_path: Path, subtests: pytes
         "SHEET --nodes a=b": "not both",
         "--nodes=": "'--nodes'",
         "--nodes a=(": "'--nodes'",
+        "--nodes desk-7 desk-8 desk-9": "put commas between the names: --nodes desk-7,desk-8",
+        "SHEET --cluster c --overwrite": "--overwrite does not work with SHEET",
         "--nodes a,,b": "'--nodes'",
         "--nodes a --rejoin tomorrow": "'--rejoin': 'tomorrow': write next-window",
         "--nodes a --rejoin 25h": "at most 24h",

@@ -1,20 +1,15 @@
-"""Make a machine of each plain Node, and say what these Nodes still need."""
+"""Make a machine of each plain Node."""
 
 import hashlib
 from collections.abc import Mapping, Sequence
 from typing import Any, Final
 
-import attrs
-
 from fivespot.core.api.allowed import AllowedGroups
-from fivespot.core.api.common import Metadata
 from fivespot.core.decision.observation import NodeView
-from fivespot.core.decision.plain_node import messages
-from fivespot.core.decision.plain_node.consent import refusal, why_never_lent
+from fivespot.core.decision.plain_node.consent import why_never_lent
 from fivespot.core.errors import FivespotError
-from fivespot.core.names import CLOSED_TAINT, CONSENT
-from fivespot.core.text import listed
 from fivespot.core.tools.fleet import Document, Fleet, Origin
+from fivespot.core.tools.inventory.existing import Addition
 from fivespot.core.tools.inventory.pattern import FleetPattern, with_value
 from fivespot.core.tools.linting.findings import Finding, Level, lint
 
@@ -43,17 +38,18 @@ def lendable(nodes: Sequence[NodeView]) -> tuple[list[NodeView], list[str]]:
     return [node for node in ordered if not why_never_lent(node)], [f"left out: {why}" for why in refused]
 
 
-def node_manifests(
-    nodes: Sequence[NodeView], pattern: FleetPattern, namespace: str
-) -> list[Mapping[str, Any]]:
-    """Return the providers and then the machines. Each names its namespace, since the consent does."""
+def node_manifests(nodes: Sequence[NodeView], pattern: FleetPattern, namespace: str) -> Addition:
+    """Return the providers, and a machine for each Node. Each names its namespace, since the consent does."""
     machines = [
         with_value(
             with_value(pattern.machine, "metadata.name", machine_name(node.name)), "spec.node.name", node.name
         )
         for node in nodes
     ]
-    return [with_value(body, "metadata.namespace", namespace) for body in (*pattern.providers, *machines)]
+    return Addition(
+        providers=[with_value(body, "metadata.namespace", namespace) for body in pattern.providers],
+        machines=[with_value(body, "metadata.namespace", namespace) for body in machines],
+    )
 
 
 def program_mistake(machine: Mapping[str, Any], allowed: AllowedGroups) -> Finding | None:
@@ -61,20 +57,3 @@ def program_mistake(machine: Mapping[str, Any], allowed: AllowedGroups) -> Findi
     findings = lint(Fleet.from_documents([Document(machine, Origin(file=""))], allowed=allowed))
     about = (it for it in findings if it.field.startswith("spec.killIfCommands"))
     return next((it for it in about if it.level is not Level.NOTE), None)
-
-
-def consent_notes(nodes: Sequence[NodeView], namespace: str) -> list[str]:
-    """Return what the Nodes need. The last line is the command for the consent, unless all have given it."""
-    flag = f"--register-with-taints={CLOSED_TAINT}:NoSchedule"
-    notes = [f"start each kubelet with {flag}, or a Node that registers anew is open"]
-    for node in nodes:
-        consenting = attrs.evolve(node, labels={**node.labels, CONSENT: namespace})
-        if refused := refusal(Metadata(name=machine_name(node.name), namespace=namespace), consenting):
-            notes.append(refused.message)
-    consents = {node.name: node.labels.get(CONSENT) for node in nodes}
-    if taken := [f"{name} ({other})" for name, other in consents.items() if other and other != namespace]:
-        notes.append(f"the next command takes these Nodes from another namespace: {listed(taken, 20)}")
-    if missing := [name for name, consent in consents.items() if consent != namespace]:
-        notes.append("5-Spot drains and closes a Node outside its hours, but only after this consent:")
-        notes.append(messages.consent_command(missing, namespace))
-    return notes

@@ -1,17 +1,19 @@
 """The machine and the schedules from which `5spot init` makes a fleet."""
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Final
 
 import attrs
 
+from fivespot.core import zones
 from fivespot.core.api.kinds import COMPOSITE, SCHEDULED_MACHINE, TIME_BASED
 from fivespot.core.errors import FivespotError
 from fivespot.core.names import CALENDAR, OVERRIDE_OF
 from fivespot.core.provider.composite import read_composite
 from fivespot.core.tools.fleet import DEFAULT_NAMESPACE, Fleet
 from fivespot.core.tools.inventory.columns import COLUMNS, HOST
+from fivespot.core.tools.inventory.spelling import as_name
 
 _SCHEDULE: Final = "out-of-hours"
 _STATE: Final = {"spec.killSwitch": False, "spec.enabled": True, f"{HOST}.providerID": ""}
@@ -104,6 +106,28 @@ def default_pattern(cluster: str | None, timezone: str) -> FleetPattern:
     )
 
 
+def beside_other_zone(
+    pattern: FleetPattern, stored: Iterable[Mapping[str, Any]]
+) -> tuple[FleetPattern, list[str]]:
+    """Return the default pattern, with another name for its schedule if the stored one has another zone.
+
+    Its machines would otherwise be lent during their owners' day. The note says so.
+    """
+    (schedule,) = pattern.providers
+    zone = schedule["spec"]["timezone"]
+    for each in stored:
+        if (each["kind"], each["metadata"]["name"]) != (TIME_BASED.name, _SCHEDULE):
+            continue
+        other = value_at(each, "spec", "timezone") or zones.DEFAULT
+        if zones.canonical(other) == zones.canonical(zone):
+            break
+        name = f"{_SCHEDULE}-{as_name(zone.replace('+', '-plus-'))}"
+        machine = with_value(pattern.machine, "spec.schedule.name", name)
+        note = f"the schedule is called {name}, because the cluster's {_SCHEDULE} has the time zone {other}"
+        return FleetPattern(machine, (with_value(schedule, "metadata.name", name),)), [note]
+    return pattern, []
+
+
 def pattern_in(
     documents: Sequence[Mapping[str, Any]], fleet: Fleet, file: str, *, for_nodes: bool = False
 ) -> FleetPattern:
@@ -120,7 +144,7 @@ def pattern_in(
         remedy = (
             "has no spec.node; with --nodes, --like needs a machine that has it"
             if for_nodes
-            else "has spec.node, so its copies need Nodes; replace the sheet with --nodes SELECTOR"
+            else "has spec.node, so its copies need Nodes; replace the sheet with --nodes NAME"
         )
         raise FivespotError(f"{file}: {machine['metadata']['name']} {remedy}")
     if not for_nodes and "address" not in machine["spec"]["infrastructureSpec"]["spec"]:

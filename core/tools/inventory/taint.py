@@ -53,6 +53,25 @@ def with_taint(machine: Mapping[str, Any]) -> Mapping[str, Any]:
     return with_value(machine, path, [*present, dict(_OBJECT) if kind == "KubeadmConfig" else TAINT])
 
 
+def taint_notes(machine: Mapping[str, Any]) -> list[str]:
+    """Return what the taint of a manifest, or its lack, means for pods."""
+    if not is_tainted(machine) and not is_registered(machine):
+        return ["with --taint, only pods that ask for lent machines run on them"]
+    notes = [
+        f"pods must tolerate {TAINT}; see docs/borrowers.md, or add this to their spec:",
+        f"  tolerations: [{{key: {LENT}, operator: Exists}}]",
+        "CoreDNS does not tolerate it, so keep one worker without taints in the cluster",
+    ]
+    # A plain Node gets its taints before it opens.
+    if not is_registered(machine) and not machine["spec"].get("node"):
+        kind = machine["spec"]["bootstrapSpec"]["kind"]
+        notes.append(
+            f"the {kind} lacks the taint, so a pod may come first; "
+            f"start the kubelet with --register-with-taints={TAINT}"
+        )
+    return notes
+
+
 def _k0s_arguments(arguments: list[Any]) -> list[Any]:
     """Add the taint to a flag's list, which has commas. The kubelet's own flag replaces `--taints` of k0s."""
     for flag in (_KUBELET_FLAG, "taints"):

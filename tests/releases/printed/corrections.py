@@ -128,4 +128,12 @@ CORRECTIONS = (
         "remove their toleration or `nodeName`,",
         "remove the toleration or `nodeName` of those that arrive,",
     ),
+    Correction(
+        "An apply replaced the schedule and the programs of these machines. --overwrite still prints them.",
+        "a92d013",
+        "init --nodes",
+        "(?s).+",
+        "",
+        status=1,
+    ),
 )

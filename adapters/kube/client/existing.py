@@ -1,0 +1,61 @@
+"""Reads the objects of a cluster that the manifests of `5spot init --nodes` could affect."""
+
+import asyncio
+import contextlib
+from collections.abc import Sequence
+from typing import Final
+
+from fivespot.adapters.kube.client.errors import Forbidden, KindNotServed, NotFound
+from fivespot.adapters.kube.client.fleet import MACHINES, resource_of
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import CRDS, Object, Resource
+from fivespot.core.api.kinds import COMPOSITE, kind_of
+from fivespot.core.errors import FivespotError
+from fivespot.core.names import PROVIDER_GROUP
+from fivespot.core.tools.inventory.existing import Existing, Manifest
+
+_SERVED_SECONDS: Final = 30
+"""The time that a server gets to serve a new CRD. One of several API servers waits five seconds."""
+_POLL_SECONDS: Final = 0.2
+
+
+async def read_existing(gateway: Gateway, namespace: str, providers: Sequence[Manifest]) -> Existing:
+    """Return the machines, the composites, and the providers of the same kinds as these.
+
+    Raises:
+        Forbidden: the user may not list the machines of the namespace, or one of these kinds.
+        FivespotError: another request failed, or a kind is defined but not served.
+    """
+    here = await _stored(gateway, MACHINES, namespace)
+    kinds = {each["kind"]: kind_of(each["apiVersion"], each["kind"]) for each in providers}
+    for name, ours in kinds.items():
+        with contextlib.suppress(KindNotServed):
+            resource = resource_of(ours) if ours else await gateway.resolve(PROVIDER_GROUP, name)
+            here += await _stored(gateway, resource, namespace)
+    if COMPOSITE.name not in kinds:
+        with contextlib.suppress(Forbidden):  # No composite is printed, so none is replaced.
+            here += await _stored(gateway, resource_of(COMPOSITE), namespace)
+    try:
+        elsewhere = await _stored(gateway, MACHINES, None, f"metadata.namespace!={namespace}")
+    except Forbidden:
+        return Existing(here=here, elsewhere=None)
+    return Existing(here=here, elsewhere=elsewhere)
+
+
+async def _stored(
+    gateway: Gateway, resource: Resource, namespace: str | None, fields: str | None = None
+) -> list[Object]:
+    """Return the objects; none without a CRD. Wait for a new CRD, or the next `kubectl apply` would fail."""
+    for _ in range(int(_SERVED_SECONDS / _POLL_SECONDS)):
+        with contextlib.suppress(NotFound):
+            listed = await gateway.list(resource, namespace, field_selector=fields)
+            return [{key: it for key, it in each.items() if key != "status"} for each in listed.each()]
+        try:
+            await gateway.get(CRDS, None, resource.label)
+        except (NotFound, Forbidden):
+            return []
+        await asyncio.sleep(_POLL_SECONDS)
+    raise FivespotError(
+        f"the cluster has the CRD {resource.label}, but does not serve its version {resource.version} after "
+        f"{_SERVED_SECONDS} s; see `kubectl describe crd {resource.label}`"
+    )

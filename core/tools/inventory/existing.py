@@ -1,0 +1,217 @@
+"""Which manifests of `5spot init --nodes` can be applied without a change to anything that the cluster has.
+
+An object that the cluster has exactly so is printed again: `kubectl apply` fails on an empty input.
+"""
+
+from collections import defaultdict
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any, Final, TypeAlias
+
+import attrs
+
+from fivespot.core.api.codec import decode, encode
+from fivespot.core.api.kinds import COMPOSITE, kind_of
+from fivespot.core.api.machine_spec import ScheduledMachineSpec
+from fivespot.core.decision.observation import NodeView
+from fivespot.core.errors import FivespotError, InvalidSpec
+from fivespot.core.names import CLAIMED_BY, CONSENT, MACHINE_KIND
+from fivespot.core.provider.composite import read_composite
+from fivespot.core.text import listed
+from fivespot.core.tools.inventory.pattern import value_at
+from fivespot.core.tools.views.apply_patch import last_applied
+
+Manifest: TypeAlias = Mapping[str, Any]
+_Key: TypeAlias = tuple[str, str]
+"""Kind and name."""
+_NAMED: Final = 20
+_OVERWRITE: Final = (
+    "--overwrite leaves nothing out: use it to replace these objects, or for a tool that prunes"
+)
+
+
+@attrs.frozen(kw_only=True)
+class Existing:
+    """The objects of a cluster that new machines could affect.
+
+    Attributes:
+        here: the machines and providers in the namespace of the new machines.
+        elsewhere: the machines of other namespaces; None if the user may not list them.
+    """
+
+    here: Sequence[Manifest] = ()
+    elsewhere: Sequence[Manifest] | None = ()
+
+
+@attrs.frozen(kw_only=True)
+class Addition:
+    """The manifests to print, and a note for each other one.
+
+    Attributes:
+        follows_stored: whether the machines depend on a provider that differs from the wanted one.
+    """
+
+    providers: Sequence[Manifest]
+    machines: Sequence[Manifest]
+    follows_stored: bool = False
+    notes: Sequence[str] = ()
+
+
+def addition(wanted: Addition, nodes: Sequence[NodeView], existing: Existing) -> Addition:
+    """Return the wanted manifests without those that harm an object. `nodes` has each machine's Node.
+
+    Raises:
+        FivespotError: no manifest is left, or a new provider would give other machines a schedule.
+    """
+    stored = {_key(each): each for each in existing.here}
+    by_node = defaultdict(list)
+    for each in (*existing.here, *(existing.elsewhere or ())):
+        by_node[value_at(each, "spec", "node", "name")].append(each)
+    machines, notes = [], []
+    for machine, node in zip(wanted.machines, nodes, strict=True):
+        if (same := stored.get(_key(machine))) is not None:
+            why = _differs(machine, same)
+        else:
+            why = _lent_by(machine, node, by_node[node.name], all_known=existing.elsewhere is not None)
+        if why:
+            notes.append(f"left out: {why}")
+        else:
+            machines.append(machine)
+    if len(notes) > _NAMED:
+        notes[_NAMED:] = [f"left out: {len(notes) - _NAMED} more"]
+    providers, kept = _providers(wanted, stored)
+    if machines:
+        notes += [f"left out, and followed as it is: {why}" for why in kept]
+    else:
+        providers = [each for each in providers if _key(each) in stored]
+    if not machines and not providers:
+        raise FivespotError("\n".join(["nothing to add, so nothing was printed", *notes, _OVERWRITE]))
+    _require_not_awaited(providers, machines, stored)
+    unchanged = {each["metadata"]["name"] for each in machines if _key(each) in stored}
+    notes += [_OVERWRITE] if notes else []
+    if unchanged:
+        notes.append(f"the cluster has these machines exactly so already: {listed(unchanged, _NAMED)}")
+    if existing.elsewhere is None and any(CONSENT not in node.labels for node in nodes):
+        notes.append(
+            "unknown: whether a machine of another namespace names these Nodes; you may not list them"
+        )
+    return Addition(providers=providers, machines=machines, follows_stored=bool(kept), notes=notes)
+
+
+def _providers(wanted: Addition, stored: Mapping[_Key, Manifest]) -> tuple[list[Manifest], list[str]]:
+    """Return the providers to print, and why others are not. A composite that stays needs no new members."""
+    unvisited = {_key(each): each for each in wanted.providers}
+    due, printed, kept = list(_references(wanted.machines[0])), set(), []
+    while due:
+        if (provider := unvisited.pop(key := due.pop(), None)) is None:
+            continue
+        if key in stored and (why := _differs(provider, stored[key])):
+            kept.append(why)
+        else:
+            printed.add(key)
+            due += _references(provider)
+    return [each for each in wanted.providers if _key(each) in printed], kept
+
+
+def _require_not_awaited(
+    providers: Sequence[Manifest], machines: Sequence[Manifest], stored: Mapping[_Key, Manifest]
+) -> None:
+    """Refuse a new provider that a stored object names. Its machines would begin to follow it."""
+    printed = {_key(each) for each in (*providers, *machines)}
+    new = printed - stored.keys()
+    for key, each in stored.items():
+        if key not in printed and (awaited := new.intersection(_references(each))):
+            raise FivespotError(
+                f"{_label(each)} names {' '.join(min(awaited))}, which does not exist, so it would follow "
+                f"the new one; nothing was printed. Create that schedule first, or run {_edit(each)}, or "
+                "accept this with --overwrite"
+            )
+
+
+def _differs(manifest: Manifest, stored: Manifest) -> str:
+    """Return why an apply of the manifest would not leave the stored object as it is; empty if it would."""
+    if stored["metadata"].get("deletionTimestamp"):
+        return f"{_label(stored)} is being deleted; run this command again when it is gone"
+    new, old = _spec(manifest), _spec(stored)
+    fields = [f"spec.{key}" for key in new.keys() | old.keys() if new.get(key) != old.get(key)]
+    # An apply keeps the labels and annotations that no apply has set, such as an override.
+    for field in ("labels", "annotations"):
+        wanted, has = _texts(manifest, field), _texts(stored, field)
+        applied = wanted.keys() | _texts(last_applied(stored), field).keys()
+        if any(wanted.get(key) != has.get(key) for key in applied):
+            fields.append(f"metadata.{field}")
+    if not fields:
+        return ""
+    if stored["kind"] == MACHINE_KIND and "spec.node" in fields:
+        return (
+            f"{_label(stored)} exists for another host, so Node {new['node']['name']} gets no machine; "
+            "choose another namespace with -n, or write a machine with another name"
+        )
+    zone = f" ({old['timezone']})" if old.get("timezone") else ""
+    return f"{_label(stored)}{zone} exists, and differs in {listed(fields, 5)}; to change it: {_edit(stored)}"
+
+
+def _lent_by(machine: Manifest, node: NodeView, naming: Sequence[Manifest], *, all_known: bool) -> str:
+    """Return why the Node belongs to another machine; empty if it does not."""
+    namespace, consent = machine["metadata"]["namespace"], node.labels.get(CONSENT)
+    for other in naming:
+        meta = other["metadata"]
+        # With a kubeconfig, the name may mean a Node of another cluster.
+        is_same = _cluster(other) == _cluster(machine) or node.annotations.get(CLAIMED_BY) == _name(other)
+        # A machine without the consent must not keep the namespace that has it from its Node.
+        if is_same and (meta["namespace"] == namespace or consent != namespace):
+            return f"Node {node.name} has {_label(other)} already; to change it: {_edit(other)}"
+    if not all_known and consent not in (None, namespace):
+        return (
+            f"Node {node.name} consents to the namespace {consent}, where a machine may lend it; "
+            "you may not list the machines of all namespaces"
+        )
+    return ""
+
+
+def _cluster(machine: Manifest) -> tuple[str, str] | None:
+    secret = value_at(machine, "spec", "kubeconfigSecretRef", "name")
+    return (machine["metadata"]["namespace"], secret) if secret else None
+
+
+def _references(body: Manifest) -> Iterator[_Key]:
+    if body["kind"] == MACHINE_KIND:
+        yield value_at(body, "spec", "schedule", "kind"), value_at(body, "spec", "schedule", "name")
+    elif body["kind"] == COMPOSITE.name:
+        try:
+            yield from ((each.kind, each.name) for each in read_composite(body.get("spec") or {}).references)
+        except InvalidSpec:  # it has no answer, whatever its members say
+            return
+
+
+def _spec(body: Manifest) -> Manifest:
+    """Return the spec in one spelling, whether or not a server has added its defaults."""
+    kind, spec = kind_of(body["apiVersion"], body["kind"]), body.get("spec") or {}
+    if kind is None:
+        return spec
+    try:
+        return encode(decode(spec, ScheduledMachineSpec if kind.name == MACHINE_KIND else kind.model))
+    except InvalidSpec:
+        return spec
+
+
+def _texts(body: object, field: str) -> Mapping[str, str]:
+    found = value_at(body, "metadata", field)
+    return found if isinstance(found, Mapping) else {}
+
+
+def _key(body: Manifest) -> _Key:
+    return body["kind"], body["metadata"]["name"]
+
+
+def _name(body: Manifest) -> str:
+    return f"{body['metadata']['namespace']}/{body['metadata']['name']}"
+
+
+def _label(body: Manifest) -> str:
+    return f"{body['kind']} {_name(body)}"
+
+
+def _edit(body: Manifest) -> str:
+    return (
+        f"kubectl edit {body['kind'].lower()} {body['metadata']['name']} -n {body['metadata']['namespace']}"
+    )

@@ -1,0 +1,158 @@
+"""`5spot init --nodes | kubectl apply -f -` changes nothing that the cluster has."""
+
+import json
+from pathlib import Path
+from typing import Any
+
+from anyio.from_thread import start_blocking_portal
+
+from fivespot.core.names import CLAIMED_BY, CONSENT, LAST_APPLIED
+from tests.cli.floors import Floors, on_floors, provider, reference
+from tests.cli.running import Ended, one_line, run, written
+from tests.cli.test_init_nodes import add_node, printed
+from tests.support.builders import changed
+from tests.support.desks import nights, plain_desk
+from tests.support.faultyapi import fake_api
+from tests.support.faultyapi.faults import Answer
+
+INIT = "init --nodes desk-7 --program steam --taint --rejoin next-window"
+HOURS = "out-of-hours"
+MACHINES = "scheduledmachines.5spot.finos.org"
+
+
+def names(ended: Ended) -> list[str]:
+    return [one["metadata"]["name"] for one in printed(ended)]
+
+
+def apply(floors: Floors, ended: Ended) -> None:
+    for body in printed(ended):
+        recorded = {**body["metadata"], "annotations": {LAST_APPLIED: json.dumps(body)}}
+        floors.add(recorded["namespace"], {**body, "metadata": recorded})
+
+
+def live(floors: Floors, name: str, resource: str = MACHINES) -> Any:
+    return floors.server.world.store.get(resource, ("default", name))
+
+
+@on_floors
+def test_second_run_prints_only_what_changes_nothing(floors: Floors) -> None:
+    add_node(floors, "desk-7")
+    first = floors.run(INIT)
+    apply(floors, first)
+    machine = live(floors, "desk-7")
+    machine["metadata"]["annotations"]["set-by"] = "hand"
+    machine["metadata"]["labels"] = {"set-by": "hand"}
+    machine["spec"] |= {"priority": 50, "enabled": True}
+    again = floors.run(INIT)
+    assert (again.status, again.out, "left out" in again.err) == (0, first.out, False)
+    assert again.err.endswith(f"{CONSENT}=default\n")
+    recorded = json.dumps({"metadata": {field: {"set-by": "hand"} for field in ("labels", "annotations")}})
+    for part, key, value, said in (
+        ("spec", "killIfCommands", ["java"], "differs in spec.killIfCommands; to change it: kubectl edit"),
+        ("spec", "killSwitch", True, "spec.killSwitch"),
+        ("spec", "node", {"name": "other"}, "exists for another host"),
+        (
+            "metadata",
+            "annotations",
+            {"set-by": "hand", LAST_APPLIED: recorded},
+            "annotations, metadata.labels",
+        ),
+        ("metadata", "deletionTimestamp", "2026-03-02T00:00:00Z", "is being deleted"),
+    ):
+        before, machine[part] = machine[part], {**machine[part], key: value}
+        ended = floors.run(INIT)
+        assert names(ended) == [HOURS], key
+        assert one_line(ended.err, "left out", "default/desk-7", said)
+        assert floors.run(INIT, "--overwrite").out == first.out
+        machine[part] = before
+
+
+@on_floors
+def test_new_machine_follows_the_stored_schedule(floors: Floors) -> None:
+    add_node(floors, "desk-7")
+    floors.add("default", nights(name=HOURS, timezone="US/Eastern"))
+    for ended in (floors.run(INIT), floors.run(INIT, "--timezone=America/New_York")):
+        assert [one["spec"]["schedule"]["name"] for one in printed(ended)] == [HOURS]
+        assert one_line(ended.err, "left out", "(US/Eastern)", f"kubectl edit timebasedspotschedule {HOURS}")
+        assert "nights and weekends" not in ended.err
+    assert names(floors.run(INIT, "-n", "tokyo")) == [HOURS, "desk-7"]
+    schedule, machine = printed(floors.run(INIT, "--timezone=Asia/Tokyo"))
+    assert schedule["metadata"]["name"] == machine["spec"]["schedule"]["name"] == f"{HOURS}-asia-tokyo"
+    floors.add("default", plain_desk("desk-7", "desk-7"))
+    nothing = floors.run(INIT)
+    assert (nothing.status, nothing.out, "nothing to add" in nothing.err) == (1, "", True)
+
+
+@on_floors
+def test_node_of_another_machine_is_left_out(floors: Floors) -> None:
+    remote = {"kubeconfigSecretRef": {"name": "far"}}
+    for node, namespace, consent, spec in (
+        ("renamed", "default", "default", {}),
+        ("foreign", "tokyo", "tokyo", {}),
+        ("pending", "tokyo", "", {}),
+        ("claimed", "tokyo", "tokyo", remote),
+        ("ours", "tokyo", "default", {}),
+        ("remote", "default", "default", remote),
+    ):
+        claim = {CLAIMED_BY: "tokyo/of-claimed"} if node == "claimed" else {}
+        add_node(floors, node, *([(CONSENT, consent)] if consent else []), annotations=claim)
+        floors.add(namespace, plain_desk(f"of-{node}", node, **spec))
+    ended = floors.run("init --nodes role=desk")
+    assert names(ended) == [HOURS, "ours", "remote"]
+    assert one_line(ended.err, "left out: Node foreign", "kubectl edit scheduledmachine of-foreign -n tokyo")
+    assert "kubectl label" not in ended.err
+    floors.server.authorizer = lambda _, asked: asked.resource == "nodes" or asked.namespace == "default"
+    tenant = floors.run("init --nodes role=desk")
+    assert names(tenant) == [HOURS, "ours", "pending", "remote"]
+    assert one_line(tenant.err, "unknown", "another namespace")
+
+
+@on_floors
+def test_like_replaces_no_member_of_a_composite(floors: Floors) -> None:
+    add_node(floors, "desk-7")
+    members = [reference("TimeBasedSpotSchedule", name) for name in ("nights", "lunch")]
+    either = provider("CompositeSpotSchedule", "either", anyOf=members)
+    pattern = plain_desk("desk-1", schedule=reference("CompositeSpotSchedule", "either"))
+    like = written(floors.kubeconfig.parent, either, nights(), nights(name="lunch"), pattern)
+    line = f"init --nodes desk-7 --like {like}"
+    assert sorted(names(floors.run(line, "-n", "tokyo"))) == ["desk-7", "either", "lunch"]
+    floors.add("default", changed(either, {"spec.anyOf": members[:1]}))
+    assert names(floors.run(line)) == ["desk-7"]
+
+
+@on_floors
+def test_no_schedule_is_made_for_a_machine_that_lacks_it(floors: Floors) -> None:
+    add_node(floors, "desk-7")
+    floors.add("default", printed(floors.run(INIT))[1])
+    assert names(floors.run(INIT)) == [HOURS, "desk-7"]  # the first apply has failed half way
+    floors.add("default", plain_desk("desk-1", schedule=reference("TimeBasedSpotSchedule", HOURS)))
+    ended = floors.run(INIT)
+    assert (ended.status, ended.out) == (1, "")
+    assert one_line(ended.err, "default/desk-1", HOURS, "does not exist")
+
+
+@on_floors
+def test_unreadable_objects_are_no_all_clear(floors: Floors) -> None:
+    add_node(floors, "desk-7")
+    for resource in ("scheduledmachines", "timebasedspotschedules"):
+        floors.server.authorizer = lambda _, asked, hidden=resource: asked.resource != hidden
+        ended = floors.run(INIT)
+        assert (ended.status, ended.out) == (1, "")
+        assert resource in ended.err
+        assert "--overwrite" in ended.err
+        assert names(floors.run(INIT, "--overwrite")) == [HOURS, "desk-7"]
+
+
+@on_floors
+def test_crd_that_is_not_served_yet_is_awaited(floors: Floors) -> None:
+    add_node(floors, "desk-7")
+    floors.add("default", nights(name=HOURS))
+    floors.server.faults.add(Answer(404), verb="list", resource="timebasedspotschedules", times=1)
+    assert names(floors.run(INIT)) == ["desk-7"]
+
+
+def test_cluster_without_crds_has_nothing_to_harm(tmp_path: Path) -> None:
+    with start_blocking_portal() as portal, portal.wrap_async_context_manager(fake_api()) as server:
+        server.create("v1", "nodes", {"metadata": {"name": "desk-7"}})
+        (kubeconfig := tmp_path / "kubeconfig").write_text(server.kubeconfig())
+        assert names(run(*INIT.split(), "--kubeconfig", kubeconfig)) == [HOURS, "desk-7"]
