@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 
 import click
 
+from fivespot.cli.commands.uninstall_nodes import clean_nodes
 from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
 from fivespot.cli.options.instants import SPAN
 from fivespot.cli.options.selection import require_one_scope, selection_options
@@ -27,6 +28,7 @@ from fivespot.core.tools.machine_changes import (
     secret_of,
     what_stays,
 )
+from fivespot.core.tools.node_cleanup import Cleanup, cleanup_notes
 from fivespot.core.tools.selection import Selection
 
 if TYPE_CHECKING:
@@ -39,6 +41,10 @@ _PATIENCE = 60
 _LEFT = """\
 To delete the rest of 5-Spot, with all schedules:
   kubectl delete -k deploy/    # after Helm, see docs/uninstalling.md"""
+_LEFT_OF_A_TRIAL = """\
+To delete the rest of a trial, with all schedules, stop the controller and run:
+  5spot manifests --trial | kubectl delete -f -    # for other installations, see docs/uninstalling.md"""
+_NO_CRD = "This cluster has no CRD of ScheduledMachine, so there are no machines to delete."
 _KEEP = "Keep 5-Spot and its CRDs: deleting them removes all remaining machines from their clusters."
 _START = "if none runs, start one: 5spot controller run"
 
@@ -46,6 +52,12 @@ _START = "if none runs, start one: 5spot controller run"
 @click.command("uninstall")
 @click.option(
     "--yes", is_flag=True, help="Delete the ScheduledMachines.  [default: only show what would happen]"
+)
+@click.option(
+    "--open-nodes",
+    is_flag=True,
+    help="Afterwards remove each taint, cordon, label and annotation of 5-Spot from the plain Nodes, "
+    "also their consent and their holds. Pods may then run there at any hour.  [default: they stay closed]",
 )
 @click.option(
     "--timeout",
@@ -58,7 +70,9 @@ _START = "if none runs, start one: 5spot controller run"
 @selection_options("all namespaces", labels=False)
 @output_option("table", "json")
 @cluster_and_user_options
-def command(yes: bool, timeout: timedelta, selection: Selection, output: str, cluster: ClusterAccess) -> None:
+def command(
+    yes: bool, open_nodes: bool, timeout: timedelta, selection: Selection, output: str, cluster: ClusterAccess
+) -> None:
     """Delete all ScheduledMachines, but leave their machines in the clusters, as `kubectl delete
     --cascade=orphan` does.
 
@@ -69,48 +83,79 @@ def command(yes: bool, timeout: timedelta, selection: Selection, output: str, cl
     host that has missed its reset, or may miss it.
 
     Machines with spec.node are different: they need a running controller, which drains and closes their
-    Nodes. The command waits for that, and prints the command that opens the Nodes.
+    Nodes. The command waits for that, and prints the command that opens the Nodes. With --open-nodes, it
+    opens them itself, also if their machines or the CRDs are gone already.
     """
     require_one_scope(selection)
 
-    async def uninstall() -> "tuple[list[Object], str]":
-        kind, namespace = SCHEDULED_MACHINE, selection.scope()
-        async with await cluster.connect(announce=True) as gateway:
-            resource = await gateway.resolve(kind.group, kind.name, kind.version)
-            machines = list((await gateway.list(resource, namespace)).each())
-            count = counted(len(machines), "ScheduledMachine")
-            # Before the deletion: it removes the conditions, also if the command fails afterwards.
-            for machine in machines:
-                if warning := reset_warning(machine) or node_warning(machine):
-                    click.echo(f"warning: {_name(machine)}: {one_line(warning)}", err=True)
-            if not yes:
-                summary = f"Nothing was changed. --yes deletes {count}; what stays is in the last column."
-                return machines, "\n".join([summary, *closed_node_notes(machines, None)])
-            with progress(f"deleting {count}"):
-                for machine in machines:
-                    await _release(gateway, resource, machine)
-                others = [each for each in machines if not plain_node(each)]
-                await _wait_for_collector(gateway, resource, namespace, others)
-            notes = await _wait_for_nodes(
-                gateway, resource, namespace, [*filter(plain_node, machines)], timeout
-            )
-            return machines, "\n".join([f"{count} deleted", *notes, await _next_step(gateway, resource)])
-
-    machines, summary = asyncio.run(uninstall())
-    rows = [(_name(machine), _phase(machine), what_stays(machine)) for machine in machines]
+    patience = timeout if yes else None
+    machines, cleanups, summary = asyncio.run(_uninstall(cluster, selection.scope(), patience, open_nodes))
+    rows = [(_name(each), _phase(each), what_stays(each, open_nodes=open_nodes)) for each in machines]
     if output == "json":
         entries = [
             {"machine": name, "phase": phase, "stays": stays, "warning": reset_warning(machine)}
             | ({"nodeReport": report} if (report := node_warning(machine)) else {})
             for (name, phase, stays), machine in zip(rows, machines, strict=True)
         ]
-        echo_json({"dryRun": not yes, "machines": entries})
+        nodes = [{"node": each.node, "removed": each.removed, "error": each.spared} for each in cleanups]
+        echo_json({"dryRun": not yes, "machines": entries} | ({"nodes": nodes} if open_nodes else {}))
     elif rows:
         click.echo("\n".join(columns([("MACHINE", "PHASE", "WHAT STAYS"), *rows])))
     click.echo(summary, err=output == "json")
+    if failures := [f"Node {each.node} is not opened: {each.spared}" for each in cleanups if each.spared]:
+        raise click.ClickException("\n".join([*failures, "Correct that, and run this command again"]))
 
 
-async def _next_step(gateway: "Gateway", resource: "Resource") -> str:
+async def _uninstall(
+    cluster: ClusterAccess, namespace: str | None, patience: timedelta | None, open_nodes: bool
+) -> "tuple[list[Object], list[Cleanup], str]":
+    """Return the machines, the changes to Nodes and a summary. Without `patience`, change nothing."""
+    from fivespot.adapters.kube.client.errors import KindNotServed  # noqa: PLC0415 - not for --help
+
+    kind, yes = SCHEDULED_MACHINE, patience is not None
+    async with await cluster.connect(announce=True) as gateway:
+        try:
+            resource = await gateway.resolve(kind.group, kind.name, kind.version)
+        except KindNotServed:
+            if not open_nodes:
+                raise
+            cleanups = await clean_nodes(gateway, namespace, None, dry_run=not yes)
+            return [], cleanups, "\n".join([_NO_CRD, *cleanup_notes(cleanups, (), done=yes)])
+        machines = list((await gateway.list(resource, namespace)).each())
+        count = counted(len(machines), "ScheduledMachine")
+        # Before the deletion: it removes the conditions, also if the command fails afterwards.
+        for machine in machines:
+            if warning := reset_warning(machine) or node_warning(machine):
+                click.echo(f"warning: {_name(machine)}: {one_line(warning)}", err=True)
+        # Also with --yes: a user who may not read Nodes learns that before the deletion.
+        cleanups = await clean_nodes(gateway, namespace, (), dry_run=True) if open_nodes else []
+        if patience is None:
+            summary = f"Nothing was changed. --yes deletes {count}; what stays is in the last column."
+            if open_nodes:
+                return (
+                    machines,
+                    cleanups,
+                    "\n".join([summary, *cleanup_notes(cleanups, machines, done=False)]),
+                )
+            return machines, [], "\n".join([summary, *closed_node_notes(machines, None)])
+        with progress(f"deleting {count}"):
+            for machine in machines:
+                await _release(gateway, resource, machine)
+            others = [each for each in machines if not plain_node(each)]
+            await _wait_for_collector(gateway, resource, namespace, others)
+        plain = [*filter(plain_node, machines)]
+        await _wait_for_nodes(gateway, resource, namespace, plain, patience, open_nodes=open_nodes)
+        if open_nodes:
+            again = list((await gateway.list(resource, namespace)).each())
+            cleanups = await clean_nodes(gateway, namespace, again, dry_run=False)
+            notes = cleanup_notes(cleanups, plain, done=True)
+        else:
+            notes = await _closed_nodes(gateway, plain)
+        rest = await _next_step(gateway, resource, _LEFT_OF_A_TRIAL if open_nodes else _LEFT)
+        return machines, cleanups, "\n".join([f"{count} deleted", *notes, rest])
+
+
+async def _next_step(gateway: "Gateway", resource: "Resource", advice: str) -> str:
     """Advise to delete the CRDs only if no namespace has a machine. GitOps may have created some again."""
     from fivespot.adapters.kube.client.errors import ApiError  # noqa: PLC0415 - not for --help
 
@@ -121,7 +166,7 @@ async def _next_step(gateway: "Gateway", resource: "Resource") -> str:
     if left:
         count = counted(len(left), "ScheduledMachine is", "ScheduledMachines are")
         return f"{_KEEP}\n{count} left in {listed(sorted(set(left)))}: kubectl get sm -A"
-    return _LEFT
+    return advice
 
 
 async def _release(gateway: "Gateway", resource: "Resource", machine: "Object") -> None:
@@ -166,29 +211,36 @@ async def _wait_for_nodes(
     namespace: str | None,
     machines: "Sequence[Object]",
     patience: timedelta,
-) -> list[str]:
-    """Wait until the controller has let these machines with `spec.node` go. Return notes on their Nodes.
+    *,
+    open_nodes: bool,
+) -> None:
+    """Wait until the controller has let these machines with `spec.node` go.
 
     Raises:
         click.ClickException: some still exist after this time.
     """
-    from fivespot.adapters.kube.client.errors import ApiError  # noqa: PLC0415 - not for --help
-    from fivespot.adapters.kube.client.resources import NODES  # noqa: PLC0415
-
     if not machines:
-        return []
+        return
     click.echo(f"Waiting for the controller to close {counted(len(machines), 'Node')}; {_START}", err=True)
     with progress("draining Nodes"):
         left = await _remaining(gateway, resource, namespace, machines, patience.total_seconds())
     if left:
         # The next run does not see the machines that are gone by then.
+        by_hand = open_command(sorted(set(map(plain_node, machines))))
         raise click.ClickException(
             f"these Nodes may still be open: {listed(sorted(map(plain_node, left)), 20)}\n"
             "A machine also stays while its closed Node has pods.\n"
             f"Only the controller closes them; {_START}. Otherwise see `5spot explain {_name(left[0])}`.\n"
-            "Do not delete the CRDs; run this command again. To open the Nodes for good after that:\n"
-            f"  {open_command(sorted(set(map(plain_node, machines))))}"
+            "Do not delete the CRDs; run this command again."
+            + ("" if open_nodes else f" To open the Nodes for good after that:\n  {by_hand}")
         )
+
+
+async def _closed_nodes(gateway: "Gateway", machines: "Sequence[Object]") -> list[str]:
+    """Return notes on the Nodes of deleted machines with `spec.node`."""
+    from fivespot.adapters.kube.client.errors import ApiError  # noqa: PLC0415 - not for --help
+    from fivespot.adapters.kube.client.resources import NODES  # noqa: PLC0415
+
     # The controller also lets a machine go whose Node it may not touch, so only the Node proves its state.
     try:
         found = () if all(map(secret_of, machines)) else (await gateway.list(NODES)).each()

@@ -175,9 +175,11 @@ def reset_warning(machine: Mapping[str, Any]) -> str:
     return messages.reset_at_risk("its removal has not finished", kind) if leaves else ""
 
 
-def what_stays(machine: Mapping[str, Any]) -> str:
+def what_stays(machine: Mapping[str, Any], *, open_nodes: bool = False) -> str:
     """Return which objects of a machine stay when its ScheduledMachine is deleted."""
     if name := plain_node(machine):
+        if open_nodes and not secret_of(machine):
+            return f"Node {name}" + (", drained and then opened" if _closes(machine) else "")
         return f"Node {name}, " + ("drained and closed" if _closes(machine) else "as it is, and maybe open")
     status = machine.get("status") or {}
     capi, node = status.get("machineRef"), status.get("nodeRef")

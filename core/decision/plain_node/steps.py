@@ -20,7 +20,7 @@ _Texts = Mapping[str, str | None]
 
 TAINT: Final = FoundTaint(key=names.CLOSED_TAINT, effect="NoSchedule")
 """A kubelet cannot remove a taint, but it can lift a cordon. NoExecute would ignore disruption budgets."""
-_OUR_EXCLUSION: Final = "5spot"
+OUR_EXCLUSION: Final = "5spot"
 """Kubernetes reads only the key of the label. This value tells ours from an administrator's."""
 
 
@@ -99,7 +99,7 @@ def leave(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
         labels={
             **NOT_LENT,
             names.AGENT_LABEL: None,
-            names.EXCLUDE_DISRUPTION: None if exclusion == _OUR_EXCLUSION else exclusion,
+            names.EXCLUDE_DISRUPTION: None if exclusion == OUR_EXCLUSION else exclusion,
         },
         annotations=dict.fromkeys(marks),
     )
@@ -141,7 +141,7 @@ def _change(
 ) -> tuple[ChangeNode, ...]:
     """Return the patch that gives the Node these values and the claim; none if it has them all."""
     # Desks that sleep would otherwise look like an outage of the network, and stop the failover of servers.
-    exclusion = node.labels.get(names.EXCLUDE_DISRUPTION, _OUR_EXCLUSION)
+    exclusion = node.labels.get(names.EXCLUDE_DISRUPTION, OUR_EXCLUSION)
     since = format_instant(context.lent_since) if context.lent_since is not None else None
     cordoned = _cordoned(context, node, step)
     # If a person has lifted our cordon, the mark goes, so that it claims no later one.

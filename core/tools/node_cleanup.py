@@ -1,0 +1,137 @@
+"""What `uninstall --open-nodes` removes from a plain Node, and which Nodes it spares.
+
+A Node is the stored object, because `NodeView` has only the keys that this release knows.
+"""
+
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any
+
+import attrs
+
+from fivespot.core import names
+from fivespot.core.decision.node.taints import applied_taints, plan_taints
+from fivespot.core.decision.observation import NodeView
+from fivespot.core.decision.plain_node import messages
+from fivespot.core.decision.plain_node.steps import OUR_EXCLUSION, has_our_cordon
+from fivespot.core.decision.reading.child_cluster import read_node
+from fivespot.core.decision.reading.fields import entries, part
+from fivespot.core.tools.machine_changes import plain_node, secret_of
+
+
+@attrs.frozen(kw_only=True)
+class Cleanup:
+    """The change to one Node.
+
+    Attributes:
+        removed: each thing that goes, such as `taint KEY:EFFECT`.
+        patch: a merge patch for this version of the Node.
+        spared: why the Node stays as it is; then nothing is removed.
+        cordoned: whether a cordon of somebody else stays.
+    """
+
+    node: str
+    removed: tuple[str, ...] = ()
+    patch: Mapping[str, Any] | None = None
+    spared: str = ""
+    cordoned: bool = False
+
+
+def cleanup_of(
+    document: Mapping[str, Any], namespace: str | None, machines: Iterable[Mapping[str, Any]] | None
+) -> Cleanup | None:
+    """Return the change to a Node; None if it has nothing of ours, or is not a plain Node of the namespace.
+
+    Args:
+        document: the Node.
+        namespace: None for all.
+        machines: those of the namespace that still exist; None if the cluster has no such kind.
+    """
+    node = read_node(document)
+    if node.annotations.get(names.NODE_MACHINE) or node.labels.get(names.K0SMOTRON_MACHINE):
+        return None
+    consent, claim = node.labels.get(names.CONSENT), node.annotations.get(names.CLAIMED_BY, "")
+    if namespace not in (None, consent or claim.partition("/")[0]):
+        return None
+    cleanup = _without_ours(document, node)
+    if not cleanup.removed:
+        return None
+    # A machine that loses its consent can no longer give the host back.
+    lenders = [
+        each["metadata"] for each in machines or () if plain_node(each) == node.name and not secret_of(each)
+    ]
+    if lenders:
+        key = f"{lenders[0]['namespace']}/{lenders[0]['name']}"
+        return Cleanup(node=node.name, spared=f"ScheduledMachine {key} exists again; remove it from Git")
+    if machines is None and consent and claim.startswith(f"{consent}/"):
+        return Cleanup(node=node.name, spared=f"in another cluster, {messages.claimed(node.name, claim)}")
+    return cleanup
+
+
+def _is_ours(key: str) -> bool:
+    """Whether the prefix of a key is our domain, or a subdomain of it."""
+    prefix, slash, _ = key.partition("/")
+    return bool(slash) and f".{prefix}".endswith(f".{names.MACHINE_GROUP}")
+
+
+def _without_ours(document: Mapping[str, Any], node: NodeView) -> Cleanup:
+    meta = part(document, "metadata")
+    labels = [
+        key
+        for key, value in part(meta, "labels").items()
+        if _is_ours(key) or key == names.CONSENT or (key, value) == (names.EXCLUDE_DISRUPTION, OUR_EXCLUSION)
+    ]
+    annotations = [key for key in part(meta, "annotations") if _is_ours(key)]
+    # The keys of `nodeTaints` are the user's, so only the record on the Node tells that we have set them.
+    foreign = plan_taints((), node.taints, applied_taints(node.annotations)).taints
+    ours = [taint for taint in node.taints if _is_ours(taint.key) or taint not in foreign]
+    stored = zip(entries(part(document, "spec"), "taints"), node.taints, strict=True)
+    spec: dict[str, Any] = {}
+    if ours:
+        spec["taints"] = [entry for entry, taint in stored if taint not in ours] or None
+    if cordon := has_our_cordon(node):
+        spec["unschedulable"] = None
+    return Cleanup(
+        node=node.name,
+        removed=(
+            *(f"taint {taint.key}:{taint.effect}" for taint in ours),
+            *(["cordon"] if cordon else []),
+            *(f"label {key}" for key in sorted(labels)),
+            *(f"annotation {key}" for key in sorted(annotations)),
+        ),
+        patch={
+            "metadata": {
+                "resourceVersion": node.resource_version,
+                "labels": dict.fromkeys(labels),
+                "annotations": dict.fromkeys(annotations),
+            },
+            "spec": spec,
+        },
+        cordoned=node.unschedulable and not cordon,
+    )
+
+
+def cleanup_notes(
+    cleanups: Sequence[Cleanup], machines: Iterable[Mapping[str, Any]], *, done: bool
+) -> list[str]:
+    """Return what was, or would be, removed from the Nodes, and what is left to do for deleted machines."""
+    notes = []
+    for each in cleanups:
+        if each.removed:
+            notes.append(f"{'Removed' if done else '--yes removes'} from Node {each.node}:")
+            notes += [f"  {thing}" for thing in each.removed]
+        if each.cordoned:
+            notes.append(f"  It keeps a cordon that is not ours; to lift it: kubectl uncordon {each.node}")
+    if notes:
+        notes.append(
+            f"Pods may {'now' if done else 'then'} run on these Nodes at any hour, "
+            "and nothing ends them for the owner."
+        )
+    elif not cleanups:
+        notes.append("There is nothing to remove from the plain Nodes of this cluster.")
+    remote = {secret_of(each) for each in machines if plain_node(each)} - {""}
+    return notes + [
+        f"The Nodes of the cluster in Secret {secret} stay closed. To open them, run this against that "
+        "cluster, then add --yes:\n"
+        f"  5spot uninstall --open-nodes -n {secret.partition('/')[0]} --context CONTEXT"
+        for secret in sorted(remote)
+    ]
