@@ -42,6 +42,7 @@ COMMANDS = {
     "controller": Lazy("fivespot.cli.commands.controller:command", "Run the machine controller."),
     "provider": Lazy("fivespot.cli.commands.provider:command", "Run the controllers of the schedule kinds."),
     "manifests": Lazy("fivespot.cli.commands.manifests:command", "Print the installation, as YAML."),
+    "systemd": Lazy("fivespot.cli.commands.systemd:command", "Print the files for a controller on a server."),
     "crds": Lazy("fivespot.cli.commands.crds:command", "Print the CustomResourceDefinitions, as YAML."),
     "docs": Lazy("fivespot.cli.commands.docs:command", "Print reference pages."),
 }

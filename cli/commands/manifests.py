@@ -11,6 +11,7 @@ from fivespot.cli.output import echo_json_list, output_option
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.api.kinds import crd, kinds
 from fivespot.core.tools.installation import configured, for_trial
+from fivespot.core.tools.systemd import for_systemd
 
 _AGENT_FOLDERS = {"service": "node-agent", "pod": "node-agent-pod"}
 _IMAGE = re.compile(
@@ -27,13 +28,19 @@ _IMAGE = re.compile(
     "--image",
     metavar="IMAGE",
     help="The image of 5-Spot in your registry, with a tag or a digest.  "
-    "[default: none; required without --trial]",
+    "[default: none; required without --trial and --systemd]",
 )
 @click.option(
     "--trial",
     is_flag=True,
     help="Print only the CRDs, the namespace and the admission policies, for a controller in your terminal.  "
     "[default: no]",
+)
+@click.option(
+    "--systemd",
+    is_flag=True,
+    help="Print no pods, but the permissions and a token for a controller on a server: "
+    "see `5spot systemd`.  [default: no]",
 )
 @click.option(
     "--lend-nodes",
@@ -53,6 +60,7 @@ def command(
     *,
     image: str | None,
     trial: bool,
+    systemd: bool,
     lend_nodes: bool,
     node_agent: str | None,
     output: str,
@@ -66,9 +74,11 @@ def command(
     if trial and (image is not None or lend_nodes or node_agent):
         message = "--trial prints no pods and no permissions: remove --image, --lend-nodes and --node-agent"
         raise click.UsageError(message)
+    if systemd and (image is not None or trial or node_agent):
+        raise click.UsageError("--systemd prints no pods: remove --image, --trial and --node-agent")
     if lend_nodes and node_agent:
         raise click.UsageError("--lend-nodes is for the controller: run the command again for --node-agent")
-    if image is None and not trial:
+    if image is None and not (trial or systemd):
         raise click.MissingParameter(param_hint="'--image'", param_type="option")
     if image is not None and not _IMAGE.fullmatch(image):
         message = f"{image!r} is not the name of an image: write REGISTRY/NAME:TAG, with NAME in lower case"
@@ -79,7 +89,9 @@ def command(
         objects = [*map(crd, kinds(allowed)), *shipped_objects("controller"), *shipped_objects("providers")]
     if lend_nodes:
         objects += shipped_objects("own-cluster")
-    documents = for_trial(objects) if image is None else [configured(it, image, allowed) for it in objects]
+    documents = [configured(each, image or "", allowed) for each in objects]
+    if image is None:
+        documents = for_trial(documents) if trial else for_systemd(documents)
     if output == "json":
         echo_json_list(documents)
     else:

@@ -21,7 +21,8 @@ commonAnnotations: {}
 kubeconfigSecrets: {}
 
 # For machines with spec.node. The controller may then change every Node and delete every pod of its own cluster.
-lendNodes: false
+# true, false, or auto: only if a machine names a Node that consents at the installation or upgrade, as after a trial.
+lendNodes: auto
 
 # The API groups whose kinds machines may use. They go into the CRD, the ClusterRole and the flags of the controller.
 apiGroups:

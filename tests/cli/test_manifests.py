@@ -1,6 +1,7 @@
 """`5spot manifests`. tests/packaging/test_chart.py compares its output with kustomize and Helm."""
 
 import json
+from typing import Any
 
 import pytest
 
@@ -27,6 +28,24 @@ def test_trial_has_no_pod_and_no_permission() -> None:
     assert kinds == {"CustomResourceDefinition", "Namespace", policy, f"{policy}Binding"}
 
 
+def test_service_has_the_roles_of_the_pods_and_no_pod() -> None:
+    def printed(*options: str) -> dict[tuple[str, str], Any]:
+        line = ("manifests", *options, "--lend-nodes", "--bootstrap-group", "example.com", "-o", "json")
+        return {
+            (each["kind"], each["metadata"]["name"]): each for each in json.loads(run(*line).out)["items"]
+        }
+
+    service, pods = printed("--systemd"), printed("--image", "a")
+    assert service.keys() - pods.keys() == {("Secret", "5spot-controller-token")}
+    of_pods = {"Deployment", "NetworkPolicy", "PodDisruptionBudget", "Service", "ServiceAccount"}
+    assert {kind for kind, _ in pods.keys() - service.keys()} == of_pods
+    for key in service.keys() & pods.keys():
+        assert service[key] | {"subjects": []} == pods[key] | {"subjects": []}
+    assert {who["name"] for each in service.values() for who in each.get("subjects", ())} == {
+        "5spot-controller"
+    }
+
+
 @pytest.mark.parametrize(
     "options",
     [
@@ -35,6 +54,9 @@ def test_trial_has_no_pod_and_no_permission() -> None:
         "--trial --image a",
         "--trial --lend-nodes",
         "--trial --node-agent pod",
+        "--systemd --trial",
+        "--systemd --image a",
+        "--systemd --node-agent pod",
         "--image a --lend-nodes --node-agent pod",
     ],
 )

@@ -1,4 +1,4 @@
-{{- if and .Values.controller.enabled .Values.lendNodes -}}
+{{- if include "5spot.lendsNodes" . -}}
   {{- range include "5spot.folder" (list . "own-cluster") | fromJsonArray -}}
     {{- include "5spot.print" (list $ .) -}}
   {{- end -}}

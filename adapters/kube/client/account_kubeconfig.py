@@ -1,0 +1,76 @@
+"""A kubeconfig with the token of the controller's ServiceAccount, for a controller outside the cluster."""
+
+import asyncio
+import base64
+import tempfile
+from typing import Final
+
+import yaml
+
+from fivespot.adapters.kube.client.config.context import Context
+from fivespot.adapters.kube.client.errors import ApiError, NotFound
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import SECRETS
+from fivespot.adapters.kube.client.service_account import single_context
+from fivespot.core.api.kinds import SCHEDULED_MACHINE
+from fivespot.core.errors import FivespotError
+from fivespot.core.names import CONTROLLER_TOKEN, SYSTEM_NAMESPACE
+
+_SECRET: Final = f"Secret {SYSTEM_NAMESPACE}/{CONTROLLER_TOKEN}"
+_PATIENCE: Final = 30
+"""Seconds in which Kubernetes has to write the token into a new Secret. It takes less than one."""
+
+
+async def account_kubeconfig(gateway: Gateway, context: Context) -> str:
+    """Return a kubeconfig that the server has accepted. It has the cluster of `context`, but not its user.
+
+    Raises:
+        FivespotError: there is no token, or the server at this address refuses it.
+    """
+    data = await _token_data(gateway)
+    # A token that never expires must not go to a server that is not verified.
+    authority = (
+        data.get("ca.crt") if context.insecure else base64.b64encode(context.authority.content).decode()
+    )
+    cluster = {
+        "server": context.server,
+        "certificate-authority-data": authority,
+        "tls-server-name": context.tls_server_name,
+        "proxy-url": context.proxy,
+    }
+    user = {"token": base64.b64decode(data["token"]).decode()}
+    text = yaml.safe_dump(single_context({key: value for key, value in cluster.items() if value}, user))
+    await _try(text, context.server)
+    return text
+
+
+async def _token_data(gateway: Gateway) -> dict[str, str]:
+    for _ in range(_PATIENCE):
+        try:
+            data: dict[str, str] = (await gateway.get(SECRETS, SYSTEM_NAMESPACE, CONTROLLER_TOKEN)).get(
+                "data"
+            ) or {}
+        except NotFound:
+            remedy = "5spot manifests --systemd --lend-nodes | kubectl apply -f -"
+            raise FivespotError(f"{_SECRET} does not exist; to create it: {remedy}") from None
+        if data.get("token"):
+            return data
+        await asyncio.sleep(1)
+    raise FivespotError(
+        f"{_SECRET} has no token after {_PATIENCE} s; check that kube-controller-manager runs"
+    )
+
+
+async def _try(text: str, server: str) -> None:
+    """Fail now, and not in the service: a proxy with its own logins refuses the tokens of the cluster."""
+    with tempfile.NamedTemporaryFile("w") as file:
+        file.write(text)
+        file.flush()
+        try:
+            async with await Gateway.connect(kubeconfig=file.name) as gateway:
+                await gateway.resolve(SCHEDULED_MACHINE.group, SCHEDULED_MACHINE.name)
+        except ApiError as error:
+            raise FivespotError(
+                f"the token of {_SECRET} does not work at {server}: {error.message}; "
+                "choose a --context with the address of the API server itself"
+            ) from error

@@ -1,0 +1,72 @@
+"""The controller as a systemd service of a server: its unit, and its objects in the cluster (ADR/0064)."""
+
+from collections.abc import Sequence
+from typing import Any, Final
+
+from fivespot.core.names import CONTROLLER_ACCOUNT, CONTROLLER_TOKEN, SYSTEM_NAMESPACE
+from fivespot.core.tools.installation import for_trial
+
+UNIT: Final = """\
+# Printed by `5spot systemd unit`. Add options in a drop-in: systemctl edit 5spot-controller
+[Unit]
+Description=5-Spot controller: lends machines to a Kubernetes cluster
+Wants=network-online.target
+After=network-online.target time-sync.target
+# The controller also ends if the API server is down at its start, for however long.
+StartLimitIntervalSec=0
+
+[Service]
+Type=exec
+# Only root may read the file. systemd gives the service a copy.
+LoadCredential=kubeconfig:/etc/5spot-controller.kubeconfig
+# Root owns this virtual environment.
+ExecStart=/opt/5spot/bin/5spot controller run --with-providers \\
+    --log-format text --kubeconfig ${CREDENTIALS_DIRECTORY}/kubeconfig
+Restart=always
+RestartSec=5
+
+# This also makes the file system read-only, and gives the service its own /tmp.
+DynamicUser=yes
+CapabilityBoundingSet=
+ProtectHome=yes
+PrivateDevices=yes
+ProtectClock=yes
+ProtectControlGroups=yes
+ProtectKernelLogs=yes
+ProtectKernelModules=yes
+ProtectKernelTunables=yes
+RestrictAddressFamilies=AF_INET AF_INET6 AF_NETLINK AF_UNIX
+RestrictNamespaces=yes
+LockPersonality=yes
+SystemCallArchitectures=native
+SystemCallFilter=@system-service
+SystemCallErrorNumber=EPERM
+
+[Install]
+WantedBy=multi-user.target
+"""
+
+_ACCOUNT: Final = {"name": CONTROLLER_ACCOUNT, "namespace": SYSTEM_NAMESPACE}
+
+
+def for_systemd(manifests: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:
+    """Return the objects of a trial, all roles for the controller's account, and a Secret for its token.
+
+    One process does the work of the controller and of the providers, so one account has the roles of both.
+    """
+    objects = for_trial(manifests)
+    for manifest in manifests:
+        kind = manifest["kind"]
+        if kind in ("Role", "ClusterRole") or (kind == "ServiceAccount" and manifest["metadata"] == _ACCOUNT):
+            objects.append(manifest)
+        elif kind in ("RoleBinding", "ClusterRoleBinding"):
+            objects.append(manifest | {"subjects": [{"kind": "ServiceAccount", **_ACCOUNT}]})
+    # Unlike that of `kubectl create token`, this token does not expire. Kubernetes invalidates an unused one
+    # only if the ServiceAccount lists its Secret.
+    metadata = {
+        "name": CONTROLLER_TOKEN,
+        "namespace": SYSTEM_NAMESPACE,
+        "annotations": {"kubernetes.io/service-account.name": CONTROLLER_ACCOUNT},
+    }
+    kind = "kubernetes.io/service-account-token"
+    return [*objects, {"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "type": kind}]

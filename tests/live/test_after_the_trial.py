@@ -1,0 +1,245 @@
+"""The commands of docs/trial.md, typed for the installed wheel against a real control plane.
+
+The desk is only a Node object: the test writes its agent's heartbeat. test_plain_node.py has a real desk.
+The server is a container with systemd, which `sudo` enters. Its /opt/5spot is a copy of the installed wheel.
+"""
+
+import json
+import shutil
+import signal
+import sys
+from collections.abc import Iterator
+from datetime import UTC, datetime
+from pathlib import Path
+from typing import Any
+
+import attrs
+import pytest
+import yaml
+
+from fivespot.core import names
+from fivespot.core.agent.heartbeat import file_digest, heartbeat
+from tests.docs import pages, sections
+from tests.live import product
+from tests.live.installed import ACCOUNTS
+from tests.live.product import ROOT, Process
+from tests.support.controlplane.commands import DEFAULT_CONTROLLERS
+from tests.support.controlplane.controlplane import ControlPlane
+from tests.support.controlplane.pytest_plugin import StartControlPlane
+from tests.support.controlplane.waiting import wait_until
+from tests.support.nodeagent.systemd_host import SystemdHost
+from tests.support.shipped import output_of
+
+DESK = "desk-7"
+TRIAL = "5spot manifests --trial | kubectl apply -f -"
+MACHINE = {
+    "apiVersion": names.MACHINE_API_VERSION,
+    "kind": names.MACHINE_KIND,
+    "metadata": {"name": DESK},
+    "spec": {
+        "node": {"name": DESK},
+        "schedule": {
+            "apiVersion": f"{names.PROVIDER_GROUP}/{names.PROVIDER_VERSION}",
+            "kind": "TimeBasedSpotSchedule",
+            "name": "nights",
+        },
+        "killIfCommands": ["steam"],
+        "nodeTaints": [{"key": names.LENT, "value": names.LENT_VALUE, "effect": "NoSchedule"}],
+    },
+}
+
+
+def commands(heading: str) -> list[str]:
+    return sections.script("trial.md", heading)[-1].splitlines()
+
+
+@attrs.frozen
+class Trial:
+    """A cluster with a desk, and its administrator's shell."""
+
+    plane: ControlPlane
+    folder: Path
+    environment: dict[str, str]
+
+    def type(self, *lines: str) -> str:
+        script = "\n".join(lines).replace("/opt/5spot/bin/5spot ", "5spot ")
+        return output_of("bash", "-euo", "pipefail", "-c", script, cwd=self.folder, env=self.environment)
+
+    def get(self, *what: str) -> Any:
+        return json.loads(self.plane.kubectl("get", *what, "-o", "json"))
+
+    def begin(self) -> None:
+        """Do what the README does to the cluster, by day. The consent is left to the test."""
+        self.type(TRIAL)
+        self.plane.wait_for_definitions()
+        objects = yaml.safe_dump_all([product.closed_now("default"), MACHINE])
+        self.plane.kubectl("apply", "-f", "-", input=objects)
+
+    def consent(self, namespace: str = "default") -> None:
+        self.plane.kubectl("label", "node", DESK, "--overwrite", f"{names.CONSENT}={namespace}")
+
+    def reach(self, phase: str) -> None:
+        """Wait for a phase, and check that the Node is open only in Active."""
+
+        def reached() -> bool:
+            config = ("configmap", f"{names.AGENT_CONFIG_PREFIX}{DESK}", "-n", names.SYSTEM_NAMESPACE)
+            if phase == "Active" and (text := self.plane.kubectl("get", *config, "-o", "json", check=False)):
+                digest = file_digest(json.loads(text)["data"][names.AGENT_CONFIG_KEY])
+                beat = f"{names.AGENT_HEARTBEAT}={heartbeat(digest, datetime.now(UTC))}"
+                self.plane.kubectl("annotate", "node", DESK, "--overwrite", beat)
+            return self.get("sm", DESK).get("status", {}).get("phase") == phase
+
+        wait_until(reached, seconds=120, what=f"the phase {phase}", every=0.2)
+        assert (names.CLOSED_TAINT in str(self.get("node", DESK)["spec"])) is (phase != "Active")
+
+    def may(self, question: str) -> bool:
+        """Whether the controller's ServiceAccount has a permission."""
+        asked = ("auth", "can-i", *question.split(), f"--as={ACCOUNTS[0]}")
+        return self.plane.kubectl(*asked, check=False).strip() == "yes"
+
+    def left(self) -> list[str]:
+        """Return each line about 5-Spot in the Node, and in the names of other objects."""
+        kinds = "crd,namespace,lease,configmap,secret,serviceaccount,role,rolebinding,clusterrole"
+        kinds += ",clusterrolebinding,validatingadmissionpolicy,validatingadmissionpolicybinding"
+        found = self.plane.kubectl("get", kinds, "-A") + self.plane.kubectl("get", "node", "-o", "yaml")
+        return [line for line in found.splitlines() if "5spot" in line or "unschedulable" in line]
+
+
+@pytest.fixture(scope="module")
+def trial(
+    start_control_plane: StartControlPlane,
+    control_plane_programs: Path,
+    installed_wheel: Path,
+    tmp_path_factory: pytest.TempPathFactory,
+) -> Iterator[Trial]:
+    folder = tmp_path_factory.mktemp("trial")
+    (folder / "deploy").symlink_to(ROOT / "deploy")
+    # The desk has no kubelet, and has to stay Ready.
+    controllers = [name for name in DEFAULT_CONTROLLERS if name != "node-lifecycle-controller"]
+    with start_control_plane(controllers=controllers) as plane:
+        status = {"conditions": [{"type": "Ready", "status": "True"}]}
+        node = {"apiVersion": "v1", "kind": "Node", "metadata": {"name": DESK}, "status": status}
+        plane.kubectl("create", "-f", "-", input=json.dumps(node))
+        plane.kubectl("taint", "node", DESK, "node.kubernetes.io/not-ready-")
+        environment = sections.environment_with(folder, installed_wheel, control_plane_programs.resolve())
+        environment |= {"KUBECONFIG": str(plane.admin_kubeconfig), "HOME": str(folder), "PYTHONPATH": ""}
+        yield Trial(plane, folder, environment)
+
+
+@pytest.fixture
+def server(start_systemd: type[SystemdHost], trial: Trial, installed_wheel: Path) -> Iterator[SystemdHost]:
+    """A host on which the first command of the section has run. It has no index of packages."""
+    with start_systemd() as host:
+        host.run("/usr/bin/python3", "-m", "venv", "--without-pip", "/opt/5spot")
+        packages = f"lib/python3.{sys.version_info.minor}/site-packages"
+        if not (host.root / "opt/5spot" / packages).exists():
+            pytest.skip("/usr/bin/python3 is another version than the Python of the tests")
+        extras = shutil.ignore_patterns("numpy*", "pandas*", "exchange_calendars*")
+        shutil.copytree(
+            installed_wheel.parent / packages,
+            host.root / "opt/5spot" / packages,
+            ignore=extras,
+            dirs_exist_ok=True,
+        )
+        entry = (installed_wheel / "5spot").read_text().partition("\n")[2]
+        for file, text in (
+            (host.root / "opt/5spot/bin/5spot", f"#!/opt/5spot/bin/python\n{entry}"),
+            (trial.folder / "sudo", f'#!/bin/sh\nexec nsenter --target={host.pid} --all -- "$@"\n'),
+        ):
+            file.write_text(text)
+            file.chmod(0o755)
+        host.run("mkdir", "-p", "/etc/systemd/system")
+        try:
+            yield host
+        finally:
+            print(journal(host))
+
+
+def journal(host: SystemdHost) -> str:
+    return host.run("journalctl", "-u", "5spot-controller", check=False)
+
+
+def check_confinement(trial: Trial, server: SystemdHost) -> None:
+    assert server.run("sh", "-c", "systemd-analyze verify 5spot-controller.service 2>&1") == ""
+    pid = server.run("systemctl", "show", "--value", "--property=MainPID", "5spot-controller").strip()
+    status = dict(line.split(":", 1) for line in server.run("cat", f"/proc/{pid}/status").splitlines())
+    assert ("0" in status["Uid"].split(), int(status["CapEff"], 16)) == (False, 0)
+    kubeconfig = server.root / "etc/5spot-controller.kubeconfig"
+    assert list(yaml.safe_load(kubeconfig.read_text())["users"][0]["user"]) == ["token"]
+    assert ACCOUNTS[0] in trial.plane.kubectl("auth", "whoami", kubeconfig=kubeconfig)
+    refused = (
+        "get secrets -n 5spot-system",
+        "get secrets",
+        "create pods",
+        "delete nodes",
+        "create rolebindings",
+    )
+    assert not any(map(trial.may, refused))
+
+
+def test_service_takes_over_and_leaves_nothing(trial: Trial, server: SystemdHost) -> None:
+    trial.begin()
+    trial.consent()
+    run = ("bash", "-c", "exec 5spot controller run --with-providers")
+    terminal = Process(run, trial.folder / "terminal.log", trial.environment)
+    terminal.start()
+    try:
+        trial.reach("Inactive")
+        trial.type(*commands("Keep it on a server")[1:])
+        wait_until(lambda: journal(server).count("standby") >= 2, seconds=120, what="both Leases are seen")
+        terminal.popen.send_signal(signal.SIGINT)
+        assert terminal.popen.wait(timeout=240) == 0
+    finally:
+        terminal.stop()
+    check_confinement(trial, server)
+
+    (trial.folder / "first-pod.yaml").write_text(*sections.blocks("trial.md", "Run a first pod", "yaml"))
+    *first_pod, clear, release = commands("Run a first pod")
+    trial.type(*first_pod)
+    trial.reach("Active")
+    # There is no scheduler.
+    binding = {"kind": "Binding", "apiVersion": "v1", "metadata": {"name": "first"}, "target": {"name": DESK}}
+    trial.plane.kubectl("create", "-f", "-", input=json.dumps(binding))
+    trial.type(f"5spot reclaim request {DESK}")
+    wait_until(
+        lambda: trial.get("pod", "first")["metadata"].get("deletionGracePeriodSeconds") == 1,
+        seconds=60,
+        what="the reclaim ends the pod",
+    )
+    trial.plane.kubectl("delete", "pod", "first", "--force")
+    trial.reach("Disabled")
+    trial.type(clear, release)
+    # The evening and the morning need the providers' permissions.
+    for schedule, phase in ((product.open_now, "Active"), (product.closed_now, "Inactive")):
+        trial.plane.kubectl("apply", "-f", "-", input=json.dumps(schedule("default")))
+        trial.reach(phase)
+
+    requests = [each for each in trial.plane.audit_events() if each["user"].get("username") == ACCOUNTS[0]]
+    assert [each["requestURI"] for each in requests if each["responseStatus"]["code"] == 403] == []
+    trial.type(commands("Remove it")[1], *commands("Remove the service"))
+    assert (trial.left(), server.run("find", "/etc", "/opt", "-name", "*5spot*")) == ([], "")
+
+
+@pytest.mark.parametrize("version", ["helm3", "tools"], ids=["helm3", "helm4"])
+def test_helm_takes_over_and_may_lend_the_desk(trial: Trial, tools: Path, version: str) -> None:
+    helm = f"PATH={tools.parents[1] / version / 'bin'}:$PATH"
+    (install,) = (line for line in pages.commands((ROOT / "README.md").read_text()) if "helm install" in line)
+    (of_the_page,) = commands("Keep it with Helm")
+    assert of_the_page.split() == [*install.split(), "--set", "lendNodes=true"]
+    trial.begin()
+    trial.consent()
+    uids = ("crd,sm,tbss,validatingadmissionpolicy", "-o", "jsonpath={.items[*].metadata.uid}")
+    before = trial.plane.kubectl("get", *uids)
+    try:
+        assert "It lends Nodes of this cluster" in trial.type(helm, install)
+        product.wait_until_allowed(trial.plane, ACCOUNTS[0], "patch", "nodes")
+        assert trial.plane.kubectl("get", *uids) == before
+        assert "restricted" in trial.get("namespace", names.SYSTEM_NAMESPACE)["metadata"]["labels"].values()
+
+        # A machine alone gets the controller no permission.
+        trial.consent("lab")
+        trial.type(helm, install.replace("helm install", "helm upgrade"))
+        assert "lends-nodes" not in trial.plane.kubectl("get", "clusterroles", "-o", "name")
+    finally:
+        trial.type(helm, "helm uninstall 5spot -n 5spot-system --ignore-not-found")
+        trial.type("5spot crds | kubectl delete -f -")
