@@ -40,7 +40,8 @@ class BootClock(SystemClock):
 
     def monotonic(self) -> float:
         """Return the seconds since the machine was started."""
-        return time.clock_gettime(time.CLOCK_BOOTTIME)
+        # macOS has no CLOCK_BOOTTIME. Its CLOCK_MONOTONIC counts a sleep, unlike its `time.monotonic`.
+        return time.clock_gettime(getattr(time, "CLOCK_BOOTTIME", time.CLOCK_MONOTONIC))
 
 
 class ClockRollback:

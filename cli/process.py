@@ -10,12 +10,12 @@ import logging
 import signal
 import sys
 from collections.abc import Awaitable, Callable
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, TypeAlias
 
 import click
 
 from fivespot.adapters.streams import unescaped
-from fivespot.cli.options.process import ProcessOptions
+from fivespot.cli.options.process import ProcessOptions, in_pod
 from fivespot.core.errors import FivespotError
 
 if TYPE_CHECKING:
@@ -27,14 +27,36 @@ _END_SECONDS = 8.0
 """Seconds for a graceful shutdown. After that the work is cancelled, so that the process ends within 10 s."""
 _ABORT_SECONDS = 1.0
 """Seconds for the work to end after it was cancelled."""
+_RESTART_SECONDS = 1.0
+"""Seconds before a restart. An owner may be waiting, and a try without a server costs one request."""
+_RETRY_SECONDS = 10.0
+"""Seconds before a restart if the server answers, and the last two starts have failed in the same way."""
+
+Run: TypeAlias = "Callable[[Process], Awaitable[None]]"
 
 
-def serve(run: "Callable[[Process], Awaitable[None]]", options: ProcessOptions) -> None:
+class _NoAnswer(FivespotError):  # noqa: N818 - a fact about the server
+    """The API server does not answer the first request."""
+
+
+def restarts(on_lost_lease: str | None, *, trial: bool = False) -> bool:
+    """Whether the process restarts itself after a lost Lease. By default, only if a person has started it.
+
+    A kubelet, systemd or a script may rely on the exit status 1 (ADR/0063).
+    """
+    if on_lost_lease is not None:
+        return on_lost_lease == "restart"
+    return sys.stderr.isatty() or (trial and not in_pod())
+
+
+def serve(run: Run, options: ProcessOptions, *, restart: bool) -> None:
     """Connect and run until a signal or an error. A signal sets `stop`; `run` should then return.
 
     An error at the start ends the process: no kubeconfig, no answer, a kind that is not served, a port in
     use. The user sees it at once, and in a pod the kubelet restarts the process. Later errors, and missing
     permissions, are logged and retried, because they can be fixed meanwhile.
+
+    With `restart`, a lost Lease does not end the process: `run` is called again, with a new `Process`.
 
     Raises:
         click.ClickException: the process did not start, or failed: exit status 1 with one sentence.
@@ -44,12 +66,13 @@ def serve(run: "Callable[[Process], Awaitable[None]]", options: ProcessOptions) 
     logs.configure(options.log_level, options.log_format, unescaped(sys.stderr))
     _allow_all_open_files()
     try:
-        asyncio.run(_until_signal(run, options))
+        asyncio.run(_until_signal(run, options, restart=restart))
     except* FivespotError as group:
-        first = group.exceptions[0]
-        while isinstance(first, BaseExceptionGroup):
-            first = first.exceptions[0]
-        raise click.ClickException(_told(first)) from None
+        raise click.ClickException(_told(_first(group))) from None
+
+
+def _first(error: BaseException) -> BaseException:
+    return _first(error.exceptions[0]) if isinstance(error, BaseExceptionGroup) else error
 
 
 def _allow_all_open_files() -> None:
@@ -62,33 +85,73 @@ def _allow_all_open_files() -> None:
 
 
 def _told(error: BaseException) -> str:
-    from fivespot.adapters.kube.client.errors import KindNotServed  # noqa: PLC0415 - it is loaded by now
+    from fivespot.adapters.kube.client.errors import KindNotServed, LeadershipLost  # noqa: PLC0415 - loaded
 
+    if isinstance(error, LeadershipLost):
+        return f"{error}; restart this process to make it a standby, or use --on-lost-lease restart"
     return f"{error}: 5spot crds | kubectl apply -f -" if isinstance(error, KindNotServed) else str(error)
 
 
-async def _version(gateway: "Gateway") -> str:
-    """Return the server's version. This is the first request, so it also tests the connection."""
+async def _connect(gateway: "Gateway") -> None:
+    """Log the server's version. This is the first request, so it also tests the connection."""
     from fivespot.adapters.kube.client.errors import Unavailable  # noqa: PLC0415 - it is loaded by now
 
     try:
-        return str((await gateway.version()).get("gitVersion"))
+        version = (await gateway.version()).get("gitVersion")
     except Unavailable as error:
         remedy = "check that the API server runs, and check --kubeconfig and --context"
-        raise click.ClickException(f"no answer from {error.message}; {remedy}") from error
+        raise _NoAnswer(f"no answer from {error.message}; {remedy}") from error
+    _LOG.info("connected to %s, Kubernetes %s", gateway.label, version)
 
 
-async def _until_signal(run: "Callable[[Process], Awaitable[None]]", options: ProcessOptions) -> None:
-    from fivespot.adapters.kube.runtime.manager import Process, readiness  # noqa: PLC0415
-    from fivespot.adapters.telemetry.metrics import Metrics  # noqa: PLC0415 - half a second that other commands need not pay
-    from fivespot.adapters.telemetry.server import serving  # noqa: PLC0415
+async def _until_signal(run: Run, options: ProcessOptions, *, restart: bool) -> None:
+    from fivespot.adapters.kube.runtime.manager import identity  # noqa: PLC0415 - not for --help
 
     stop = asyncio.Event()
     loop = asyncio.get_running_loop()
     for number in (signal.SIGTERM, signal.SIGINT):
         loop.add_signal_handler(number, stop.set)
-    async with await options.cluster.connect() as gateway:
-        process = Process(gateway, stop, Metrics())
+    async with await options.cluster.connect() as cluster:
+        # With the same identity, a restart need not wait until its own Lease has expired.
+        once = functools.partial(_run_once, run, options, cluster, stop, identity())
+        await (_restarting(once, stop) if restart else once())
+
+
+async def _restarting(once: Callable[[], Awaitable[None]], stop: asyncio.Event) -> None:
+    """Call `once` until it returns or `stop` is set. Raise only the errors of the first start."""
+    from fivespot.adapters.kube.client.errors import LeadershipLost, Throttled, Unavailable  # noqa: PLC0415
+
+    last_error = ""
+    while not stop.is_set():
+        try:
+            await once()
+        except* FivespotError as group:
+            kind, message = type(_first(group)), str(_first(group))
+            # Later, retry every error: an API server that is starting refuses permissions, and lacks CRDs.
+            if not last_error and kind not in (LeadershipLost, Throttled, Unavailable):
+                raise
+        else:
+            return
+        repeated = message == last_error and kind is not LeadershipLost
+        if not repeated and not stop.is_set():
+            _LOG.warning("%s; this process does not act now, and keeps trying to restart", message)
+        last_error = message
+        with contextlib.suppress(TimeoutError):
+            seconds = _RETRY_SECONDS if repeated and kind is not _NoAnswer else _RESTART_SECONDS
+            await asyncio.wait_for(stop.wait(), seconds)
+
+
+async def _run_once(
+    run: Run, options: ProcessOptions, cluster: "Gateway", stop: asyncio.Event, who: str
+) -> None:
+    """Run with new connections, caches and metrics: after a lost Lease, the previous ones are stale."""
+    from fivespot.adapters.kube.runtime.manager import Process, readiness  # noqa: PLC0415
+    from fivespot.adapters.telemetry.metrics import Metrics  # noqa: PLC0415 - half a second that other commands need not pay
+    from fivespot.adapters.telemetry.server import serving  # noqa: PLC0415
+
+    # Do not read the kubeconfig again: its current context may be another cluster by now.
+    async with cluster.second_client() as gateway:
+        process = Process(gateway, stop, Metrics(), identity=who)
         gateway.answered = process.metrics.answered
         async with serving(
             process.metrics.registry,
@@ -97,23 +160,19 @@ async def _until_signal(run: "Callable[[Process], Awaitable[None]]", options: Pr
             metrics_port=options.metrics_port,
             health_port=options.health_port,
         ):
-            await _finished(asyncio.ensure_future(_work(process, run)), stop)
+            await _finished(asyncio.ensure_future(_connect(gateway)), stop, patience=0)
+            if not stop.is_set():
+                await _finished(asyncio.ensure_future(run(process)), stop, patience=_END_SECONDS)
 
 
-async def _work(process: "Process", run: "Callable[[Process], Awaitable[None]]") -> None:
-    version = await _version(process.gateway)
-    _LOG.info("connected to %s, Kubernetes %s", process.gateway.label, version)
-    await run(process)
-
-
-async def _finished(work: "asyncio.Future[None]", stop: asyncio.Event) -> None:
-    """Wait for the work. Cancel it if it has not ended _END_SECONDS after `stop`."""
+async def _finished(work: "asyncio.Future[None]", stop: asyncio.Event, *, patience: float) -> None:
+    """Wait for the work. Cancel it if it has not ended `patience` seconds after `stop`."""
     stopped = asyncio.ensure_future(stop.wait())
     await asyncio.wait((work, stopped), return_when=asyncio.FIRST_COMPLETED)
     stopped.cancel()
     if not work.done():
         _LOG.info("received a signal; shutting down")
-        await asyncio.wait((work,), timeout=_END_SECONDS)
+        await asyncio.wait((work,), timeout=patience)
     if not work.done():
         work.cancel()
         await asyncio.wait((work,), timeout=_ABORT_SECONDS)

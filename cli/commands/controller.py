@@ -16,7 +16,7 @@ from fivespot.cli.options.election import election_options
 from fivespot.cli.options.groups import group_options
 from fivespot.cli.options.instants import SPAN
 from fivespot.cli.options.process import ProcessOptions, process_options
-from fivespot.cli.process import serve
+from fivespot.cli.process import restarts, serve
 from fivespot.core.names import LEADER_LEASE
 
 if TYPE_CHECKING:
@@ -110,6 +110,7 @@ def run(
     max_draining: int | None,
     max_draining_per_cluster: int | None,
     election: "Election",
+    on_lost_lease: str | None,
 ) -> None:
     """Create and delete the machine of each ScheduledMachine, as its provider says. The command runs until
     you stop it.
@@ -122,8 +123,9 @@ def run(
     gracefully and exits with status 0.
 
     You can run several replicas. Only the leader acts. The others are standbys: they keep their caches up to
-    date. A leader that loses the Lease stops at once and exits with status 1. A leader that shuts down
-    gracefully releases the Lease, and a standby takes over at once.
+    date. A leader that loses the Lease, as in an outage of the API server, stops at once. In a terminal or a
+    trial, it then restarts as a standby; else it exits with status 1 (--on-lost-lease). A leader that shuts
+    down gracefully releases the Lease, and a standby takes over at once.
     """
     from fivespot.adapters.clock import SystemClock  # noqa: PLC0415 - only when it runs
     from fivespot.adapters.kube.control.machine.controller import MachineController  # noqa: PLC0415
@@ -164,6 +166,6 @@ def run(
         async with asyncio.TaskGroup() as group:
             group.create_task(lead(running, [controller], election=election, default_name=LEADER_LEASE))
             if with_providers:
-                group.create_task(provider.run_beside(running, process.cluster, election))
+                group.create_task(provider.run_beside(running, election))
 
-    serve(drive, process)
+    serve(drive, process, restart=restarts(on_lost_lease, trial=with_providers))

@@ -11,10 +11,9 @@ import click
 
 from fivespot.adapters.options import setting
 from fivespot.cli.deprecated.flags import allow_local_prometheus_option
-from fivespot.cli.options.cluster import ClusterAccess
 from fivespot.cli.options.election import election_options
 from fivespot.cli.options.process import ProcessOptions, process_options
-from fivespot.cli.process import serve
+from fivespot.cli.process import restarts, serve
 from fivespot.core.provider.kinds import PROVIDER_KINDS
 from fivespot.core.text import is_one_word
 
@@ -93,6 +92,7 @@ def run(
     names: tuple[str, ...],
     process: ProcessOptions,
     election: "Election",
+    on_lost_lease: str | None,
     prometheus_url: str | None,
     prometheus_token_file: Path | None,
     prometheus_ca_file: Path | None,
@@ -112,8 +112,9 @@ def run(
     command exits with status 0.
 
     You can run several replicas. Among replicas with the same NAMEs, only the leader publishes. The others
-    are standbys. A leader that loses the Lease stops at once and exits with status 1. A leader that shuts
-    down gracefully releases the Lease, and a standby takes over at once.
+    are standbys. A leader that loses the Lease, as in an outage of the API server, stops at once. In a
+    terminal, it then restarts as a standby; else it exits with status 1 (--on-lost-lease). A leader that
+    shuts down gracefully releases the Lease, and a standby takes over at once.
     """
     if (prometheus_token_file or prometheus_ca_file) and not (prometheus_url or "").startswith("https:"):
         message = "--prometheus-token-file and --prometheus-ca-file need --prometheus-url with https"
@@ -136,10 +137,10 @@ def run(
         async with client as prometheus:
             await _publish(running, election, names, running.metrics, prometheus.run if prometheus else None)
 
-    serve(drive, process)
+    serve(drive, process, restart=restarts(on_lost_lease))
 
 
-async def run_beside(controller: "Process", cluster: ClusterAccess, election: "Election") -> None:
+async def run_beside(controller: "Process", election: "Election") -> None:
     """Run all providers in the process of the machine controller, until it stops.
 
     They compete for their usual Lease, so they never publish together with installed providers. A client is
@@ -147,8 +148,7 @@ async def run_beside(controller: "Process", cluster: ClusterAccess, election: "E
     """
     from fivespot.adapters.telemetry.metrics import Metrics  # noqa: PLC0415 - only when it runs
 
-    async with await cluster.connect() as gateway:
-        gateway.answered = controller.metrics.answered
+    async with controller.gateway.second_client() as gateway:
         # The metrics of an election, such as is_leader, exist once: those of the controller are served.
         running = attrs.evolve(controller, gateway=gateway, metrics=Metrics())
         await _publish(running, attrs.evolve(election, name=None), (), controller.metrics, None)

@@ -34,7 +34,7 @@ def lease_options(default_name: str) -> Callable[[F], F]:
 
 
 def election_options(default_name: str) -> Callable[[F], F]:
-    """Add `--leader-elect` and related options to a command, which gets them as `election`.
+    """Add `--leader-elect` and related options to a command, which gets `election` and `on_lost_lease`.
 
     Args:
         default_name: the default that the help shows for the name of the Lease.
@@ -83,6 +83,14 @@ def election_options(default_name: str) -> Callable[[F], F]:
             2,
             "LEASE_RETRY_PERIOD_SECONDS",
             "Time between two attempts to renew or acquire the Lease.",
+        ),
+        setting(
+            "--on-lost-lease",
+            type=click.Choice(["exit", "restart"]),
+            envvar="FIVESPOT_ON_LOST_LEASE",
+            help="What a leader does after it has lost the Lease and stopped: exit with status 1, or wait "
+            "for the API server and restart as a standby.  [default: restart if standard error is a "
+            "terminal, and with --with-providers outside a pod; else exit]",
         ),
     )
 

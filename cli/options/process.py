@@ -111,8 +111,13 @@ def _or_rust_variable(
     return choose
 
 
+def in_pod() -> bool:
+    """Whether this process runs in a pod."""
+    return "KUBERNETES_SERVICE_HOST" in os.environ
+
+
 def _port(given: int | None, in_a_pod: int) -> int | None:
     """Return the port. Only a pod has a default: elsewhere, two processes may share a machine."""
     if given is None:
-        return in_a_pod if "KUBERNETES_SERVICE_HOST" in os.environ else None
+        return in_a_pod if in_pod() else None
     return given or None

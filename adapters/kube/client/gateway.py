@@ -185,7 +185,7 @@ class Gateway(Operations):
             slow_after=slow_after,
         )
 
-    def second_client(self, *, slow_after: float) -> Self:
+    def second_client(self, *, slow_after: float | None = None) -> Self:
         """Return a client for the same cluster and account, with its own connections and slots."""
         return type(self)(
             _Connection(self._connection.credentials, allow_local=self._connection.allow_local),

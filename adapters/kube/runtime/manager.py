@@ -60,6 +60,16 @@ class Election:
     timing: Timing
 
 
+def identity() -> str:
+    """Return our identity: OPERATOR_INSTANCE_ID, else POD_NAME, else the host name; and a random suffix.
+
+    Without the suffix it would not be unique: a restarted container keeps the name of its pod, and a
+    Deployment may give all its pods the same OPERATOR_INSTANCE_ID.
+    """
+    named = os.environ.get("OPERATOR_INSTANCE_ID") or os.environ.get("POD_NAME") or socket.gethostname()
+    return f"{named}_{secrets.token_hex(4)}"
+
+
 @attrs.define
 class Process:
     """The objects that the controllers of a process share.
@@ -69,6 +79,7 @@ class Process:
         stop: set when the process gets a signal to end.
         metrics: the metrics of /metrics.
         clock: of the election. It must advance while the machine is suspended.
+        identity: in the Lease. It stays when the process restarts its controllers.
         controllers: those that `lead` runs.
     """
 
@@ -76,17 +87,8 @@ class Process:
     stop: asyncio.Event
     metrics: Metrics
     clock: Clock = attrs.field(factory=BootClock)
+    identity: str = attrs.field(factory=identity)
     controllers: list[Controller] = attrs.field(factory=list)
-
-
-def identity() -> str:
-    """Return our identity: OPERATOR_INSTANCE_ID, else POD_NAME, else the host name; and a random suffix.
-
-    Without the suffix it would not be unique: a restarted container keeps the name of its pod, and a
-    Deployment may give all its pods the same OPERATOR_INSTANCE_ID.
-    """
-    named = os.environ.get("OPERATOR_INSTANCE_ID") or os.environ.get("POD_NAME") or socket.gethostname()
-    return f"{named}_{secrets.token_hex(4)}"
 
 
 async def lead(
@@ -108,9 +110,8 @@ async def lead(
         LeaseNamespaceMissing: the Lease's namespace does not exist.
         ExceptionGroup: the errors of the controllers.
     """
-    who = identity()
-    elector = _elector(process, election, default_name, who) if election.enabled else None
-    _describe(process.metrics, who, component, elector)
+    elector = _elector(process, election, default_name) if election.enabled else None
+    _describe(process.metrics, process.identity, component, elector)
     process.controllers += controllers
     won, elected = _election_steps(process, election, default_name, elector)
     work = asyncio.ensure_future(_run_all(controllers, won))
@@ -157,11 +158,11 @@ def _describe(metrics: Metrics, who: str, component: str, elector: Elector | Non
     )
 
 
-def _elector(process: Process, election: Election, default_name: str, who: str) -> Elector:
+def _elector(process: Process, election: Election, default_name: str) -> Elector:
     elector = Elector(
         process.gateway.unfenced,
         process.clock,
-        identity=who,
+        identity=process.identity,
         namespace=election.namespace,
         name=election.name or default_name,
         timing=election.timing,

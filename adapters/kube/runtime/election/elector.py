@@ -38,7 +38,7 @@ class LeaseNamespaceMissing(FivespotError):  # noqa: N818 - a fact about the clu
 
 
 class Elector:
-    """One candidate for one Lease. After it has lost leadership, the process has to restart.
+    """One candidate for one Lease. After it has lost leadership, it cannot be used again.
 
     Args:
         gateway: operations that do not wait for other requests (`Gateway.unfenced`).
@@ -251,6 +251,4 @@ class Elector:
         else:
             why = f"it could not be renewed within {deadline:g} s"
             why += f": {self._fault}" if self._fault else ""
-        return LeadershipLost(
-            f"leadership is lost (Lease {self._shown}): {why}; restart this process to make it a standby"
-        )
+        return LeadershipLost(f"leadership is lost (Lease {self._shown}): {why}")
