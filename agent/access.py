@@ -14,21 +14,10 @@ from fivespot.adapters.kube.client.config.files import Files, listed_paths, merg
 from fivespot.adapters.kube.client.errors import NoCluster
 from fivespot.adapters.kube.client.service_account import in_cluster
 from fivespot.core.agent.certificate import node_name_in
+from fivespot.core.distributions import K0S_BALANCER_KUBECONFIG, KUBELET_KUBECONFIGS
 from fivespot.core.errors import FivespotError
 
-KUBELET_KUBECONFIGS: Final = (
-    "/var/lib/k0s/kubelet.conf",
-    "/etc/kubernetes/kubelet.conf",
-    "/var/lib/rancher/k3s/agent/kubelet.kubeconfig",
-    "/var/lib/rancher/rke2/agent/kubelet.kubeconfig",
-)
-"""Where k0s, kubeadm, k3s and RKE2 keep the kubelet's kubeconfig, from the join until the host is reset."""
-
-_PLACES: Final = ("/run/k0s/nllb/kubeconfig.yaml", *KUBELET_KUBECONFIGS)
-"""The first exists only with k0s's running node-local balancer (pkg/component/worker/nllb/reconciler.go).
-
-Then kubelet.conf names only one controller, which may be down. The balancer is a pod, and may be down too.
-"""
+_PLACES: Final = (K0S_BALANCER_KUBECONFIG, *KUBELET_KUBECONFIGS)
 
 
 class NoAccess(FivespotError):  # noqa: N818 - it states what is missing

@@ -16,7 +16,7 @@ from fivespot.adapters.node.files import file_stamp, read_file
 from fivespot.adapters.node.weights import STATE
 from fivespot.adapters.options import setting
 from fivespot.agent import run
-from fivespot.agent.access import KUBELET_KUBECONFIGS, find_access
+from fivespot.agent.access import find_access
 from fivespot.agent.cluster_config import host_setups
 from fivespot.agent.options import config_option, while_labelled
 from fivespot.agent.settings import UnusableConfig, parse_armed, read
@@ -24,6 +24,7 @@ from fivespot.agent.status import Status
 from fivespot.core.agent.commands import Destination, config_from, installed_file, is_installed_file, origins
 from fivespot.core.agent.config import AgentConfig, parse
 from fivespot.core.agent.units import agent_unit, is_by_hand, proxy_file
+from fivespot.core.distributions import KUBELET_KUBECONFIGS, WITH_SYSTEMD
 from fivespot.core.errors import FivespotError
 
 _ITSELF: Final = "/proc/self/exe"
@@ -66,7 +67,7 @@ _SERVICE_OPTIONS: Final = [option for option in run.command.params if option.nam
     "--kubeconfig",
     type=click.Path(readable=False),
     metavar="FILE",
-    help="Path of the kubelet's kubeconfig on the host.  [default: that of k0s, kubeadm, k3s or RKE2]",
+    help=f"Path of the kubelet's kubeconfig on the host.  [default: that of {WITH_SYSTEMD}]",
 )
 @setting(
     "--node-name",

@@ -116,9 +116,6 @@ DRAIN: Final = f"{CAPI_GROUP}/drain"
 MIRROR_POD: Final = "kubernetes.io/config.mirror"
 EXCLUDE_DISRUPTION: Final = "node.kubernetes.io/exclude-disruption"
 """Label on a Node: it does not count when Kubernetes takes many silent Nodes for an outage of the network."""
-CONTROL_PLANE_LABELS: Final = tuple(
-    f"node-role.kubernetes.io/{role}" for role in ("control-plane", "master", "controlplane", "etcd")
-)
 
 FINALIZER: Final = f"{MACHINE_GROUP}/scheduledmachine"
 OUT_OF_SERVICE: Final = "node.kubernetes.io/out-of-service"

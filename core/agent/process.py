@@ -6,6 +6,7 @@ import re
 import attrs
 
 from fivespot.core.agent.programs import INTERPRETERS, basename, interpreter, is_wine, undeleted
+from fivespot.core.distributions import KUBELET_PROCESSES
 
 UNIT = b"5spot-reclaim-agent.service"
 """The systemd unit that the agent runs as on a host."""
@@ -17,7 +18,6 @@ _DEAD = frozenset("ZXx")
 _MAY_BE_IN_EXEC = frozenset("RD")
 """The states of a process during an exec: it runs, or waits for the program's file."""
 _RUNC_INIT_COMM = b"runc:["
-_KUBELETS = (b"kubelet", b"k3s-agent")
 
 
 @attrs.frozen(kw_only=True)
@@ -91,7 +91,7 @@ def is_pod_cgroup(text: bytes) -> bool:
 
 def is_of_kubernetes(comm: bytes, state: str, cgroup: bytes) -> bool:
     """Whether a process is a kubelet or belongs to a pod, and has not ended."""
-    return state not in _DEAD and (comm in _KUBELETS or is_pod_cgroup(cgroup))
+    return state not in _DEAD and (comm in KUBELET_PROCESSES or is_pod_cgroup(cgroup))
 
 
 def has_v1_hierarchy(text: bytes) -> bool:

@@ -116,7 +116,7 @@ nodeAgent:
 
 networkPolicies:
   enabled: true
-  # The providers may connect to the TCP ports 443, 6443 and 9090, to Prometheus, and to a proxy in their extraEnv.
+  # The providers may connect to the TCP ports 443, 6443, 9090 and 16443, to Prometheus, and to a proxy in their extraEnv.
   # If your API server has another port, or the proxy is in a Secret, add the port.
   # `kubectl get endpointslice kubernetes -n default` shows the port.
   providerPorts: []

@@ -540,9 +540,11 @@ def test_providers_report_a_missing_kubeconfig_in_one_line(tmp_path: Path) -> No
         env={"HOME": str(tmp_path), "KUBECONFIG": "", "KUBERNETES_SERVICE_HOST": ""},
     )
     assert (done.status, done.out) == (1, "")
-    assert done.err == (
+    # If this host has the kubeconfig of a distribution, the line also names that.
+    assert done.err.count("\n") == 1
+    assert done.err.startswith(
         "Error: no kubeconfig found: there is no ~/.kube/config, and this process does not run in a pod; "
-        "name a kubeconfig with --kubeconfig\n"
+        "name a kubeconfig with --kubeconfig"
     )
 
 

@@ -45,7 +45,6 @@ ONLY_READ = {
     names.K0SMOTRON_MACHINE,
     names.LAST_APPLIED,
     names.OVERRIDE_OF,
-    *names.CONTROL_PLANE_LABELS,
 }
 _REPORT = "It only reports, and the next upgrade writes it again."
 _COUNTS_AGAIN = "The older release has no such delay. After the next upgrade, it counts from the start."

@@ -7,6 +7,7 @@ from fivespot.core.api import reasons
 from fivespot.core.api.common import Metadata
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plain_node import messages
+from fivespot.core.distributions import CONTROL_PLANE_LABELS
 
 LEFT_ALONE: Final = frozenset({reasons.NO_CONSENT, reasons.NODE_REFUSED, reasons.NODE_NOT_FOUND})
 """The reasons of a machine that does not touch the Node of its `spec.node`."""
@@ -21,7 +22,7 @@ class Refusal(NamedTuple):
 
 def why_never_lent(node: NodeView) -> str:
     """Return why no machine may lend this Node, whatever its consent; empty if one may."""
-    if role := next((label for label in names.CONTROL_PLANE_LABELS if label in node.labels), None):
+    if role := next((label for label in CONTROL_PLANE_LABELS if label in node.labels), None):
         return messages.of_control_plane(node.name, role)
     if node.annotations.get(names.NODE_MACHINE) or node.labels.get(names.K0SMOTRON_MACHINE):
         return messages.of_cluster_api(node.name)

@@ -10,6 +10,7 @@ from fivespot.core.api.common import NO_TEXTS
 from fivespot.core.decision.observation import AgentConfigView, FoundTaint, NodeView, PodView
 from fivespot.core.decision.reading.fields import condition_status, entries, part, text_of
 from fivespot.core.decision.reading.managed_fields import is_placed, requested_at
+from fivespot.core.distributions import CONTROL_PLANE_LABELS
 
 _FINISHED = ("Succeeded", "Failed")
 _DEFAULT_GRACE = 30
@@ -19,7 +20,7 @@ _NODE_KEYS = frozenset(
     | {names.LENT, names.LEAVES_AT, names.HOURS_LEFT}
     | {names.K0SMOTRON_MACHINE, names.NODE_MACHINE, names.NODE_CLUSTER_NAMESPACE, names.CORDONED_BY}
     | {names.CONSENT, names.CLAIMED_BY, names.LENT_SINCE, names.EXCLUDE_DISRUPTION}
-    | {*names.CONTROL_PLANE_LABELS}
+    | {*CONTROL_PLANE_LABELS}
     | {names.RECLAIM_REQUESTED, names.RECLAIM_REASON, names.RECLAIM_REQUESTED_AT, names.RECLAIM_HOLD}
 )
 """The labels and annotations of a Node that decisions use."""

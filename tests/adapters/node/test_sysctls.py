@@ -43,7 +43,7 @@ def host(tmp_path: Path) -> Host:
     return Host(tmp_path)
 
 
-@pytest.mark.parametrize("program", ["kubelet", "k3s-agent"])
+@pytest.mark.parametrize("program", ["kubelet", "k3s-agent", "kubelite"])
 def test_values_are_restored_after_each_kubelet(host: Host, program: str) -> None:
     service = host.service()
     for _ in range(2):

@@ -13,6 +13,7 @@ from fivespot.core.decision.knowledge import Present, Unknown
 from fivespot.core.decision.observation import FoundTaint, MachineView, Observation, PodView
 from fivespot.core.decision.policy import Policy
 from fivespot.core.decision.reading import read_machine
+from fivespot.core.distributions import CONTROL_PLANE_LABELS
 from fivespot.core.reconcile.memory import Memory
 from fivespot.core.tools.simulation.fake_cluster import FakeCluster
 from tests.model import mishaps, model, moves
@@ -82,7 +83,7 @@ def test_node_without_consent_is_untouched_and_reported() -> None:
 @pytest.mark.parametrize(
     ("labels", "annotations", "reason", "words"),
     [
-        *(({role: ""}, {}, "NodeRefused", role) for role in names.CONTROL_PLANE_LABELS),
+        *(({role: ""}, {}, "NodeRefused", role) for role in CONTROL_PLANE_LABELS),
         ({}, {names.NODE_MACHINE: "worker-1"}, "NodeRefused", "a Machine of Cluster API"),
         ({names.K0SMOTRON_MACHINE: "worker-1"}, {}, "NodeRefused", "a Machine of Cluster API"),
         ({names.CONSENT: "labs"}, {}, "NoConsent", "lets only another namespace lend it"),

@@ -6,6 +6,7 @@ The rules are those of client_config.go and validation.go in k8s.io/client-go/to
 import base64
 import os
 import ssl
+from collections.abc import Iterable
 from pathlib import Path
 from urllib.parse import quote, urlsplit
 
@@ -16,6 +17,7 @@ from fivespot.adapters.kube.client.config.plugin import Issued, Plugin, plugin_o
 from fivespot.adapters.kube.client.config.proxy import is_loopback, is_proxy_url, is_url, proxy_of_environment
 from fivespot.adapters.kube.client.errors import NoCluster
 from fivespot.adapters.kube.client.service_account import InCluster
+from fivespot.core.distributions import DISTRIBUTIONS, Distribution
 from fivespot.core.text import is_one_word, listed
 
 
@@ -114,8 +116,30 @@ def find_context(kubeconfig: str | None, choice: ContextChoice, pod: InCluster |
         where = f"no file in $KUBECONFIG exists ({variable})" if variable else "there is no ~/.kube/config"
         where += "" if pod else ", and this process does not run in a pod"
         where = f"{kubeconfig} does not exist" if kubeconfig else where
-        raise NoCluster(f"no kubeconfig found: {where}; name a kubeconfig with --kubeconfig")
+        raise NoCluster(f"no kubeconfig found: {where}; {kubeconfig_advice()}")
     return resolve(merged, choice)
+
+
+def kubeconfig_advice(distributions: Iterable[Distribution] = DISTRIBUTIONS) -> str:
+    """Return what to do without a kubeconfig. It names those that a distribution has left on this host.
+
+    They are never used unasked: the user may mean another cluster.
+    """
+    advice = ["name a kubeconfig with --kubeconfig"]
+    for name, path in ((each.name, each.admin_kubeconfig) for each in distributions if each.admin_kubeconfig):
+        try:
+            Path(path).open("rb").close()
+        except PermissionError:
+            # A folder that this user cannot enter hides whether the file exists, as on a worker.
+            has = "has" if os.path.exists(path) else "may have"  # noqa: PTH110 - pathlib may raise
+            own = f"~/{name.lower()}.kubeconfig"
+            copy = f'sudo install -m 600 -o "$USER" {path} {own} && export KUBECONFIG={own}'
+            advice.append(f"{name} {has} one in {path}, which you cannot read; to use a copy: {copy}")
+        except OSError:
+            continue
+        else:
+            advice.append(f"{name} has one on this host; to use it: export KUBECONFIG={path}")
+    return "; ".join(advice)
 
 
 def pod_context(pod: InCluster, choice: ContextChoice) -> Context:

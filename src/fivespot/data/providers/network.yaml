@@ -25,3 +25,5 @@ spec:
     - port: 443
     - port: 6443
     - port: 9090
+    # The API server of MicroK8s.
+    - port: 16443

@@ -1,0 +1,94 @@
+"""What 5-Spot knows of each distribution of Kubernetes. No other module names their files and labels.
+
+The values are the defaults in their sources and manuals; none of these distributions has been run. The node
+agent imports this module, so it imports nothing.
+"""
+
+from typing import Final, NamedTuple
+
+_ROLE: Final = "node-role.kubernetes.io"
+_USUAL_LABELS: Final = (f"{_ROLE}/control-plane", f"{_ROLE}/master")
+
+
+class Distribution(NamedTuple):
+    """One distribution.
+
+    Attributes:
+        kubelet_kubeconfig: exists on a host from its join until its reset.
+        service: the systemd unit that runs the kubelet of a worker; empty without systemd.
+        admin_kubeconfig: on a host of the control plane; empty if it has none.
+        process: the name, as in /proc/PID/comm, of the process that is or contains the kubelet of a worker.
+        control_plane_labels: each one marks a Node of the control plane, whatever its value.
+        api_port: of the API server itself, which is the port that a NetworkPolicy sees.
+    """
+
+    name: str
+    kubelet_kubeconfig: str
+    service: str
+    admin_kubeconfig: str
+    process: str = "kubelet"
+    control_plane_labels: tuple[str, ...] = _USUAL_LABELS
+    api_port: int = 6443
+
+
+DISTRIBUTIONS: Final = (
+    Distribution(
+        name="k0s",
+        kubelet_kubeconfig="/var/lib/k0s/kubelet.conf",
+        service="k0sworker.service",
+        admin_kubeconfig="/var/lib/k0s/pki/admin.conf",
+    ),
+    Distribution(
+        name="kubeadm",
+        kubelet_kubeconfig="/etc/kubernetes/kubelet.conf",
+        service="kubelet.service",
+        admin_kubeconfig="/etc/kubernetes/admin.conf",
+    ),
+    Distribution(
+        name="k3s",
+        kubelet_kubeconfig="/var/lib/rancher/k3s/agent/kubelet.kubeconfig",
+        service="k3s-agent.service",
+        admin_kubeconfig="/etc/rancher/k3s/k3s.yaml",
+        process="k3s-agent",
+        control_plane_labels=(*_USUAL_LABELS, f"{_ROLE}/etcd"),
+    ),
+    Distribution(
+        name="RKE2",
+        kubelet_kubeconfig="/var/lib/rancher/rke2/agent/kubelet.kubeconfig",
+        service="rke2-agent.service",
+        admin_kubeconfig="/etc/rancher/rke2/rke2.yaml",
+        # `controlplane` is the spelling of its predecessor, RKE.
+        control_plane_labels=(*_USUAL_LABELS, f"{_ROLE}/etcd", f"{_ROLE}/controlplane"),
+    ),
+    Distribution(
+        name="MicroK8s",
+        kubelet_kubeconfig="/var/snap/microk8s/current/credentials/kubelet.config",
+        service="snap.microk8s.daemon-kubelite.service",
+        admin_kubeconfig="/var/snap/microk8s/current/credentials/client.config",
+        process="kubelite",
+        # Every Node has it, unless it has joined with --worker.
+        control_plane_labels=("node.kubernetes.io/microk8s-controlplane",),
+        api_port=16443,
+    ),
+    Distribution(
+        name="Talos",
+        kubelet_kubeconfig="/etc/kubernetes/kubeconfig-kubelet",
+        service="",
+        admin_kubeconfig="",
+    ),
+)
+"""The agent takes the first kubeconfig that exists. So add at the end, or installed agents may switch."""
+
+KUBELET_KUBECONFIGS: Final = tuple(each.kubelet_kubeconfig for each in DISTRIBUTIONS)
+KUBELET_PROCESSES: Final = frozenset(each.process.encode() for each in DISTRIBUTIONS)
+CONTROL_PLANE_LABELS: Final = tuple(
+    dict.fromkeys(label for each in DISTRIBUTIONS for label in each.control_plane_labels)
+)
+WITH_SYSTEMD: Final = ", ".join(each.name for each in DISTRIBUTIONS if each.service)
+"""The distributions on whose hosts the agent can be installed, for help texts."""
+
+K0S_BALANCER_KUBECONFIG: Final = "/run/k0s/nllb/kubeconfig.yaml"
+"""Exists only with k0s's running node-local balancer (pkg/component/worker/nllb/reconciler.go).
+
+Then kubelet.conf names only one controller, which may be down. The balancer is a pod, and may be down too.
+"""
