@@ -32,7 +32,11 @@ _RESTART_SECONDS = 1.0
 _RETRY_SECONDS = 10.0
 """Seconds before a restart if the server answers, and the last two starts have failed in the same way."""
 
+_OPEN_MAX = 10240
+"""The most open files that macOS grants if the hard limit is infinite (setrlimit(2))."""
+
 Run: TypeAlias = "Callable[[Process], Awaitable[None]]"
+AtEnd: TypeAlias = "Callable[[Gateway], Awaitable[None]]"
 
 
 class _NoAnswer(FivespotError):  # noqa: N818 - a fact about the server
@@ -49,7 +53,7 @@ def restarts(on_lost_lease: str | None, *, trial: bool = False) -> bool:
     return sys.stderr.isatty() or (trial and not in_pod())
 
 
-def serve(run: Run, options: ProcessOptions, *, restart: bool) -> None:
+def serve(run: Run, options: ProcessOptions, *, restart: bool, at_end: "AtEnd | None" = None) -> None:
     """Connect and run until a signal or an error. A signal sets `stop`; `run` should then return.
 
     An error at the start ends the process: no kubeconfig, no answer, a kind that is not served, a port in
@@ -57,6 +61,7 @@ def serve(run: Run, options: ProcessOptions, *, restart: bool) -> None:
     permissions, are logged and retried, because they can be fixed meanwhile.
 
     With `restart`, a lost Lease does not end the process: `run` is called again, with a new `Process`.
+    `at_end` is awaited after the last `run`, however that has ended, but not in a pod without a terminal.
 
     Raises:
         click.ClickException: the process did not start, or failed: exit status 1 with one sentence.
@@ -65,8 +70,10 @@ def serve(run: Run, options: ProcessOptions, *, restart: bool) -> None:
 
     logs.configure(options.log_level, options.log_format, unescaped(sys.stderr))
     _allow_all_open_files()
+    if in_pod() and not sys.stderr.isatty():
+        at_end = None
     try:
-        asyncio.run(_until_signal(run, options, restart=restart))
+        asyncio.run(_until_signal(run, options, at_end, restart=restart))
     except* FivespotError as group:
         raise click.ClickException(_told(_first(group))) from None
 
@@ -76,12 +83,14 @@ def _first(error: BaseException) -> BaseException:
 
 
 def _allow_all_open_files() -> None:
-    """Each watch has a connection, and each closed Node a watch. The usual soft limit is only 1,024."""
-    with contextlib.suppress(ImportError, OSError, ValueError):
-        import resource  # noqa: PLC0415 - not on Windows
+    """Each watch has a connection, and each closed Node a watch. The usual soft limit is 1,024, or 256."""
+    import resource  # noqa: PLC0415 - not on Windows
 
-        most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
-        resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
+    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    for wanted in (hard, max(soft, _OPEN_MAX)):
+        with contextlib.suppress(OSError, ValueError):
+            resource.setrlimit(resource.RLIMIT_NOFILE, (wanted, hard))
+            return
 
 
 def _told(error: BaseException) -> str:
@@ -104,17 +113,29 @@ async def _connect(gateway: "Gateway") -> None:
     _LOG.info("connected to %s, Kubernetes %s", gateway.label, version)
 
 
-async def _until_signal(run: Run, options: ProcessOptions, *, restart: bool) -> None:
+async def _until_signal(run: Run, options: ProcessOptions, at_end: "AtEnd | None", *, restart: bool) -> None:
     from fivespot.adapters.kube.runtime.manager import identity  # noqa: PLC0415 - not for --help
 
     stop = asyncio.Event()
     loop = asyncio.get_running_loop()
     for number in (signal.SIGTERM, signal.SIGINT):
         loop.add_signal_handler(number, stop.set)
+    # A closed terminal or SSH session. Under `nohup`, the signal stays ignored.
+    hung_up = asyncio.Event()
+    if at_end is not None and signal.getsignal(signal.SIGHUP) == signal.SIG_DFL:
+        loop.add_signal_handler(signal.SIGHUP, lambda: (hung_up.set(), stop.set()))
     async with await options.cluster.connect() as cluster:
         # With the same identity, a restart need not wait until its own Lease has expired.
         once = functools.partial(_run_once, run, options, cluster, stop, identity())
-        await (_restarting(once, stop) if restart else once())
+        try:
+            await (_restarting(once, stop) if restart else once())
+        finally:
+            if at_end is not None:
+                await at_end(cluster)
+    if hung_up.is_set():
+        # The parent must still see that this signal has ended the process.
+        loop.remove_signal_handler(signal.SIGHUP)
+        signal.raise_signal(signal.SIGHUP)
 
 
 async def _restarting(once: Callable[[], Awaitable[None]], stop: asyncio.Event) -> None:

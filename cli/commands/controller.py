@@ -20,8 +20,10 @@ from fivespot.cli.process import restarts, serve
 from fivespot.core.names import LEADER_LEASE
 
 if TYPE_CHECKING:
+    from fivespot.adapters.kube.client.gateway import Gateway
     from fivespot.adapters.kube.runtime.manager import Election
     from fivespot.core.api.allowed import AllowedGroups
+    from fivespot.core.decision.observation import MachineView
 
 _LOG = logging.getLogger(__name__)
 
@@ -120,7 +122,8 @@ def run(
 
     After the start, the controller retries if the API server does not respond or if a permission is missing.
     The log names the verb and the resource to grant. After SIGTERM or Ctrl-C, the controller shuts down
-    gracefully and exits with status 0.
+    gracefully and exits with status 0. Open Nodes stay open: outside a pod, the last lines of the log name
+    them, with the command that closes each one.
 
     You can run several replicas. Only the leader acts. The others are standbys: they keep their caches up to
     date. A leader that loses the Lease, as in an outage of the API server, stops at once. In a terminal or a
@@ -131,12 +134,21 @@ def run(
     from fivespot.adapters.kube.control.machine.controller import MachineController  # noqa: PLC0415
     from fivespot.adapters.kube.doctor.examination import examine_kind  # noqa: PLC0415
     from fivespot.adapters.kube.runtime.manager import Process, lead  # noqa: PLC0415
+    from fivespot.cli.still_lent import warn_of_lent_nodes  # noqa: PLC0415
     from fivespot.core.api.kinds import scheduled_machine  # noqa: PLC0415
     from fivespot.core.decision.policy import Policy  # noqa: PLC0415
     from fivespot.core.reconcile.caps import Caps, Stage  # noqa: PLC0415
     from fivespot.core.tools.doctor.checks import Grade, kind_missing  # noqa: PLC0415
 
+    # None until the controller has started once.
+    last_seen: list[MachineView] | None = None
+
+    async def at_end(gateway: "Gateway") -> None:
+        if last_seen is not None:
+            await warn_of_lent_nodes(gateway, allowed, last_seen)
+
     async def drive(running: Process) -> None:
+        nonlocal last_seen
         if version := os.environ.get("CAPI_MACHINE_API_VERSION"):
             _LOG.warning(
                 "CAPI_MACHINE_API_VERSION=%s is ignored: the controller asks the API server; unset it",
@@ -163,9 +175,13 @@ def run(
             },
             metrics=running.metrics,
         )
-        async with asyncio.TaskGroup() as group:
-            group.create_task(lead(running, [controller], election=election, default_name=LEADER_LEASE))
-            if with_providers:
-                group.create_task(provider.run_beside(running, election))
+        try:
+            async with asyncio.TaskGroup() as group:
+                group.create_task(lead(running, [controller], election=election, default_name=LEADER_LEASE))
+                if with_providers:
+                    group.create_task(provider.run_beside(running, election))
+        finally:
+            # A restart may end before it has listed the machines.
+            last_seen = controller.machines() or last_seen or []
 
-    serve(drive, process, restart=restarts(on_lost_lease, trial=with_providers))
+    serve(drive, process, restart=restarts(on_lost_lease, trial=with_providers), at_end=at_end)

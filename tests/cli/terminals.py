@@ -42,10 +42,12 @@ class Terminal:
     ) -> Iterator["subprocess.Popen[bytes]"]:
         """Run a command. Standard output goes to the file `out`, and standard error to `log`."""
         arguments = [*command, *line.split(), "--kubeconfig", str(self.kubeconfig)]
+        environment = {name: value for name, value in os.environ.items() if name != "KUBERNETES_SERVICE_HOST"}
+        environment.update(env or {})
         with (
             (self.folder / "out").open("wb") as out,
             (self.folder / "log").open("wb") as log,
-            subprocess.Popen(arguments, stdout=out, stderr=log, env={**os.environ, **(env or {})}) as process,
+            subprocess.Popen(arguments, stdout=out, stderr=log, env=environment) as process,
         ):
             try:
                 yield process

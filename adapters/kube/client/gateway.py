@@ -50,8 +50,11 @@ CHILD_ANSWER_BYTES: Final = 64 * 1024 * 1024
 
 _KEEP_ALIVE: Final = 45.0
 """Seconds for which an idle connection is kept; the API server closes it after 90."""
-_TCP_PROBES: Final = {"TCP_KEEPIDLE": 2, "TCP_KEEPINTVL": 1, "TCP_KEEPCNT": 4}
-"""With these, the kernel notices a dead connection within 6 s. A quiet watch would wait for its time-out."""
+_TCP_PROBES: Final = {"TCP_KEEPIDLE": 2, "TCP_KEEPALIVE": 2, "TCP_KEEPINTVL": 1, "TCP_KEEPCNT": 4}
+"""With these, the kernel notices a dead connection within 6 s. A quiet watch would wait for its time-out.
+
+TCP_KEEPALIVE is the name of TCP_KEEPIDLE on macOS.
+"""
 _TURNS_TO_CLOSE: Final = 10
 """Loop turns that asyncio may need to close a TLS connection whose socket is shut down. It needs 3."""
 _LOOK_SECONDS: Final = 10.0

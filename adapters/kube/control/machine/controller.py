@@ -162,6 +162,10 @@ class MachineController:
         """Return the readiness checks: the watches of the management cluster. Child clusters do not count."""
         return self._watches.checks(required=(MACHINES, CLUSTERS, CAPI_MACHINES))
 
+    def machines(self) -> list[MachineView]:
+        """Return the cached machines. After `run`, these are the last ones seen."""
+        return list(self._views.values())
+
     def _changed(self, key: str) -> None:
         view, memory = self._views[key], self._memory.get(key)
         if memory is not None and memory.owner_waits_since is not None:

@@ -1,0 +1,47 @@
+"""At the end of `5spot controller run`: read the plain Nodes, and warn of those that stay lent."""
+
+import asyncio
+import logging
+from collections.abc import Collection
+from typing import Final
+
+from fivespot.adapters.kube.client.errors import NotFound
+from fivespot.adapters.kube.client.fleet import read_machines
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import NODES
+from fivespot.core.api.allowed import AllowedGroups
+from fivespot.core.decision.observation import MachineView
+from fivespot.core.decision.reading.child_cluster import read_node
+from fivespot.core.errors import FivespotError
+from fivespot.core.names import CONSENT
+from fivespot.core.tools.selection import Selection
+from fivespot.core.tools.still_lent import MACHINES_UNREAD, still_lent
+
+_LOG: Final = logging.getLogger(__name__)
+_READ_SECONDS: Final = 5.0
+
+
+async def warn_of_lent_nodes(
+    gateway: Gateway, allowed: AllowedGroups, cached: Collection[MachineView]
+) -> None:
+    """Log a warning for each Node. If the server does not answer, use the `cached` machines."""
+    # Also with --log-level error: these are the last words of the process.
+    level = max(logging.WARNING, _LOG.getEffectiveLevel())
+    for warning in await _warnings(gateway, allowed, cached):
+        _LOG.log(level, "%s", warning, extra={"cluster": gateway.label})
+
+
+async def _warnings(gateway: Gateway, allowed: AllowedGroups, machines: Collection[MachineView]) -> list[str]:
+    try:
+        async with asyncio.timeout(_READ_SECONDS):
+            fleet = await read_machines(gateway, Selection(all_namespaces=True), allowed)
+            machines, nodes = [machine.view for machine in fleet.machines], {}
+            if any(machine.intent.in_own_cluster for machine in machines):
+                listed = await gateway.list(NODES, label_selector=CONSENT)
+                nodes = {node.name: node for node in map(read_node, listed.each())}
+    except (FivespotError, TimeoutError) as error:
+        if machines:
+            return still_lent(machines, None)
+        # Without the CRD, there is no machine.
+        return [] if isinstance(error, NotFound) else [MACHINES_UNREAD]
+    return still_lent(machines, nodes) + ([MACHINES_UNREAD] if fleet.problems else [])

@@ -1,0 +1,49 @@
+"""What a controller says at its end: which plain Nodes stay lent, with nothing to answer their owners."""
+
+from collections.abc import Iterable, Mapping
+from typing import Final
+
+from fivespot.core.decision.lending import is_lent
+from fivespot.core.decision.observation import MachineView, NodeView
+from fivespot.core.decision.plain_node.consent import refusal
+from fivespot.core.decision.plain_node.messages import close_by_hand
+from fivespot.core.names import CLOSED_TAINT, CONSENT
+from fivespot.core.text import natural_order
+
+_UNANSWERED: Final = "Unless another controller runs, nothing answers its owner now, and nothing closes it"
+MACHINES_UNREAD: Final = (
+    f"not all machines could be read, so a Node may still be lent. {_UNANSWERED}. "
+    f"To find such Nodes: kubectl get nodes -l {CONSENT}"
+)
+
+
+def still_lent(machines: Iterable[MachineView], nodes: Mapping[str, NodeView] | None) -> list[str]:
+    """Return a warning for each plain Node that is lent, or may be.
+
+    Args:
+        machines: of both ways.
+        nodes: by name, at least those of the controller's own cluster that consent; None if they are unknown.
+    """
+    warnings = set()
+    for machine in machines:
+        name, intent = machine.intent.node_name, machine.intent
+        if not name:
+            continue
+        where = "" if intent.in_own_cluster else f" (in the cluster of Secret {intent.kubeconfig_secret[0]})"
+        if nodes is None or where:
+            state = "was lent when last seen" if is_lent(machine.status) else "may be lent"
+            state = f"could not be read, and {state}"
+        elif is_lent(machine.status) or _is_open(machine, nodes.get(name)):
+            state = "is still lent"
+        else:
+            continue
+        advice = f"Start the controller again{close_by_hand(name)}"
+        warnings.add(f"Node {name}{where} {state}. {_UNANSWERED}. {advice}")
+    return sorted(warnings, key=natural_order)
+
+
+def _is_open(machine: MachineView, node: NodeView | None) -> bool:
+    """Whether the machine's Node takes pods. Status may not record that yet."""
+    if node is None or refusal(machine.metadata, node) is not None:
+        return False
+    return all(taint.key != CLOSED_TAINT for taint in node.taints)

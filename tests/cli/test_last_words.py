@@ -1,0 +1,53 @@
+"""A controller outside a pod names the Nodes that it leaves open."""
+
+import signal
+from pathlib import Path
+
+import pytest
+
+from fivespot.core.decision.plain_node.messages import close_command
+from tests.cli.running import FIVESPOT, lines, one_line
+from tests.cli.terminals import SECONDS, terminal
+
+pytestmark = pytest.mark.quick(0)
+TRIAL = "controller run --with-providers"
+
+
+@pytest.mark.parametrize(("number", "status"), [(signal.SIGINT, 0), (signal.SIGHUP, -signal.SIGHUP)])
+def test_signal_names_only_open_nodes(number: int, status: int, tmp_path: Path) -> None:
+    # The tests may run under nohup.
+    command = ("env", "--default-signal=HUP", *FIVESPOT)
+    with terminal(tmp_path) as here, here.running(f"{TRIAL} --log-level error", command=command) as process:
+        here.add_desk("desk-7")
+        here.add_desk("desk-8", active=False)
+        here.wait_for_phase("desk-7", "Active")
+        here.wait_for_phase("desk-8", "Inactive")
+        process.send_signal(number)
+        assert process.wait(SECONDS) == status
+        assert not here.is_closed("desk-7")
+    assert one_line(here.log(), "Node desk-7 is still lent", "nothing answers", close_command(["desk-7"]))
+    assert "desk-8" not in here.log()
+    assert (tmp_path / "out").read_text() == ""
+
+
+def test_ctrl_c_in_an_outage_names_the_cached_nodes(tmp_path: Path) -> None:
+    with terminal(tmp_path) as here:
+        with here.running(f"{TRIAL} --renew-deadline 2 --retry-period 0.2") as process:
+            here.add_desk("desk-7")
+            here.wait_for_phase("desk-7", "Active")
+            here.portal.call(here.server.stop)
+            here.wait_for_log("no answer from")
+            process.send_signal(signal.SIGINT)
+            assert process.wait(SECONDS) == 0
+        assert one_line(here.log(), "Node desk-7 could not be read", close_command(["desk-7"]))
+
+
+def test_pod_ends_without_naming_nodes(tmp_path: Path) -> None:
+    """A standby or the next pod takes over."""
+    line = f"{TRIAL} --metrics-port 0 --health-port 0"
+    with terminal(tmp_path) as here, here.running(line, {"KUBERNETES_SERVICE_HOST": "127.0.0.1"}) as process:
+        here.add_desk("desk-7")
+        here.wait_for_phase("desk-7", "Active")
+        process.terminate()
+        assert process.wait(SECONDS) == 0
+    assert not lines(here.log(), "nothing answers")
