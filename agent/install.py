@@ -19,14 +19,15 @@ from fivespot.agent import run
 from fivespot.agent.access import KUBELET_KUBECONFIGS, find_access
 from fivespot.agent.cluster_config import host_setups
 from fivespot.agent.options import config_option, while_labelled
+from fivespot.agent.pack import IS_STATIC, own_command, own_file
 from fivespot.agent.settings import UnusableConfig, parse_armed, read
 from fivespot.agent.status import Status
 from fivespot.core.agent.commands import Destination, config_from, installed_file, is_installed_file, origins
-from fivespot.core.agent.config import AgentConfig, parse
-from fivespot.core.agent.units import agent_unit, is_by_hand, proxy_file
+from fivespot.core.agent.config import AgentConfig, InvalidConfig, parse
+from fivespot.core.agent.installation import Installation, losses, option_words
+from fivespot.core.agent.units import agent_unit, is_by_hand, options_in, proxy_file
 from fivespot.core.errors import FivespotError
 
-_ITSELF: Final = "/proc/self/exe"
 _STDIN: Final = "/proc/self/fd/0"
 _BY_HAND: Final = (
     "the agent of this host was installed by hand, so this pod changes neither it nor its list; "
@@ -43,6 +44,7 @@ _host_root = setting(
 
 
 _PASSED_ON: Final = ("skip_host_id_check", "detector", "poll", "metrics_port", "bind_address", "log_format")
+_KEPT: Final = {"kubeconfig", "node-name", *(name.replace("_", "-") for name in _PASSED_ON)}
 _SERVICE_OPTIONS: Final = [option for option in run.command.params if option.name in _PASSED_ON]
 
 
@@ -81,9 +83,9 @@ _SERVICE_OPTIONS: Final = [option for option in run.command.params if option.nam
     "and update the service after each change.",
 )
 @click.option(
-    "--owner-first",
-    is_flag=True,
-    help="Also install the service that gives the owner's processes precedence over pods.",
+    "--owner-first/--no-owner-first",
+    default=None,
+    help="Also install the service that gives the owner's processes precedence over pods, or remove it.",
 )
 @while_labelled
 def install_command(
@@ -95,62 +97,135 @@ def install_command(
     programs: Sequence[str],
     on_unlock: bool,
     from_cluster: bool,
-    owner_first: bool,
+    owner_first: bool | None,
     while_labelled: bool,
     **passed_on: Any,
 ) -> None:
     """Install this agent as a systemd service, and start it.
 
-    The host need not be in a cluster: the service waits for each join. To update or repair it, run the
-    command again. The service gets the options that `run` has, too. With --from-cluster or
-    --while-labelled, it also gets HTTPS_PROXY, HTTP_PROXY and NO_PROXY.
+    Without --program, --on-unlock or a configuration file, the agent follows its ScheduledMachine. The host
+    need not be in a cluster: the service waits for each join.
+
+    To update or repair it, run the command again. If that fails, nothing changes. Without --program,
+    --on-unlock and --config, it keeps the installed settings. With one of them, it replaces all settings,
+    and names those that it removes.
+
+    The service gets the options that `run` has, too. With --from-cluster or --while-labelled, it also gets
+    HTTPS_PROXY, HTTP_PROXY and NO_PROXY.
     """
     if passed_on["detector"] == "pyroute2":
-        raise click.UsageError("--detector is pyroute2, which the single-file agent lacks; write netlink")
-    flags = _service_flags(passed_on)
+        raise click.UsageError("--detector is pyroute2, which the installed agent lacks; write netlink")
+    flags = _service_options(passed_on)
     written = _file_for(programs, on_unlock=on_unlock, from_cluster=from_cluster)
-    if not getattr(sys, "frozen", False):
-        raise FivespotError(
-            "only the single-file agent can be installed as a service; build it with `make agent`, "
-            "and run its install command"
-        )
     if kubeconfig and not Path(kubeconfig).is_absolute():
         raise click.UsageError(f"--kubeconfig is {kubeconfig}; write the whole path on the host, from /")
     if from_cluster:
         if not node_name:
             raise click.UsageError("--from-cluster needs --node-name or $NODE_NAME")
-        if owner_first:
+        if owner_first is not None:
             raise click.UsageError(
                 "with --from-cluster, set spec.reclaim.ownerFirst instead of --owner-first"
             )
-        _manage(host_root, kubeconfig, node_name, flags)
+        _manage(host_root, kubeconfig, node_name, option_words(flags))
         return
-    text = written or read(config)
-    parse_armed(text, config)
-    program = Path(_ITSELF).read_bytes()
+    replaces = bool(written) or _is_given("config")
+    text = written or (read(config) if replaces or os.path.lexists(config) else None)
+    program = own_file()
     # The proxy of an administrator's shell is not meant for the service.
-    proxy = proxy_file(os.environ) if while_labelled else ""
+    proxy = os.fsencode(proxy_file(os.environ) if while_labelled else "")
+    options = flags | {name: it for name, it in (("kubeconfig", kubeconfig), ("node-name", node_name)) if it}
     with _on_host(host_root):
-        if written and (present := read_file(service.CONFIG)) and not is_installed_file(present):
+        present, old = read_file(service.CONFIG), _installed()
+        if written and present and not is_installed_file(present):
             raise FivespotError(
                 f"{service.CONFIG} was edited, or not written by --program, so nothing was changed; "
                 "delete it, or edit it and run `install` without --program and --on-unlock"
             )
-        kubeconfigs = (kubeconfig,) if kubeconfig else KUBELET_KUBECONFIGS
-        found = next((path for path in kubeconfigs if Path(path).exists()), "")
-        missing = f"this host has no kubeconfig at {' or '.join(kubeconfigs)}"
-        if while_labelled and not found:
-            raise FivespotError(f"{missing}; name the kubelet's kubeconfig with --kubeconfig")
-        unit = agent_unit(
-            kubeconfig=kubeconfig or "",
-            node_name=node_name or "",
-            leaves_with=found if while_labelled else "",
-            flags=flags,
-            proxy=bool(proxy),
+        text = present if text is None else text
+        if old and not replaces:
+            options = {name: value for name, value in old.options.items() if name in _KEPT} | options
+            owner_first = old.owner_first if owner_first is None else owner_first
+            proxy = proxy or read_file(service.PROXY) or b""
+        new = Installation(
+            config=None if text is None else parse_armed(text, config),
+            owner_first=bool(owner_first),
+            options=options,
         )
-        service.install(program, text, unit, owner_first=owner_first, proxy=os.fsencode(proxy))
-    click.echo(f"{service.UNIT_NAME} runs, and looks for what {service.CONFIG} names")
-    if owner_first:
+        _install(new, program, text, proxy, while_labelled=while_labelled, may_wait=host_root != "/")
+    # The pod's changes are those of the spec.
+    for loss in losses(old, new) if old and not while_labelled else ():
+        click.echo(f"Warning: {loss}", err=True)
+
+
+def _installed() -> Installation | None:
+    """Return the installation that this host has."""
+    options = options_in(service.installed_unit("/"))
+    if options is None and not service.OWNER_FIRST_UNIT.exists():
+        return None
+    options = options or {}
+    try:
+        config = None if "from-node" in options else parse(read_file(service.CONFIG) or b"")
+    except InvalidConfig:
+        config = AgentConfig()
+    return Installation(
+        config=config,
+        owner_first=service.OWNER_FIRST_UNIT.exists(),
+        options={name: value for name, value in options.items() if name not in {"from-node", "while-exists"}},
+    )
+
+
+def _install(
+    new: Installation,
+    program: bytes,
+    text: bytes | None,
+    proxy: bytes,
+    *,
+    while_labelled: bool,
+    may_wait: bool,
+) -> None:
+    """Change the host, and say what runs now."""
+    flags = dict(new.options)
+    kubeconfig, node_name = flags.pop("kubeconfig", ""), flags.pop("node-name", "")
+    kubeconfigs = (kubeconfig,) if kubeconfig else KUBELET_KUBECONFIGS
+    found = next((path for path in kubeconfigs if Path(path).exists()), "")
+    missing = f"this host has no kubeconfig at {' or '.join(kubeconfigs)}"
+    if while_labelled and not found:
+        raise FivespotError(f"{missing}; name the kubelet's kubeconfig with --kubeconfig")
+    if folder := service.open_folder():
+        problem = (
+            f"a user other than root can replace {service.PROGRAM} through {folder}; "
+            f"run `chown root {folder}` and `chmod go-w {folder}`"
+        )
+        # Released static files install there, and an upgrade must not leave such a host without an agent.
+        if not IS_STATIC:
+            raise FivespotError(f"{problem}. Nothing was changed")
+        click.echo(f"Warning: {problem}", err=True)
+    unit = agent_unit(
+        kubeconfig=kubeconfig,
+        node_name=node_name,
+        leaves_with=found if while_labelled else "",
+        flags=option_words(flags),
+        proxy=bool(proxy),
+        follows=text is None,
+    )
+    try:
+        waits = service.install(
+            program, text, unit, owner_first=new.owner_first, proxy=proxy, may_wait=may_wait
+        )
+    except KeyboardInterrupt:
+        click.echo("\nThe services and their files are as before.", err=True, nl=False)
+        raise
+    if waits:
+        raise FivespotError(
+            f"{service.UNIT_NAME} is installed, but starts only when it finds a Python: {waits}"
+        )
+    source = (
+        "its ScheduledMachine names; `5spot-agent status` shows the list"
+        if text is None
+        else f"{service.CONFIG} names"
+    )
+    click.echo(f"{service.UNIT_NAME} runs, and looks for what {source}")
+    if new.owner_first:
         click.echo(
             f"{service.OWNER_FIRST_UNIT.name} runs, and gives the owner's processes precedence over pods"
         )
@@ -176,8 +251,7 @@ def _file_for(programs: Sequence[str], *, on_unlock: bool, from_cluster: bool) -
     if not (programs or on_unlock):
         return b""
     flag = "--program" if programs else "--on-unlock"
-    source = click.get_current_context().get_parameter_source("config")
-    if from_cluster or source is click.core.ParameterSource.COMMANDLINE:
+    if from_cluster or _is_given("config"):
         other = "--from-cluster" if from_cluster else "--config"
         raise click.UsageError(f"{flag} and {other} both say what the agent looks for; give only one")
     entries = origins(programs)
@@ -192,14 +266,17 @@ def _file_for(programs: Sequence[str], *, on_unlock: bool, from_cluster: bool) -
     return text
 
 
-def _service_flags(values: dict[str, Any]) -> list[str]:
+def _service_options(values: dict[str, Any]) -> dict[str, str]:
     """Return the options for `run` that a flag or a variable has set."""
-    source = click.get_current_context().get_parameter_source
-    return [
-        f"--{name.replace('_', '-')}" + ("" if value is True else f"={value}")
-        for name, value in sorted(values.items())
-        if value is not False and source(name) is not click.core.ParameterSource.DEFAULT
-    ]
+    return {
+        name.replace("_", "-"): "" if value is True else str(value)
+        for name, value in values.items()
+        if value is not False and _is_given(name)
+    }
+
+
+def _is_given(name: str) -> bool:
+    return click.get_current_context().get_parameter_source(name) is not click.core.ParameterSource.DEFAULT
 
 
 @contextmanager
@@ -215,9 +292,7 @@ def _on_host(root: str) -> Iterator[None]:
     try:
         yield
     except OSError as error:
-        raise FivespotError(
-            f"{error.filename}: {error.strerror}; if the host is read-only, use deploy/node-agent-pod"
-        ) from None
+        raise FivespotError(service.file_problem(error)) from None
 
 
 def _manage(host_root: str, kubeconfig: str | None, node_name: str, flags: list[str]) -> None:
@@ -255,7 +330,7 @@ def _stamps(host_root: str) -> list[object]:
 
 def _call_itself(arguments: list[str], host_root: str, text: bytes = b"") -> None:
     """Run another command of this agent in its own process, because it changes its root to the host's."""
-    command = [_ITSELF, *arguments, "--host-root", host_root]
+    command = [*own_command(), *arguments, "--host-root", host_root]
     done = subprocess.run(command, input=text, check=False)  # noqa: S603 - our own program
     if done.returncode != 0:
         sys.exit(done.returncode)

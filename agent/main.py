@@ -7,7 +7,7 @@ import click
 
 from fivespot._version import VERSION
 from fivespot.adapters.streams import escaped_streams
-from fivespot.agent import check, install, match, owner_commands, owner_first, run
+from fivespot.agent import check, install, match, owner_commands, owner_first, pack, run
 from fivespot.core.errors import FivespotError
 
 
@@ -22,6 +22,7 @@ cli.add_command(owner_commands.status_command)
 cli.add_command(owner_commands.request_command)
 cli.add_command(check.command)
 cli.add_command(match.command)
+cli.add_command(pack.command)
 cli.add_command(install.install_command)
 cli.add_command(install.uninstall_command)
 cli.add_command(owner_first.command)

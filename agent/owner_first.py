@@ -11,6 +11,7 @@ import click
 
 from fivespot.adapters.node.memory import MemoryLimits
 from fivespot.adapters.node.sysctls import Sysctls
+from fivespot.adapters.node.systemd import notify_ready
 from fivespot.adapters.node.weights import NO_LIMIT, STATE, Weights, in_force
 from fivespot.adapters.options import setting
 from fivespot.agent.status import Status
@@ -72,6 +73,7 @@ def command(
         state_dir.mkdir(exist_ok=True)
         weights, limits = Weights(groups, state_dir), MemoryLimits(pods, state_dir)
         sysctls = Sysctls(state_dir, sysctl_root)
+        notify_ready()
         due = 0.0
         while not restore:
             is_due = time.monotonic() >= due

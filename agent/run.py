@@ -14,6 +14,7 @@ import click
 
 from fivespot.adapters.node.files import read_file, replace_file
 from fivespot.adapters.node.service import own_unit
+from fivespot.adapters.node.systemd import notify_ready
 from fivespot.adapters.options import setting
 from fivespot.agent.cluster_config import configurations
 from fivespot.agent.options import Options, shared_options, while_labelled
@@ -130,6 +131,7 @@ def command(
         answer_owner(socket, reporter, watcher, options.procfs, status)
         watchdog = functools.partial(_end_if_hung, watcher, status)
         Thread(target=reporter.run, args=(watchdog,), name="reporter", daemon=True).start()
+    notify_ready()
     if while_exists and is_old_by_hand(own_unit()):
         status.log(
             "warning", "the unit is from 0.1.0, so --while-exists is ignored; run `5spot-agent install` again"

@@ -14,29 +14,50 @@ def read_file(path: Path) -> bytes | None:
 
 def replace_file(path: Path, content: bytes, mode: int = 0o644) -> None:
     """Write a file. A reader finds the old content or the new one, also after a power failure."""
-    beside = _beside(path)
-    beside.unlink(missing_ok=True)
+    staged_path(path).unlink(missing_ok=True)
     try:
-        with beside.open("wb") as file:
-            os.fchmod(file.fileno(), mode)
-            file.write(content)
-            file.flush()
-            os.fsync(file.fileno())
-        beside.replace(path)
+        stage_file(path, content, mode)
+        staged_path(path).replace(path)
     except BaseException:
-        beside.unlink(missing_ok=True)
+        staged_path(path).unlink(missing_ok=True)
         raise
 
 
+def stage_file(path: Path, content: bytes, mode: int) -> None:
+    """Write the next content of a file to `staged_path`, which must not exist."""
+    with os.fdopen(os.open(staged_path(path), os.O_WRONLY | os.O_CREAT | os.O_EXCL, mode), "wb") as file:
+        os.fchmod(file.fileno(), mode)
+        file.write(content)
+        file.flush()
+        os.fsync(file.fileno())
+
+
 def remove_file(path: Path) -> None:
-    """Delete a file, and the temporary file of a write that was killed."""
-    _beside(path).unlink(missing_ok=True)
-    path.unlink(missing_ok=True)
+    """Delete a file, and the temporary files of a write that was killed."""
+    remove_leftovers(path)
+    _unlink(path)
 
 
-def _beside(path: Path) -> Path:
+def remove_leftovers(path: Path) -> None:
+    """Delete the temporary files of a file."""
+    _unlink(staged_path(path))
+    _unlink(kept_path(path))
+
+
+def _unlink(path: Path) -> None:
+    # A read-only file system refuses also to delete a file that it does not have.
+    if os.path.lexists(path):
+        path.unlink(missing_ok=True)
+
+
+def staged_path(path: Path) -> Path:
     """Return the temporary file's path: always the same, so that a killed write's file is found again."""
     return path.with_name(f".{path.name}.new")
+
+
+def kept_path(path: Path) -> Path:
+    """Return where the old content of a file stays until a change has succeeded."""
+    return path.with_name(f".{path.name}.old")
 
 
 def file_stamp(path: str | Path) -> object:

@@ -1,12 +1,17 @@
 """The agent as a systemd service of this host."""
 
 import contextlib
-import os
+import errno
 import shutil
+import signal
+import stat
+import subprocess
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
-from fivespot.adapters.node.files import read_file, remove_file, replace_file
+from fivespot.adapters.node.file_set import FileSet
+from fivespot.adapters.node.files import read_file, remove_file, remove_leftovers, staged_path
 from fivespot.adapters.node.systemd import systemctl
 from fivespot.adapters.node.weights import STATE
 from fivespot.core.agent import units
@@ -21,7 +26,13 @@ OWNER_FIRST_UNIT: Final = UNIT.with_name("5spot-owner-first.service")
 CONFIG: Final = Path(DEFAULT_PATH)
 PROXY: Final = Path(units.PROXY_FILE)
 _RUNTIME: Final = Path("/run/5spot")
+_LAST_LIST: Final = Path("/var/lib/5spot")
 FILES: Final = (PROGRAM, UNIT, OWNER_FIRST_UNIT, CONFIG, PROXY)
+_NO_PYTHON: Final = 69
+"""The exit status of agent/launcher.sh on a host without a Python that it may use."""
+_TRIAL: Final = 120
+"""Seconds in which a new archive has to print its version."""
+_INTERRUPTS: Final = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 
 def require_systemd() -> None:
@@ -33,37 +44,203 @@ def require_systemd() -> None:
         )
 
 
-def install(program: bytes, config: bytes, unit: str, *, owner_first: bool, proxy: bytes = b"") -> None:
-    """Install and start the services, or bring them up to date.
+def install(
+    program: bytes,
+    config: bytes | None,
+    unit: str,
+    *,
+    owner_first: bool,
+    proxy: bytes = b"",
+    may_wait: bool = False,
+) -> str:
+    """Install and start the services, or bring them up to date. After a failure, the host is as before.
 
     A service is stopped while its files change, so it never runs with a part of them. If this call is killed,
     the next one completes the installation.
 
+    Args:
+        program: the static file, or the archive.
+        config: None for an agent that follows its machine's spec.
+        unit: of the agent.
+        owner_first: whether to install the second service, or to remove it.
+        proxy: the content of `PROXY`.
+        may_wait: whether a first installation may wait for the host to get a Python.
+
+    Returns:
+        Why the services wait; empty if they run.
+
     Raises:
-        FivespotError: systemd refuses.
-        OSError: a file cannot be written.
+        FivespotError: a file cannot be written, or the new agent does not start.
+        KeyboardInterrupt: also for SIGTERM and SIGHUP.
     """
-    wanted = {UNIT: unit.encode()} | ({OWNER_FIRST_UNIT: units.OWNER_FIRST.encode()} if owner_first else {})
-    is_new = read_file(PROGRAM) != program
-    outdated = [path for path, text in wanted.items() if is_new or read_file(path) != text]
-    is_new_proxy = (read_file(PROXY) or b"") != proxy
-    for path in sorted({*outdated, UNIT} if is_new_proxy else outdated, reverse=True):
-        systemctl("stop", path.name, may_fail=True)
-    if not proxy:
-        remove_file(PROXY)
-    elif is_new_proxy:
-        _write(PROXY, proxy, 0o600)
-    if is_new or not os.access(PROGRAM, os.X_OK):
-        _write(PROGRAM, program, 0o755)
-    for path in outdated:
-        _write(path, wanted[path])
+    texts = {UNIT: unit.encode(), OWNER_FIRST_UNIT: units.OWNER_FIRST.encode() if owner_first else None}
+    changes = _changes(program, {**texts, CONFIG: config, PROXY: proxy or None})
+    wanted = [path for path, text in texts.items() if text]
     # A running agent reads a new configuration by itself.
-    if read_file(CONFIG) != config:
-        _write(CONFIG, config)
-    if not owner_first and OWNER_FIRST_UNIT.exists():
-        _remove_owner_first()
+    reasons = {OWNER_FIRST_UNIT: {PROGRAM, OWNER_FIRST_UNIT}, UNIT: {PROGRAM, UNIT, PROXY}}
+    outdated = [path for path, files in reasons.items() if files & changes.keys()]
+    waits = ""
+    with _interruptible(), contextlib.closing(FileSet(changes)) as files:
+        try:
+            files.stage()
+            if program.startswith(b"#!"):
+                path = staged_path(PROGRAM) if PROGRAM in changes else PROGRAM
+                waits = _try_archive(path, may_wait=may_wait and not UNIT.exists())
+        except OSError as error:
+            raise FivespotError(f"{file_problem(error)}. Nothing was changed") from None
+        before = {path: _states(path) for path in texts}
+        try:
+            _switch(files, outdated, wanted, waits=bool(waits))
+            _ignore_interrupts()
+        except BaseException as error:
+            _ignore_interrupts()
+            why = file_problem(error) if isinstance(error, OSError) else str(error) or "interrupted"
+            _switch_back(files, outdated, before, why)
+            if isinstance(error, OSError | FivespotError):
+                raise FivespotError(f"{why}. The services and their files are as before") from None
+            raise
+    _tidy(follows=config is None, owner_first=owner_first)
+    return waits
+
+
+def file_problem(error: OSError) -> str:
+    """Return the message for a file that the host does not let us change, with the remedy."""
+    remedies = {
+        errno.ENOSPC: "free some space there",
+        errno.EDQUOT: "free some space there",
+        errno.EROFS: "make it writable, or use deploy/node-agent-pod",
+    }
+    return f"{error.filename}: {error.strerror}; {remedies.get(error.errno or 0, 'check it and its folder')}"
+
+
+def open_folder() -> Path | None:
+    """Return a folder through which a user other than root could replace the program, or a home folder."""
+    for folder in (*PROGRAM.parents, *(PROGRAM.parent.resolve() / PROGRAM.name).parents):
+        if folder.exists():
+            found = folder.stat()
+            is_shared = found.st_mode & 0o022 and not found.st_mode & stat.S_ISVTX
+            if found.st_uid != 0 or is_shared or str(folder) in {"/home", "/root", "/var/home"}:
+                return folder
+    return None
+
+
+def _changes(program: bytes, texts: Mapping[Path, bytes | None]) -> dict[Path, tuple[bytes, int] | None]:
+    """Return the files that differ from the host's, as `FileSet` takes them."""
+    changes: dict[Path, tuple[bytes, int] | None] = {}
+    # A link, or a copy that belongs to a user, may have the right content.
+    found = PROGRAM.lstat() if read_file(PROGRAM) == program else None
+    if found is None or (found.st_uid, found.st_mode) != (0, stat.S_IFREG | 0o755):
+        changes[PROGRAM] = program, 0o755
+    for path, text in texts.items():
+        if read_file(path) != text:
+            changes[path] = None if text is None else (text, 0o600 if path == PROXY else 0o644)
+    return changes
+
+
+def _try_archive(path: Path, *, may_wait: bool) -> str:
+    """Run an archive as the service would. Return why it has to wait for a Python; empty if it runs."""
+    try:
+        done = subprocess.run(  # noqa: S603 - our own program
+            [path, "--version"], capture_output=True, env={}, timeout=_TRIAL, check=False
+        )
+    except subprocess.TimeoutExpired:
+        raise FivespotError(f"the new agent has hung for {_TRIAL} seconds. Nothing was changed") from None
+    last = done.stderr.decode(errors="replace").strip().rpartition("\n")[2].removeprefix("Error: ")
+    if done.returncode == 0:
+        return ""
+    if done.returncode != _NO_PYTHON:
+        last = f"the new agent does not start on this host: {last or f'exit status {done.returncode}'}"
+    elif may_wait:
+        return last
+    raise FivespotError(f"{last}. Nothing was changed")
+
+
+def _states(unit: Path) -> set[str]:
+    """Return whether a unit runs and whether it is enabled, in systemd's words."""
+    shown = systemctl("show", "--value", "--property=ActiveState,UnitFileState", unit.name, may_fail=True)
+    return set(shown.split()) if unit.exists() else {"inactive", "disabled"}
+
+
+def _switch(files: FileSet, outdated: Sequence[Path], wanted: Sequence[Path], *, waits: bool) -> None:
+    for path in outdated:
+        if path not in wanted and path.exists():
+            systemctl("disable", path.name)
+        systemctl("stop", path.name, may_fail=True)
+    files.commit()
     systemctl("daemon-reload")
-    systemctl("enable", "--now", *(path.name for path in wanted))
+    names = [path.name for path in wanted]
+    systemctl("enable", *names)
+    try:
+        # The units have Type=notify, so this fails if a program ends before it is ready.
+        systemctl("start", *(["--no-block"] if waits else []), *names)
+    except FivespotError:
+        logs = " ".join(f"--unit {name}" for name in names)
+        raise FivespotError(f"the new agent does not start; `journalctl {logs}` shows why") from None
+
+
+def _switch_back(files: FileSet, outdated: Sequence[Path], before: Mapping[Path, set[str]], why: str) -> None:
+    """Restore the files, and the states of the units. Raise FivespotError if that fails, too."""
+    ran = [path for path, states in before.items() if not states & {"inactive", "failed"}]
+    for path, states in before.items():
+        if path in outdated or path not in ran:
+            systemctl("stop", path.name, may_fail=True)
+            systemctl("reset-failed", path.name, may_fail=True)
+        if "disabled" in states:
+            systemctl("disable", path.name, may_fail=True)
+    try:
+        files.revert()
+        systemctl("daemon-reload", may_fail=True)
+        for path, states in before.items():
+            if "enabled" in states:
+                systemctl("enable", path.name, may_fail=True)
+        if ran:
+            systemctl("start", *(path.name for path in ran))
+    except (OSError, FivespotError) as error:
+        raise FivespotError(
+            f"{why}. The previous agent does not run either, so this host is not protected: {error}"
+        ) from None
+    if not UNIT.exists():
+        _tidy(follows=False, owner_first=False)
+        shutil.rmtree(_RUNTIME, ignore_errors=True)
+
+
+def _tidy(*, follows: bool, owner_first: bool) -> None:
+    """Delete what earlier installations have left, and the present one does not use."""
+    if not follows:
+        shutil.rmtree(_LAST_LIST, ignore_errors=True)
+    if not owner_first and STATE.exists():
+        systemctl("reset-failed", OWNER_FIRST_UNIT.name, may_fail=True)
+        with contextlib.suppress(OSError):
+            # After a failed restore, the folder has the original weights, and stays.
+            STATE.rmdir()
+    for path in FILES:
+        with contextlib.suppress(OSError):
+            remove_leftovers(path)
+
+
+@contextlib.contextmanager
+def _interruptible() -> Iterator[None]:
+    """Raise KeyboardInterrupt once, also when the terminal closes or the process is told to end."""
+
+    def interrupt(*_: object) -> None:
+        _ignore_interrupts()
+        raise KeyboardInterrupt
+
+    before = {number: signal.getsignal(number) for number in _INTERRUPTS}
+    try:
+        for number, handler in before.items():
+            # For example under nohup.
+            if handler != signal.SIG_IGN:
+                signal.signal(number, interrupt)
+        yield
+    finally:
+        for number, handler in before.items():
+            signal.signal(number, handler)
+
+
+def _ignore_interrupts() -> None:
+    for number in _INTERRUPTS:
+        signal.signal(number, signal.SIG_IGN)
 
 
 def is_running(root: str, *, owner_first: bool) -> bool:
@@ -92,9 +269,10 @@ def uninstall() -> None:
         FivespotError: systemd refuses.
         OSError: a file cannot be deleted.
     """
-    _remove_owner_first()
+    _remove(OWNER_FIRST_UNIT)
     _remove(UNIT)
     systemctl("daemon-reload")
+    _tidy(follows=False, owner_first=False)
     shutil.rmtree(_RUNTIME, ignore_errors=True)
     remove_file(CONFIG)
     remove_file(PROXY)
@@ -102,18 +280,6 @@ def uninstall() -> None:
         # The folder may have other files, which stay.
         CONFIG.parent.rmdir()
     remove_file(PROGRAM)
-
-
-def _write(path: Path, content: bytes, mode: int = 0o644) -> None:
-    path.parent.mkdir(parents=True, exist_ok=True)
-    replace_file(path, content, mode)
-
-
-def _remove_owner_first() -> None:
-    _remove(OWNER_FIRST_UNIT)
-    with contextlib.suppress(OSError):
-        # After a failed restore, the folder has the original weights, and stays.
-        STATE.rmdir()
 
 
 def _remove(unit: Path) -> None:

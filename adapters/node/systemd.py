@@ -1,7 +1,9 @@
 """Calls the systemd of a host."""
 
+import contextlib
 import functools
 import os
+import socket
 import subprocess
 
 from fivespot.core.errors import FivespotError
@@ -28,3 +30,11 @@ def systemctl(*arguments: str, may_fail: bool = False, root: str | None = None) 
     if done.returncode != 0 and not may_fail:
         raise FivespotError(f"systemctl {' '.join(arguments)} failed: {done.stderr.strip()}")
     return done.stdout
+
+
+def notify_ready() -> None:
+    """Tell systemd that this service has started (sd_notify(3)). Outside a service, do nothing."""
+    # Programs that the service starts must not report in its name.
+    if address := os.environ.pop("NOTIFY_SOCKET", ""):
+        with contextlib.suppress(OSError), socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
+            manager.sendto(b"READY=1", f"\0{address[1:]}" if address[0] == "@" else address)

@@ -9,6 +9,8 @@ from fivespot.core.agent.programs import INTERPRETERS, basename, interpreter, is
 
 UNIT = b"5spot-reclaim-agent.service"
 """The systemd unit that the agent runs as on a host."""
+NAME = b"5spot-agent"
+"""The kernel's name for a process of the agent."""
 
 _POD = re.compile(
     rb"(?:[^/\n]*-)?pod(?:[0-9a-f]{8}([-_])[0-9a-f]{4}(?:\1[0-9a-f]{4}){2}\1[0-9a-f]{12}|[0-9a-f]{32})(?:\.slice)?"
@@ -169,10 +171,15 @@ def excluded_by_nature(facts: ProcessFacts, *, announced: bool) -> Exclusion | N
 
 
 def is_agent(facts: ProcessFacts, itself: Itself) -> bool:
-    """Whether it is the agent's: itself, a thread, ancestor or descendant, its cgroup or executable."""
+    """Whether it is the agent's: itself, a thread, ancestor or descendant, its cgroup or executable.
+
+    The other commands of the archive run in a Python that the owner uses too. They have a mark or a name.
+    """
     return (
         (facts.pid, facts.started) in itself.family
         or (itself.pid != 0 and itself.pid in (facts.lineage or (facts.ppid,)))
         or (itself.cgroup is not None and facts.cgroup == itself.cgroup)
         or (itself.exe is not None and facts.exe == itself.exe)
+        or facts.argv[1:2] == (b"-X" + NAME,)
+        or facts.comm == NAME
     )

@@ -2,6 +2,7 @@
 
 import json
 import re
+import shlex
 from collections.abc import Mapping, Sequence
 from typing import Final
 
@@ -18,7 +19,7 @@ Description=5-Spot node agent: requests this machine back when its owner starts 
 StartLimitIntervalSec=0
 
 [Service]
-Type=exec
+Type=notify
 # If these are empty, the agent finds the kubelet's kubeconfig, and takes the name from its certificate.
 Environment={kubeconfig} {node_name}{proxy}
 ExecStart={program} run --log-format text{options}
@@ -27,7 +28,7 @@ RestartSec=5
 KillMode=control-group
 # For the socket of `5spot-agent status` and `request`, and a request that waits during a restart.
 RuntimeDirectory=5spot
-RuntimeDirectoryPreserve=yes
+RuntimeDirectoryPreserve=yes{state}
 
 # With --while-labelled, the agent ends with this code when the host has left its cluster, \
 or is to have no agent.
@@ -66,6 +67,10 @@ SystemCallFilter=@system-service
 WantedBy=multi-user.target
 """
 
+_STATE: Final = (
+    "\n# For the last list, which the agent needs after a boot without a network.\nStateDirectory=5spot"
+)
+
 OWNER_FIRST: Final = f"""\
 # Written by `5spot-agent install --owner-first`. `5spot-agent uninstall` removes it.
 [Unit]
@@ -75,7 +80,7 @@ ConditionPathExists={PROGRAM}
 StartLimitIntervalSec=0
 
 [Service]
-Type=exec
+Type=notify
 ExecStart={PROGRAM} owner-first
 # The program restores the original values itself, unless it is killed.
 ExecStopPost={PROGRAM} owner-first --restore
@@ -116,6 +121,7 @@ def agent_unit(
     leaves_with: str = "",
     flags: Sequence[str] = (),
     proxy: bool = False,
+    follows: bool = False,
 ) -> str:
     """Return the unit of the agent.
 
@@ -126,6 +132,7 @@ def agent_unit(
             Without a file, the service waits for the next join.
         flags: further arguments of `run`.
         proxy: whether the service reads `PROXY_FILE`.
+        follows: whether the agent has no list of its own, and follows its machine's spec.
     """
     leaving = f" --while-labelled --while-exists {_argument(leaves_with)}" if leaves_with else ""
     return _AGENT.format(
@@ -133,9 +140,44 @@ def agent_unit(
         kubeconfig=_quoted(f"KUBECONFIG={kubeconfig}"),
         node_name=_quoted(f"NODE_NAME={node_name}"),
         proxy=f"\nEnvironmentFile=-{PROXY_FILE}" if proxy else "",
-        options=leaving + "".join(f" {_argument(flag)}" for flag in flags),
+        state=_STATE if follows else "",
+        options=(" --from-node" if follows else "")
+        + leaving
+        + "".join(f" {_argument(flag)}" for flag in flags),
         removed=REMOVED,
     )
+
+
+def options_in(unit: str) -> dict[str, str] | None:
+    """Return the options that a unit gives to `run`, by name; None if it does not run this agent.
+
+    A flag has an empty value. `kubeconfig` and `node-name` also come from the unit's variables.
+    """
+    options: dict[str, str] = {}
+    for word in _words(unit, "Environment="):
+        variable, _, value = word.partition("=")
+        if value and variable in {"KUBECONFIG", "NODE_NAME"}:
+            options[variable.lower().replace("_", "-")] = value
+    command = _words(unit, "ExecStart=")
+    if command[:2] != [PROGRAM, "run"]:
+        return None
+    name = ""
+    for word in command[4 if command[2:4] == ["--log-format", "text"] else 2 :]:
+        value = word
+        if word.startswith("--"):
+            name, _, value = word[2:].partition("=")
+        options[name] = value.replace("$$", "$")
+    return options
+
+
+def _words(unit: str, key: str) -> list[str]:
+    lines = [
+        line.removeprefix(key) for line in unit.replace("\\\n", " ").splitlines() if line.startswith(key)
+    ]
+    try:
+        return [word.replace("%%", "%") for word in shlex.split(" ".join(lines))]
+    except ValueError:  # an open quote, which systemd refuses too
+        return []
 
 
 def proxy_file(environment: Mapping[str, str]) -> str:

@@ -1,0 +1,121 @@
+"""The agent as one archive: `launcher.sh`, followed by a zip of pure Python sources (ADR/0061)."""
+
+import ast
+import io
+import re
+import zipfile
+from collections.abc import Iterator
+from importlib import metadata
+from importlib.util import find_spec
+from pathlib import Path
+from typing import Final
+
+from fivespot.core.errors import FivespotError
+
+PACKAGES: Final = {
+    "attrs": ("attr", "attrs"),
+    "click": ("click",),
+    "jeepney": ("jeepney",),
+    "PyYAML": ("yaml",),
+}
+"""The distributions that the agent needs, and their packages. It works without psutil and pyroute2."""
+_START: Final = "fivespot.agent.archive_start"
+_NEVER_IMPORTED: Final = ("fivespot.adapters.files", "fivespot.adapters.node.pyroute2_connector")
+_LICENCE: Final = re.compile(r"(-info|/licenses)/(LICEN[CS]E|COPYING|NOTICE)[^/]*$")
+
+_MAIN: Final = f"""\
+import os, sys
+if sys.version_info < (3, 11):
+    # The launcher may find a newer Python.
+    os.execv("/bin/sh", ["sh", "--"] + sys.argv)
+from {_START} import start
+start()
+"""
+
+
+def build() -> bytes:
+    """Return the archive. The same sources give the same bytes, on each system and with each Python.
+
+    Raises:
+        FivespotError: a package is not installed with its sources.
+    """
+    files = {"__main__.py": _MAIN.encode(), **_own_modules()}
+    for packages in PACKAGES.values():
+        for package in packages:
+            files.update(_sources(package))
+    for distribution in ("5spot", *PACKAGES):
+        files.update(_licences(distribution))
+    output = io.BytesIO()
+    output.write(Path(__file__).with_name("launcher.sh").read_bytes())
+    # Not compressed: the result would depend on the zlib of this system.
+    with zipfile.ZipFile(output, "w") as archive:
+        for name in sorted(files):
+            entry = zipfile.ZipInfo(name)
+            entry.create_system, entry.external_attr = 3, 0o100644 << 16
+            archive.writestr(entry, files[name])
+    return output.getvalue()
+
+
+def _own_modules() -> dict[str, bytes]:
+    """Return the sources of 5-Spot that the agent can import, by their path in the archive."""
+    files: dict[str, bytes] = {}
+    pending, seen = [_START], {"", *_NEVER_IMPORTED}
+    while pending:
+        name = pending.pop()
+        if name in seen or name.startswith(_NEVER_IMPORTED):
+            continue
+        seen.add(name)
+        pending.append(name.rpartition(".")[0])
+        if path := _source_of(name):
+            source = path.read_bytes()
+            files[name.replace(".", "/") + ("/__init__.py" if path.stem == "__init__" else ".py")] = source
+            pending += (each for each in _imports(ast.parse(source)) if each.startswith("fivespot."))
+    return files
+
+
+def _source_of(name: str) -> Path | None:
+    """Return the file of a module; None if the name is that of something in a module."""
+    try:
+        spec = find_spec(name)
+    except ModuleNotFoundError:
+        return None
+    return Path(spec.origin) if spec and spec.origin else None
+
+
+def _imports(node: ast.AST) -> Iterator[str]:
+    """Yield each name that is imported below a node, except for type checkers."""
+    if isinstance(node, ast.Import):
+        yield from (alias.name for alias in node.names)
+    elif isinstance(node, ast.ImportFrom):
+        yield from (f"{node.module}.{alias.name}" for alias in node.names)
+    elif not (isinstance(node, ast.If) and ast.unparse(node.test) == "TYPE_CHECKING"):
+        for child in ast.iter_child_nodes(node):
+            yield from _imports(child)
+
+
+def _sources(package: str) -> Iterator[tuple[str, bytes]]:
+    first = _source_of(package)
+    if first is None or first.suffix != ".py" or not first.is_file():
+        raise FivespotError(
+            f"the sources of the package {package} are missing; install 5-Spot again with pip"
+        )
+    for path in first.parent.rglob("*.py"):
+        inside = path.relative_to(first.parent)
+        if "tests" not in inside.parts:
+            yield f"{package}/{inside.as_posix()}", path.read_bytes()
+
+
+def _licences(name: str) -> Iterator[tuple[str, bytes]]:
+    """Yield the licence files of a distribution. A Linux distribution may have left only the name."""
+    # In a checkout, the first one may be the build's egg-info, which has no licence.
+    found = list(metadata.distributions(name=name))
+    for distribution in found:
+        folder = f"licenses/{name}-{distribution.version}"
+        if files := [file for file in distribution.files or () if _LICENCE.search(file.as_posix())]:
+            yield from ((f"{folder}/{file.name}", file.read_binary()) for file in files)
+            return
+    if not found:
+        raise FivespotError(f"the licence of {name} is missing; install 5-Spot again with pip")
+    fields = found[0].metadata
+    stated = fields.get_all("License-Expression") or fields.get_all("License") or ()
+    yield f"{folder}/LICENSE", "\n".join(stated).encode()
