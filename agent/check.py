@@ -5,15 +5,19 @@ from collections.abc import Iterator
 from contextlib import closing
 from datetime import UTC, datetime
 
+import attrs
 import click
 
 from fivespot.adapters.node.detector import open_detector
+from fivespot.agent.client import NodeClient
+from fivespot.agent.lists import parse_listed, service_follows_node
 from fivespot.agent.match import survey
 from fivespot.agent.options import Options, shared_options
-from fivespot.agent.settings import UnusableConfig, load_armed
+from fivespot.agent.settings import load_armed
 from fivespot.core.agent.config import AgentConfig
 from fivespot.core.agent.match import Hit
-from fivespot.core.agent.node import identity_problem, request_patch
+from fivespot.core.agent.node import NodeState, identity_problem, request_patch
+from fivespot.core.agent.node_list import SOURCE
 from fivespot.core.errors import FivespotError
 from fivespot.core.text import counted
 
@@ -24,18 +28,27 @@ def command(options: Options) -> None:
     """Test everything that `run` needs.
 
     If a test fails, the command says what to do, and exits with status 1. It changes nothing.
+    Without --config, it tests the list that the installed agent uses.
     """
+    options = attrs.evolve(options, from_node=options.from_node or service_follows_node())
+    config: AgentConfig | FivespotError
+    try:
+        config = _config(options)
+    except FivespotError as error:
+        config = error
+    # The test of the configuration reports its problem. The others go on with the defaults.
+    usable = config if isinstance(config, AgentConfig) else AgentConfig()
     tests = (
-        ("configuration", _configuration),
-        ("processes", _processes),
-        ("detector", _detector),
-        ("logind", _logind),
-        ("node", _node),
+        ("configuration", _configuration(options, config)),
+        ("processes", _processes(options, usable)),
+        ("detector", _detector(options, usable)),
+        ("logind", _logind(usable)),
+        ("node", _node(options)),
     )
     failed = False
-    for name, test in tests:
+    for name, lines in tests:
         try:
-            for line in test(options):
+            for line in lines:
                 click.echo(f"ok      {name:<14} {line}")
         except FivespotError as error:
             failed = True
@@ -43,24 +56,26 @@ def command(options: Options) -> None:
     sys.exit(1 if failed else 0)
 
 
-def _configuration(options: Options) -> Iterator[str]:
-    config = load_armed(options.config)
-    unlock = ("an unlock or a login",) if config.on_unlock else ()
-    yield f"{options.config} looks for {', '.join((*config.looks_for, *unlock))}"
-
-
-def _usable_config(options: Options) -> AgentConfig:
-    """Return the configuration, or the defaults: the test of the configuration reports its problem."""
-    try:
+def _config(options: Options) -> AgentConfig:
+    if not options.from_node:
         return load_armed(options.config)
-    except UnusableConfig:
-        return AgentConfig()
+    if (node := _read_node(options)) is None:
+        raise FivespotError(f"the list of {SOURCE} is on its Node, which cannot be read")
+    return parse_listed(node.config)
 
 
-def _processes(options: Options) -> Iterator[str]:
+def _configuration(options: Options, config: AgentConfig | FivespotError) -> Iterator[str]:
+    if isinstance(config, FivespotError):
+        raise config
+    unlock = ("an unlock or a login",) if config.on_unlock else ()
+    source = SOURCE if options.from_node else options.config
+    yield f"{source} looks for {', '.join((*config.looks_for, *unlock))}"
+
+
+def _processes(options: Options, config: AgentConfig) -> Iterator[str]:
     if problem := options.procfs.hidden_problem():
         raise FivespotError(problem)
-    surveyed = survey(_usable_config(options), options.procfs)
+    surveyed = survey(config, options.procfs)
     yield f"{counted(surveyed.processes, 'process', 'processes')} can be read"
     closed = any(isinstance(each.answer, Hit) for each in surveyed.found) and _is_closed(options)
     when = "when a loan begins" if closed else "at once"
@@ -74,23 +89,28 @@ def _processes(options: Options) -> Iterator[str]:
 
 
 def _is_closed(options: Options) -> bool:
-    """Return False if the Node cannot be read: the test of the Node reports that."""
+    node = _read_node(options)
+    return node is not None and node.closed
+
+
+def _read_node(options: Options) -> NodeState | None:
+    """Return None if the Node cannot be read: the test of the Node reports that."""
     try:
         with closing(options.client()) as client:
-            return client.read().closed
+            return client.read()
     except FivespotError:
-        return False
+        return None
 
 
-def _detector(options: Options) -> Iterator[str]:
-    interval = _usable_config(options).poll_interval.total_seconds()
+def _detector(options: Options, config: AgentConfig) -> Iterator[str]:
+    interval = config.poll_interval.total_seconds()
     detector = open_detector(options.choice, options.procfs, interval)
     detector.source.close()
     yield f"{detector.name}: {detector.reason}"
 
 
-def _logind(options: Options) -> Iterator[str]:
-    if not _usable_config(options).on_unlock:
+def _logind(config: AgentConfig) -> Iterator[str]:
+    if not config.on_unlock:
         return
     from fivespot.adapters.node.logind import sessions  # noqa: PLC0415 - saves memory in `run`
 
@@ -99,7 +119,11 @@ def _logind(options: Options) -> Iterator[str]:
 
 
 def _node(options: Options) -> Iterator[str]:
-    client = options.client()
+    with closing(options.client()) as client:
+        yield from _node_of(client, options)
+
+
+def _node_of(client: NodeClient, options: Options) -> Iterator[str]:
     node = client.read()
     yield f"{client.name} exists{', and carries a reclaim request' if node.requested else ''}"
     host = options.host()

@@ -3,6 +3,7 @@
 import json
 import time
 from collections.abc import Iterator
+from pathlib import Path
 from typing import Any
 
 import attrs
@@ -11,11 +12,13 @@ import click
 from fivespot.adapters.node.details import MISSING, Details, details_of
 from fivespot.adapters.node.procfs import Procfs
 from fivespot.adapters.options import setting
-from fivespot.agent.settings import load
+from fivespot.agent.lists import service_follows_node
+from fivespot.agent.settings import NothingToMatch, load
 from fivespot.core.agent.config import DEFAULT_PATH, AgentConfig
 from fivespot.core.agent.match import Hit, Matcher, MatchResult, Miss, Undecided
 from fivespot.core.agent.mistakes import mistakes
 from fivespot.core.agent.near import NearMiss, NearMisses
+from fivespot.core.agent.node_list import COPY_PATH, NO_LIST
 from fivespot.core.agent.process import Itself, ProcessFacts
 from fivespot.core.instant import format_instant
 from fivespot.core.text import counted
@@ -64,7 +67,13 @@ def command(config: str, proc_root: str, output: str) -> None:
 
     For a program that matches, `run` requests the machine back. This command changes nothing. It reads the
     arguments of programs, but never shows them: they may contain secrets.
+
+    Without --config, it uses the list of the installed agent.
     """
+    if service_follows_node():
+        config = COPY_PATH
+        if not Path(config).exists():
+            raise NothingToMatch(NO_LIST)
     settings = load(config)
     surveyed = survey(settings, Procfs(proc_root))
     if output == "json":

@@ -13,8 +13,10 @@ from fivespot.adapters.node.procfs import Procfs
 from fivespot.adapters.options import setting, with_options
 from fivespot.agent.access import Access, find_access
 from fivespot.agent.client import NodeClient
+from fivespot.agent.lists import names_config
 from fivespot.core.agent.config import DEFAULT_PATH
 from fivespot.core.agent.node import HostIdentity
+from fivespot.core.agent.node_list import FLAG
 from fivespot.core.names import AGENT_LABEL, AGENT_LABEL_VALUE
 
 proc_root_option = setting(
@@ -32,6 +34,7 @@ class Options:
     """The values of the options."""
 
     config: str
+    from_node: bool
     kubeconfig: str | None
     node_name: str | None
     skip_host_id_check: bool
@@ -73,6 +76,8 @@ def shared_options(command: Callable[..., Any]) -> Callable[..., Any]:
     @functools.wraps(command)
     def wrapped(**given: Any) -> Any:
         options = Options(**{name: given.pop(name) for name in attrs.fields_dict(Options)})
+        if options.from_node and names_config():
+            raise click.UsageError(f"{FLAG} and --config both say what the agent looks for; give only one")
         return command(options=options, **given)
 
     return with_options(wrapped, *_OPTIONS)
@@ -94,6 +99,12 @@ config_option = setting(
 )
 _OPTIONS = (
     config_option,
+    click.option(
+        FLAG,
+        is_flag=True,
+        help="Instead of --config, use the list that the controller writes on the Node: that of its "
+        "ScheduledMachine.",
+    ),
     click.option(
         "--kubeconfig",
         type=click.Path(readable=False),

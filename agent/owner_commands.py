@@ -80,7 +80,10 @@ def _answer(reporter: Reporter, watcher: Watcher, procfs: Procfs, question: byte
         loan = _loan(reporter, procfs)
         hangs, problem = watcher.stalled_for > _HANGS, watcher.unlocks.problem
         no_logind = "logind has not answered yet" if problem is None else problem
-        ok, lines = True, list(status_lines(loan, watcher.config, hangs=hangs, no_logind=no_logind))
+        said = status_lines(
+            loan, watcher.config, hangs=hangs, no_logind=no_logind, source=watcher.source.name
+        )
+        ok, lines = True, list(said)
     elif question == _REQUEST:
         ok, lines = _request(reporter, procfs, caller, watcher.config.request_group)
     else:

@@ -51,6 +51,7 @@ class Reporter:
         host: to compare with the Node; None compares nothing.
         status: gets problems, and the number of requests.
         uptime: returns the seconds since the boot.
+        listed: takes the list on the Node of this host after each read, and returns whether it is a new one.
     """
 
     def __init__(
@@ -59,11 +60,13 @@ class Reporter:
         host: HostIdentity | None,
         status: Status,
         uptime: Callable[[], float] = _uptime,
+        listed: Callable[[str], bool] = lambda _: False,
     ) -> None:
         self._client = client
         self._host = host
         self._status = status
         self._uptime = uptime
+        self._listed = listed
         self._loan_id: str | None = None
         self._node: NodeState | None = None
         self._armed = False
@@ -222,8 +225,10 @@ class Reporter:
 
     def _remember(self, node: NodeState) -> None:
         self._problem = self._identity_problem(node)
+        # The last scan does not count for a new list: its heartbeat would open a plain Node.
+        new_list = not self._problem and self._listed(node.config)
         armed = not (self._problem or node.requested or node.closed)
-        newly = armed and not (self._armed and self._loan_id == node.loan_id)
+        newly = armed and (new_list or not self._armed or self._loan_id != node.loan_id)
         self._node, self._loan_id, self._armed, self.labelled = node, node.loan_id, armed, node.labelled
         if newly:
             # The lock keeps `scanned` from recording a scan that began before this loan.

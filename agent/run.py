@@ -16,6 +16,7 @@ from fivespot.adapters.node.files import read_file, replace_file
 from fivespot.adapters.node.service import own_unit
 from fivespot.adapters.options import setting
 from fivespot.agent.cluster_config import configurations
+from fivespot.agent.lists import FileList, NodeList
 from fivespot.agent.options import Options, shared_options, while_labelled
 from fivespot.agent.owner_commands import answer_owner, socket_option
 from fivespot.agent.removal import end_when_removed
@@ -23,6 +24,7 @@ from fivespot.agent.reporter import Reporter
 from fivespot.agent.settings import UnusableConfig, load_armed
 from fivespot.agent.status import Status
 from fivespot.agent.watcher import Watcher
+from fivespot.core.agent.node_list import COPY_PATH, FLAG
 from fivespot.core.agent.units import REMOVED, is_old_by_hand
 
 _HUNG: Final = 30
@@ -66,6 +68,13 @@ _HUNG: Final = 30
     help="Read the configuration from the ConfigMap that the controller writes for this Node, "
     "and copy each change to --config.",
 )
+@setting(
+    "--list-copy",
+    type=click.Path(dir_okay=False, readable=False, path_type=Path),
+    default=COPY_PATH,
+    metavar="FILE",
+    help=f"File in which {FLAG} keeps the last list, for a start without a network.",
+)
 @click.option(
     "--while-exists",
     type=click.Path(readable=False),
@@ -84,6 +93,7 @@ def command(
     bind_address: str,
     log_format: str,
     from_cluster: bool,
+    list_copy: Path,
     while_exists: str | None,
     while_labelled: bool,
     socket: Path,
@@ -94,6 +104,9 @@ def command(
 
     The agent writes only annotations of its own Node. It never stops or delays a program.
     """
+    if options.from_node and (dry_run or from_cluster):
+        why = "--dry-run reads no Node" if dry_run else "--from-cluster reads a ConfigMap"
+        raise click.UsageError(f"{FLAG} reads the list from the Node, and {why}; give only one")
     threading.excepthook = _end_process
     for number in (signal.SIGTERM, signal.SIGINT):
         signal.signal(number, lambda *_: sys.exit(0))
@@ -107,9 +120,11 @@ def command(
         except UnusableConfig:
             replace_file(config, next(changes))
         Thread(target=_follow, args=(changes, config), name="configuration", daemon=True).start()
-    reporter = None if dry_run else Reporter(options.client(), options.host(), status)
+    source = NodeList(list_copy, status) if options.from_node else FileList(options.config)
+    listed = source.take if isinstance(source, NodeList) else lambda _: False
+    reporter = None if dry_run else Reporter(options.client(), options.host(), status, listed=listed)
     watcher = Watcher(
-        options.config,
+        source,
         options.procfs,
         options.choice,
         status=status,

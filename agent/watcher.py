@@ -9,9 +9,9 @@ from typing import Final, NoReturn
 import attrs
 
 from fivespot.adapters.node.detector import Choice, Detector, open_detector
-from fivespot.adapters.node.files import file_stamp
 from fivespot.adapters.node.procfs import Procfs
-from fivespot.agent.settings import NothingToMatch, UnusableConfig, load_armed
+from fivespot.agent.lists import FileList, NodeList
+from fivespot.agent.settings import NothingToMatch, UnusableConfig
 from fivespot.agent.status import Status
 from fivespot.agent.unlocks import Unlocks
 from fivespot.core.agent.config import AgentConfig
@@ -21,7 +21,7 @@ from fivespot.core.agent.proc_events import EventsLost
 from fivespot.core.text import one_line
 
 _TICK: Final = 1.0
-"""Seconds between two checks of the configuration file and of `newly_armed`."""
+"""Seconds between two checks of the list and of `newly_armed`."""
 _SCAN: Final = 15.0
 """Seconds between two scans of all processes. They find programs that change their name after the start."""
 _RETRY: Final = 300.0
@@ -33,7 +33,7 @@ class Watcher:
     """Reports each process that matches, once.
 
     Args:
-        path: of the configuration file. It is read again when it changes.
+        source: of the configuration. It is read again when it changes.
         procfs: reads the processes.
         choice: of the detector.
         status: gets problems, matches, and the detector in use.
@@ -42,11 +42,11 @@ class Watcher:
         newly_armed: when it is set, the programs that already run have to be submitted again.
 
     Raises:
-        UnusableConfig: the configuration cannot be used, or matches nothing.
+        UnusableConfig: a file cannot be used, or matches nothing. A Node may get its list later.
         DetectorUnavailable: the chosen detector does not work.
     """
 
-    _path: str
+    source: FileList | NodeList
     _procfs: Procfs
     _choice: Choice
     _status: Status
@@ -62,8 +62,9 @@ class Watcher:
         """The pids that the current scan still has to match."""
         self._found: set[tuple[int, int]] = set()
         """The processes that matched since the scan began."""
-        self._stamp = file_stamp(self._path)
-        self._config = load_armed(self._path)
+        self._stamp = self.source.stamp()
+        self._config = AgentConfig()
+        self._config = self.source.load() if isinstance(self.source, FileList) else self._load()
         self._matcher = Matcher(self._config)
         self._detector = self._open()
         self.unlocks = Unlocks(self._submit, self._status)
@@ -94,6 +95,7 @@ class Watcher:
 
     def scan(self) -> None:
         """Match every process that runs now."""
+        self._reload()
         self._begin_scan()
         while self._unread:
             self._scan_next()
@@ -111,7 +113,9 @@ class Watcher:
             self._reported &= self._found
             # A heartbeat that says nothing about logind would look like that of an older agent.
             connecting = self._config.on_unlock and self._logind is None
-            if not (connecting or self._procfs.hidden_problem()):
+            # A heartbeat for the previous list would open a plain Node.
+            outdated = self.source.stamp() != self._stamp
+            if not (connecting or outdated or self._procfs.hidden_problem()):
                 self._scanned(with_logind(list_digest(self._config), reached=self._logind))
 
     def _step(self) -> None:
@@ -141,8 +145,7 @@ class Watcher:
         self._next_tick = now + _TICK
         if self._choice is Choice.AUTO and self._detector.name is Choice.POLL and now >= self._next_try:
             self._replace_detector()
-        if file_stamp(self._path) != self._stamp:
-            self._reload()
+        self._reload()
         self.unlocks.turn(on=self._config.on_unlock)
         problem = self.unlocks.problem
         before, self._logind = self._logind, None if problem is None else not problem
@@ -173,18 +176,25 @@ class Watcher:
         names = {"comm": _shown(facts.comm), "exe": _shown(facts.exe or b"")}
         self._status.log("info", f"{hit.pattern} runs", at=at, pid=facts.pid, field=hit.field.value, **names)
 
-    def _reload(self) -> None:
-        self._stamp = file_stamp(self._path)
+    def _load(self) -> AgentConfig:
+        """Return the configuration that is in force from now on, and report its problem."""
         try:
-            config, problem = load_armed(self._path), ""
+            config, problem = self.source.load(), ""
         except NothingToMatch as error:
             config, problem = AgentConfig(), str(error)
         except UnusableConfig as error:
             config, problem = self._config, f"{error}; the previous configuration stays in force"
         self._status.problem("configuration", problem)
-        if config == self._config:
+        return config
+
+    def _reload(self) -> None:
+        if (stamp := self.source.stamp()) == self._stamp:
             return
-        self._status.log("info", f"read {self._path}")
+        # A scan that has ended since the change was not reported.
+        self._stamp, self._next_scan = stamp, 0.0
+        if (config := self._load()) == self._config:
+            return
+        self._status.log("info", f"read {self.source.name}")
         interval = self._config.poll_interval
         self._config, self._matcher = config, Matcher(config)
         # A new detector would lose the events that wait in the present one.

@@ -8,6 +8,7 @@ import attrs
 
 from fivespot.core.instant import format_instant, parse_instant
 from fivespot.core.names import (
+    AGENT_CONFIG,
     AGENT_HEARTBEAT,
     AGENT_LABEL,
     AGENT_LABEL_VALUE,
@@ -47,6 +48,7 @@ class NodeState:
         reason: of the request.
         cordoned: whether it takes no new pods.
         heartbeat: the value of the agent's annotation.
+        config: the list that the controller has written; empty without one.
         age: whole seconds since its creation, by the API server's clock; 0 if unknown.
         closed: whether it stays registered, and is not lent now.
         lent_since: the value of the annotation; empty unless the Node stays registered, and is lent.
@@ -65,6 +67,7 @@ class NodeState:
     closed: bool = False
     lent_since: str = ""
     lent_for: float | None = None
+    config: str = ""
 
     @property
     def loan_id(self) -> str:
@@ -96,6 +99,7 @@ def node_state(node: Mapping[str, Any], server_time: datetime | None = None) -> 
         reason=annotations.get(RECLAIM_REASON, ""),
         cordoned=node.get("spec", {}).get("unschedulable") is True,
         heartbeat=annotations.get(AGENT_HEARTBEAT, ""),
+        config=annotations.get(AGENT_CONFIG, ""),
         age=_seconds_since(created or "", server_time) or 0.0,
         closed=is_closed(taints, annotations),
         lent_since=annotations.get(LENT_SINCE, ""),
@@ -135,14 +139,20 @@ def identity_problem(name: str, host: HostIdentity, node: HostIdentity) -> str:
 
     A value that one side does not know is not compared, except the boot id: without it, clones look alike.
     """
-    for field, here, there, required in (
-        ("bootID", host.boot_id, node.boot_id, True),
-        ("machineID", host.machine_id, node.machine_id, False),
-        ("systemUUID", host.system_uuid, node.system_uuid, False),
+    for field, here, there in (
+        ("machineID", host.machine_id, node.machine_id),
+        ("systemUUID", host.system_uuid, node.system_uuid),
     ):
-        if here.lower() != there.lower() and (required or (here and there)):
-            return (
-                f"Node {name} is not this host: its status.nodeInfo.{field} is {there or 'empty'}, and this "
-                f"host has {here or 'none'}; set --node-name (after a boot, wait until the kubelet reports)"
-            )
-    return ""
+        if here and there and here.lower() != there.lower():
+            return f"Node {name} is not this host: {_difference(field, here, there)}; set --node-name"
+    if host.boot_id.lower() == node.boot_id.lower():
+        return ""
+    return (
+        f"the kubelet has not reported to Node {name} since this host's boot "
+        f"({_difference('bootID', host.boot_id, node.boot_id)}); "
+        "if this lasts, check the kubelet, and that --node-name is not another host's"
+    )
+
+
+def _difference(field: str, here: str, there: str) -> str:
+    return f"its status.nodeInfo.{field} is {there or 'empty'}, and this host has {here or 'none'}"

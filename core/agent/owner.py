@@ -9,6 +9,7 @@ import attrs
 from fivespot.core.agent.config import AgentConfig
 from fivespot.core.agent.delivery import Match
 from fivespot.core.agent.node import NodeState
+from fivespot.core.agent.node_list import SOURCE
 from fivespot.core.agent.process import ProcessFacts
 from fivespot.core.agent.units import PROGRAM
 from fivespot.core.text import one_line
@@ -54,15 +55,23 @@ class Loan:
 
 
 def status_lines(
-    loan: Loan, config: AgentConfig, zone: tzinfo | None = None, *, hangs: bool = False, no_logind: str = ""
+    loan: Loan,
+    config: AgentConfig,
+    zone: tzinfo | None = None,
+    *,
+    hangs: bool = False,
+    no_logind: str = "",
+    source: str = "",
 ) -> Iterator[str]:
     """Yield the lines of `5spot-agent status`. Times are in `zone`, by default that of the host.
 
-    `no_logind` is why the agent would notice no unlock; empty if it would.
+    `no_logind` is why the agent would notice no unlock; empty if it would. `source` has given the list.
     """
     yield _lent(loan)
     if hangs:
         yield f"The agent hangs, so no program gives it back now. Use `sudo {PROGRAM} request`."
+    elif source == SOURCE and not config.armed:
+        yield f"No program gives it back: the agent has no list yet. It waits for one from {source}."
     elif config.looks_for or not config.on_unlock:
         yield (
             f"These programs {'should ' if loan.runs_kubernetes else ''}give it back: "
@@ -83,6 +92,8 @@ def status_lines(
             f"on {loan.match.at.astimezone(zone):%Y-%m-%d at %H:%M:%S}."
         )
     yield from _request(loan)
+    if source and config.armed:
+        yield f"The agent has its list from {source}."
 
 
 def request_lines(loan: Loan) -> list[str]:

@@ -88,7 +88,7 @@ NODE_TAINTED: Final = _type("NodeTainted",
 CHILD_CLUSTER_REACHABLE: Final = _type("ChildClusterReachable",
     "whether the child cluster can be reached; between two windows, only if it cannot")
 AGENT_PROJECTED: Final = _type("AgentProjected",
-    "whether the node agent's ConfigMap and label are in the child cluster; "
+    "whether the node agent's list is on the Node and in its ConfigMap, and the Node has its label; "
     "only with `killIfCommands` or `reclaim.onUnlock`")
 AGENT_READY: Final = _type("AgentReady",
     "whether a node agent on the host watches for the present `killIfCommands` and `reclaim.onUnlock`; "
@@ -121,7 +121,7 @@ RECONCILE_SUCCEEDED: Final = _reason("ReconcileSucceeded", _ROUTINE,
 _reason(MACHINE_READY, _ROUTINE, "the Node is Ready")
 RESOLVED: Final = _reason("Resolved", _ROUTINE, "the object could be read, and is valid")
 APPLIED: Final = _reason("Applied", _ROUTINE,
-    "the taints, or the node agent's ConfigMap and label, are in place")
+    "the taints, or the node agent's list and label, are in place")
 PROVISIONING: Final = _reason("Provisioning", _ROUTINE,
     "the machine is being created, or its Node has not joined yet")
 NO_NODE_YET: Final = _reason("NoNodeYet", _ROUTINE, "there is no Node yet, or none with a provider id")
@@ -245,13 +245,14 @@ NODE_NOT_FOUND: Final = _reason("NodeNotFound", _FAULT,
     "was it deleted, or does the kubeconfig belong to another cluster?")
 AGENT_NOT_SEEN: Final = _reason("AgentNotSeen", _FAULT,
     "no heartbeat after four minutes: the node agent does not run, or is too old to send one",
-    "install or upgrade the agent, and check that its pod has its image")
+    "on the host, run `5spot-agent check`, or install the agent; with a DaemonSet, check its pod and image")
 AGENT_SILENT: Final = _reason("AgentSilent", _FAULT,
     "the node agent has not renewed its heartbeat for three minutes",
     "on the host, run `systemctl status 5spot-reclaim-agent` and `5spot-agent check`")
 AGENT_OUTDATED: Final = _reason("AgentOutdated", _FAULT,
     "after four minutes, the node agent still watches for another list, or ignores `reclaim.onUnlock`",
-    "read the log of its pod; in an installation by hand, update `reclaim.toml`")
+    "on the host, `5spot-agent status` says where the list is from; update or delete an own `reclaim.toml`, "
+    "and run `5spot-agent install`; with a DaemonSet, read the log of its pod")
 AGENT_WITHOUT_LOGIND: Final = _reason("AgentWithoutLogind", _FAULT,
     "`spec.reclaim.onUnlock` is set, but the node agent cannot reach logind",
     "on the host, run `systemctl status dbus systemd-logind` and `5spot-agent check`")

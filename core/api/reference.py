@@ -60,6 +60,7 @@ _NAMES: Final[Sequence[tuple[str, str]]] = (
         "annotation on a Machine: the labels and annotations that come from `machineTemplate`",
     ),
     (f"{names.AGENT_LABEL}={names.AGENT_LABEL_VALUE}", "label on a Node: the node agent runs here"),
+    (names.AGENT_CONFIG, "annotation on a Node: the list for a node agent that has none of its own"),
     (
         names.RECLAIM_REQUESTED,
         'annotation on a Node: `"true"` requests a reclaim: the machine leaves the cluster at once',

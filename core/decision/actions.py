@@ -15,7 +15,14 @@ from fivespot.core.api.common import ObjectReference
 from fivespot.core.api.machine_status import ReclaimedNode, ScheduledMachineStatus, Taint
 from fivespot.core.api.reasons import event_type
 from fivespot.core.decision.observation import FoundTaint
-from fivespot.core.names import RECLAIM_REASON, RECLAIM_REQUESTED, RECLAIM_REQUESTED_AT
+from fivespot.core.names import (
+    AGENT_CONFIG,
+    AGENT_LABEL,
+    AGENT_LABEL_VALUE,
+    RECLAIM_REASON,
+    RECLAIM_REQUESTED,
+    RECLAIM_REQUESTED_AT,
+)
 
 
 class Role(Enum):
@@ -212,11 +219,22 @@ class DeleteAgentConfig:
 
 @attrs.frozen(kw_only=True)
 class LabelNode:
-    """Set the label that selects a Node for the agent, or remove it."""
+    """Set or remove the label that selects a Node for the agent, and the annotation with its `config`."""
 
     node: str
     uid: str
     agent: bool = True
+    config: str | None = None
+
+    @property
+    def labels(self) -> Mapping[str, str | None]:
+        """The label; None removes it."""
+        return {AGENT_LABEL: AGENT_LABEL_VALUE if self.agent else None}
+
+    @property
+    def annotations(self) -> Mapping[str, str | None]:
+        """The annotation; None removes it."""
+        return {AGENT_CONFIG: self.config}
 
 
 class Cause(Enum):
@@ -378,3 +396,8 @@ class Decision:
     def only_annotates(self) -> bool:
         """Whether the actions only annotate the Machine. Deprecated: use `intent` to order the writes."""
         return all(isinstance(action, AnnotateMachine) for group in self.groups for action in group.actions)
+
+
+def differing(found: Mapping[str, str], wanted: Mapping[str, str | None]) -> Mapping[str, str | None]:
+    """Return the wanted labels or annotations that an object does not have. None stands for no key."""
+    return {key: value for key, value in wanted.items() if found.get(key) != value}

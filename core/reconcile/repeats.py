@@ -8,7 +8,6 @@ import attrs
 
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.observation import FoundTaint, NodeView
-from fivespot.core.names import AGENT_LABEL, AGENT_LABEL_VALUE
 from fivespot.core.reconcile.outcome import StepFailed
 
 TOLERATED: Final = 3
@@ -65,7 +64,8 @@ def changes_of(action: NodeWrite, node: NodeView) -> Changes:
         case act.SetLabels():
             labels = action.labels
         case act.LabelNode():
-            labels = {AGENT_LABEL: AGENT_LABEL_VALUE if action.agent else None}
+            labels = act.differing(node.labels, action.labels)
+            annotations = act.differing(node.annotations, action.annotations)
         case act.ChangeNode():
             taints, cordoned = action.taints, action.cordoned
             labels, annotations = action.labels, action.annotations

@@ -53,6 +53,16 @@ class Scene:
         access = ("--kubeconfig", self.kubeconfig, "--node-name=desk-7", "--skip-host-id-check")
         return agent(path, *access, *options, program=(program,), dry=False)
 
+    def follower(self, *options: str) -> AbstractContextManager[RunningAgent]:
+        """Run a whole agent without a list of its own. Its copy of the list is `list_copy`."""
+        access = ("--kubeconfig", self.kubeconfig, "--node-name=desk-7", "--skip-host-id-check")
+        return agent(None, *access, "--list-copy", self.list_copy, *options, dry=False)
+
+    @property
+    def list_copy(self) -> Path:
+        """Where an agent keeps the list of its Node."""
+        return self.kubeconfig.parent / "state/reclaim.toml"
+
     def set_age(self, seconds: float, **metadata: Any) -> None:
         """Let the Node be that old."""
         self.change(

@@ -55,7 +55,7 @@ class RunningAgent:
 
 @contextmanager
 def agent(
-    config: Path,
+    config: Path | None,
     *options: str | Path,
     inside: Sequence[str] = (),
     program: Sequence[str | Path] = (AGENT,),
@@ -64,13 +64,14 @@ def agent(
     """An agent that has chosen its detector.
 
     Args:
-        config: the configuration file.
+        config: the configuration file; None takes the list from the Node.
         options: of `run`.
         inside: a command such as `unshare --net` that runs it.
         program: the agent.
         dry: whether it writes to no Node.
     """
-    command = [*inside, *program, "run", "--config", config, "--log-format", "json", *options]
+    source = ("--from-node",) if config is None else ("--config", config)
+    command = [*inside, *program, "run", *source, "--log-format", "json", *options]
     with (
         TemporaryDirectory() as folder,
         subprocess.Popen(

@@ -9,6 +9,7 @@ import pytest
 
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.core.names import (
+    AGENT_CONFIG,
     AGENT_LABEL,
     CLOSED_TAINT,
     MACHINE_LABEL,
@@ -198,7 +199,7 @@ def taints(here: Lab) -> set[str]:
 
 
 async def its_owners_programs_change(here: Lab) -> None:
-    """The node agent gets a ConfigMap, and the Node a label. Both are removed when the list becomes empty."""
+    """The node agent gets a ConfigMap, and the Node a label and the list. All go when the list is empty."""
     here.add_agent_namespace()
     store, key = here.child.world.store, (SYSTEM_NAMESPACE, f"reclaim-agent-{DESK}")
 
@@ -208,11 +209,16 @@ async def its_owners_programs_change(here: Lab) -> None:
     def is_labelled() -> bool:
         return AGENT_LABEL in (here.node()["metadata"].get("labels") or {})
 
+    def on_node() -> str:
+        return str((here.node()["metadata"].get("annotations") or {}).get(AGENT_CONFIG, ""))
+
     await up(here, told=False, killIfCommands=["java"])
     await here.until(is_labelled)
     assert '"java"' in looked_for()
+    assert '"java"' in on_node()
     here.edit(killIfCommands=["idea"])
     await here.until(lambda: '"idea"' in looked_for() and '"java"' not in looked_for())
+    await here.until(lambda: '"idea"' in on_node())
     assert looked_for("ownerFirst") == "false"
     here.edit(reclaim={"ownerFirst": True})
     await here.until(lambda: looked_for("ownerFirst") == "true")
@@ -220,7 +226,7 @@ async def its_owners_programs_change(here: Lab) -> None:
     await here.until(lambda: '"idea"' in looked_for())
     here.edit(killIfCommands=[], reclaim={"ownerFirst": False})
     await here.until(lambda: not is_labelled())
-    assert store.get("configmaps", key) is None
+    assert (store.get("configmaps", key), on_node()) == (None, "")
 
 
 async def its_machine_vanishes(here: Lab) -> None:

@@ -1,6 +1,7 @@
-"""Set up the node agent in the child cluster: a ConfigMap with the owner's programs, and a label on the Node.
+"""Set up the node agent: the owner's programs in a ConfigMap and on the Node, and a label.
 
 The agent's DaemonSets select Nodes by this label. The Node owns the ConfigMap, so both are deleted together.
+An agent that was installed by hand without a list reads the annotation of its Node (ADR/0062).
 """
 
 import functools
@@ -15,33 +16,55 @@ from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Unknown, value_of
 from fivespot.core.decision.messages import step_failed
 from fivespot.core.decision.node import messages
-from fivespot.core.decision.observation import MachineView, NodeView
+from fivespot.core.decision.observation import AgentConfigView, MachineView, NodeView
 from fivespot.core.decision.plan import ConditionState
+from fivespot.core.names import AGENT_CONFIG
 
 
 def set_up_agent(context: ReconcileContext, node: NodeView) -> tuple[Action, ...]:
-    """Return the next change to the ConfigMap or the label; none if both match the spec.
+    """Return the next change to the ConfigMap or the Node; none if both match the spec.
 
     The label is set after the ConfigMap, so that a new agent finds its configuration. It is also removed
-    after the ConfigMap, because it shows that there is something to remove.
+    after the ConfigMap, because it shows that there is something to remove. The annotation goes with the
+    label, to save a request, but it does not wait for a ConfigMap that fails: its agent needs none.
     """
-    spec, labelled, known = context.machine.spec, is_labelled(node.labels), context.obs.agent_config
-    if spec is None or isinstance(known, Unknown) or not (spec.has_agent or labelled):
+    spec, known, failure = context.machine.spec, context.obs.agent_config, context.obs.failure
+    if spec is None:
         return ()
-    config = value_of(known)
-    if spec.has_agent:
-        text = agent_file(spec)
-        first = bool(spec.reclaim and spec.reclaim.owner_first)
-        if (
-            config is None
-            or (config.text, config.node_uid) != (text, node.uid)
-            or config.owner_first not in {None, first}
-        ):
-            return (WriteAgentConfig(node=node.name, node_uid=node.uid, text=text, owner_first=first),)
-    elif config is not None:
-        return (DeleteAgentConfig(node=node.name, uid=config.uid),)
-    wanted = spec.has_agent
-    return () if labelled is wanted else (LabelNode(node=node.name, uid=node.uid, agent=wanted),)
+    text, labelled = agent_file(spec, comments=False) if spec.has_agent else None, is_labelled(node.labels)
+    if isinstance(known, Unknown):
+        return _marks(node, agent=labelled, config=text)
+    steps = _config_map(spec, node, value_of(known)) if spec.has_agent or labelled else ()
+    if not steps:
+        return _marks(node, agent=spec.has_agent, config=text)
+    failed = failure is not None and failure.of_agent
+    return (*steps, *_marks(node, agent=labelled, config=text)) if failed else steps
+
+
+def withdraw_list(node: NodeView) -> tuple[LabelNode, ...]:
+    """Return the action that removes the list from a Node that stays in its cluster without 5-Spot."""
+    return _marks(node, agent=is_labelled(node.labels), config=None)
+
+
+def _config_map(
+    spec: ScheduledMachineSpec, node: NodeView, found: AgentConfigView | None
+) -> tuple[Action, ...]:
+    if not spec.has_agent:
+        return () if found is None else (DeleteAgentConfig(node=node.name, uid=found.uid),)
+    text, first = agent_file(spec), bool(spec.reclaim and spec.reclaim.owner_first)
+    if (
+        found is not None
+        and (found.text, found.node_uid) == (text, node.uid)
+        and found.owner_first in {None, first}
+    ):
+        return ()
+    return (WriteAgentConfig(node=node.name, node_uid=node.uid, text=text, owner_first=first),)
+
+
+def _marks(node: NodeView, *, agent: bool, config: str | None) -> tuple[LabelNode, ...]:
+    if (is_labelled(node.labels), node.annotations.get(AGENT_CONFIG)) == (agent, config):
+        return ()
+    return (LabelNode(node=node.name, uid=node.uid, agent=agent, config=config),)
 
 
 def agent_condition(context: ReconcileContext) -> ConditionState | None:
@@ -51,28 +74,28 @@ def agent_condition(context: ReconcileContext) -> ConditionState | None:
         return None
     failure, config = context.obs.failure, context.obs.agent_config
     if failure is not None and failure.of_agent:
-        remedy = "; apply deploy/child-cluster to the child cluster" if failure.reason == "NotFound" else ""
+        remedy = messages.no_namespace(plain=spec.node is not None) if failure.reason == "NotFound" else ""
         return ConditionState(
             "False", reasons.PATCH_FAILED, step_failed(failure.step, failure.message + remedy)
         )
     if isinstance(config, Unknown):
         return ConditionState("Unknown", config.reason, config.why)
     for step in set_up_agent(context, node):
-        what = "label" if isinstance(step, LabelNode) else "ConfigMap"
+        what = "label and the list" if isinstance(step, LabelNode) else "ConfigMap"
         text = messages.setting_up_agent(what, wanted=spec.has_agent)
         return ConditionState("False", reasons.PROVISIONING, text)
     return ConditionState("True", reasons.APPLIED, messages.AGENT_SET_UP)
 
 
-def agent_file(spec: ScheduledMachineSpec) -> str:
-    """Return the text of `reclaim.toml` for a machine."""
-    return _rendered(spec.kill_if_commands or (), on_unlock=spec.reclaims_on_unlock)
+def agent_file(spec: ScheduledMachineSpec, *, comments: bool = True) -> str:
+    """Return a machine's `reclaim.toml`. With comments, it may be too long for an annotation."""
+    return _rendered(spec.kill_if_commands or (), on_unlock=spec.reclaims_on_unlock, comments=comments)
 
 
-@functools.lru_cache(maxsize=256)
-def _rendered(commands: tuple[str, ...], *, on_unlock: bool) -> str:
+@functools.lru_cache(maxsize=512)
+def _rendered(commands: tuple[str, ...], *, on_unlock: bool, comments: bool) -> str:
     entries = origins(commands)
-    return render(config_from(entries, AgentConfig(on_unlock=on_unlock)), entries)
+    return render(config_from(entries, AgentConfig(on_unlock=on_unlock)), entries if comments else ())
 
 
 def needs_agent_config(machine: MachineView, node: NodeView | None) -> bool:

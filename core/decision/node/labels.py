@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from datetime import datetime, timedelta
 from typing import Final
 
-from fivespot.core.decision.actions import SetLabels
+from fivespot.core.decision.actions import SetLabels, differing
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.node.notice import Notice
 from fivespot.core.decision.observation import NodeView
@@ -56,5 +56,5 @@ def _text(number: int | None) -> str | None:
 
 
 def _changes(node: NodeView, wanted: Mapping[str, str | None]) -> tuple[SetLabels, ...]:
-    changed = {key: value for key, value in wanted.items() if node.labels.get(key) != value}
+    changed = differing(node.labels, wanted)
     return (SetLabels(node=node.name, uid=node.uid, labels=changed),) if changed else ()

@@ -5,7 +5,7 @@ from typing import Final
 
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
 from fivespot.core.decision.actions import Cause
-from fivespot.core.names import DRAIN, LEAVING_TAINT
+from fivespot.core.names import DRAIN, LEAVING_TAINT, SYSTEM_NAMESPACE
 from fivespot.core.text import counted, listed
 
 # The Node of the machine
@@ -30,15 +30,26 @@ def taint_conflict(taints: Sequence[str]) -> str:
     )
 
 
-AGENT_SET_UP: Final = "the ConfigMap and the label for the node agent are in place"
-_AGENT_PODS: Final = "in the child cluster, run: kubectl describe pods -n 5spot-node-agent"
+AGENT_SET_UP: Final = "the list for the node agent is on the Node and in its ConfigMap"
+# The controller cannot know how the agent was installed, or was meant to be. So each remedy names both ways.
+_AGENT_PODS: Final = "if a DaemonSet installs the agent, run: kubectl describe pods -n 5spot-node-agent"
+_FOLLOW: Final = (
+    "an agent that was installed by hand follows the spec after you delete /etc/5spot/reclaim.toml "
+    "and run: sudo 5spot-agent install"
+)
+
+
+def no_namespace(*, plain: bool) -> str:
+    if plain:
+        return f"; in the cluster of the Node, run: kubectl create namespace {SYSTEM_NAMESPACE}"
+    return "; apply deploy/child-cluster to the child cluster"
 
 
 def owner_not_first(node: str, spec: ScheduledMachineSpec) -> str:
     return (
         f"{agent_watching(node, spec)}, but spec.reclaim.ownerFirst is not in force there; "
-        "deploy/node-agent-pod cannot do this: use deploy/node-agent, "
-        "and check 5spot-owner-first.service on the host"
+        "if the agent was installed by hand, run on the host: sudo 5spot-agent install --owner-first; "
+        "otherwise check 5spot-owner-first.service there, which deploy/node-agent-pod does not have"
     )
 
 
@@ -55,7 +66,8 @@ def agent_starting(node: str, spec: ScheduledMachineSpec) -> str:
 def agent_not_seen(node: str, spec: ScheduledMachineSpec) -> str:
     return (
         f"no node agent has reported from Node {node}, so {_triggers(spec)} may not give the host back: "
-        f"it is not installed, lacks its image, or is too old to report; {_pods_of(spec)}"
+        "it is not installed, does not reach its Node, or is too old to report; on the host, run: "
+        f"sudo 5spot-agent check, or install it as in docs/agent.md; {_pods_of(spec)}"
     )
 
 
@@ -69,14 +81,14 @@ def agent_silent(node: str, spec: ScheduledMachineSpec) -> str:
 def agent_outdated(node: str) -> str:
     return (
         f"the node agent on Node {node} watches for other programs than spec.killIfCommands; "
-        f"on the host, run: 5spot-agent status; {_AGENT_PODS}"
+        f"on the host, run: 5spot-agent status; {_FOLLOW}; {_AGENT_PODS}"
     )
 
 
 def agent_ignores_unlock(node: str) -> str:
     return (
-        f"the node agent on Node {node} watches for no unlock: it is too old for spec.reclaim.onUnlock, "
-        "so upgrade it; in an installation by hand, also write on_unlock = true into reclaim.toml"
+        f"the node agent on Node {node} watches for no unlock: it has a list of its own without "
+        f"on_unlock = true, or it is too old for spec.reclaim.onUnlock and needs an upgrade; {_FOLLOW}"
     )
 
 

@@ -7,7 +7,7 @@ from typing import Final
 from fivespot.core import names
 from fivespot.core.agent import node as seen_by_agent
 from fivespot.core.api.machine_status import Reclaim
-from fivespot.core.decision.actions import NO_REQUEST, ChangeNode, NodeStep
+from fivespot.core.decision.actions import NO_REQUEST, ChangeNode, NodeStep, differing
 from fivespot.core.decision.node.labels import NOT_LENT
 from fivespot.core.decision.node.taints import applied_taints, plan_taints
 from fivespot.core.decision.observation import FoundTaint, NodeView
@@ -90,7 +90,7 @@ def give_back(context: PlainContext, node: NodeView, record: Reclaim | None) -> 
 def leave(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
     """Remove all that 5-Spot has put on a closed Node, but the taint that keeps it closed, and its hold."""
     exclusion = node.labels.get(names.EXCLUDE_DISRUPTION)
-    marks = (names.CLAIMED_BY, names.APPLIED_TAINTS, names.AGENT_HEARTBEAT, *NO_REQUEST)
+    marks = (names.CLAIMED_BY, names.APPLIED_TAINTS, names.AGENT_CONFIG, names.AGENT_HEARTBEAT, *NO_REQUEST)
     return _change(
         context,
         node,
@@ -158,12 +158,8 @@ def _change(
         resource_version=node.resource_version,
         taints=None if taints == node.taints else taints,
         cordoned=cordoned,
-        labels=_differing(node.labels, {names.EXCLUDE_DISRUPTION: exclusion, **(labels or {})}),
-        annotations=_differing(node.annotations, {**claimed, **(annotations or {})}),
+        labels=differing(node.labels, {names.EXCLUDE_DISRUPTION: exclusion, **(labels or {})}),
+        annotations=differing(node.annotations, {**claimed, **(annotations or {})}),
     )
     changes = change.taints is not None or cordoned is not None or change.labels or change.annotations
     return (change,) if changes else ()
-
-
-def _differing(found: Mapping[str, str], wanted: _Texts) -> _Texts:
-    return {key: value for key, value in wanted.items() if found.get(key) != value}

@@ -15,7 +15,7 @@ _FINISHED = ("Succeeded", "Failed")
 _DEFAULT_GRACE = 30
 
 _NODE_KEYS = frozenset(
-    {names.AGENT_LABEL, names.AGENT_HEARTBEAT, names.APPLIED_TAINTS}
+    {names.AGENT_LABEL, names.AGENT_CONFIG, names.AGENT_HEARTBEAT, names.APPLIED_TAINTS}
     | {names.LENT, names.LEAVES_AT, names.HOURS_LEFT}
     | {names.K0SMOTRON_MACHINE, names.NODE_MACHINE, names.NODE_CLUSTER_NAMESPACE, names.CORDONED_BY}
     | {names.CONSENT, names.CLAIMED_BY, names.LENT_SINCE, names.EXCLUDE_DISRUPTION}

@@ -32,8 +32,6 @@ from fivespot.core.decision.reading import read_capi_machine, read_dependent
 from fivespot.core.instant import format_instant
 from fivespot.core.names import (
     AGENT_HEARTBEAT,
-    AGENT_LABEL,
-    AGENT_LABEL_VALUE,
     APPLIED_TAINTS,
     CAPI_MACHINE_KIND,
     CORDONED_BY,
@@ -187,8 +185,11 @@ class FakeCluster:
             case act.SetLabels():
                 self.node = attrs.evolve(self.node, labels=_merged(self.node.labels, action.labels))
             case act.LabelNode():
-                value = AGENT_LABEL_VALUE if action.agent else None
-                self.node = attrs.evolve(self.node, labels=_merged(self.node.labels, {AGENT_LABEL: value}))
+                labels, listed = (
+                    _merged(self.node.labels, action.labels),
+                    _merged(annotations, action.annotations),
+                )
+                self.node = attrs.evolve(self.node, labels=labels, annotations=listed)
             case act.WriteAgentConfig():
                 self.agent_config = AgentConfigView(
                     uid=action.node_uid,

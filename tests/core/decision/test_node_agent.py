@@ -3,24 +3,12 @@
 import pytest
 
 from fivespot.core.agent.heartbeat import file_digest
-from fivespot.core.decision.actions import SetTaints
+from fivespot.core.decision.actions import LabelNode, SetTaints
 from fivespot.core.decision.knowledge import Unknown
 from fivespot.core.decision.node.notice import withdraw_notice
 from fivespot.core.decision.observation import AGENT_STEP, Failure
 from fivespot.core.names import AGENT_HEARTBEAT, AGENT_TAINT
-from tests.model.observations import (
-    MARK,
-    NOW,
-    SECOND,
-    actions,
-    condition,
-    kinds,
-    look,
-    machine,
-    node,
-    taint,
-    up,
-)
+from tests.model.observations import MARK, NOW, SECOND, actions, condition, look, machine, node, taint, up
 
 
 def test_missing_agent_namespace_is_reported() -> None:
@@ -34,7 +22,11 @@ def test_missing_agent_namespace_is_reported() -> None:
 
 def test_unreadable_agent_config_is_not_written() -> None:
     obs = up(machine(killIfCommands=["java"]), agent_config=Unknown("PermissionDenied", "403"))
-    assert kinds(look(obs)) == []
+    (action,) = actions(look(obs))
+    assert isinstance(action, LabelNode)
+    assert (action.agent, '"java"' in (action.config or "")) == (False, True), (
+        "only the list, without the label"
+    )
 
 
 @pytest.mark.parametrize("value", [None, "true"])

@@ -434,7 +434,9 @@ def test_next_machine_takes_over_the_hold_until_a_release(change: tuple[Move, ..
     told = at("held", *change)
     life = told.life
     assert (life.lent, life.view.status.phase) == (False, "Disabled")
-    assert "java" not in str(life.fake.node.annotations) + life.view.status.message
+    # The list on the Node is the new machine's own. It does not say which program ran.
+    marks = {**life.fake.node.annotations, names.AGENT_CONFIG: ""}
+    assert "java" not in str(marks) + life.view.status.message
     happens(moves.release_reclaim, desk.agent_scans)(told)
     assert (life.view.status.ready, names.RECLAIM_HOLD in life.fake.node.annotations) == (True, False)
 

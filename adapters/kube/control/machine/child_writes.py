@@ -75,8 +75,8 @@ class ChildWrites:
                 configs = self.child.watches.reflector(AGENT_CONFIGS)
                 await await_deleted(deletion, configs, SYSTEM_NAMESPACE, name, action.uid)
             case act.LabelNode():
-                labels = {AGENT_LABEL: AGENT_LABEL_VALUE if action.agent else None}
-                patch = {"metadata": {"uid": action.uid, "labels": labels}}
+                marks = {"labels": dict(action.labels), "annotations": dict(action.annotations)}
+                patch = {"metadata": {"uid": action.uid, **marks}}
                 await self._patch_node(action.node, patch, AGENT_FIELD_MANAGER)
             case act.DeleteNode():
                 deletion = self.client.delete(NODES, None, action.node, uid=action.uid)

@@ -12,6 +12,7 @@ from fivespot.core.decision.cluster_api.leftovers.orphaned_node import Settlemen
 from fivespot.core.decision.cluster_api.machine_annotations import marks_of_removal
 from fivespot.core.decision.cluster_api.ownership import reference
 from fivespot.core.decision.knowledge import Unknown, gone, value_of
+from fivespot.core.decision.node.agent_setup import withdraw_list
 from fivespot.core.decision.node.cordon import uncordon
 from fivespot.core.decision.node.labels import withdraw_labels
 from fivespot.core.decision.node.notice import withdraw_notice
@@ -70,7 +71,9 @@ def leave_machine(context: CapiContext) -> Plan:
     if node is not None:
         undo.extend(uncordon(context, node))
     # The labels go last: their patch changes the resourceVersion that the uncordon needs.
-    labels = best_effort(*withdraw_labels(node)) if node is not None and context.obs.failure is None else None
+    labels = None
+    if node is not None and context.obs.failure is None:
+        labels = best_effort(*withdraw_labels(node), *withdraw_list(node))
     groups = groups_of(best_effort(*undo), labels, drop_finalizer(context))
     if node is not None and context.obs.failure is None and (withdrawal := withdraw_notice(node)):
         # In a step of its own, because it changes the Node's resourceVersion.

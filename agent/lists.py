@@ -1,0 +1,117 @@
+"""Where an agent has its list from: a file of its own, or its Node."""
+
+from pathlib import Path
+
+import attrs
+import click
+
+from fivespot.adapters.node.files import file_stamp, read_file, remove_file, replace_file
+from fivespot.adapters.node.service import installed_unit
+from fivespot.agent.settings import NothingToMatch, UnusableConfig, load_armed
+from fivespot.agent.status import Status
+from fivespot.core.agent.config import AgentConfig, InvalidConfig
+from fivespot.core.agent.node_list import NO_LIST, SOURCE, follows_node, listed_in
+from fivespot.core.names import AGENT_CONFIG
+from fivespot.core.text import one_line
+
+
+@attrs.frozen
+class FileList:
+    """The list in the file with this path."""
+
+    name: str
+
+    def stamp(self) -> object:
+        """Return a value that changes with the list."""
+        return file_stamp(self.name)
+
+    def load(self) -> AgentConfig:
+        """Return the list. Raise NothingToMatch without one, and UnusableConfig if it is refused."""
+        return load_armed(self.name)
+
+
+class NodeList:
+    """The list on the Node. Until the Node has been read, it is the copy that the last agent has left.
+
+    Args:
+        copy: the path of that copy.
+        status: gets the problems of the copy. The agent also works without one.
+    """
+
+    name = SOURCE
+
+    def __init__(self, copy: Path, status: Status) -> None:
+        self._copy, self._status = copy, status
+        try:
+            self._text = (read_file(copy) or b"").decode(errors="replace")
+        except OSError as error:
+            self._text = ""
+            self._report(error)
+
+    def stamp(self) -> object:
+        """Return a value that changes with the list."""
+        return self._text
+
+    def load(self) -> AgentConfig:
+        """Return the list. Raise NothingToMatch without one, and UnusableConfig if it is refused."""
+        return parse_listed(self._text)
+
+    def take(self, text: str) -> bool:
+        """Take the annotation of a Node that was just read, or "" without one. Return whether it is new."""
+        if text == self._text:
+            return False
+        self._text = text
+        try:
+            parse_listed(text)
+        except NothingToMatch:
+            self._store("")
+        except UnusableConfig:
+            # The watcher reports it. The previous list stays in force, also after a restart.
+            pass
+        else:
+            self._store(text)
+        return True
+
+    def _store(self, text: str) -> None:
+        try:
+            if text:
+                self._copy.parent.mkdir(exist_ok=True)
+                replace_file(self._copy, text.encode(errors="replace"))
+            else:
+                remove_file(self._copy)
+        except OSError as error:
+            self._report(error)
+
+    def _report(self, error: OSError) -> None:
+        why = f"{self._copy}: {error.strerror}; after a restart, the agent has to read its Node first"
+        self._status.log("warning", why)
+
+
+def parse_listed(text: str) -> AgentConfig:
+    """Return the list in a Node's annotation. Raise NothingToMatch without one, or UnusableConfig."""
+    if not text:
+        raise NothingToMatch(NO_LIST)
+    try:
+        config = listed_in(text)
+    except InvalidConfig as error:
+        raise UnusableConfig(
+            f"the annotation {AGENT_CONFIG} of the Node is refused ({one_line(str(error), 300)}); "
+            "if the controller is newer than this agent, upgrade the agent"
+        ) from None
+    if not config.armed:
+        raise NothingToMatch(f"{SOURCE} names no program that the agent can look for; run `5spot lint` on it")
+    return config
+
+
+def names_config() -> bool:
+    """Whether the running command was given --config."""
+    source = click.get_current_context().get_parameter_source("config")
+    return source is not click.core.ParameterSource.DEFAULT
+
+
+def service_follows_node() -> bool:
+    """Whether a command without --config is about an installed agent that takes its list from its Node."""
+    try:
+        return not names_config() and follows_node(installed_unit("/"))
+    except OSError:
+        return False

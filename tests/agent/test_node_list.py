@@ -1,0 +1,169 @@
+"""An agent without a list of its own follows the annotation of its Node."""
+
+import asyncio
+import functools
+import io
+from contextlib import closing
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+
+from fivespot.agent.access import find_access
+from fivespot.agent.client import NodeClient
+from fivespot.agent.lists import NodeList
+from fivespot.agent.main import cli
+from fivespot.agent.reporter import Reporter
+from fivespot.agent.settings import NothingToMatch, UnusableConfig
+from fivespot.agent.status import Status
+from fivespot.core.agent.config import AgentConfig
+from fivespot.core.agent.heartbeat import digest_in, file_digest
+from fivespot.core.agent.node import HostIdentity
+from fivespot.core.agent.node_list import follows_node, listed_in
+from fivespot.core.agent.units import agent_unit
+from fivespot.core.names import AGENT_CONFIG, AGENT_HEARTBEAT, LENT_SINCE, RECLAIM_REASON
+from tests.adapters.node.started import fake_process
+from tests.agent.nodes import HOST, Scene, run
+from tests.agent.test_closed_node import close, lend, says, scan, until
+from tests.support.faultyapi.faults import Answer
+
+JAVA, STEAM = 'match_commands = ["java"]\n', 'match_commands = ["steam"]\n'
+
+
+def put(scene: Scene, text: str) -> None:
+    scene.change(annotations={**scene.annotations(), AGENT_CONFIG: text})
+
+
+def node_list(copy: Path, log: io.StringIO | None = None) -> NodeList:
+    return NodeList(copy, Status(as_json=False, stream=log or io.StringIO()))
+
+
+def follow(scene: Scene, host: HostIdentity) -> tuple[NodeList, NodeClient]:
+    """Give the scene a reporter that feeds a list."""
+    listed = node_list(scene.list_copy)
+    client = NodeClient("desk-7", functools.partial(find_access, str(scene.kubeconfig)))
+    scene.reporter = Reporter(client, host, scene.status, scene.clock.monotonic, listed.take)
+    return listed, client
+
+
+def test_node_decides_only_what_a_spec_can_say() -> None:
+    more = (
+        'on_unlock = true\nrequest_group = "users"\nscope = "all"\npoll_interval_ms = 1\nignore_case = true'
+    )
+    assert listed_in(JAVA + more) == AgentConfig(match_commands=("java",), on_unlock=True)
+
+
+def test_only_the_flag_of_the_command_means_following() -> None:
+    unit = agent_unit()
+    assert follows_node(unit.replace("--log-format text", "--log-format text --from-node"))
+    assert not follows_node(f"# without --from-node\n{unit}")
+
+
+def test_copy_has_the_last_usable_list(tmp_path: Path) -> None:
+    copy = tmp_path / "state/reclaim.toml"
+    listed = node_list(copy)
+    assert [listed.take(text) for text in ("", JAVA, JAVA, "programs = [")] == [False, True, False, True]
+    with pytest.raises(UnusableConfig, match=f"{AGENT_CONFIG} of the Node is refused .line 1"):
+        listed.load()
+    assert node_list(copy).load().looks_for == ("java",)
+    listed.take("")
+    with pytest.raises(NothingToMatch, match="no list yet"):
+        node_list(copy).load()
+
+
+def test_list_works_without_a_copy(tmp_path: Path) -> None:
+    (tmp_path / "file").touch()
+    listed = node_list(tmp_path / "file/reclaim.toml", log := io.StringIO())
+    listed.take(JAVA)
+    assert listed.load().looks_for == ("java",)
+    assert f"warning {tmp_path}/file/reclaim.toml: " in log.getvalue()
+
+
+def test_list_of_another_host_is_not_taken(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        listed, client = follow(scene, HostIdentity(machine_id="m2", boot_id="b2"))
+        put(scene, JAVA)
+        with closing(client):
+            await scene.look()
+        assert listed.stamp() == ""
+
+    run(story, tmp_path)
+
+
+def test_scan_before_a_new_list_opens_no_node(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        lend(scene)
+        labels = scene.stored()["metadata"]["labels"]
+        scene.change(labels={})
+        with closing(follow(scene, HOST)[1]):
+            await scene.look()
+            scan(scene)
+            scene.change(labels=labels)
+            put(scene, JAVA)
+            await scene.look()
+            assert AGENT_HEARTBEAT not in scene.annotations()
+            scan(scene)
+            await scene.look()
+        assert AGENT_HEARTBEAT in scene.annotations()
+
+    run(story, tmp_path)
+
+
+def test_check_says_where_the_list_is_from(tmp_path: Path) -> None:
+    fake_process(tmp_path / "proc", 1, comm=b"init")
+
+    async def story(scene: Scene) -> None:
+        async def first_line() -> str:
+            # The test of the Node fails at the host's ids, before a dry run that this server lacks.
+            options = ["--node-name=desk-7", "--poll", f"--proc-root={tmp_path}/proc"]
+            command = ["check", "--from-node", f"--kubeconfig={scene.kubeconfig}", *options]
+            return (await asyncio.to_thread(CliRunner().invoke, cli, command)).output.partition("\n")[0]
+
+        assert (await first_line()).startswith("FAILED  configuration  the agent has no list yet")
+        put(scene, JAVA)
+        assert await first_line() == "ok      configuration  the ScheduledMachine of this host looks for java"
+        scene.api.faults.add(Answer(503), times=None)
+        assert (await first_line()).endswith("is on its Node, which cannot be read")
+
+    run(story, tmp_path)
+
+
+@pytest.mark.parametrize("other", ["--config=a.toml", "--dry-run", "--from-cluster"])
+def test_second_source_of_the_list_is_refused(other: str) -> None:
+    done = CliRunner().invoke(cli, ["run", "--from-node", other])
+    assert (done.exit_code, "give only one" in done.output) == (2, True)
+
+
+@pytest.mark.quick(0)
+def test_agent_follows_edits_and_outlasts_a_boot(tmp_path: Path) -> None:
+    proc = tmp_path / "proc"
+    for pid, name in ((1, b"init"), (8, b"steam")):
+        fake_process(proc, pid, comm=name)
+
+    async def story(scene: Scene) -> None:
+        close(scene)
+        with scene.follower("--poll", f"--proc-root={proc}") as watching:
+            await says(watching, "status", "the agent has no list yet")
+            put(scene, JAVA)
+            await says(watching, "status", "has its list from the ScheduledMachine")
+            assert set(scene.annotations()) == {AGENT_CONFIG}, "the Node is closed"
+
+            close(scene, **{AGENT_CONFIG: JAVA, LENT_SINCE: "2026-01-01T00:00:00Z"})
+            await says(watching, "status", "is lent")
+            await until(lambda: AGENT_HEARTBEAT in scene.annotations())
+            assert digest_in(scene.annotations()[AGENT_HEARTBEAT]) == file_digest(JAVA)
+
+            put(scene, STEAM)
+            await says(watching, "status", "(process-match: steam) is unanswered")
+
+        close(scene, **{AGENT_CONFIG: STEAM, LENT_SINCE: "2026-01-01T00:00:00Z"})
+        outage = scene.api.faults.add(Answer(503), times=None)
+        with scene.follower("--poll", f"--proc-root={proc}") as watching:
+            await asyncio.to_thread(watching.expect, "steam runs")
+            outage.remove()
+            await until(lambda: RECLAIM_REASON in scene.annotations())
+            close(scene)
+            await says(watching, "status", "the agent has no list yet")
+            assert not scene.list_copy.exists()
+
+    run(story, tmp_path)
