@@ -96,7 +96,7 @@ generate: $(VENV)/.installed ## the committed files that are made from the model
 
 install: $(VENV)/.installed ## the commands 5spot and 5spot-agent, in .venv/bin
 
-agent: build/5spot-agent ## the node agent as one static file; on Debian 12
+agent: build/5spot-agent ## the node agent as one static file, for this machine's architecture; on Debian 12
 
 build/5spot-agent: $(VENV)/.ready $(shell find adapters agent core deploy/node-agent/single-file -name '*.py' -o -name '*.c')
 	deploy/node-agent/single-file/build.py $(VENV)/lib/python3*/site-packages $@

@@ -57,16 +57,30 @@ def main() -> None:
 def python_source(folder: Path) -> Path:
     """Return CPython's source archive, for `_ssl`: the distribution has that only as a shared library."""
     if not (archives := sorted(folder.glob(f"{PYTHON}_*.orig.tar.*"))):
-        sources = folder / "apt.sources"
-        debian = Path("/etc/apt/sources.list.d/debian.sources").read_text()
-        sources.write_text(re.sub("^Types:.*", "Types: deb-src", debian, flags=re.MULTILINE))
-        (folder / "apt-lists" / "partial").mkdir(parents=True, exist_ok=True)
-        places = {"Etc::SourceList": sources, "Etc::SourceParts": "-", "State::Lists": folder / "apt-lists"}
+        lists = folder / "apt-lists"
+        (lists / "partial").mkdir(parents=True, exist_ok=True)
+        places = {"Etc::SourceList": source_list(folder), "Etc::SourceParts": "-", "State::Lists": lists}
         apt = ["apt-get", "-qq", *(f"-oDir::{name}={path}" for name, path in places.items())]
         subprocess.run([*apt, "update"], check=True)
         subprocess.run([*apt, "source", "--download-only", "--tar-only", PYTHON], check=True, cwd=folder)
         archives = sorted(folder.glob(f"{PYTHON}_*.orig.tar.*"))
     return archives[-1]
+
+
+def source_list(folder: Path) -> Path:
+    """Write apt's list of Debian's mirrors again, for source packages. Return the new file."""
+    # Docker's image has the first file. Debian's installer and debootstrap write the second.
+    for name, copy, line, kind in (
+        ("/etc/apt/sources.list.d/debian.sources", "apt.sources", r"^Types:.*", "Types: deb-src"),
+        ("/etc/apt/sources.list", "apt.list", r"^[ \t]*deb(?=\s)", "deb-src"),
+    ):
+        text = Path(name).read_text() if Path(name).exists() else ""
+        text = re.sub(r"^[ \t]*(deb-src\s|deb\s.*cdrom:).*", "", text, flags=re.MULTILINE)
+        text, entries = re.subn(line, kind, text, flags=re.MULTILINE)
+        if entries:
+            (folder / copy).write_text(text)
+            return folder / copy
+    sys.exit("apt has no mirror of Debian; add one to /etc/apt/sources.list: the build needs Python's source")
 
 
 def link(source: Path, folder: Path) -> None:
