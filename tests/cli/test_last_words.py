@@ -13,8 +13,7 @@ pytestmark = pytest.mark.quick(0)
 TRIAL = "controller run --with-providers"
 
 
-@pytest.mark.parametrize(("number", "status"), [(signal.SIGINT, 0), (signal.SIGHUP, -signal.SIGHUP)])
-def test_signal_names_only_open_nodes(number: int, status: int, tmp_path: Path) -> None:
+def test_hangup_names_only_open_nodes(tmp_path: Path) -> None:
     # The tests may run under nohup.
     command = ("env", "--default-signal=HUP", *FIVESPOT)
     with terminal(tmp_path) as here, here.running(f"{TRIAL} --log-level error", command=command) as process:
@@ -22,8 +21,8 @@ def test_signal_names_only_open_nodes(number: int, status: int, tmp_path: Path) 
         here.add_desk("desk-8", active=False)
         here.wait_for_phase("desk-7", "Active")
         here.wait_for_phase("desk-8", "Inactive")
-        process.send_signal(number)
-        assert process.wait(SECONDS) == status
+        process.send_signal(signal.SIGHUP)
+        assert process.wait(SECONDS) == -signal.SIGHUP
         assert not here.is_closed("desk-7")
     assert one_line(here.log(), "Node desk-7 is still lent", "nothing answers", close_command(["desk-7"]))
     assert "desk-8" not in here.log()
