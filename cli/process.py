@@ -31,7 +31,6 @@ _RESTART_SECONDS = 1.0
 """Seconds before a restart. An owner may be waiting, and a try without a server costs one request."""
 _RETRY_SECONDS = 10.0
 """Seconds before a restart if the server answers, and the last two starts have failed in the same way."""
-
 _OPEN_MAX = 10240
 """The most open files that macOS grants if the hard limit is infinite (setrlimit(2))."""
 
@@ -120,10 +119,15 @@ async def _until_signal(run: Run, options: ProcessOptions, at_end: "AtEnd | None
     loop = asyncio.get_running_loop()
     for number in (signal.SIGTERM, signal.SIGINT):
         loop.add_signal_handler(number, stop.set)
-    # A closed terminal or SSH session. Under `nohup`, the signal stays ignored.
     hung_up = asyncio.Event()
+
+    def hang_up() -> None:
+        hung_up.set()
+        stop.set()
+
+    # A closed terminal or SSH session. Under `nohup`, the signal stays ignored.
     if at_end is not None and signal.getsignal(signal.SIGHUP) == signal.SIG_DFL:
-        loop.add_signal_handler(signal.SIGHUP, lambda: (hung_up.set(), stop.set()))
+        loop.add_signal_handler(signal.SIGHUP, hang_up)
     async with await options.cluster.connect() as cluster:
         # With the same identity, a restart need not wait until its own Lease has expired.
         once = functools.partial(_run_once, run, options, cluster, stop, identity())
