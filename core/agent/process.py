@@ -6,9 +6,12 @@ import re
 import attrs
 
 from fivespot.core.agent.programs import INTERPRETERS, basename, interpreter, is_wine, undeleted
+from fivespot.core.distributions import KUBELET_PROCESSES
 
 UNIT = b"5spot-reclaim-agent.service"
 """The systemd unit that the agent runs as on a host."""
+NAME = b"5spot-agent"
+"""The kernel's name for a process of the agent."""
 
 _POD = re.compile(
     rb"(?:[^/\n]*-)?pod(?:[0-9a-f]{8}([-_])[0-9a-f]{4}(?:\1[0-9a-f]{4}){2}\1[0-9a-f]{12}|[0-9a-f]{32})(?:\.slice)?"
@@ -17,7 +20,6 @@ _DEAD = frozenset("ZXx")
 _MAY_BE_IN_EXEC = frozenset("RD")
 """The states of a process during an exec: it runs, or waits for the program's file."""
 _RUNC_INIT_COMM = b"runc:["
-_KUBELETS = (b"kubelet", b"k3s-agent")
 
 
 @attrs.frozen(kw_only=True)
@@ -91,7 +93,7 @@ def is_pod_cgroup(text: bytes) -> bool:
 
 def is_of_kubernetes(comm: bytes, state: str, cgroup: bytes) -> bool:
     """Whether a process is a kubelet or belongs to a pod, and has not ended."""
-    return state not in _DEAD and (comm in _KUBELETS or is_pod_cgroup(cgroup))
+    return state not in _DEAD and (comm in KUBELET_PROCESSES or is_pod_cgroup(cgroup))
 
 
 def has_v1_hierarchy(text: bytes) -> bool:
@@ -169,10 +171,15 @@ def excluded_by_nature(facts: ProcessFacts, *, announced: bool) -> Exclusion | N
 
 
 def is_agent(facts: ProcessFacts, itself: Itself) -> bool:
-    """Whether it is the agent's: itself, a thread, ancestor or descendant, its cgroup or executable."""
+    """Whether it is the agent's: itself, a thread, ancestor or descendant, its cgroup or executable.
+
+    The other commands of the archive run in a Python that the owner uses too. They have a mark or a name.
+    """
     return (
         (facts.pid, facts.started) in itself.family
         or (itself.pid != 0 and itself.pid in (facts.lineage or (facts.ppid,)))
         or (itself.cgroup is not None and facts.cgroup == itself.cgroup)
         or (itself.exe is not None and facts.exe == itself.exe)
+        or facts.argv[1:2] == (b"-X" + NAME,)
+        or facts.comm == NAME
     )
