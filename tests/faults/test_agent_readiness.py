@@ -13,8 +13,9 @@ from fivespot.adapters.telemetry.metrics import Metrics
 from fivespot.core.agent.config import AgentConfig
 from fivespot.core.agent.heartbeat import heartbeat, list_digest, marked, with_logind
 from fivespot.core.agent.node import is_labelled
+from fivespot.core.agent.node_list import listed_in
 from fivespot.core.decision.reading import read_machine
-from fivespot.core.names import AGENT_HEARTBEAT, AGENT_TAINT
+from fivespot.core.names import AGENT_CONFIG, AGENT_HEARTBEAT, AGENT_TAINT
 from fivespot.core.tools.doctor.fleet_health import problems
 from tests.support.faultyapi.faults import Answer, CutStream
 from tests.support.site.lab import Lab, lab
@@ -66,6 +67,26 @@ def state(here: Lab) -> tuple[str, str, list[str]]:
 def warned(here: Lab) -> list[str]:
     events = [change.new for change in here.changes if change.resource.startswith("events") and change.new]
     return [event["reason"] for event in events if event["type"] == "Warning"]
+
+
+def test_list_on_the_node_is_restored_and_follows_the_spec() -> None:
+    async def story(here: Lab) -> None:
+        def listed() -> tuple[str, ...]:
+            return listed_in(here.node()["metadata"].get("annotations", {}).get(AGENT_CONFIG, "")).looks_for
+
+        await here.rest(1)
+        assert listed() == ("java",)
+        here.change_node(annotations={AGENT_CONFIG: 'match_commands = ["other"]'})
+        await here.rest(1)
+        assert listed() == ("java",)
+        here.edit(killIfCommands=["steam"])
+        await here.rest(1)
+        assert listed() == ("steam",)
+        here.edit(killIfCommands=[], reclaim={"requireAgent": False})
+        await here.rest(1)
+        assert AGENT_CONFIG not in here.node()["metadata"].get("annotations", {})
+
+    run(story)
 
 
 def test_owner_first_is_reported_until_it_is_in_force() -> None:

@@ -176,7 +176,7 @@ def test_stale_request_with_a_lost_response_is_cleared_once(
             old = here.child.create("v1", "nodes", {**node, "status": {"conditions": conditions}})
             rule = here.child.faults.add(effect, verb="patch", resource="nodes")
             here.others.joins = False
-            here.add_machine(killIfCommands=["game"])
+            here.add_machine(reclaim={})
             await here.until_phase("Pending")
             # Only status proves that the Node is an earlier Machine's.
             here.claim_in_status(

@@ -14,6 +14,7 @@ from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.cli.commands.override import replace_override
 from fivespot.core import Fleet
 from fivespot.core.names import (
+    AGENT_CONFIG,
     AGENT_TAINT,
     HOURS_LEFT,
     LEAVES_AT,
@@ -89,10 +90,18 @@ def _phases(here: Lab) -> dict[str, str]:
     return {name: here.phase(name) for name in PHASES}
 
 
-def _without_new_labels(node: Any) -> Any:
+def _without_new_marks(node: Any) -> Any:
     meta = node["metadata"]
     labels = {key: value for key, value in meta.get("labels", {}).items() if key not in (LENT, HOURS_LEFT)}
-    return {**node, "metadata": {**meta, "labels": labels, "resourceVersion": "", "managedFields": []}}
+    marks = {"labels": labels, "annotations": {**meta.get("annotations", {}), AGENT_CONFIG: ""}}
+    return {**node, "metadata": {**meta, **marks, "resourceVersion": "", "managedFields": []}}
+
+
+def _gets_list(change: Any) -> bool:
+    old, new = (
+        node["metadata"].get("annotations", {}).get(AGENT_CONFIG) for node in (change.old, change.new)
+    )
+    return bool(old != new)
 
 
 @every_release
@@ -116,12 +125,12 @@ def test_upgrade_touches_no_machine(release: str) -> None:
     async def story(clock: VirtualClock) -> None:
         async with upgraded(release, clock) as here:
             assert disturbances(here) == []
-            # A Node gets the new labels in one write, and nothing else.
+            # A Node gets the new labels in one write, its agent's list in another, and nothing else.
             nodes = [change for change in here.changes if change.resource == "nodes"]
             nodes = [change for change in nodes if change.key[1] not in PLAIN_NODES]
-            assert len(nodes) == len({change.key for change in nodes})
+            assert len(nodes) == len({(change.key, _gets_list(change)) for change in nodes})
             for change in nodes:
-                assert _without_new_labels(change.new) == _without_new_labels(change.old)
+                assert _without_new_marks(change.new) == _without_new_marks(change.old)
             assert here.node("active")["metadata"]["labels"][LENT] == "true"
             for name, phase in _stored_phases(release).items():
                 # Its wait for the agent ends.

@@ -23,3 +23,6 @@ def test_difference_names_the_field_and_both_values(node: HostIdentity, field: s
     problem = identity_problem("desk-7", HOST, node)
     assert field in problem
     assert bool(problem) == bool(field)
+    assert ("is not this host" in problem) == field.startswith(("machineID", "systemUUID")), (
+        "not after a boot"
+    )

@@ -2,13 +2,28 @@
 
 import pytest
 
+from fivespot.core.agent.config import parse
 from fivespot.core.agent.heartbeat import file_digest
+from fivespot.core.agent.node_list import listed_in
 from fivespot.core.decision.actions import LabelNode, SetTaints
 from fivespot.core.decision.knowledge import Unknown
+from fivespot.core.decision.node.agent_setup import agent_file
 from fivespot.core.decision.node.notice import withdraw_notice
 from fivespot.core.decision.observation import AGENT_STEP, Failure
-from fivespot.core.names import AGENT_HEARTBEAT, AGENT_TAINT
-from tests.model.observations import MARK, NOW, SECOND, actions, condition, look, machine, node, taint, up
+from fivespot.core.names import AGENT_CONFIG, AGENT_HEARTBEAT, AGENT_TAINT
+from tests.model.observations import (
+    MARK,
+    NOW,
+    SECOND,
+    actions,
+    condition,
+    kinds,
+    look,
+    machine,
+    node,
+    taint,
+    up,
+)
 
 
 def test_missing_agent_namespace_is_reported() -> None:
@@ -18,6 +33,30 @@ def test_missing_agent_namespace_is_reported() -> None:
     said = condition(made.status, "AgentProjected")
     assert (made.status.phase, said.status) == ("Active", "False")
     assert said.message.endswith(f"{why}; apply deploy/child-cluster to the child cluster")
+
+
+def test_list_waits_for_the_config_map_only_until_that_fails() -> None:
+    failure = Failure(step=f"{AGENT_STEP} of Node {MARK}", reason="Forbidden", message="403", since=NOW)
+    wanted = machine(killIfCommands=["java"])
+    assert kinds(look(up(wanted))) == ["WriteAgentConfig"]
+    assert kinds(look(up(wanted, failure=failure))) == ["WriteAgentConfig", "LabelNode"]
+
+
+def test_list_that_a_rollback_has_left_is_removed() -> None:
+    (action,) = actions(look(up(node=node(annotations={AGENT_CONFIG: "on_unlock = true"}))))
+    assert isinstance(action, LabelNode)
+    assert (action.agent, action.config) == (False, None)
+
+
+@pytest.mark.parametrize("letter", ["a", "\x01", "\U0001f600"])
+def test_longest_list_fits_on_a_node_with_each_pattern(letter: str) -> None:
+    entries = [f"{index:03}{letter * (253 // len(letter.encode()))}" for index in range(100)]
+    spec = machine(killIfCommands=entries, reclaim={"onUnlock": True}).spec
+    assert spec is not None
+    text = agent_file(spec, comments=False)
+    assert len(text.encode()) < 150 * 1024
+    assert len(listed_in(text).patterns) == len(entries)
+    assert listed_in(text) == parse(agent_file(spec).encode())
 
 
 def test_unreadable_agent_config_is_not_written() -> None:

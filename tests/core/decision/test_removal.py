@@ -7,10 +7,11 @@ import attrs
 import pytest
 
 from fivespot.core.api.machine_status import Manner
-from fivespot.core.decision.actions import AnnotateMachine, Cordon, Delete, EvictPod, Part
+from fivespot.core.decision.actions import AnnotateMachine, Cordon, Delete, EvictPod, LabelNode, Part
 from fivespot.core.decision.knowledge import Present, Unknown
 from fivespot.core.decision.observation import BlockedEviction, Failure, Observation, Slot
 from fivespot.core.names import (
+    AGENT_CONFIG,
     CLUSTER_LABEL,
     EXCLUDE_NODE_DRAINING,
     EXCLUDE_VOLUME_DETACH,
@@ -571,6 +572,11 @@ def _orphaned(obs: Observation, *finalizers: str) -> Observation:
 def test_orphaned_machine_is_left_running(obs: Observation) -> None:
     made = look(obs)
     assert (kinds(made), made.status) == (["SetLabels", "RemoveFinalizer"], obs.machine.status)
+
+
+def test_node_of_an_orphaned_machine_loses_its_list() -> None:
+    made = look(_orphaned(up(node=node(annotations={AGENT_CONFIG: "on_unlock = true"})), ORPHAN))
+    assert [it.config for it in actions(made) if isinstance(it, LabelNode)] == [None]
 
 
 def test_orphaned_machine_is_uncordoned_if_its_drain_had_begun() -> None:
