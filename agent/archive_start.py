@@ -1,22 +1,57 @@
 """Starts the agent from its archive, so that it outlasts a new archive and a new Python on its host."""
 
 import contextlib
+import functools
 import importlib
+import marshal
 import os
 import sys
 import zipimport
+from collections.abc import Callable
+from types import CodeType
 from typing import Final
 
 _LATE: Final = ("encodings.idna", "encodings.utf_16", "encodings.utf_8_sig")
 """Python imports these at their first use, which may be for a request."""
+_LARGE: Final = 8000
+"""Bytes of source. The compiler's memory for a larger module would stay with the process: 1.5 MB in all."""
 
 
 class _Importer(zipimport.zipimporter):
-    """Compiles a module once. zipimport compiles it a second time, only to learn its file's name."""
+    """Imports sources with little memory. zipimport would also compile each of them twice."""
+
+    forks = False
+    """Whether a child process compiles the large modules. That is safe only before the first thread."""
 
     def get_filename(self, fullname: str) -> str:
         name = fullname.rpartition(".")[2] + ("/__init__.py" if self.is_package(fullname) else ".py")
         return f"{self.archive}/{self.prefix}{name}"
+
+    def get_code(self, fullname: str) -> CodeType:
+        file = self.get_filename(fullname)
+        source = self.get_data(file)
+        # The docstrings of the commands are their help.
+        level = 1 if fullname.startswith("fivespot.agent.") else 2
+        build = functools.partial(compile, source, file, "exec", dont_inherit=True, optimize=level)
+        code: CodeType = (self.forks and len(source) > _LARGE and _in_child(build)) or build()
+        return code
+
+
+def _in_child(build: Callable[[], CodeType]) -> CodeType | None:
+    """Return code that a child process has compiled; None if it has failed."""
+    reading, writing = os.pipe()
+    with os.fdopen(reading, "rb") as result:
+        with os.fdopen(writing, "wb") as output:
+            child = os.fork()
+            if child == 0:
+                try:
+                    marshal.dump(build(), output)
+                    output.flush()
+                    os._exit(0)
+                finally:
+                    os._exit(1)
+        data = result.read()
+    return marshal.loads(data) if os.waitpid(child, 0)[1] == 0 else None  # noqa: S302 - from our child
 
 
 class _PythonRemoved:
@@ -34,13 +69,26 @@ def start() -> None:
     _pin(sys.path[0])
     with contextlib.suppress(OSError), open("/proc/self/comm", "w") as name:  # noqa: PTH123
         name.write("5spot-agent")
-    from fivespot.agent.main import main  # noqa: PLC0415 - from the pinned file
-
     if sys.argv[1:2] == ["run"]:
-        for module in _LATE:
-            importlib.import_module(module)
-        sys.meta_path.append(_PythonRemoved)
-    main()
+        _run()
+    else:
+        from fivespot.agent.main import main  # noqa: PLC0415 - from the pinned file
+
+        main()
+
+
+def _run() -> None:
+    """Run the service. It loads no other command, to save memory."""
+    _Importer.forks = True
+    import click  # noqa: PLC0415 - from the pinned file
+
+    from fivespot.agent import exits, run  # noqa: PLC0415
+
+    _Importer.forks = False
+    for module in _LATE:
+        importlib.import_module(module)
+    sys.meta_path.append(_PythonRemoved)
+    exits.execute(click.Group(commands=[run.command], context_settings=exits.SETTINGS))
 
 
 def _pin(path: str) -> None:

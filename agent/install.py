@@ -1,9 +1,6 @@
 """`5spot-agent install` and `uninstall`: the agent as a systemd service of a host."""
 
-import functools
 import os
-import subprocess
-import sys
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
@@ -11,29 +8,22 @@ from typing import Any, Final
 
 import click
 
-from fivespot.adapters.node import service
-from fivespot.adapters.node.files import file_stamp, read_file
+from fivespot.adapters.node import installer, service
+from fivespot.adapters.node.files import read_file
 from fivespot.adapters.node.weights import STATE
 from fivespot.adapters.options import setting
 from fivespot.agent import run
-from fivespot.agent.access import find_access
-from fivespot.agent.cluster_config import host_setups
+from fivespot.agent.host_upkeep import manage
 from fivespot.agent.options import config_option, while_labelled
-from fivespot.agent.pack import IS_STATIC, own_command, own_file
+from fivespot.agent.pack import IS_STATIC, own_file
 from fivespot.agent.settings import UnusableConfig, parse_armed, read
-from fivespot.agent.status import Status
 from fivespot.core.agent.commands import Destination, config_from, installed_file, is_installed_file, origins
 from fivespot.core.agent.config import AgentConfig, InvalidConfig, parse
 from fivespot.core.agent.installation import Installation, losses, option_words
-from fivespot.core.agent.units import agent_unit, is_by_hand, options_in, proxy_file
+from fivespot.core.agent.node_list import follows_node
+from fivespot.core.agent.units import agent_unit, options_in, proxy_file
 from fivespot.core.distributions import KUBELET_KUBECONFIGS, WITH_SYSTEMD
 from fivespot.core.errors import FivespotError
-
-_STDIN: Final = "/proc/self/fd/0"
-_BY_HAND: Final = (
-    "the agent of this host was installed by hand, so this pod changes neither it nor its list; "
-    f"to let the cluster manage it, run `sudo {service.PROGRAM} uninstall` on the host"
-)
 
 _host_root = setting(
     "--host-root",
@@ -127,7 +117,7 @@ def install_command(
             raise click.UsageError(
                 "with --from-cluster, set spec.reclaim.ownerFirst instead of --owner-first"
             )
-        _manage(host_root, kubeconfig, node_name, option_words(flags))
+        manage(host_root, kubeconfig, node_name, option_words(flags))
         return
     replaces = bool(written) or _is_given("config")
     text = written or (read(config) if replaces or os.path.lexists(config) else None)
@@ -160,12 +150,13 @@ def install_command(
 
 def _installed() -> Installation | None:
     """Return the installation that this host has."""
-    options = options_in(service.installed_unit("/"))
+    unit = service.installed_unit("/")
+    options = options_in(unit)
     if options is None and not service.OWNER_FIRST_UNIT.exists():
         return None
     options = options or {}
     try:
-        config = None if "from-node" in options else parse(read_file(service.CONFIG) or b"")
+        config = None if follows_node(unit) else parse(read_file(service.CONFIG) or b"")
     except InvalidConfig:
         config = AgentConfig()
     return Installation(
@@ -192,7 +183,7 @@ def _install(
     missing = f"this host has no kubeconfig at {' or '.join(kubeconfigs)}"
     if while_labelled and not found:
         raise FivespotError(f"{missing}; name the kubelet's kubeconfig with --kubeconfig")
-    if folder := service.open_folder():
+    if folder := installer.open_folder():
         problem = (
             f"a user other than root can replace {service.PROGRAM} through {folder}; "
             f"run `chown root {folder}` and `chmod go-w {folder}`"
@@ -210,7 +201,7 @@ def _install(
         follows=text is None,
     )
     try:
-        waits = service.install(
+        waits = installer.install(
             program, text, unit, owner_first=new.owner_first, proxy=proxy, may_wait=may_wait
         )
     except KeyboardInterrupt:
@@ -239,7 +230,7 @@ def _install(
 def uninstall_command(host_root: str) -> None:
     """Stop the agent's services, restore weights and limits, and delete their files."""
     with _on_host(host_root):
-        service.uninstall()
+        installer.uninstall()
     click.echo(f"{service.UNIT_NAME} and its files are gone")
     if STATE.exists():
         click.echo(
@@ -293,45 +284,4 @@ def _on_host(root: str) -> Iterator[None]:
     try:
         yield
     except OSError as error:
-        raise FivespotError(service.file_problem(error)) from None
-
-
-def _manage(host_root: str, kubeconfig: str | None, node_name: str, flags: list[str]) -> None:
-    """Keep the service as the cluster configures it, and repair it once a minute. It never returns.
-
-    The service removes itself when the Node loses its label, because this pod may have ended by then.
-    """
-    status = Status(as_json=not sys.stderr.isatty())
-    install = ["install", "--config", _STDIN, "--node-name", node_name, "--while-labelled", *flags]
-    install += ["--kubeconfig", kubeconfig] if kubeconfig else []
-    # Always install once at the start: this pod may have a new version of the agent.
-    installed, stamps = None, None
-    for setup in host_setups(functools.partial(find_access, None), node_name, status):
-        by_hand = is_by_hand(service.installed_unit(host_root))
-        status.problem("installation", _BY_HAND if by_hand else "", level="warning")
-        if by_hand:
-            continue
-        armed = parse(setup.text).armed
-        if setup == installed:
-            if not armed or (
-                stamps == _stamps(host_root) and service.is_running(host_root, owner_first=setup.owner_first)
-            ):
-                continue
-            status.log(
-                "warning", "a service of the agent was stopped, changed or removed; installing it again"
-            )
-        options = ["--owner-first"] if setup.owner_first else []
-        _call_itself([*install, *options] if armed else ["uninstall"], host_root, setup.text)
-        installed, stamps = setup, _stamps(host_root)
-
-
-def _stamps(host_root: str) -> list[object]:
-    return [file_stamp(Path(host_root, path.relative_to("/"))) for path in service.FILES]
-
-
-def _call_itself(arguments: list[str], host_root: str, text: bytes = b"") -> None:
-    """Run another command of this agent in its own process, because it changes its root to the host's."""
-    command = [*own_command(), *arguments, "--host-root", host_root]
-    done = subprocess.run(command, input=text, check=False)  # noqa: S603 - our own program
-    if done.returncode != 0:
-        sys.exit(done.returncode)
+        raise FivespotError(installer.file_problem(error)) from None

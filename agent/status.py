@@ -3,7 +3,6 @@
 import json
 import sys
 from datetime import UTC, datetime
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from threading import Thread
 from typing import TextIO
 
@@ -77,6 +76,8 @@ class Status:
 
     def serve(self, address: str, port: int) -> None:
         """Serve /metrics and /readyz in a thread. Raise FivespotError if the port cannot be used."""
+        from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer  # noqa: PLC0415 - saves memory
+
         status = self
 
         class Handler(BaseHTTPRequestHandler):

@@ -4,7 +4,6 @@ import contextlib
 import functools
 import os
 import socket
-import subprocess
 
 from fivespot.core.errors import FivespotError
 
@@ -20,6 +19,8 @@ def systemctl(*arguments: str, may_fail: bool = False, root: str | None = None) 
     Raises:
         FivespotError: systemd refuses.
     """
+    import subprocess  # noqa: PLC0415 - saves memory in `run`
+
     done = subprocess.run(  # noqa: S603
         ["systemctl", *arguments],  # noqa: S607
         capture_output=True,

@@ -6,6 +6,8 @@ import shlex
 from collections.abc import Mapping, Sequence
 from typing import Final
 
+from fivespot.core.agent.node_list import FLAG
+
 PROGRAM: Final = "/usr/local/bin/5spot-agent"
 PROXY_FILE: Final = "/etc/5spot/proxy.env"
 """Only root may read it: a proxy's URL may have a password, and every user can read a unit."""
@@ -141,9 +143,7 @@ def agent_unit(
         node_name=_quoted(f"NODE_NAME={node_name}"),
         proxy=f"\nEnvironmentFile=-{PROXY_FILE}" if proxy else "",
         state=_STATE if follows else "",
-        options=(" --from-node" if follows else "")
-        + leaving
-        + "".join(f" {_argument(flag)}" for flag in flags),
+        options=(f" {FLAG}" if follows else "") + leaving + "".join(f" {_argument(flag)}" for flag in flags),
         removed=REMOVED,
     )
 

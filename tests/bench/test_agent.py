@@ -188,9 +188,18 @@ def test_programs_of_a_millisecond(service: Sequence[str], tmp_path: Path) -> No
     print(f"\n{len(set(pids) - found)} of {count} programs of a millisecond missed")
 
 
-def test_budget_of_the_static_file(
+@pytest.fixture(params=["static", "archive"])
+def installed(request: pytest.FixtureRequest, tmp_path: Path) -> Path:
+    """The file that `install` copies: the static one, or the archive, which chooses the host's Python."""
+    if request.param == "static":
+        return request.getfixturevalue("agent_file")
+    subprocess.run([agents.AGENT, "pack", tmp_path / "archive"], check=True, capture_output=True)
+    return tmp_path / "archive"
+
+
+def test_budget(
     control_plane: ControlPlane,
-    agent_file: Path,
+    installed: Path,
     service: Sequence[str],
     exec_times: ExecTimes,
     tmp_path: Path,
@@ -205,7 +214,7 @@ def test_budget_of_the_static_file(
     admin = NodeClient(name, functools.partial(find_access, str(control_plane.admin_kubeconfig)))
     options = ("--kubeconfig", kubelet(control_plane, name), "--node-name", name)
     stored, begun = [], time.time()
-    agent = agents.agent(config, *options, inside=service, program=(agent_file,), dry=False)
+    agent = agents.agent(config, *options, inside=service, program=(installed,), dry=False)
     with closing(admin), agent as watching:
         start = at(watching.expect("detector")) - begun
         watching.expect("node: ok")
@@ -222,5 +231,6 @@ def test_budget_of_the_static_file(
         time.sleep(60)
         busy, memory = sum(process.cpu_times()[:2]) - before, process.memory_info().rss / 1e6
         assert admin.read().heartbeat
-    print(f"\nstart {start * 1000:.0f} ms, {memory:.0f} MB resident, {busy / 60:.2%} of a core at rest")
+        print(f"\n{installed.name} on {process.exe()}")
+    print(f"start {start * 1000:.0f} ms, {memory:.1f} MB resident, {busy / 60:.2%} of a core at rest")
     print(f"{len(stored)} programs of 50 ms, none lost; exec to stored  {shown(stored)}")

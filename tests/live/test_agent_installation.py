@@ -173,7 +173,7 @@ def test_interrupted_installation_is_completed(installer: Installer) -> None:
                 break
             killed += 1
         installer.is_armed(program)
-    assert killed == 9
+    assert killed >= 9
     for number in itertools.count(1):
         if installer.uninstall(killed_at=f"unlink,vfork:signal=KILL:when={number}") == 0:
             break

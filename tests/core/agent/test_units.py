@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from fivespot.core.agent.units import OWNER_FIRST, agent_unit, is_by_hand, is_old_by_hand
+from fivespot.core.agent.units import OWNER_FIRST, agent_unit, is_by_hand, is_old_by_hand, options_in
 
 DEPLOY = Path(__file__).parents[3] / "deploy" / "node-agent"
 
@@ -30,3 +30,21 @@ def test_only_units_of_an_installation_by_hand_are_kept() -> None:
     units = [old, agent_unit(), *others]
     assert list(filter(is_by_hand, units)) == [old, agent_unit()]
     assert list(filter(is_old_by_hand, units)) == [old]
+
+
+def test_options_are_read_back_from_a_unit() -> None:
+    path = '/srv/100% "k0s"/$conf'
+    unit = agent_unit(
+        kubeconfig=path, node_name="desk-7", flags=["--log-format=json", "--poll"], follows=True
+    )
+    assert options_in(unit) == {
+        "kubeconfig": path,
+        "node-name": "desk-7",
+        "from-node": "",
+        "log-format": "json",
+        "poll": "",
+    }
+    assert options_in(agent_unit()) == {}
+    edited = agent_unit().replace("--log-format text", "--log-format text \\\n --metrics-port 8080")
+    assert options_in(edited) == {"metrics-port": "8080"}
+    assert options_in("Environment=NODE_NAME=a\nExecStart=/usr/local/bin/5spot-reclaim-agent") is None

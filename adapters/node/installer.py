@@ -1,0 +1,257 @@
+"""Installs and removes the services of the agent. A failed installation changes nothing."""
+
+import contextlib
+import errno
+import shutil
+import signal
+import stat
+import subprocess
+from collections.abc import Iterator, Mapping, Sequence
+from pathlib import Path
+from typing import Final
+
+from fivespot.adapters.node.file_set import FileSet
+from fivespot.adapters.node.files import read_file, remove_file, remove_leftovers, staged_path
+from fivespot.adapters.node.service import CONFIG, FILES, OWNER_FIRST_UNIT, PROGRAM, PROXY, UNIT
+from fivespot.adapters.node.systemd import systemctl
+from fivespot.adapters.node.weights import STATE
+from fivespot.core.agent import units
+from fivespot.core.agent.node_list import COPY_PATH
+from fivespot.core.errors import FivespotError
+
+_RUNTIME: Final = Path("/run/5spot")
+_LAST_LIST: Final = Path(COPY_PATH).parent
+_NO_PYTHON: Final = 69
+"""The exit status of agent/launcher.sh on a host without a Python that it may use."""
+_TRIAL: Final = 120
+"""Seconds in which a new archive has to print its version."""
+_INTERRUPTS: Final = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+
+
+def install(
+    program: bytes,
+    config: bytes | None,
+    unit: str,
+    *,
+    owner_first: bool,
+    proxy: bytes = b"",
+    may_wait: bool = False,
+) -> str:
+    """Install and start the services, or bring them up to date. After a failure, the host is as before.
+
+    A service is stopped while its files change, so it never runs with a part of them. If this call is killed,
+    the next one completes the installation.
+
+    Args:
+        program: the static file, or the archive.
+        config: None for an agent that follows its machine's spec.
+        unit: of the agent.
+        owner_first: whether to install the second service, or to remove it.
+        proxy: the content of `PROXY`.
+        may_wait: whether a first installation may wait for the host to get a Python.
+
+    Returns:
+        Why the services wait; empty if they run.
+
+    Raises:
+        FivespotError: a file cannot be written, or the new agent does not start.
+        KeyboardInterrupt: also for SIGTERM and SIGHUP.
+    """
+    texts = {UNIT: unit.encode(), OWNER_FIRST_UNIT: units.OWNER_FIRST.encode() if owner_first else None}
+    changes = _changes(program, {**texts, CONFIG: config, PROXY: proxy or None})
+    wanted = [path for path, text in texts.items() if text]
+    # A running agent reads a new configuration by itself.
+    reasons = {OWNER_FIRST_UNIT: {PROGRAM, OWNER_FIRST_UNIT}, UNIT: {PROGRAM, UNIT, PROXY}}
+    outdated = [path for path, files in reasons.items() if files & changes.keys()]
+    waits = ""
+    with _interruptible(), contextlib.closing(FileSet(changes)) as files:
+        try:
+            files.stage()
+            if program.startswith(b"#!"):
+                path = staged_path(PROGRAM) if PROGRAM in changes else PROGRAM
+                waits = _try_archive(path, may_wait=may_wait and not UNIT.exists())
+        except OSError as error:
+            raise FivespotError(f"{file_problem(error)}. Nothing was changed") from None
+        before = {path: _states(path) for path in texts}
+        try:
+            _switch(files, outdated, wanted, waits=bool(waits))
+            _ignore_interrupts()
+        except BaseException as error:
+            _ignore_interrupts()
+            why = file_problem(error) if isinstance(error, OSError) else str(error) or "interrupted"
+            _switch_back(files, outdated, before, why)
+            if isinstance(error, OSError | FivespotError):
+                raise FivespotError(f"{why}. The services and their files are as before") from None
+            raise
+    _tidy(follows=config is None, owner_first=owner_first)
+    return waits
+
+
+def uninstall() -> None:
+    """Stop the services, which restores the weights, and delete their files. A second call does nothing.
+
+    Raises:
+        FivespotError: systemd refuses.
+        OSError: a file cannot be deleted.
+    """
+    _remove(OWNER_FIRST_UNIT)
+    _remove(UNIT)
+    systemctl("daemon-reload")
+    _tidy(follows=False, owner_first=False)
+    shutil.rmtree(_RUNTIME, ignore_errors=True)
+    remove_file(CONFIG)
+    remove_file(PROXY)
+    with contextlib.suppress(OSError):
+        # The folder may have other files, which stay.
+        CONFIG.parent.rmdir()
+    remove_file(PROGRAM)
+
+
+def file_problem(error: OSError) -> str:
+    """Return the message for a file that the host does not let us change, with the remedy."""
+    remedies = {
+        errno.ENOSPC: "free some space there",
+        errno.EDQUOT: "free some space there",
+        errno.EROFS: "make it writable, or use deploy/node-agent-pod",
+    }
+    return f"{error.filename}: {error.strerror}; {remedies.get(error.errno or 0, 'check it and its folder')}"
+
+
+def open_folder() -> Path | None:
+    """Return a folder through which a user other than root could replace the program, or a home folder."""
+    for folder in (*PROGRAM.parents, *(PROGRAM.parent.resolve() / PROGRAM.name).parents):
+        if folder.exists():
+            found = folder.stat()
+            is_shared = found.st_mode & 0o022 and not found.st_mode & stat.S_ISVTX
+            if found.st_uid != 0 or is_shared or str(folder) in {"/home", "/root", "/var/home"}:
+                return folder
+    return None
+
+
+def _changes(program: bytes, texts: Mapping[Path, bytes | None]) -> dict[Path, tuple[bytes, int] | None]:
+    """Return the files that differ from the host's, as `FileSet` takes them."""
+    changes: dict[Path, tuple[bytes, int] | None] = {}
+    # A link, or a copy that belongs to a user, may have the right content.
+    found = PROGRAM.lstat() if read_file(PROGRAM) == program else None
+    if found is None or (found.st_uid, found.st_mode) != (0, stat.S_IFREG | 0o755):
+        changes[PROGRAM] = program, 0o755
+    for path, text in texts.items():
+        if read_file(path) != text:
+            changes[path] = None if text is None else (text, 0o600 if path == PROXY else 0o644)
+    return changes
+
+
+def _try_archive(path: Path, *, may_wait: bool) -> str:
+    """Run an archive as the service would. Return why it has to wait for a Python; empty if it runs."""
+    try:
+        done = subprocess.run(  # noqa: S603 - our own program
+            [path, "--version"], capture_output=True, env={}, timeout=_TRIAL, check=False
+        )
+    except subprocess.TimeoutExpired:
+        raise FivespotError(f"the new agent has hung for {_TRIAL} seconds. Nothing was changed") from None
+    last = done.stderr.decode(errors="replace").strip().rpartition("\n")[2].removeprefix("Error: ")
+    if done.returncode == 0:
+        return ""
+    if done.returncode != _NO_PYTHON:
+        last = f"the new agent does not start on this host: {last or f'exit status {done.returncode}'}"
+    elif may_wait:
+        return last
+    raise FivespotError(f"{last}. Nothing was changed")
+
+
+def _states(unit: Path) -> set[str]:
+    """Return whether a unit runs and whether it is enabled, in systemd's words."""
+    shown = systemctl("show", "--value", "--property=ActiveState,UnitFileState", unit.name, may_fail=True)
+    return set(shown.split()) if unit.exists() else {"inactive", "disabled"}
+
+
+def _switch(files: FileSet, outdated: Sequence[Path], wanted: Sequence[Path], *, waits: bool) -> None:
+    for path in outdated:
+        if path not in wanted and path.exists():
+            systemctl("disable", path.name)
+        systemctl("stop", path.name, may_fail=True)
+    files.commit()
+    systemctl("daemon-reload")
+    names = [path.name for path in wanted]
+    systemctl("enable", *names)
+    try:
+        # The units have Type=notify, so this fails if a program ends before it is ready.
+        systemctl("start", *(["--no-block"] if waits else []), *names)
+    except FivespotError:
+        logs = " ".join(f"--unit {name}" for name in names)
+        raise FivespotError(f"the new agent does not start; `journalctl {logs}` shows why") from None
+
+
+def _switch_back(files: FileSet, outdated: Sequence[Path], before: Mapping[Path, set[str]], why: str) -> None:
+    """Restore the files, and the states of the units. Raise FivespotError if that fails, too."""
+    ran = [path for path, states in before.items() if not states & {"inactive", "failed"}]
+    for path, states in before.items():
+        if path in outdated or path not in ran:
+            systemctl("stop", path.name, may_fail=True)
+            systemctl("reset-failed", path.name, may_fail=True)
+        if "disabled" in states:
+            systemctl("disable", path.name, may_fail=True)
+    try:
+        files.revert()
+        systemctl("daemon-reload", may_fail=True)
+        for path, states in before.items():
+            if "enabled" in states:
+                systemctl("enable", path.name, may_fail=True)
+        if ran:
+            systemctl("start", *(path.name for path in ran))
+    except (OSError, FivespotError) as error:
+        raise FivespotError(
+            f"{why}. The previous agent does not run either, so this host is not protected: {error}"
+        ) from None
+    if not UNIT.exists():
+        _tidy(follows=False, owner_first=False)
+        shutil.rmtree(_RUNTIME, ignore_errors=True)
+
+
+def _tidy(*, follows: bool, owner_first: bool) -> None:
+    """Delete what earlier installations have left, and the present one does not use."""
+    if not follows:
+        shutil.rmtree(_LAST_LIST, ignore_errors=True)
+    if not owner_first and STATE.exists():
+        systemctl("reset-failed", OWNER_FIRST_UNIT.name, may_fail=True)
+        with contextlib.suppress(OSError):
+            # After a failed restore, the folder has the original weights, and stays.
+            STATE.rmdir()
+    for path in FILES:
+        with contextlib.suppress(OSError):
+            remove_leftovers(path)
+
+
+@contextlib.contextmanager
+def _interruptible() -> Iterator[None]:
+    """Raise KeyboardInterrupt once, also when the terminal closes or the process is told to end."""
+
+    def interrupt(*_: object) -> None:
+        _ignore_interrupts()
+        raise KeyboardInterrupt
+
+    before = {number: signal.getsignal(number) for number in _INTERRUPTS}
+    try:
+        for number, handler in before.items():
+            # For example under nohup.
+            if handler != signal.SIG_IGN:
+                signal.signal(number, interrupt)
+        yield
+    finally:
+        for number, handler in before.items():
+            signal.signal(number, handler)
+
+
+def _ignore_interrupts() -> None:
+    for number in _INTERRUPTS:
+        signal.signal(number, signal.SIG_IGN)
+
+
+def _remove(unit: Path) -> None:
+    if unit.exists():
+        systemctl("disable", "--now", unit.name)
+    else:
+        # A service continues to run after its file is deleted.
+        systemctl("stop", unit.name, may_fail=True)
+    systemctl("reset-failed", unit.name, may_fail=True)
+    remove_file(unit)

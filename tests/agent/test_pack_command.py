@@ -1,0 +1,58 @@
+"""`5spot-agent pack`, and what the archive holds."""
+
+import ast
+import os
+import re
+import subprocess
+import sys
+import zipfile
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+
+from fivespot.agent.archive import PACKAGES
+from fivespot.agent.main import cli
+
+
+@pytest.fixture(scope="module")
+def archive(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    path = tmp_path_factory.mktemp("pack") / "5spot-agent.pyz"
+    assert CliRunner().invoke(cli, ["pack", str(path)]).exit_code == 0
+    return path
+
+
+def test_archive_has_only_sources_and_their_licences(archive: Path) -> None:
+    with zipfile.ZipFile(archive) as files:
+        others = [name for name in files.namelist() if not name.endswith(".py")]
+        assert {re.sub(r"^licenses/(\w+)-.*", r"\1", name) for name in others} == {"5spot", *PACKAGES}
+        assert all(len(files.read(name)) > 1000 for name in others)
+        assert {entry.date_time for entry in files.infolist()} == {(1980, 1, 1, 0, 0, 0)}
+
+
+def test_archive_has_each_package_that_it_imports(archive: Path) -> None:
+    with zipfile.ZipFile(archive) as files:
+        held = {name.partition("/")[0] for name in files.namelist()}
+        trees = [ast.parse(files.read(name)) for name in files.namelist() if name.startswith("fivespot/")]
+    imported = set()
+    for node in (node for tree in trees for node in ast.walk(tree)):
+        if isinstance(node, ast.Import):
+            imported |= {alias.name.partition(".")[0] for alias in node.names}
+        elif isinstance(node, ast.ImportFrom):
+            imported.add(node.module.partition(".")[0])
+    assert imported - held - sys.stdlib_module_names == {"psutil"}
+
+
+@pytest.mark.quick(0)
+def test_archive_runs_alone_and_packs_itself(archive: Path, tmp_path: Path) -> None:
+    subprocess.run([sys.executable, "-IS", archive, "pack", tmp_path / "again"], check=True)
+    assert (tmp_path / "again").read_bytes() == archive.read_bytes()
+    shown = subprocess.check_output([sys.executable, "-IS", archive, "run", "-h"], text=True)
+    assert "Request this machine back" in shown
+
+
+@pytest.mark.parametrize("file", ["-", "pipe", "."])
+def test_only_a_regular_file_is_replaced(file: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    os.mkfifo("pipe")
+    assert CliRunner().invoke(cli, ["pack", file]).exit_code == 2

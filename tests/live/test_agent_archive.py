@@ -1,0 +1,162 @@
+"""The agent of pip as a service: its choice of a Python, and upgrades that fail."""
+
+import subprocess
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+import attrs
+import pytest
+
+from fivespot.adapters.node.service import CONFIG, OWNER_FIRST_UNIT, PROGRAM, UNIT, UNIT_NAME
+from tests.agent.running import AGENT
+from tests.live.test_agent_installation import Installer
+from tests.support.controlplane.waiting import wait_until
+from tests.support.nodeagent.systemd_host import SystemdHost
+
+SYSTEM = Path("/usr/bin/python3").resolve()
+OTHER = f"/usr/local/other/bin/{SYSTEM.name}"
+LIBRARY = f"/usr/local/other/lib/{SYSTEM.name}"
+
+
+@pytest.fixture(scope="module")
+def host(start_systemd: type[SystemdHost]) -> Iterator[SystemdHost]:
+    with start_systemd() as started:
+        yield started
+
+
+@pytest.fixture
+def pip(host: SystemdHost, tmp_path: Path) -> Iterator[Installer]:
+    installer = Installer(AGENT, host, tmp_path)
+    yield installer
+    assert installer.uninstall() == 0
+    assert host.left_of_agent() == []
+    assert host.run("find", "/var/lib", "-name", "*5spot*", check=False) == ""
+
+
+def shell(host: SystemdHost, script: str) -> str:
+    return host.run("sh", "-ec", f"exec 2>&1; {script}", check=False)
+
+
+@contextmanager
+def other_python(host: SystemdHost) -> Iterator[None]:
+    """Give the host a copy of its Python in /usr/local, and hide the first one."""
+    made = shell(
+        host,
+        f"mkdir -p {Path(OTHER).parent} {LIBRARY} /usr/local/bin; cp {SYSTEM} {OTHER};"
+        f"tar -C /usr/lib/{SYSTEM.name} --exclude='config-*' --exclude=test -c . | tar -C {LIBRARY} -x;"
+        f"ln -s {OTHER} /usr/local/bin/; mount --bind /etc/passwd {SYSTEM}",
+    )
+    assert made == ""
+    try:
+        yield
+    finally:
+        shell(host, f"umount {SYSTEM}; rm -r /usr/local/other /usr/local/bin/{SYSTEM.name}")
+
+
+def state(host: SystemdHost) -> str:
+    """Return all files of the agent with their checksums, and the states of its units."""
+    files = f"find {PROGRAM.parent} {UNIT.parent} {CONFIG.parent} ! -type d | sort | xargs cksum"
+    units = f"systemctl show --property=ActiveState,UnitFileState {UNIT_NAME} {OWNER_FIRST_UNIT.name}"
+    return shell(host, f"{files}; {units}")
+
+
+def test_upgrades_keep_or_name_each_protection(pip: Installer, agent_file: Path) -> None:
+    host, static = pip.host, attrs.evolve(pip, agent=agent_file)
+    assert "its ScheduledMachine" in pip("install", "--owner-first", "--node-name=desk-7").stdout
+    assert "no list yet" in host.run(PROGRAM, "status", check=False)
+    unit = host.run("cat", UNIT, OWNER_FIRST_UNIT)
+    for installer, start in ((static, "ELF"), (pip, "!/b")):
+        done = installer("install")
+        assert (done.returncode, done.stderr) == (0, "")
+        assert host.run("cat", UNIT, OWNER_FIRST_UNIT) == unit
+        assert host.run("head", "-c4", PROGRAM)[1:] == start
+    warnings = pip("install", "--program=steam").stderr
+    for loss in ("precedence over pods", "no longer follows", "--node-name=desk-7"):
+        assert loss in warnings
+    pip.is_armed("steam")
+
+
+def test_failed_upgrade_changes_nothing(pip: Installer, agent_file: Path, subtests: pytest.Subtests) -> None:
+    host, static = pip.host, attrs.evolve(pip, agent=agent_file)
+    broken = ("--program=java", "--metrics-port=1", "--bind-address=no address")
+    assert static("install", *broken).returncode == 1
+    assert host.left_of_agent() == []
+    assert pip("install", "--program=steam", "--owner-first").returncode == 0
+    before, pid = state(host), host.agent_pid()
+    for folder, mount, message in (
+        ("/usr/local", "mount -o remount,size=8m /usr/local", f"{PROGRAM}: No space left on device; free"),
+        ("/usr/local", "mount -o remount,ro,size=500m /usr/local", f"{PROGRAM}: Read-only file system"),
+        ("/etc", "mount --bind /etc /etc; mount -o remount,bind,ro /etc", "/etc/systemd/system/5spot-"),
+    ):
+        with subtests.test(mount):
+            assert shell(host, mount) == ""
+            done = static("install", "--program=java")
+            shell(host, f"mount -o remount,{'bind,' if folder == '/etc' else ''}rw {folder}")
+            assert (done.returncode, state(host), host.agent_pid()) == (1, before, pid)
+            assert message in done.stderr
+    done = static("install", *broken)
+    assert (done.returncode, state(host)) == (1, before)
+    assert "does not start" in done.stderr
+    # Ctrl-C, between the new program and the new configuration.
+    assert static.install("java", killed_at="rename:signal=INT:when=1") == 130
+    assert state(host) == before
+
+
+def test_python_that_a_user_can_change_never_runs(pip: Installer, subtests: pytest.Subtests) -> None:
+    host, archive = pip.host, "/tmp/agent.pyz"
+    subprocess.run([AGENT, "pack", pip.folder / "agent.pyz"], check=True, capture_output=True)
+    (host.root / archive[1:]).write_bytes((pip.folder / "agent.pyz").read_bytes())
+    with other_python(host):
+        planted = "cd /tmp; echo 'print(1)' >html.py; PYTHONHOME=/tmp PYTHONPATH=/tmp"
+        assert shell(host, f"{planted} sh {archive} --version").startswith("5spot-agent ")
+        decoder = f"{LIBRARY}/json/decoder.py"
+        for change, undo, reason in (
+            (f"chown 1000 {OTHER}", f"chown 0 {OTHER}", f"change {OTHER}"),
+            ("chmod g+w /usr/local", "chmod g-w /usr/local", "change /usr/local."),
+            ("chmod 1777 /usr/local/other", "chmod 755 /usr/local/other", "change /usr/local/other"),
+            (f"chmod o+w {decoder}", f"chmod o-w {decoder}", f"change {decoder}"),
+            (f"touch /root/a; ln -s /root/a {LIBRARY}/a.py", f"rm {LIBRARY}/a.py", "files in /root"),
+            (
+                f"mkdir -m777 /var/open; ln -s /etc/group /var/open/b; ln -s /var/open/b {LIBRARY}/b.py",
+                f"rm {LIBRARY}/b.py",
+                "change /var/open",
+            ),
+            ("touch /usr/local/other/pyvenv.cfg", "rm /usr/local/other/pyvenv.cfg", "pyvenv.cfg changes"),
+            (f"mv {LIBRARY} {LIBRARY}-", f"mv {LIBRARY}- {LIBRARY}", "its standard library is not in"),
+        ):
+            with subtests.test(change):
+                shown = shell(host, f"{change}; sh {archive} --version || {undo}")
+                assert reason in shown
+                assert "the static file" in shown
+        host.run("chown", "1000", OTHER)
+        done = pip("install")
+        assert (done.returncode, "starts only when it finds a Python" in done.stderr) == (1, True)
+        before = state(host).partition("ActiveState")[0]
+        assert "Nothing was changed" in pip("install", "--program=java").stderr
+        assert state(host).startswith(before)
+
+
+def test_service_outlasts_its_python_and_its_archive(pip: Installer) -> None:
+    host = pip.host
+
+    def python() -> str:
+        return host.run("readlink", f"/proc/{host.agent_pid()}/exe", check=False).strip()
+
+    def turn_on_unlock() -> None:
+        """The agent imports further modules for this."""
+        shell(host, f"echo 'on_unlock = true' >>{CONFIG}")
+
+    with other_python(host):
+        assert pip.install("java") == 0
+        assert python() == OTHER
+    turn_on_unlock()
+    wait_until(lambda: python() == str(SYSTEM), seconds=120, what="the next Python runs", every=0.5)
+    assert pip.install("java") == 0
+    host.run("systemctl", "restart", UNIT_NAME)
+    pid = host.agent_pid()
+    host.run("rm", PROGRAM)
+    turn_on_unlock()
+    journal = ("journalctl", f"_PID={pid}")
+    wait_until(lambda: "logind" in host.run(*journal), seconds=120, what="it has tried logind", every=0.5)
+    assert "Traceback" not in host.run(*journal)
