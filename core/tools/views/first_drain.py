@@ -1,6 +1,7 @@
 """What a new machine does to a plain Node that works now. A simulation begins with a closed Node."""
 
 from collections.abc import Iterator, Mapping
+from datetime import datetime
 
 import attrs
 
@@ -13,6 +14,7 @@ from fivespot.core.decision.plain_node.consent import Refusal, refusal
 from fivespot.core.decision.plain_node.steps import has_taint, is_closed, lent_since
 from fivespot.core.tools.explanation import Explanation, verdicts
 from fivespot.core.tools.fleet import Fleet, Machine
+from fivespot.core.tools.simulation.grouping import group_machines
 from fivespot.core.tools.simulation.plain_nodes import by_node
 from fivespot.core.tools.views.difference import Difference
 
@@ -31,14 +33,14 @@ def with_first_drains(
     """
     if not (machines := list(_first_on_node(old, new, nodes))):
         return found
-    wanted = {it.machine: it for it in verdicts(attrs.evolve(new, machines=tuple(machines)), found.start)}
+    wanted = _wanted(attrs.evolve(new, machines=tuple(machines)), found.start)
     leaving, joining, may_drain, warnings = dict(found.leaving), dict(found.joining), {}, []
     for machine in machines:
         key, node, conditions = machine.key, None, ["if its Node is open and has consented"]
         if nodes is not None and machine.view.intent.in_own_cluster:
             node, conditions = nodes.get(machine.view.intent.node_name), []
             if refused := _left_alone(machine, nodes):
-                warnings.append(f"{key} lends nothing yet: {refused.message}")
+                warnings.append(f"{key} lends nothing: {refused.message}")
                 if (why := joining.pop(key, None)) and node is None:
                     joining[key] = f"if its Node registers and consents: {why}"
                 if refused.reason != reasons.NO_CONSENT:
@@ -72,6 +74,13 @@ def _first_on_node(old: Fleet, new: Fleet, nodes: Mapping[str, NodeView] | None)
             yield min(sharing, key=lambda it: _left_alone(it, nodes) is not None)
         elif sharing[0].host_key not in lent:  # else the comparison knows the state of the Node
             yield sharing[0]
+
+
+def _wanted(fleet: Fleet, at: datetime) -> dict[str, Explanation]:
+    """Return whether and why each machine is wanted. Of machines that are alike, only one is explained."""
+    groups = {it.members[0].machine.key: it.members for it in group_machines(fleet.machines, {})}
+    first = attrs.evolve(fleet, machines=tuple(members[0].machine for members in groups.values()))
+    return {it.machine.key: found for found in verdicts(first, at) for it in groups[found.machine]}
 
 
 def _left_alone(machine: Machine, nodes: Mapping[str, NodeView]) -> Refusal | None:

@@ -65,7 +65,7 @@ def test_drain_depends_on_the_state_of_the_node(server: FakeApi, tmp_path: Path)
         out = run("diff", new, *NOON, "-o", output).out
         assert "3 machines would leave right now" in out
         assert "1 machine may drain a Node that works now" in out
-    assert one_line(out, "default/silent lends nothing yet", "kubectl label node silent")
+    assert one_line(out, "default/silent lends nothing", "kubectl label node silent")
 
 
 def test_each_cause_of_a_first_drain_is_named(
