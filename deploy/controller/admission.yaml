@@ -6,12 +6,17 @@ metadata:
   name: 5spot-schedule-group
 spec:
   failurePolicy: Fail
+  # All policies spell out the defaults of this field. Otherwise Helm 4 reports a conflict when it takes over what kubectl has applied.
   matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
     resourceRules:
     - apiGroups: [5spot.finos.org]
       apiVersions: ["*"]
       operations: [CREATE, UPDATE]
       resources: [scheduledmachines]
+      scope: "*"
   matchConditions:
   # A machine that has such a schedule already can still be killed, disabled, released and deleted.
   - name: schedule-changes
@@ -42,11 +47,15 @@ metadata:
 spec:
   failurePolicy: Fail
   matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
     resourceRules:
     - apiGroups: [5spot.finos.org]
       apiVersions: ["*"]
       operations: [CREATE, UPDATE]
       resources: [scheduledmachines]
+      scope: "*"
   matchConditions:
   # Everybody who may change a machine can still kill, disable, release and delete it.
   - name: embedded-objects-change
@@ -112,11 +121,15 @@ spec:
   # A fault of this policy must not prevent a reclaim.
   failurePolicy: Ignore
   matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
     resourceRules:
     - apiGroups: [cluster.x-k8s.io]
       apiVersions: ["*"]
       operations: [DELETE]
       resources: [machines]
+      scope: "*"
   matchConditions:
   # Not our label: it stays on a Machine after `5spot uninstall`.
   - name: belongs-to-a-scheduled-machine
@@ -145,11 +158,15 @@ metadata:
 spec:
   failurePolicy: Ignore
   matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
     resourceRules:
     - apiGroups: [5spot.finos.org]
       apiVersions: ["*"]
       operations: [DELETE]
       resources: [scheduledmachines]
+      scope: "*"
   validations:
   # Without lastNode, the controller has never touched the Node. With these reasons, it no longer does.
   - expression: >-
