@@ -45,6 +45,7 @@ ONLY_READ = {
     names.K0SMOTRON_MACHINE,
     names.LAST_APPLIED,
     names.OVERRIDE_OF,
+    *(f"node-role.kubernetes.io/{role}" for role in ("control-plane", "master", "controlplane", "etcd")),
 }
 _REPORT = "It only reports, and the next upgrade writes it again."
 _COUNTS_AGAIN = "The older release has no such delay. After the next upgrade, it counts from the start."
