@@ -31,6 +31,8 @@ AGENT_LABEL: Final = f"{MACHINE_GROUP}/reclaim-agent"
 AGENT_LABEL_VALUE: Final = "enabled"
 AGENT_HEARTBEAT: Final = f"{MACHINE_GROUP}/agent-heartbeat"
 """The annotation that an agent renews on its Node."""
+AGENT_CONFIG: Final = f"{MACHINE_GROUP}/agent-config"
+"""The annotation of a Node with its agent's `reclaim.toml`. A kubelet may read no ConfigMap of ours."""
 AGENT_TAINT: Final = f"{MACHINE_GROUP}/agent-not-ready"
 """The start-up taint of `spec.reclaim.requireAgent`."""
 AGENT_CONFIG_PREFIX: Final = "reclaim-agent-"
@@ -116,9 +118,6 @@ DRAIN: Final = f"{CAPI_GROUP}/drain"
 MIRROR_POD: Final = "kubernetes.io/config.mirror"
 EXCLUDE_DISRUPTION: Final = "node.kubernetes.io/exclude-disruption"
 """Label on a Node: it does not count when Kubernetes takes many silent Nodes for an outage of the network."""
-CONTROL_PLANE_LABELS: Final = tuple(
-    f"node-role.kubernetes.io/{role}" for role in ("control-plane", "master", "controlplane", "etcd")
-)
 
 FINALIZER: Final = f"{MACHINE_GROUP}/scheduledmachine"
 OUT_OF_SERVICE: Final = "node.kubernetes.io/out-of-service"
