@@ -110,7 +110,7 @@ K0SMOTRON_KIND: Final = "RemoteMachine"
 K0SMOTRON_POOLED_KIND: Final = "PooledRemoteMachine"
 
 DRAIN: Final = f"{CAPI_GROUP}/drain"
-"""Label on a pod: a drain leaves pods with the value `skip` on the Node."""
+"""Label on a pod: a drain leaves it on the Node (`skip`), or waits for its end (`wait-completed`)."""
 
 # Kubernetes' own
 MIRROR_POD: Final = "kubernetes.io/config.mirror"

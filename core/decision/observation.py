@@ -238,6 +238,7 @@ class PodView:
         controller: the same object, for an Event about it.
         daemon: whether a DaemonSet owns it.
         skips_drain: whether a label of Cluster API exempts it from graceful drains.
+        may_complete: whether that label asks a drain to wait for its end, instead of evicting it.
         forced: whether it is being deleted with a grace period of at most a second.
         mirror: whether it is the mirror pod of a static pod.
         placed: whether its creator has chosen the Node. Only the scheduler heeds a taint.
@@ -250,6 +251,7 @@ class PodView:
     owner: str = ""
     daemon: bool = False
     skips_drain: bool = False
+    may_complete: bool = False
     forced: bool = False
     mirror: bool = False
     finished: bool = False

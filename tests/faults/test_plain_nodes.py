@@ -43,6 +43,25 @@ async def test_pods_on_a_closed_node_are_ended_and_reported(here: Lab) -> None:
 
 
 @story_of_a_lab
+async def test_arrived_pod_may_complete_until_its_time_out(here: Lab) -> None:
+    node = PlainNode(here)
+    node.add_machine(enabled=False, nodeDrainTimeout="60s", onDrainTimeout="Hold")
+    await here.live()
+    await here.until_phase("Disabled")
+    await here.rest(5)
+    node.add_pod("encode", **{names.DRAIN: "wait-completed"})
+    await here.rest(50)
+    assert node.pods() == ["encode"]
+    assert "wait-completed: default/encode" in here.condition("NodeUndisturbed")["message"]
+    await here.rest(15)
+    assert node.pods() == []
+    here.edit(killSwitch=True)
+    node.add_pod("next", **{names.DRAIN: "wait-completed"})
+    await here.rest(10)
+    assert node.pods() == []
+
+
+@story_of_a_lab
 async def test_deletion_leaves_the_node_closed_and_says_so(here: Lab) -> None:
     node = PlainNode(here)
     node.scans, before = True, node.body

@@ -1,7 +1,8 @@
 """Which pods must leave a Node before it is empty, and which to evict now, in parallel and without an order.
 
 Mirror pods of static pods, DaemonSet pods, and finished pods that are not being deleted may stay. A drain
-never force-deletes a pod: only its kubelet knows when it has ended.
+never force-deletes a pod: only its kubelet knows when it has ended. A pod that `may_complete` is not evicted,
+but the time-out ends it like any other.
 """
 
 import re
@@ -30,6 +31,7 @@ class Drain:
 
     Attributes:
         remaining: pods that must still leave, with the terminating pods whose end is awaited.
+        due: uids of the remaining pods that still run, and have no back-off.
         evictions: the pods to evict now.
         blocked_by: `namespace/name: budget` for each pod that a PodDisruptionBudget protects.
         volumes: volumes that are still attached.
@@ -37,6 +39,7 @@ class Drain:
     """
 
     remaining: tuple[PodView, ...]
+    due: frozenset[str]
     evictions: tuple[EvictPod, ...]
     blocked_by: tuple[str, ...]
     volumes: tuple[str, ...]
@@ -51,6 +54,11 @@ class Drain:
 def has_to_go(pod: PodView) -> bool:
     """Whether a removal can end this pod. The others would come back at once, or have ended."""
     return not (pod.mirror or pod.daemon or pod.finished)
+
+
+def is_completing(pod: PodView) -> bool:
+    """Whether a drain lets a pod run on until its own end."""
+    return pod.may_complete and not pod.deleting
 
 
 def _is_ending(pod: PodView) -> bool:
@@ -88,11 +96,11 @@ def drain_of(
     owners = {owner_of(pod) for pod in waited} if returning else set()
     here = tuple([entry for entry in returning if entry.owner in owners])
     waiting = {entry.owner for entry in here if now < entry.evicted_at}
+    due = [pod for pod in leaving if not pod.deleting and owner_of(pod) not in waiting]
     return Drain(
         remaining=waited,
-        evictions=tuple(
-            [_eviction(pod, left) for pod in leaving if not pod.deleting and owner_of(pod) not in waiting]
-        ),
+        due=frozenset([pod.uid for pod in due]),
+        evictions=tuple([_eviction(pod, left) for pod in due if not pod.may_complete]),
         blocked_by=_blocked(waited, blocked, known_blocked) if blocked or known_blocked else (),
         # A Node whose kubelet stopped reporting detaches no volume.
         volumes=node.volumes_attached if node.reachable else (),
@@ -108,7 +116,7 @@ def _blocked(
     entries = []
     for pod in waited:
         name = f"{pod.namespace}/{pod.name}"
-        if pod.deleting:
+        if pod.deleting or pod.may_complete:
             continue
         if pod.uid in protectors:
             entries.append(f"{name}: {protectors[pod.uid]}")

@@ -15,7 +15,7 @@ from fivespot.core.decision.node import messages
 from fivespot.core.decision.node.cordon import cordon, cordoned_by_us
 from fivespot.core.decision.node.deadlines import forced_end, outlasts_deadlines
 from fivespot.core.decision.node.disruption import cause_of_drain, explained
-from fivespot.core.decision.node.drain import Drain, confirmed_deletion, drain_of
+from fivespot.core.decision.node.drain import Drain, confirmed_deletion, drain_of, is_completing
 from fivespot.core.decision.node.leaving import leaving
 from fivespot.core.decision.observation import NodeView, PodView
 from fivespot.core.decision.plan import Plan, best_effort, required
@@ -98,8 +98,7 @@ def after_timeout(drain: Drain, node: NodeView) -> list[DeletePod]:
 
 def overdue_deletions(drain: Drain, node: NodeView) -> list[DeletePod]:
     """Return the deletions after a time-out. Pods that keep coming back have the back-off of evictions."""
-    due = {eviction.uid for eviction in drain.evictions}
-    return [each for each in after_timeout(drain, node) if each.uid in due]
+    return [each for each in after_timeout(drain, node) if each.uid in drain.due]
 
 
 def evict(context: ReconcileContext, step: DrainStep, node: NodeView, between: Group | None) -> Plan:
@@ -109,6 +108,7 @@ def evict(context: ReconcileContext, step: DrainStep, node: NodeView, between: G
         node.name,
         step.left,
         protected=drain.blocked_by,
+        completing=[f"{pod.namespace}/{pod.name}" for pod in drain.remaining if is_completing(pod)],
         recreated=[entry.owner for entry in drain.returning if entry.times > 1],
         volumes_unreadable=volumes.why if isinstance(volumes, Unknown) else None,
     )

@@ -125,6 +125,7 @@ def draining(
     left: str,
     *,
     protected: Sequence[str],
+    completing: Sequence[str],
     recreated: Sequence[str],
     volumes_unreadable: str | None,
 ) -> str:
@@ -134,6 +135,7 @@ def draining(
         node: its name.
         left: what is still on it.
         protected: pods that a PodDisruptionBudget protects, with the budget.
+        completing: pods whose label asks the drain to wait for their end.
         recreated: owners of pods that come back after each eviction.
         volumes_unreadable: why VolumeAttachments could not be read; None if they could.
     """
@@ -142,6 +144,8 @@ def draining(
         text += f"; VolumeAttachments could not be read: {volumes_unreadable}"
     if protected:
         text += f"; protected: {listed(protected)}"
+    if completing:
+        text += f"; not evicted, because of the label {DRAIN}: wait-completed: {listed(completing)}"
     if recreated:
         text += (
             "; recreated on this Node after each eviction, because they tolerate the cordon: "

@@ -107,6 +107,13 @@ def pods_arrived(node: str, names: Iterable[str]) -> str:
     )
 
 
+def pods_completing(node: str, pods: Sequence[PodView]) -> str:
+    return (
+        f"Node {node} is closed, but these pods may run for spec.nodeDrainTimeout, because they have the "
+        f"label {DRAIN}: wait-completed: {_named(pods)}. If the owner needs the host, delete them"
+    )
+
+
 def pods_in_grace(node: str, pods: Sequence[PodView]) -> str:
     return f"Node {node} is closed, but these pods run until their grace period ends: {_named(pods)}"
 

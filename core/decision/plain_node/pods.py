@@ -8,6 +8,7 @@ from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.decision.actions import DeletePod, EvictPod
 from fivespot.core.decision.knowledge import value_of
+from fivespot.core.decision.lending import is_due_back_now
 from fivespot.core.decision.node.deadlines import drain_deadline
 from fivespot.core.decision.node.drain import (
     LONGEST_WAIT,
@@ -16,6 +17,7 @@ from fivespot.core.decision.node.drain import (
     confirmed_deletion,
     drain_of,
     has_to_go,
+    is_completing,
     owner_of,
     unstoppable_pods,
 )
@@ -91,6 +93,8 @@ def condition_of(context: PlainContext, node: NodeView) -> ConditionState | None
         )
     if not node.reachable:
         return ConditionState("Unknown", reasons.PODS_WAIT_FOR_HOST, messages.pods_wait(node.name, pods))
+    if all(map(is_completing, pods)) and not is_due_back_now(context.target.manner, context.target.decider):
+        return ConditionState("False", reasons.PODS_ON_CLOSED_NODE, messages.pods_completing(node.name, pods))
     if text := _arrived(context, node, pods):
         return ConditionState("False", reasons.PODS_ON_CLOSED_NODE, text)
     if slow := [pod for pod in pods if not pod.forced]:
@@ -112,7 +116,7 @@ def _arrived(context: PlainContext, node: NodeView, pods: list[PodView]) -> str:
 
 
 def _deadline(context: PlainContext, pod: PodView) -> datetime:
-    """Return when a disruption budget stops to protect a pod. Each has its own time.
+    """Return when a disruption budget or `wait-completed` stops to protect a pod. Each has its own time.
 
     `onDrainTimeout: Hold` does not apply: on a closed Node, the owner has no reclaim to end the wait.
     """

@@ -83,6 +83,8 @@ def read_pod(document: Mapping[str, Any]) -> PodView:
         for volume in entries(document.get("spec"), "volumes")
     ]
     owner = next((owner for owner in metadata.owners if owner.controller), None)
+    # Cluster API ignores the case and one hyphen (drainLabelFilter in its drain/filters.go).
+    drain = metadata.labels.get(names.DRAIN, "").lower()
     return PodView(
         namespace=metadata.namespace,
         name=metadata.name,
@@ -92,7 +94,8 @@ def read_pod(document: Mapping[str, Any]) -> PodView:
         placed=is_placed(part(document, "metadata")),
         daemon=owner is not None and owner.kind == "DaemonSet",
         forced=part(document, "metadata").get("deletionGracePeriodSeconds") in (0, 1),
-        skips_drain=metadata.labels.get(names.DRAIN) == "skip",
+        skips_drain=drain == "skip",
+        may_complete=drain.replace("-", "", 1) == "waitcompleted",
         mirror=names.MIRROR_POD in metadata.annotations,
         finished=part(document, "status").get("phase") in _FINISHED,
         deleting=metadata.deleting,

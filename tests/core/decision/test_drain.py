@@ -33,6 +33,12 @@ def test_other_pods_are_evicted_by_uid() -> None:
     assert not drain.done
 
 
+def test_pod_that_may_complete_is_awaited_not_evicted() -> None:
+    """A budget that has refused its eviction before it got the label blocks nothing now."""
+    drain = _drain(pod("a", may_complete=True), known_blocked=["default/a: web"])
+    assert (drain.due, drain.evictions, drain.blocked_by, drain.done) == ({"uid-a"}, (), (), False)
+
+
 def test_terminating_pod_is_awaited_and_not_evicted_again() -> None:
     drain = _drain(pod(deleting=True))
     assert (len(drain.remaining), drain.evictions, drain.done) == (1, (), False)

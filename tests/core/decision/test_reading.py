@@ -315,6 +315,9 @@ def test_silent_kubelet_differs_from_one_that_is_not_ready(
         ({"metadata.annotations": {"kubernetes.io/config.mirror": "x"}}, "mirror"),
         ({"metadata.ownerReferences": [{"kind": "DaemonSet", "name": "d", "controller": True}]}, "daemon"),
         ({"metadata.labels": {"cluster.x-k8s.io/drain": "skip"}}, "skips_drain"),
+        ({"metadata.labels": {"cluster.x-k8s.io/drain": "Skip"}}, "skips_drain"),
+        ({"metadata.labels": {"cluster.x-k8s.io/drain": "wait-completed"}}, "may_complete"),
+        ({"metadata.labels": {"cluster.x-k8s.io/drain": "WaitCompleted"}}, "may_complete"),
         ({"status.phase": "Succeeded"}, "finished"),
         ({"status.phase": "Failed"}, "finished"),
         ({"metadata.deletionTimestamp": "2026-03-02T12:00:00Z"}, "deleting"),
@@ -327,7 +330,7 @@ def test_pod_facts_are_read(changes: dict[str, Any], fact: str) -> None:
         "status": {"phase": "Running"},
     }
     plain, special = reading.read_pod(document), reading.read_pod(changed(document, changes))
-    facts = ("mirror", "daemon", "skips_drain", "finished", "deleting")
+    facts = ("mirror", "daemon", "skips_drain", "may_complete", "finished", "deleting")
     assert [getattr(plain, name) for name in facts] == [False] * len(facts)
     assert [name for name in facts if getattr(special, name)] == [fact]
     assert (plain.grace_seconds, reading.read_pod({"metadata": _META}).grace_seconds) == (7, 30)
