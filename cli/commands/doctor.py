@@ -50,7 +50,8 @@ def command(
     Secret. A strict dry run of each machine's objects finds typos in their specs. The command changes
     nothing.
 
-    Machines with spec.node need no Cluster API. For them, it also checks the DaemonSets on their Nodes.
+    Machines with spec.node need no Cluster API. For them, it also names the DaemonSets that a taint of
+    5-Spot keeps off their Nodes, and the volumes that only these Nodes can mount.
 
     Run it as an administrator. It checks the permissions of the account in the controller's Deployment. If
     there is no Deployment, it checks yours. With --as, it checks those of that user.

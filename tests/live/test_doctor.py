@@ -3,6 +3,7 @@
 import base64
 import contextlib
 import json
+import re
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -423,7 +424,7 @@ def test_dry_run_finds_a_typo_without_a_controller(bare: ControlPlane) -> None:
 DESK = {
     "apiVersion": "v1",
     "kind": "Node",
-    "metadata": {"name": "desk-7", "labels": {CONSENT: "default"}},
+    "metadata": {"name": "desk-7", "labels": {CONSENT: "default", "host": "desk-7"}},
     "status": {"conditions": [{"type": "Ready", "status": "Unknown"}]},
 }
 NETWORK = {
@@ -438,6 +439,18 @@ NETWORK = {
         },
     },
 }
+PHOTOS = yaml.safe_load("""
+apiVersion: v1
+kind: PersistentVolume
+metadata: {name: photos}
+spec:
+  accessModes: [ReadWriteOnce]
+  capacity: {storage: 1Gi}
+  local: {path: /photos}
+  claimRef: {namespace: default, name: photos}
+  nodeAffinity:
+    required: {nodeSelectorTerms: [{matchExpressions: [{key: host, operator: In, values: [desk-7]}]}]}
+""")
 
 
 def test_plain_node_from_trial_to_installation(
@@ -501,7 +514,7 @@ def test_plain_node_from_trial_to_installation(
         )
         spec = {"schedule": joining["spec"]["schedule"], "node": {"name": "desk-7"}}
         apply({**joining, "spec": spec | {"killIfCommands": ["steam"]}}, kubeconfig=author)
-        apply(DESK, NETWORK, product.closed_now("default"))
+        apply(DESK, NETWORK, PHOTOS, product.closed_now("default"))
 
         with controller(admin, "--with-providers"):
             assert wait_for("ScheduleInactive") == set()
@@ -510,20 +523,24 @@ def test_plain_node_from_trial_to_installation(
         found = troubles(findings)
         assert "not checked on desk-7: it reports only while lent" in str(findings)
         assert found.pop("DaemonSets").endswith("misscheduled: default/network")
-        assert "5spot-reclaim-annotations does not exist" in found.pop("admission policies")
-        assert found == {
-            f"Deployment 5spot-system/5spot-{it}": "does not exist" for it in ("controller", "provider")
-        }
+        assert "of the claim default/photos is tied to desk-7" in found.pop("volumes")
+        assert found == {}
+        status, findings = examined()
+        assert (status, "controller" in troubles(findings)) == (1, True)
+        assert not re.search("Deployment|its pods|reclaim-annotations", str(findings))
         assert run("doctor", "--kubeconfig", admin, "--print-roles").out == ""
 
         install("--image", "5spot")
+        found = troubles(examined()[1])
+        assert "5spot-reclaim-annotations does not exist" in found["admission policies"]
+        assert found["pods of 5spot-system/5spot-controller"] == "no Node may take them (desk-7: for lending)"
         plane.kubectl("apply", "-f", str(ROOT / "deploy" / "node-agent" / "admission.yaml"))
         denied = {each["message"]: each["fix"] for each in examined()[1] if each["subject"] == "permissions"}
         assert "deploy/own-cluster" in denied[f"{ACCOUNT} may not get, list, watch, patch nodes"]
         install("--image", "5spot", "--lend-nodes")
         wait_until(lambda: "permissions" not in troubles(examined()[1]), seconds=60, what="all is granted")
         unread = troubles(examined("--as", ACCOUNT)[1])
-        assert unread["DaemonSets"].startswith("could not be checked")
+        assert all(unread[each].startswith("could not be checked") for each in ("DaemonSets", "volumes"))
 
         with controller(plane.kubeconfig(ACCOUNT)):
             assert run("override", "sm/desk-7", "on", "--until", "1h", "--kubeconfig", admin).status == 0

@@ -12,7 +12,7 @@ from fivespot.adapters.kube.control.machine.children import ChildKey, child_key,
 from fivespot.adapters.kube.control.machine.secrets import SecretMissing, text_in
 from fivespot.adapters.kube.control.streams import secret_stream
 from fivespot.adapters.kube.doctor.access import connection, permissions, unread
-from fivespot.adapters.kube.doctor.plain_nodes import daemon_sets
+from fivespot.adapters.kube.doctor.plain_nodes import users_of_nodes
 from fivespot.adapters.kube.doctor.policies import admission_policies
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.errors import FivespotError
@@ -67,7 +67,7 @@ async def _child(
         if any(machine.intent.reclaim_enabled for machine in machines):
             policies = f"{admission.SUBJECT} by {subject}"
             found += await admission_policies(gateway, admission.IN_CHILD, policies, as_controller=True)
-        found += await daemon_sets(gateway, machines, f"DaemonSets by {subject}")
+        found += await users_of_nodes(gateway, machines, f" by {subject}")
     return [reached, *found]
 
 

@@ -12,7 +12,7 @@ import attrs
 
 from fivespot.adapters.kube.client.errors import ApiError, Forbidden, KindNotServed, NotFound
 from fivespot.adapters.kube.client.gateway import Gateway
-from fivespot.adapters.kube.client.resources import CRDS, LEASES, Resource
+from fivespot.adapters.kube.client.resources import CRDS, LEASES, NODES, Resource
 from fivespot.adapters.kube.client.sandbox_time import sandbox_time
 from fivespot.adapters.kube.control.machine.children import child_key
 from fivespot.adapters.kube.control.streams import CAPI_MACHINES, CLUSTERS, machines_stream, provider_stream
@@ -20,7 +20,7 @@ from fivespot.adapters.kube.doctor.access import connection, identity, permissio
 from fivespot.adapters.kube.doctor.child_clusters import child_clusters
 from fivespot.adapters.kube.doctor.creations import try_creations
 from fivespot.adapters.kube.doctor.obstacles import read_pauses
-from fivespot.adapters.kube.doctor.plain_nodes import daemon_sets, own_pods
+from fivespot.adapters.kube.doctor.plain_nodes import lacks_agent_pods, own_pods, users_of_nodes
 from fivespot.adapters.kube.doctor.policies import admission_policies
 from fivespot.adapters.kube.runtime.election.lease import read_lease
 from fivespot.adapters.kube.runtime.watch_state import Key, key_of
@@ -38,7 +38,14 @@ from fivespot.core.ports import Clock
 from fivespot.core.text import counted
 from fivespot.core.tools.doctor import admission, checks, fleet_health, plain_nodes
 from fivespot.core.tools.doctor.checks import Diagnosis, Grade, failed, ok, shortened
-from fivespot.core.tools.doctor.deployments import Deployment, controller_account, read_deployment, replicas
+from fivespot.core.tools.doctor.deployments import (
+    Deployment,
+    controller_account,
+    ours,
+    placement,
+    read_deployment,
+    replicas,
+)
 from fivespot.core.tools.doctor.permissions import (
     FOR_PLAIN_NODES,
     KUBECONFIGS,
@@ -61,6 +68,22 @@ class Section:
 
     title: str
     findings: tuple[Diagnosis, ...]
+
+
+@attrs.frozen
+class _Running:
+    """How 5-Spot runs.
+
+    Attributes:
+        account: the controller's ServiceAccount; None for the current user.
+        outside: whether it is known to have no Deployment, as in a terminal or as a service of a host.
+        movable: False if no Node would take a new pod of a Deployment.
+    """
+
+    findings: list[Diagnosis]
+    account: str | None = None
+    outside: bool = False
+    movable: bool = True
 
 
 @attrs.frozen(kw_only=True)
@@ -99,8 +122,9 @@ class Examination:
         known = [
             await examine_kind(self.gateway, kind, needed=kind.name in needed) for kind in kinds(self.allowed)
         ]
-        running, account = ([_SANDBOX], None) if in_sandbox else await self._running()
-        yield Section(title="management cluster", findings=(reached, *known, *running))
+        here = [machine for machine in machines if machine.intent.in_own_cluster]
+        running = _Running([_SANDBOX]) if in_sandbox else await self._running(here)
+        yield Section(title="management cluster", findings=(reached, *known, *running.findings))
         findings = [*problems, *checks.specs(machines)]
         if not findings:
             findings = [ok("ScheduledMachines", f"{counted(len(machines), 'machine')}, all valid")]
@@ -113,7 +137,7 @@ class Examination:
         yield Section(title="machines", findings=tuple(shortened(findings)))
         of_capi = [machine for machine in machines if not machine.intent.node_name]
         needs_capi = bool(of_capi) or not machines
-        other = None if account is None or self.impersonating else (self.namespace, account)
+        other = None if running.account is None or self.impersonating else (self.namespace, running.account)
         capi, made_of = (
             await self._cluster_api(of_capi, now, other) if needs_capi else ([_NO_CLUSTER_API], set())
         )
@@ -127,8 +151,9 @@ class Examination:
         yield Section(title="permissions", findings=tuple(await self._permissions(at_work, made_of, other)))
         if in_service:
             yield Section(title="schedules", findings=tuple(shortened(checks.providers(providers, now))))
-        if here := [machine for machine in machines if machine.intent.in_own_cluster]:
-            yield Section(title="Nodes of this cluster", findings=tuple(await self._own_nodes(here, other)))
+        if here:
+            on_own = await self._own_nodes(here, other, running)
+            yield Section(title="Nodes of this cluster", findings=tuple(on_own))
         if elsewhere := [machine for machine in at_work if not machine.intent.in_own_cluster]:
             children = await child_clusters(
                 self.gateway, elsewhere, allow_local=self.allow_local or bool(in_sandbox)
@@ -152,16 +177,16 @@ class Examination:
 
     # Deployments, the leader, machines
 
-    async def _running(self) -> tuple[list[Diagnosis], str | None]:
+    async def _running(self, here: list[MachineView]) -> _Running:
         leaders = (await self._leader(), *await self._other_leaders())
-        findings, account = await self._installation(has_leader=leaders[0].level is Grade.OK)
+        installed = await self._installation(here, has_leader=leaders[0].level is Grade.OK)
         policies = await admission_policies(
             self.gateway,
             admission.IN_MANAGEMENT,
             admission.SUBJECT,
             as_controller=await self._is_controller(),
         )
-        return [*findings, *leaders, *policies], account
+        return attrs.evolve(installed, findings=[*installed.findings, *leaders, *policies])
 
     async def _deployments(self) -> list[Deployment]:
         try:
@@ -170,15 +195,25 @@ class Examination:
             return []
         return [read_deployment(item) for item in listed.each()]
 
-    async def _installation(self, *, has_leader: bool) -> tuple[list[Diagnosis], str | None]:
-        """Check the Deployments. Also return the controller's ServiceAccount; None for the current user."""
+    async def _installation(self, here: list[MachineView], *, has_leader: bool) -> _Running:
+        """Check the Deployments. The machines `here` lend Nodes of this cluster."""
         try:
             found = await self._deployments()
         except ApiError as error:
             if isinstance(error, Forbidden) and await self._is_controller():
-                return [ok("Deployments", "not checked: only other accounts may read them")], None
-            return [unread("Deployments", error)], CONTROLLER_ACCOUNT
-        return list(replicas(found, self.namespace, has_leader=has_leader)), controller_account(found)
+                return _Running([ok("Deployments", "not checked: only other accounts may read them")])
+            return _Running([unread("Deployments", error)], CONTROLLER_ACCOUNT)
+        findings = list(replicas(found, self.namespace, has_leader=has_leader))
+        if not ours(found):
+            return _Running(findings, outside=True)
+        try:
+            nodes = list((await self.gateway.list(NODES)).each())
+        except ApiError as error:
+            return _Running(
+                [*findings, unread("Nodes for the pods of 5-Spot", error)], controller_account(found)
+            )
+        unplaced = list(placement(found, nodes, {each.intent.node_name for each in here}, self.namespace))
+        return _Running(findings + unplaced, controller_account(found), movable=not unplaced)
 
     async def _is_controller(self) -> bool:
         """Whether we act as the controller: by impersonation, or in a pod of its namespace."""
@@ -295,16 +330,23 @@ class Examination:
         return findings
 
     async def _own_nodes(
-        self, machines: list[MachineView], account: tuple[str, str] | None
+        self, machines: list[MachineView], account: tuple[str, str] | None, running: _Running
     ) -> list[Diagnosis]:
         """Check what the machines with Nodes in the controller's own cluster need there."""
         found = await permissions(self.gateway, on_nodes(machines), "permissions", account, LEND_NODES)
         if any(machine.intent.reclaim_enabled for machine in machines):
             found += await admission_policies(
-                self.gateway, admission.IN_CHILD, admission.SUBJECT, as_controller=await self._is_controller()
+                self.gateway,
+                admission.IN_CHILD,
+                admission.SUBJECT,
+                as_controller=await self._is_controller(),
+                # The policy comes with the manifests of the agent.
+                optional=running.outside and await lacks_agent_pods(self.gateway),
             )
-        found += await daemon_sets(self.gateway, machines, "DaemonSets")
-        return found + await own_pods(self.gateway, self.namespace)
+        found += await users_of_nodes(self.gateway, machines)
+        if not running.outside:
+            found += await own_pods(self.gateway, self.namespace, movable=running.movable)
+        return found
 
     # Schedules
 

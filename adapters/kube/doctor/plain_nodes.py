@@ -1,38 +1,83 @@
-"""Read the Nodes of machines with `spec.node`, and what else runs on them."""
+"""Read the Nodes of machines with `spec.node`, and what else runs on them or is tied to them."""
 
-from collections.abc import Iterable
+import contextlib
+from collections.abc import Collection, Sequence
 from typing import Final
 
 from fivespot.adapters.kube.client.errors import ApiError, NotFound
 from fivespot.adapters.kube.client.gateway import Gateway
-from fivespot.adapters.kube.client.resources import NODES, PODS, Resource
+from fivespot.adapters.kube.client.resources import NODES, PERSISTENT_VOLUMES, PODS, Object, Resource
 from fivespot.adapters.kube.doctor.access import unread
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.names import CONSENT
 from fivespot.core.tools.doctor import plain_nodes
 from fivespot.core.tools.doctor.checks import Diagnosis
+from fivespot.core.tools.doctor.volumes import stranded, tied_volumes
 
 _DAEMON_SETS: Final = Resource("apps", "v1", "daemonsets", "DaemonSet", namespaced=True)
+_CLAIMS: Final = Resource("", "v1", "persistentvolumeclaims", "PersistentVolumeClaim", namespaced=True)
 
 
-async def daemon_sets(gateway: Gateway, machines: Iterable[MachineView], subject: str) -> list[Diagnosis]:
-    """Check the DaemonSets on the Nodes that these machines name, also before the Nodes consent."""
+async def users_of_nodes(gateway: Gateway, machines: Sequence[MachineView], by: str = "") -> list[Diagnosis]:
+    """Check the DaemonSets and volumes of the machines' Nodes, also before these consent.
+
+    `by` ends each subject, and tells the cluster.
+    """
     if not (names := {machine.intent.node_name for machine in machines} - {""}):
         return []
     try:
-        found = list((await gateway.list(_DAEMON_SETS)).each())
-        nodes = [node for node in (await gateway.list(NODES)).each() if node["metadata"]["name"] in names]
-    except NotFound:  # The sandbox does not serve the kind.
-        return []
+        nodes = await _all(gateway, NODES)
     except ApiError as error:
-        return [unread(subject, error)]
-    return plain_nodes.daemon_sets(found, nodes, subject)
+        return [unread(f"{subject}{by}", error) for subject in ("DaemonSets", "volumes")]
+    lent = [node for node in nodes if node["metadata"]["name"] in names]
+    return [
+        *await _daemon_sets(gateway, lent, machines, f"DaemonSets{by}"),
+        *await _volumes(gateway, nodes, names, f"volumes{by}"),
+    ]
 
 
-async def own_pods(gateway: Gateway, namespace: str) -> list[Diagnosis]:
+async def lacks_agent_pods(gateway: Gateway) -> bool:
+    """Whether the cluster is known to have no DaemonSet of our node agent."""
+    try:
+        return not any(map(plain_nodes.is_agent, await _all(gateway, _DAEMON_SETS)))
+    except ApiError:
+        return False
+
+
+async def own_pods(gateway: Gateway, namespace: str, *, movable: bool) -> list[Diagnosis]:
     """Check that no pod of 5-Spot in its `namespace` is on a Node that consents."""
     try:
         pods, nodes = await gateway.list(PODS, namespace), await gateway.list(NODES, label_selector=CONSENT)
     except ApiError as error:
         return [unread("pods of 5-Spot", error)]
-    return plain_nodes.own_pods(pods.each(), nodes.each())
+    return plain_nodes.own_pods(pods.each(), nodes.each(), movable=movable)
+
+
+async def _daemon_sets(
+    gateway: Gateway, lent: Sequence[Object], machines: Sequence[MachineView], subject: str
+) -> list[Diagnosis]:
+    try:
+        return plain_nodes.daemon_sets(await _all(gateway, _DAEMON_SETS), lent, subject, machines)
+    except NotFound:  # The sandbox does not serve the kind.
+        return []
+    except ApiError as error:
+        return [unread(subject, error)]
+
+
+async def _volumes(
+    gateway: Gateway, nodes: Sequence[Object], lent: Collection[str], subject: str
+) -> list[Diagnosis]:
+    try:
+        tied = tied_volumes(await _all(gateway, PERSISTENT_VOLUMES), nodes, lent)
+    except ApiError as error:
+        return [unread(subject, error)]
+    claims: list[Object] = []
+    if tied:
+        # Claims only spare volumes, so without them the report errs towards a warning.
+        with contextlib.suppress(ApiError):
+            claims = await _all(gateway, _CLAIMS)
+    return stranded(tied, claims, subject)
+
+
+async def _all(gateway: Gateway, resource: Resource) -> list[Object]:
+    return list((await gateway.list(resource)).each())

@@ -8,7 +8,7 @@ from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Resource
 from fivespot.adapters.kube.client.sandbox_time import sandbox_time
 from fivespot.adapters.kube.doctor.access import unread
-from fivespot.core.tools.doctor.admission import ShippedPolicy, enforcement
+from fivespot.core.tools.doctor.admission import ShippedPolicy, begun, enforcement
 from fivespot.core.tools.doctor.checks import Diagnosis, ok
 
 _GROUP: Final = "admissionregistration.k8s.io"
@@ -25,13 +25,22 @@ _KINDS: Final = (
 
 
 async def admission_policies(
-    gateway: Gateway, shipped: Iterable[ShippedPolicy], subject: str, *, as_controller: bool
+    gateway: Gateway,
+    shipped: Iterable[ShippedPolicy],
+    subject: str,
+    *,
+    as_controller: bool,
+    optional: bool = False,
 ) -> list[Diagnosis]:
-    """Check that the cluster enforces these policies. The controller needs no permission to read them."""
+    """Check that the cluster enforces these policies. The controller needs no permission to read them.
+
+    An `optional` policy is no part of this installation, so it is checked only if somebody has applied it.
+    """
     try:
         policies, bindings = [list((await gateway.list(kind)).each()) for kind in _KINDS]
     except ApiError as error:
         if as_controller and isinstance(error, Forbidden):
             return [ok(subject, "not checked: only other accounts may read them")]
         return [] if await sandbox_time(gateway) else [unread(subject, error)]
-    return enforcement(shipped, policies, bindings, subject)
+    wanted = begun(shipped, [*policies, *bindings]) if optional else shipped
+    return enforcement(wanted, policies, bindings, subject) if wanted else []

@@ -49,6 +49,12 @@ def enforcement(
     return found or [ok(subject, f"enforced: {listed(names)}")]
 
 
+def begun(shipped: Iterable[ShippedPolicy], found: Iterable[Mapping[str, Any]]) -> list[ShippedPolicy]:
+    """Return the shipped policies of which `found` has a part: the policy, or its binding."""
+    names = [each["metadata"]["name"] for each in found]
+    return [policy for policy in shipped if any(policy.name in name for name in names)]
+
+
 def _gaps(name: str, installed: Sequence[str], bindings: Sequence[Mapping[str, Any]]) -> Iterator[str]:
     """Yield why the policy is not enforced. A kustomization may have added a prefix or suffix to its name."""
     policies = [each for each in installed if name in each]

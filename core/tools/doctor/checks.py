@@ -163,7 +163,7 @@ def leader(name: str, holder: str, renewed: datetime | None, lasts: timedelta, n
         now: by our clock.
     """
     subject = f"Lease {name}"
-    fix = "is a controller running? see its pods and their logs"
+    fix = "is a controller running? see its log"
     if not holder:
         return warning(subject, "no controller is the leader", fix)
     if not is_renewed(renewed, lasts, now):

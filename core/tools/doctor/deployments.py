@@ -1,11 +1,14 @@
 """Check whether the controller and the providers run, and find the controller's account."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any, Final
 
 import attrs
 
+from fivespot.core.names import CONSENT
+from fivespot.core.text import listed
 from fivespot.core.tools.doctor.checks import Diagnosis, failed, ok, warning
+from fivespot.core.tools.doctor.scheduling import Object, barriers, labels_of, name_of, selects, tolerates
 
 _CONTROLLER: Final = "5spot-controller"
 APPS: Final = (_CONTROLLER, "5spot-provider")
@@ -20,6 +23,7 @@ class Deployment:
         app: the label `app` in its selector, which stays if a kustomization changes the name.
         account: the ServiceAccount of its pods.
         failure: why it cannot create its pods or finish a rollout; else empty.
+        pod: the spec of its pods.
     """
 
     name: str
@@ -28,6 +32,7 @@ class Deployment:
     wanted: int
     available: int
     failure: str
+    pod: Object
 
 
 def read_deployment(item: Mapping[str, Any]) -> Deployment:
@@ -43,6 +48,7 @@ def read_deployment(item: Mapping[str, Any]) -> Deployment:
         wanted=spec["replicas"],
         available=status.get("availableReplicas", 0),
         failure=messages.get(("ReplicaFailure", "True")) or messages.get(("Progressing", "False"), ""),
+        pod=spec["template"]["spec"],
     )
 
 
@@ -51,8 +57,22 @@ def controller_account(found: Sequence[Deployment]) -> str | None:
     return next((each.account for each in found if each.app == _CONTROLLER), None)
 
 
+def ours(found: Sequence[Deployment]) -> list[Deployment]:
+    """Return the Deployments of 5-Spot; none if it runs in a terminal, or as a service of a host."""
+    return [each for each in found if each.app in APPS]
+
+
 def replicas(found: Sequence[Deployment], namespace: str, *, has_leader: bool) -> Iterator[Diagnosis]:
     """Check our Deployments. With a leader, a missing one is no failure: 5-Spot may run elsewhere."""
+    if not ours(found):
+        if not has_leader:
+            text = f"none is seen to lead, and none is installed in namespace {namespace}"
+            fix = (
+                "start `5spot controller run --with-providers` or its service, or install it in the cluster; "
+                "if it has another namespace, name that with --lease-namespace"
+            )
+            yield failed("controller", text, fix)
+        return
     for app in APPS:
         matching = [each for each in found if each.app == app]
         yield from (_available(each, namespace) for each in matching)
@@ -60,6 +80,34 @@ def replicas(found: Sequence[Deployment], namespace: str, *, has_leader: bool) -
             install = "kubectl apply -k deploy/, or name its namespace with --lease-namespace"
             fix = f"none, if it runs outside the cluster; else {install}"
             yield (warning if has_leader else failed)(f"Deployment {namespace}/{app}", "does not exist", fix)
+
+
+def placement(
+    found: Sequence[Deployment], nodes: Sequence[Object], lent: Collection[str], namespace: str
+) -> Iterator[Diagnosis]:
+    """Warn of our Deployments whose next pod no Node takes. Nodes that are `lent` are about to consent."""
+    for deployment in ours(found):
+        refusals: dict[str, list[str]] = {}
+        for node in nodes:
+            refusals.setdefault(_refusal(deployment.pod, node, lent), []).append(name_of(node))
+        if refusals and "" not in refusals:
+            why = "; ".join(f"{listed(names)}: {refusal}" for refusal, names in sorted(refusals.items()))
+            fix = (
+                "keep one Node that is not lent, and let the pods select it and tolerate its taints; "
+                "or run the controller outside the cluster"
+            )
+            yield warning(f"pods of {namespace}/{deployment.name}", f"no Node may take them ({why})", fix)
+
+
+def _refusal(pod: Object, node: Object, lent: Collection[str]) -> str:
+    """Return why a Node is no place for a pod of ours; empty if it is one."""
+    if CONSENT in labels_of(node) or name_of(node) in lent:
+        return "for lending"
+    if not selects(pod, node):
+        return "not selected"
+    if taints := [taint.key for taint in barriers(node) if not tolerates(pod, taint)]:
+        return f"tainted with {listed(taints)}"
+    return "cordoned" if node.get("spec", {}).get("unschedulable") else ""
 
 
 def _available(deployment: Deployment, namespace: str) -> Diagnosis:

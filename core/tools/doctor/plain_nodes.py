@@ -1,33 +1,57 @@
 """Check what else runs on the Nodes of machines with `spec.node`: DaemonSets, our pods, and the agent."""
 
 import math
-from collections.abc import Iterable, Mapping, Sequence
-from typing import Any, Final
+from collections.abc import Iterable, Sequence
+from typing import Final, NamedTuple
 
+from fivespot.core.api.machine_spec import ScheduledMachineSpec, TaintEffect
 from fivespot.core.decision.lending import is_lent
+from fivespot.core.decision.node.taints import applied_taints
 from fivespot.core.decision.observation import MachineView
-from fivespot.core.names import AGENT_TAINT, CLOSED_TAINT, CONSENT
+from fivespot.core.names import AGENT_LABEL, AGENT_TAINT, CLOSED_TAINT, CONSENT, LEAVING_TAINT, LENT
 from fivespot.core.text import counted, listed
 from fivespot.core.tools.doctor.checks import Diagnosis, ok, warning
 from fivespot.core.tools.doctor.deployments import APPS
+from fivespot.core.tools.doctor.scheduling import (
+    Barrier,
+    Object,
+    barriers,
+    labels_of,
+    name_of,
+    selects,
+    tolerates,
+)
 
-_Object = Mapping[str, Any]
-
-_CLOSED: Final = {"key": CLOSED_TAINT, "effect": "NoSchedule"}
-_PASSING: Final = ("node.kubernetes.io/", CLOSED_TAINT, AGENT_TAINT)
-"""Taints that come and go. They do not show where a DaemonSet belongs."""
+_PASSING: Final = frozenset({CLOSED_TAINT, LEAVING_TAINT, AGENT_TAINT})
+"""The keys of our taints that come and go. The others stay all day."""
 _NAMED: Final = 10
 
 
-def daemon_sets(found: Iterable[_Object], nodes: Sequence[_Object], subject: str) -> list[Diagnosis]:
-    """Check the DaemonSets of a cluster against its `nodes` that machines lend."""
-    there = {_key(each): each for each in found if any(_runs_on(each, node) for node in nodes)}
-    findings = []
-    if names := [key for key, each in there.items() if not _tolerates(each, _CLOSED)]:
-        text = f"these get no new pod on a closed Node, and count as misscheduled: {listed(names, _NAMED)}"
-        fix = f"add the toleration {{key: {CLOSED_TAINT}, operator: Exists}}, or keep them off these Nodes"
-        findings.append(warning(subject, text, fix))
-    if names := [key for key, each in there.items() if _rolls_one_by_one(each)]:
+class _Desk(NamedTuple):
+    """A lent Node, the taints that it has or will get from 5-Spot, and those of others."""
+
+    node: Object
+    ours: set[Barrier]
+    foreign: set[Barrier]
+
+
+def daemon_sets(
+    found: Iterable[Object], nodes: Sequence[Object], subject: str, machines: Iterable[MachineView] = ()
+) -> list[Diagnosis]:
+    """Check the DaemonSets of a cluster against its `nodes` that `machines` lend."""
+    specs = {machine.intent.node_name: machine.spec for machine in machines}
+    desks = [_desk(node, specs.get(name_of(node))) for node in nodes]
+    there: list[Object] = []
+    kept_off: dict[frozenset[str], list[str]] = {}
+    for each in found:
+        missing = [_untolerated(each, desk.ours) for desk in desks if _belongs_on(each, desk)]
+        if keys := frozenset[str]().union(*missing):
+            kept_off.setdefault(keys, []).append(name_of(each))
+        if any(keys <= _PASSING or _is_misscheduled(each) for keys in missing):
+            there.append(each)
+    findings = [_kept_off(subject, keys, names) for keys, names in kept_off.items()]
+    # The rollout of our agent reaches only lent Nodes, so no server waits for it.
+    if names := [name_of(each) for each in there if _rolls_one_by_one(each) and not is_agent(each)]:
         text = f"one lent Node that sleeps stops the rollout of these on all Nodes: {listed(names, _NAMED)}"
         fix = "set updateStrategy.rollingUpdate.maxUnavailable above the number of Nodes that may sleep"
         findings.append(warning(subject, text, fix))
@@ -35,17 +59,26 @@ def daemon_sets(found: Iterable[_Object], nodes: Sequence[_Object], subject: str
     return findings or ([ok(subject, text)] if nodes else [])
 
 
-def own_pods(pods: Iterable[_Object], nodes: Iterable[_Object]) -> list[Diagnosis]:
-    """Find pods of the controller and the providers on Nodes that consent. An affinity moves no pod."""
-    consenting = {node["metadata"]["name"] for node in nodes if CONSENT in _labels(node)}
+def is_agent(daemon_set: Object) -> bool:
+    """Whether a DaemonSet is that of our node agent. A kustomization may have changed its name."""
+    return AGENT_LABEL in _pod(daemon_set).get("nodeSelector", {})
+
+
+def own_pods(pods: Iterable[Object], nodes: Iterable[Object], *, movable: bool = True) -> list[Diagnosis]:
+    """Find pods of the controller and the providers on Nodes that consent. An affinity moves no pod.
+
+    They are `movable` if another Node takes them. Otherwise their deletion would stop 5-Spot.
+    """
+    first = "" if movable else "first let another Node take it; then: "
+    consenting = {node["metadata"]["name"] for node in nodes if CONSENT in labels_of(node)}
     return [
         warning(
-            f"Pod {_key(pod)}",
+            f"Pod {name_of(pod)}",
             f"is on Node {node}, which consents to be lent: 5-Spot would end its own pod",
-            f"kubectl delete pod {pod['metadata']['name']} -n {pod['metadata']['namespace']}",
+            f"{first}kubectl delete pod {pod['metadata']['name']} -n {pod['metadata']['namespace']}",
         )
         for pod in pods
-        if _labels(pod).get("app") in APPS and (node := pod["spec"].get("nodeName")) in consenting
+        if labels_of(pod).get("app") in APPS and (node := pod["spec"].get("nodeName")) in consenting
     ]
 
 
@@ -63,58 +96,55 @@ def agents(machines: Iterable[MachineView]) -> list[Diagnosis]:
     return [ok("node agent", text)] if names else []
 
 
-def _key(found: _Object) -> str:
-    return f"{found['metadata']['namespace']}/{found['metadata']['name']}"
+def _desk(node: Object, spec: ScheduledMachineSpec | None) -> _Desk:
+    ours = {Barrier(CLOSED_TAINT)}
+    if spec is not None:
+        hard = (each for each in spec.node_taints if each.effect is not TaintEffect.PREFER_NO_SCHEDULE)
+        ours |= {Barrier(each.key, each.value or "", each.effect.value) for each in hard}
+        if spec.notice is not None:
+            ours.add(Barrier(LEAVING_TAINT))
+        if spec.reclaim is not None and spec.reclaim.require_agent:
+            ours.add(Barrier(AGENT_TAINT))
+    recorded = applied_taints(node["metadata"].get("annotations") or {})
+    keys, present = {LENT, *_PASSING, *(each.key for each in recorded)}, set(barriers(node))
+    ours |= {each for each in present if each.key in keys}
+    return _Desk(node, ours, present - ours)
 
 
-def _labels(found: _Object) -> Mapping[str, str]:
-    return found["metadata"].get("labels") or {}
+def _kept_off(subject: str, keys: frozenset[str], names: Sequence[str]) -> Diagnosis:
+    if lasting := keys - _PASSING:
+        effect = f"select a lent Node, but get no new pod there, because of the taint {listed(lasting)}"
+    elif CLOSED_TAINT in keys:
+        effect = "get no new pod on a closed Node, and count as misscheduled"
+    else:
+        effect = f"get no new pod while a Node has the taint {' or '.join(sorted(keys))}"
+    tolerations = ", ".join(f"{{key: {key}, operator: Exists}}" for key in sorted(keys))
+    fix = f"add the toleration{'s' if len(keys) > 1 else ''} {tolerations}, or keep them off these Nodes"
+    if lasting:
+        fix += " with a node affinity"
+    return warning(subject, f"these {effect}: {listed(names, _NAMED)}", fix)
 
 
-def _runs_on(daemon_set: _Object, node: _Object) -> bool:
-    """Whether a DaemonSet belongs on the open Node. A misscheduled pod may be older than a taint."""
-    taints = [
-        taint
-        for taint in node.get("spec", {}).get("taints", ())
-        if taint["effect"] != "PreferNoSchedule" and not taint["key"].startswith(_PASSING)
-    ]
-    admitted = all(_tolerates(daemon_set, taint) for taint in taints)
-    misscheduled = daemon_set.get("status", {}).get("numberMisscheduled", 0) > 0
-    return (admitted or misscheduled) and _selects(daemon_set["spec"]["template"]["spec"], node)
+def _pod(daemon_set: Object) -> Object:
+    pod: Object = daemon_set["spec"]["template"]["spec"]
+    return pod
 
 
-def _selects(pod: _Object, node: _Object) -> bool:
-    affinity = pod.get("affinity", {}).get("nodeAffinity", {})
-    required = affinity.get("requiredDuringSchedulingIgnoredDuringExecution")
-    labels, fields = _labels(node), {"metadata.name": node["metadata"]["name"]}
-    return pod.get("nodeSelector", {}).items() <= labels.items() and (
-        required is None
-        or any(
-            all(_holds(each, labels) for each in term.get("matchExpressions", ()))
-            and all(_holds(each, fields) for each in term.get("matchFields", ()))
-            for term in required["nodeSelectorTerms"]
-        )
-    )
+def _untolerated(daemon_set: Object, taints: Iterable[Barrier]) -> set[str]:
+    return {taint.key for taint in taints if not tolerates(_pod(daemon_set), taint)}
 
 
-def _holds(requirement: _Object, found: Mapping[str, str]) -> bool:
-    """Evaluate a requirement of a node affinity. Gt and Lt count as Exists, which errs towards a warning."""
-    key, operator = requirement["key"], requirement["operator"]
-    if operator in ("In", "NotIn"):
-        return (found.get(key) in requirement["values"]) is (operator == "In")
-    return (key in found) is (operator != "DoesNotExist")
+def _belongs_on(daemon_set: Object, desk: _Desk) -> bool:
+    """Whether a DaemonSet would run on a Node without 5-Spot. A misscheduled pod may predate a taint."""
+    admitted = _is_misscheduled(daemon_set) or not _untolerated(daemon_set, desk.foreign)
+    return admitted and selects(_pod(daemon_set), desk.node)
 
 
-def _tolerates(daemon_set: _Object, taint: _Object) -> bool:
-    return any(
-        (each.get("key") or taint["key"]) == taint["key"]
-        and (each.get("effect") or taint["effect"]) == taint["effect"]
-        and (each.get("operator") == "Exists" or each.get("value", "") == taint.get("value", ""))
-        for each in daemon_set["spec"]["template"]["spec"].get("tolerations", ())
-    )
+def _is_misscheduled(daemon_set: Object) -> bool:
+    return bool(daemon_set.get("status", {}).get("numberMisscheduled"))
 
 
-def _rolls_one_by_one(daemon_set: _Object) -> bool:
+def _rolls_one_by_one(daemon_set: Object) -> bool:
     """Whether one pod that cannot start uses up the budget of a rollout. Kubernetes rounds percentages up."""
     strategy = daemon_set["spec"]["updateStrategy"]
     pods = daemon_set.get("status", {}).get("desiredNumberScheduled", 0)

@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 import yaml
 
-from fivespot.core.tools.doctor.admission import IN_CHILD, IN_MANAGEMENT, enforcement
+from fivespot.core.tools.doctor.admission import IN_CHILD, IN_MANAGEMENT, begun, enforcement
 from fivespot.core.tools.doctor.checks import Grade
 from tests.cli.running import ROOT
 from tests.support.builders import changed
@@ -53,6 +53,13 @@ def test_policy_that_refuses_nothing_is_one_warning(subtests: pytest.Subtests) -
                 (found,) = warnings(OBJECTS | changes)
                 assert name in found
                 assert words in found
+
+
+def test_one_part_shows_that_a_policy_is_wanted() -> None:
+    (policy,) = IN_CHILD
+    assert begun(IN_CHILD, [each for (_, name), each in OBJECTS.items() if name != policy.name]) == []
+    for kind in (POLICY, BINDING):
+        assert begun(IN_CHILD, [OBJECTS[kind, policy.name]]) == [policy]
 
 
 def test_renamed_policy_and_binding_count() -> None:

@@ -8,8 +8,15 @@ import yaml
 from fivespot.core.api.machine_status import SpecCheck
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reading import read_machine
+from fivespot.core.names import CONSENT
 from fivespot.core.tools.doctor.checks import Grade
-from fivespot.core.tools.doctor.deployments import Deployment, controller_account, read_deployment, replicas
+from fivespot.core.tools.doctor.deployments import (
+    Deployment,
+    controller_account,
+    placement,
+    read_deployment,
+    replicas,
+)
 from fivespot.core.tools.doctor.fleet_health import dry_run_problem, problems
 from tests.cli.running import ROOT
 from tests.support.builders import changed, scheduled_machine
@@ -49,8 +56,40 @@ def test_deployment_without_replicas_fails(subtests: pytest.Subtests) -> None:
 
 
 def test_missing_deployment_fails_only_without_a_leader() -> None:
-    assert {each.level for each in replicas([], "ns", has_leader=False)} == {Grade.FAILED}
-    assert {each.level for each in replicas([], "ns", has_leader=True)} == {Grade.WARNING}
+    half = [shipped("controller", RUNNING)]
+    assert [each.level for each in replicas(half, "ns", has_leader=False)] == [Grade.OK, Grade.FAILED]
+    assert [each.level for each in replicas(half, "ns", has_leader=True)] == [Grade.OK, Grade.WARNING]
+
+
+def test_controller_outside_the_cluster_needs_only_to_lead() -> None:
+    other = [shipped("controller", {"spec.selector.matchLabels.app": "other"})]
+    assert list(replicas(other, "ns", has_leader=True)) == []
+    (found,) = replicas(other, "ns", has_leader=False)
+    assert (found.level, found.subject) == (Grade.FAILED, "controller")
+    assert "5spot controller run" in found.fix
+
+
+def test_our_pods_are_named_if_no_node_takes_them(subtests: pytest.Subtests) -> None:
+    def taint(key: str, effect: str = "NoSchedule") -> dict[str, Any]:
+        return {"spec.taints": [{"key": key, "effect": effect}]}
+
+    pod = "spec.template.spec"
+    rows: list[tuple[dict[str, Any], dict[str, Any], str]] = [
+        ({}, {}, ""),
+        (taint("master"), {}, "server: tainted with master"),
+        (taint("master"), {f"{pod}.tolerations": [{"key": "master"}]}, ""),
+        (taint("master", "PreferNoSchedule"), {}, ""),
+        (taint("node.kubernetes.io/not-ready"), {}, ""),
+        ({"spec.unschedulable": True}, {}, "server: cordoned"),
+        ({}, {f"{pod}.nodeSelector": {"role": "infra"}}, "server: not selected"),
+        ({"metadata.labels": {CONSENT: "floor"}}, {}, "(desk, server: for lending)"),
+    ]
+    for of_server, of_pods, words in rows:
+        with subtests.test(str((of_server, of_pods))):
+            nodes = [{"metadata": {"name": "desk"}}, changed({"metadata": {"name": "server"}}, of_server)]
+            both = [shipped("controller", of_pods), shipped("providers", of_pods)]
+            found = [(each.level, words in each.message) for each in placement(both, nodes, {"desk"}, "ns")]
+            assert found == ([(Grade.WARNING, True)] * 2 if words else [])
 
 
 def test_account_of_a_renamed_installation_is_found() -> None:

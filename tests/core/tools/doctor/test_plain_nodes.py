@@ -1,19 +1,25 @@
 """What `5spot doctor` says about DaemonSets and its own pods on plain Nodes, and what it spares."""
 
+import json
+import re
 from typing import Any
 
 import pytest
 
-from fivespot.core.names import CLOSED_TAINT, CONSENT
+from fivespot.adapters.files.installation import shipped_objects
+from fivespot.core import names
+from fivespot.core.decision.observation import MachineView
+from fivespot.core.decision.reading import read_machine
+from fivespot.core.names import AGENT_TAINT, CLOSED_TAINT, CONSENT, LEAVING_TAINT
 from fivespot.core.tools.doctor.checks import Grade
 from fivespot.core.tools.doctor.plain_nodes import daemon_sets, own_pods
-from tests.support.builders import changed
+from tests.support.builders import changed, scheduled_machine
 
 CLOSED, STUCK = "add the toleration", "set updateStrategy"
 LENT = {"key": "lent", "value": "true", "effect": "NoSchedule"}
 ASLEEP = {"key": "node.kubernetes.io/unreachable", "effect": "NoSchedule"}
 DESK = {
-    "metadata": {"name": "desk-7", "labels": {"role": "desk", CONSENT: "default"}},
+    "metadata": {"name": "desk-7", "labels": {"role": "desk", "gpus": "2", CONSENT: "default"}},
     "spec": {"taints": [LENT, ASLEEP, {"key": CLOSED_TAINT, "effect": "NoSchedule"}]},
 }
 NETWORK = {
@@ -50,6 +56,10 @@ def test_daemon_set_is_named_only_if_it_needs_a_change(subtests: pytest.Subtests
         (required(role("In", "server"), role("Exists")), [CLOSED]),
         (required(role("NotIn", "desk"), role("DoesNotExist")), []),
         (required({"matchFields": [{"key": "metadata.name", "operator": "In", "values": ["a"]}]}), []),
+        (required({}), []),
+        (required(role("Gt", "1")), []),
+        (required({"matchExpressions": [{"key": "gpus", "operator": "Gt", "values": ["1"]}]}), [CLOSED]),
+        (required({"matchExpressions": [{"key": "gpus", "operator": "Lt", "values": ["2"]}]}), []),
         ({f"{ROLLING}.maxUnavailable": 1}, [CLOSED, STUCK]),
         (TOLERANT | {f"{ROLLING}.maxUnavailable": "10%"}, [STUCK]),
         (TOLERANT | {f"{ROLLING}.maxUnavailable": "11%"}, []),
@@ -65,6 +75,52 @@ def test_daemon_set_is_named_only_if_it_needs_a_change(subtests: pytest.Subtests
             assert all(each.message.endswith(": kube-system/network") for each in warnings)
 
 
+def lender(**spec: Any) -> MachineView:
+    body = scheduled_machine("desk-7")
+    body["spec"] = {"schedule": body["spec"]["schedule"], "node": {"name": "desk-7"}, **spec}
+    view = read_machine(body)
+    assert view.spec is not None, view.problems
+    return view
+
+
+def test_each_taint_of_ours_is_named_with_its_toleration(subtests: pytest.Subtests) -> None:
+    team = {"key": "team", "value": "a", "effect": "NoExecute"}
+    recorded = {"metadata.annotations": {names.APPLIED_TAINTS: json.dumps([team])}}
+    rows: list[tuple[dict[str, Any], dict[str, Any], list[str]]] = [
+        ({}, {}, []),
+        ({"nodeTaints": [team]}, {}, ["team"]),
+        ({"nodeTaints": [team]}, {"spec.taints": [team]}, ["team"]),
+        ({"nodeTaints": [team | {"effect": "PreferNoSchedule"}]}, {}, []),
+        ({"nodeTaints": [LENT]}, {}, []),
+        ({}, {"spec.taints": [team], **recorded}, ["team"]),
+        ({}, {"spec.taints": [LENT | {"key": names.LENT}]}, [names.LENT]),
+        ({"notice": "30m"}, {}, [LEAVING_TAINT]),
+        ({"killIfCommands": ["steam"], "reclaim": {"requireAgent": True}}, {}, [AGENT_TAINT]),
+        ({"notice": "30m", "nodeTaints": [team]}, {}, [LEAVING_TAINT, "team"]),
+        # The taint of an administrator keeps it off in any case.
+        ({"notice": "30m"}, {"spec.taints": [team]}, []),
+    ]
+    tolerated = [LENT, {"key": CLOSED_TAINT}]
+    for spec, of_node, keys in rows:
+        with subtests.test(str((spec, of_node))):
+            cluster = ([changed(DESK, of_node)], "DaemonSets", [lender(**spec)])
+            (found,) = daemon_sets([changed(NETWORK, {f"{POD}.tolerations": tolerated})], *cluster)
+            assert (found.level is Grade.WARNING, "kube-system/network" in found.message) == (bool(keys),) * 2
+            assert re.findall(r"key: (\S+),", found.fix) == keys
+            advised = [*tolerated, *({"key": key, "operator": "Exists"} for key in keys)]
+            (after,) = daemon_sets([changed(NETWORK, {f"{POD}.tolerations": advised})], *cluster)
+            assert after.level is Grade.OK
+
+
+@pytest.mark.parametrize("folder", ["node-agent", "node-agent-pod"])
+def test_our_own_daemon_set_needs_no_change(folder: str) -> None:
+    (agent,) = (each for each in shipped_objects(folder) if each["kind"] == "DaemonSet")
+    stored = changed(agent, {"spec.updateStrategy.type": "RollingUpdate", "status.desiredNumberScheduled": 3})
+    desk = changed(DESK, {"metadata.labels": {names.AGENT_LABEL: names.AGENT_LABEL_VALUE}})
+    (found,) = daemon_sets([stored], [desk], "DaemonSets", [lender(notice="30m", nodeTaints=[LENT])])
+    assert found.message == "1 on 1 Node of spec.node, and none needs a change"
+
+
 def test_missing_nodes_get_no_all_clear() -> None:
     assert daemon_sets([NETWORK], [], "DaemonSets") == []
 
@@ -77,3 +133,4 @@ def test_only_our_pods_on_consenting_nodes_are_named() -> None:
     ]
     (found,) = own_pods(pods, [DESK, {"metadata": {"name": "server"}}])
     assert (found.subject, found.fix) == ("Pod ours/a", "kubectl delete pod a -n ours")
+    assert own_pods(pods, [DESK], movable=False)[0].fix.startswith("first let another Node take it")

@@ -1,0 +1,82 @@
+"""Kubernetes' rules for which Nodes take a pod or a volume: selectors, node affinities, and taints.
+
+Objects are as the API server returns them. `pod` is the spec of a pod or of its template.
+"""
+
+from collections.abc import Mapping
+from typing import Any, Final, NamedTuple
+
+Object = Mapping[str, Any]
+
+_OF_CONDITIONS: Final = "node.kubernetes.io/"
+"""Kubernetes sets and removes these taints with the state of a Node."""
+
+
+class Barrier(NamedTuple):
+    """A taint that keeps new pods off a Node."""
+
+    key: str
+    value: str = ""
+    effect: str = "NoSchedule"
+
+
+def name_of(found: Object) -> str:
+    """Return `namespace/name`, or the name of an object without a namespace."""
+    metadata = found["metadata"]
+    return "/".join(filter(None, (metadata.get("namespace"), metadata["name"])))
+
+
+def labels_of(found: Object) -> Mapping[str, str]:
+    """Return the labels of an object."""
+    return found["metadata"].get("labels") or {}
+
+
+def barriers(node: Object) -> list[Barrier]:
+    """Return the taints that keep new pods off a Node, also when it is healthy."""
+    return [
+        Barrier(taint["key"], taint.get("value", ""), taint["effect"])
+        for taint in node.get("spec", {}).get("taints", ())
+        if taint["effect"] != "PreferNoSchedule" and not taint["key"].startswith(_OF_CONDITIONS)
+    ]
+
+
+def tolerates(pod: Object, taint: Barrier) -> bool:
+    """Whether a pod tolerates a taint."""
+    return any(
+        (each.get("key") or taint.key) == taint.key
+        and (each.get("effect") or taint.effect) == taint.effect
+        and (each.get("operator") == "Exists" or each.get("value", "") == taint.value)
+        for each in pod.get("tolerations", ())
+    )
+
+
+def selects(pod: Object, node: Object) -> bool:
+    """Whether the node selector and the required node affinity of a pod allow a Node."""
+    affinity = pod.get("affinity", {}).get("nodeAffinity", {})
+    required = affinity.get("requiredDuringSchedulingIgnoredDuringExecution")
+    return pod.get("nodeSelector", {}).items() <= labels_of(node).items() and (
+        required is None or any(matches(term, node) for term in required["nodeSelectorTerms"])
+    )
+
+
+def matches(term: Object, node: Object) -> bool:
+    """Whether a Node meets one term of a node affinity. An empty term matches no Node."""
+    of_labels, of_fields = term.get("matchExpressions", ()), term.get("matchFields", ())
+    return (
+        bool(of_labels or of_fields)
+        and all(_holds(each, labels_of(node)) for each in of_labels)
+        and all(_holds(each, {"metadata.name": name_of(node)}) for each in of_fields)
+    )
+
+
+def _holds(requirement: Object, found: Mapping[str, str]) -> bool:
+    key, operator = requirement["key"], requirement["operator"]
+    if operator in ("In", "NotIn"):
+        return (found.get(key) in requirement["values"]) is (operator == "In")
+    if operator in ("Gt", "Lt"):
+        try:
+            value, limit = int(found.get(key, "")), int(requirement["values"][0])
+        except ValueError:
+            return False
+        return value > limit if operator == "Gt" else value < limit
+    return (key in found) is (operator == "Exists")

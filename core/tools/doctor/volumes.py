@@ -1,0 +1,82 @@
+"""Find the PersistentVolumes that only lent Nodes can mount. Their pods have no other place."""
+
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from typing import Final
+
+import attrs
+
+from fivespot.core.text import listed
+from fivespot.core.tools.doctor.checks import Diagnosis, shortened, warning
+from fivespot.core.tools.doctor.scheduling import Object, labels_of, matches, name_of
+
+_UNUSED: Final = ("Released", "Failed")
+"""The claim of such a volume is gone, and no other can bind it."""
+_FIX: Final = (
+    "none, if its pods may wait; else move the data to a volume that other Nodes can mount, "
+    "and keep services off lent Nodes with spec.nodeTaints"
+)
+
+
+@attrs.frozen
+class TiedVolume:
+    """A volume, its claim as `namespace/name` or empty, and the Nodes that can mount it."""
+
+    name: str
+    claim: str
+    nodes: frozenset[str]
+
+
+def tied_volumes(
+    volumes: Iterable[Object], nodes: Sequence[Object], lent: Collection[str]
+) -> list[TiedVolume]:
+    """Return the volumes whose node affinity allows only `lent` Nodes. `nodes` are all of the cluster."""
+    by_label: dict[tuple[str, str], list[Object]] = {}
+    for node in nodes:
+        for label in labels_of(node).items():
+            by_label.setdefault(label, []).append(node)
+    found = []
+    for volume in volumes:
+        spec = volume["spec"]
+        terms = spec.get("nodeAffinity", {}).get("required", {}).get("nodeSelectorTerms", ())
+        allowed = frozenset(
+            name_of(node)
+            for term in terms
+            for node in _candidates(term, nodes, by_label)
+            if matches(term, node)
+        )
+        in_use = volume.get("status", {}).get("phase") not in _UNUSED
+        if in_use and allowed and all(name in lent for name in allowed):
+            claim = name_of({"metadata": spec["claimRef"]}) if spec.get("claimRef", {}).get("name") else ""
+            found.append(TiedVolume(name_of(volume), claim, allowed))
+    return found
+
+
+def stranded(tied: Iterable[TiedVolume], claims: Iterable[Object], subject: str) -> list[Diagnosis]:
+    """Warn of each tied volume, unless its claim ends with its pod, as that of an ephemeral volume does."""
+    ephemeral = {
+        name_of(claim)
+        for claim in claims
+        if any(owner["kind"] == "Pod" for owner in claim["metadata"].get("ownerReferences", ()))
+    }
+    # Those with a claim come first, because a long report is cut.
+    lasting = sorted((each for each in tied if each.claim not in ephemeral), key=lambda each: not each.claim)
+    return list(shortened(warning(subject, _message(each), _FIX) for each in lasting))
+
+
+def _message(volume: TiedVolume) -> str:
+    claim = f"of the claim {volume.claim}" if volume.claim else "without a claim"
+    where = "that Node is" if len(volume.nodes) == 1 else "these Nodes are"
+    return (
+        f"PersistentVolume {volume.name} {claim} is tied to {listed(volume.nodes)}: "
+        f"a pod that mounts it runs nowhere while {where} closed"
+    )
+
+
+def _candidates(
+    term: Object, nodes: Sequence[Object], by_label: Mapping[tuple[str, str], list[Object]]
+) -> Sequence[Object]:
+    """Return the Nodes that may match a term. There may be thousands of volumes, and of Nodes."""
+    for each in term.get("matchExpressions", ()):
+        if each["operator"] == "In":
+            return [node for value in each["values"] for node in by_label.get((each["key"], value), ())]
+    return nodes
