@@ -3,6 +3,7 @@
 There is no Cluster API. `office.py` says how the desk differs from a user's. Besides:
 
 * Evenings and mornings are edits of the schedule. The first precedes the controller, so any hour will do.
+* A day has to last an hour to end a hold, so the test moves its recorded beginning back.
 * The Job has two short indexes, and a folder as its volume. The machine gets the `notice` that it needs.
 """
 
@@ -13,6 +14,7 @@ import json
 import signal
 import time
 from collections.abc import Iterator
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
@@ -20,6 +22,7 @@ import pytest
 from fivespot._version import VERSION
 from fivespot.core.api import reasons
 from fivespot.core.decision.policy import DEFAULT_POLICY
+from fivespot.core.instant import format_instant
 from fivespot.core.names import AGENT_HEARTBEAT, CLOSED_TAINT, CORDONED_BY, RECLAIM_REQUESTED
 from tests.docs import pages, sections
 from tests.live import product
@@ -224,7 +227,11 @@ def outage(office: Office) -> None:
 def next_evening(office: Office) -> None:
     """The hold lasts through the day, and ends without a person."""
     office.set_schedule(night=False)
-    until("the controller has seen the morning", lambda: office.status()["inSchedule"] is False)
+    until("the controller has seen the morning", lambda: "inactiveSince" in office.status()["reclaim"])
+    began = {"reclaim": {"inactiveSince": format_instant(datetime.now(UTC) - timedelta(hours=12))}}
+    office.plane.kubectl(
+        "patch", "sm", NAME, "--subresource=status", "--type=merge", "-p", json.dumps({"status": began})
+    )
     assert is_closed(office.get("node", NAME))
     with opens(office):
         office.set_schedule(night=True)

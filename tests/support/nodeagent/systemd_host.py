@@ -95,7 +95,7 @@ class SystemdHost(StoppedAtTheEnd):
 
     def left_of_agent(self) -> list[str]:
         """Return all traces of the node agent: files, units and processes."""
-        folders = (CONFIG.parent, PROGRAM.parent, UNIT.parent, "/run")
+        folders = (CONFIG.parent, PROGRAM.parent, UNIT.parent, "/run", "/var/lib")
         files = self.run("find", *folders, "-name", "*5spot*", "-o", "-name", "*reclaim*", check=False)
         units = self.run("systemctl", "list-units", "--all", "--plain", "--no-legend", "*5spot*")
         processes = self.run("pgrep", "--list-full", "--exact", "5spot-agent", check=False)
