@@ -132,12 +132,10 @@ async def _uninstall(
         if patience is None:
             summary = f"Nothing was changed. --yes deletes {count}; what stays is in the last column."
             if open_nodes:
-                return (
-                    machines,
-                    cleanups,
-                    "\n".join([summary, *cleanup_notes(cleanups, machines, done=False)]),
-                )
-            return machines, [], "\n".join([summary, *closed_node_notes(machines, None)])
+                notes = cleanup_notes(cleanups, machines, done=False)
+            else:
+                notes = closed_node_notes(machines, None)
+            return machines, cleanups, "\n".join([summary, *notes])
         with progress(f"deleting {count}"):
             for machine in machines:
                 await _release(gateway, resource, machine)

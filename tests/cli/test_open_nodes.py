@@ -105,6 +105,22 @@ def test_missing_permissions_are_failures(floors: Floors) -> None:
     assert one_line(half.err, "Node desk-7 is not opened", "patch")
 
 
+@on_floors
+def test_taint_that_arrives_meanwhile_stays(floors: Floors) -> None:
+    floors.server.create("v1", "nodes", node("desk-7", {names.CONSENT: "default"}, taints=[CLOSED]))
+    store, late = floors.server.world.store, [GPU]
+
+    def taint_before_the_first_patch(_: str, asked: Any) -> bool:
+        if asked.verb == "patch" and late:
+            found = store.get("nodes", ("", "desk-7"))
+            store.put("nodes", ("", "desk-7"), found | {"spec": {"taints": [CLOSED, late.pop()]}})
+        return True
+
+    floors.server.authorizer = taint_before_the_first_patch
+    done = floors.run("uninstall --yes --open-nodes -n default")
+    assert (done.status, marks(floors, "desk-7")) == (0, ({}, {}, {"taints": [GPU]}))
+
+
 def test_nodes_that_are_still_lent_are_spared() -> None:
     desk, stored = left_behind("desk-7"), {"metadata": {"namespace": "default", "name": "desk-7"}}
     machine = plain("desk-7") | stored

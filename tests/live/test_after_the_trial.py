@@ -123,6 +123,8 @@ def trial(
         plane.kubectl("taint", "node", DESK, "node.kubernetes.io/not-ready-")
         environment = sections.environment_with(folder, installed_wheel, control_plane_programs.resolve())
         environment |= {"KUBECONFIG": str(plane.admin_kubeconfig), "HOME": str(folder), "PYTHONPATH": ""}
+        # The wheel has no bytecode. Without a cache, each command would compile it again.
+        environment |= {"PYTHONDONTWRITEBYTECODE": "", "PYTHONPYCACHEPREFIX": str(folder / "bytecode")}
         yield Trial(plane, folder, environment)
 
 
