@@ -5,8 +5,8 @@ import logging
 from collections.abc import Collection
 from typing import Final
 
-from fivespot.adapters.kube.client.errors import NotFound
-from fivespot.adapters.kube.client.fleet import read_machines
+from fivespot.adapters.kube.client.errors import KindNotServed
+from fivespot.adapters.kube.client.fleet import MACHINES, read_machines
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import NODES
 from fivespot.core.api.allowed import AllowedGroups
@@ -34,6 +34,8 @@ async def warn_of_lent_nodes(
 async def _warnings(gateway: Gateway, allowed: AllowedGroups, machines: Collection[MachineView]) -> list[str]:
     try:
         async with asyncio.timeout(_READ_SECONDS):
+            # A user who may not list the machines can still find out that their CRD is missing.
+            await gateway.resolve(MACHINES.group, MACHINES.kind, MACHINES.version)
             fleet = await read_machines(gateway, Selection(all_namespaces=True), allowed)
             machines, nodes = [machine.view for machine in fleet.machines], {}
             if any(machine.intent.in_own_cluster for machine in machines):
@@ -43,5 +45,5 @@ async def _warnings(gateway: Gateway, allowed: AllowedGroups, machines: Collecti
         if machines:
             return still_lent(machines, None)
         # Without the CRD, there is no machine.
-        return [] if isinstance(error, NotFound) else [MACHINES_UNREAD]
+        return [] if isinstance(error, KindNotServed) else [MACHINES_UNREAD]
     return still_lent(machines, nodes) + ([MACHINES_UNREAD] if fleet.problems else [])
