@@ -17,7 +17,7 @@ NO_LIST: Final = (
 def listed_in(text: str) -> AgentConfig:
     """Return the configuration in the annotation. Raise InvalidConfig.
 
-    Only what a spec can say counts. Each account that may patch the Node can write the text, and must not
+    Only what a spec can say counts. Other accounts may be able to write the text, and must not
     choose who may use the socket, or how often a root service reads all processes.
     """
     found = parse(text.encode(errors="replace"))

@@ -23,6 +23,8 @@ spec:
     expression: "oldObject == null ? {} : oldObject.metadata.?annotations.orValue({})"
   - name: heartbeat
     expression: "'5spot.finos.org/agent-heartbeat'"
+  - name: list
+    expression: "'5spot.finos.org/agent-config'"
   - name: keysOfAgent
     expression: variables.keys + [variables.heartbeat]
   - name: changed
@@ -54,6 +56,13 @@ spec:
       !(variables.heartbeat in variables.changed) || variables.isKubelet || (variables.isAgent && variables.isHere)
     reason: Forbidden
     message: only the kubelet and the node agent of a Node may write the heartbeat of its agent
+  # An agent requests its machine back for whatever this list names. The controller has no fixed name here, so its permission identifies it.
+  - expression: >-
+      !(variables.list in variables.now) || variables.now[?variables.list] == variables.was[?variables.list]
+        || authorizer.group('').resource('configmaps').namespace('5spot-system')
+          .name('reclaim-agent-' + object.metadata.name).check('patch').allowed()
+    reason: Forbidden
+    message: only accounts that may patch the ConfigMap of a Node's agent in 5spot-system may write its list on the Node
   - expression: >-
       !variables.isAgent || (oldObject != null && variables.isHere
         && variables.now.all(key, key in variables.keysOfAgent || (key in variables.was && variables.was[key] == variables.now[key]))

@@ -12,11 +12,14 @@ import pytest
 import yaml
 
 from fivespot.core.names import (
+    AGENT_CONFIG,
     AGENT_HEARTBEAT,
+    CONTROLLER_ACCOUNT,
     MACHINE_API_VERSION,
     MACHINE_KIND,
     RECLAIM_REASON,
     RECLAIM_REQUESTED,
+    SYSTEM_NAMESPACE,
 )
 from tests.live import product
 from tests.live.product import ROOT
@@ -143,6 +146,24 @@ def test_only_the_host_of_a_node_may_write_its_heartbeat(plane: ControlPlane, tm
     ):
         said = refused(plane, "desk-7", {"metadata": {"annotations": {AGENT_HEARTBEAT: str(user)}}}, user)
         assert said == "" if allowed else "heartbeat" in said
+
+
+def test_only_a_writer_of_the_config_map_may_write_the_list(plane: ControlPlane) -> None:
+    def listing(text: str | None) -> dict[str, Any]:
+        return {"metadata": {"annotations": {AGENT_CONFIG: text}}}
+
+    plane.kubectl("apply", "-k", str(ROOT / "deploy/own-cluster"))
+    account = f"system:serviceaccount:{SYSTEM_NAMESPACE}:{CONTROLLER_ACCOUNT}"
+    product.wait_until_allowed(plane, account, "patch", "configmaps", f"--namespace={SYSTEM_NAMESPACE}")
+    product.wait_until_allowed(plane, account, "patch", "nodes")
+    assert refused(plane, "desk-8", listing("a"), plane.admin_kubeconfig, f"--as={account}") == ""
+    kubelet = plane.kubeconfig("system:node:desk-8", ["system:nodes"])
+    assert "may write its list" in refused(plane, "desk-8", listing("b"), kubelet)
+    assert refused(plane, "desk-8", {"metadata": {"annotations": {"other": "a"}}}, kubelet) == "", (
+        "it may stay"
+    )
+    assert refused(plane, "desk-8", listing(None), kubelet) == "", "it may be removed"
+    assert "may write its list" in refused(plane, "desk-8", listing("b"), kubelet)
 
 
 def test_node_agent_may_change_nothing_else(plane: ControlPlane, tmp_path: Path) -> None:
