@@ -12,7 +12,10 @@ from types import CodeType
 from typing import Final
 
 _LATE: Final = ("encodings.idna", "encodings.utf_16", "encodings.utf_8_sig")
-"""Python imports these at their first use, which may be for a request."""
+"""Python imports these at their first use, when the host may have removed them, and hides that error.
+
+Another failed import ends the agent, and systemd starts it with the new Python.
+"""
 _LARGE: Final = 8000
 """Bytes of source. The compiler's memory for a larger module would stay with the process: 1.5 MB in all."""
 
@@ -54,16 +57,6 @@ def _in_child(build: Callable[[], CodeType]) -> CodeType | None:
     return marshal.loads(data) if os.waitpid(child, 0)[1] == 0 else None  # noqa: S302 - from our child
 
 
-class _PythonRemoved:
-    """The last finder. If the standard library is gone, it ends the process, which systemd starts again."""
-
-    @staticmethod
-    def find_spec(name: str, *_: object) -> None:
-        if name in sys.stdlib_module_names and not os.path.exists(os.__file__):  # noqa: PTH110
-            os.write(2, f"the Python of this agent was removed, and it needs {name}, so it ends\n".encode())
-            os._exit(1)
-
-
 def start() -> None:
     """Run the command of this process's arguments."""
     _pin(sys.path[0])
@@ -87,7 +80,6 @@ def _run() -> None:
     _Importer.forks = False
     for module in _LATE:
         importlib.import_module(module)
-    sys.meta_path.append(_PythonRemoved)
     exits.execute(click.Group(commands=[run.command], context_settings=exits.SETTINGS))
 
 

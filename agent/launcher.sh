@@ -66,6 +66,8 @@ choose() {
     PATH=/usr/bin:/bin IFS='
 '
     refused= seen=
+    # find fails in a working folder that the user cannot read.
+    cd /
     for folder in /usr/bin /usr/local/bin; do
         for candidate in "$folder/python3" "$folder"/python3.[1-9][0-9]; do
             [ -x "$candidate" ] && python=$(readlink -f "$candidate") || continue

@@ -1,16 +1,22 @@
 """The `5spot-agent` command."""
 
+import socket
+
 import click
 
 from fivespot._version import VERSION
 from fivespot.agent import check, install, match, owner_commands, owner_first, pack, run
 from fivespot.agent.exits import SETTINGS, execute
+from fivespot.core.errors import FivespotError
 
 
 @click.group(context_settings=SETTINGS)
 @click.version_option(VERSION, prog_name="5spot-agent", message="%(prog)s %(version)s")
-def cli() -> None:
+@click.pass_context
+def cli(context: click.Context) -> None:
     """Request a machine back from its cluster when its owner starts a program."""
+    if not hasattr(socket, "AF_NETLINK") and context.invoked_subcommand not in {"pack", "match"}:
+        raise FivespotError("the agent runs only on Linux; `5spot-agent pack FILE` writes it for such a host")
 
 
 cli.add_command(run.command)

@@ -10,8 +10,7 @@ import pytest
 
 from fivespot.adapters.node.service import CONFIG, OWNER_FIRST_UNIT, PROGRAM, UNIT, UNIT_NAME
 from tests.agent.running import AGENT
-from tests.live.test_agent_installation import Installer
-from tests.support.controlplane.waiting import wait_until
+from tests.live.test_agent_installation import Installer, await_log
 from tests.support.nodeagent.systemd_host import SystemdHost
 
 SYSTEM = Path("/usr/bin/python3").resolve()
@@ -26,10 +25,9 @@ def host(start_systemd: type[SystemdHost]) -> Iterator[SystemdHost]:
 
 
 @pytest.fixture
-def pip(host: SystemdHost, tmp_path: Path) -> Iterator[Installer]:
-    installer = Installer(AGENT, host, tmp_path)
-    yield installer
-    assert installer.uninstall() == 0
+def pip(host: SystemdHost, agent_file: Path, tmp_path: Path) -> Iterator[Installer]:
+    yield Installer(AGENT, host, tmp_path)
+    assert Installer(agent_file, host, tmp_path).uninstall() == 0
     assert host.left_of_agent() == []
     assert host.run("find", "/var/lib", "-name", "*5spot*", check=False) == ""
 
@@ -110,6 +108,8 @@ def test_python_that_a_user_can_change_never_runs(pip: Installer, subtests: pyte
     with other_python(host):
         planted = "cd /tmp; echo 'print(1)' >html.py; PYTHONHOME=/tmp PYTHONPATH=/tmp"
         assert shell(host, f"{planted} sh {archive} --version").startswith("5spot-agent ")
+        user = "setpriv --reuid=65534 --regid=65534 --clear-groups"
+        assert "No agent answers" in shell(host, f"chmod 700 /root; cd /root; {user} sh {archive} status")
         decoder = f"{LIBRARY}/json/decoder.py"
         for change, undo, reason in (
             (f"chown 1000 {OTHER}", f"chown 0 {OTHER}", f"change {OTHER}"),
@@ -139,24 +139,17 @@ def test_python_that_a_user_can_change_never_runs(pip: Installer, subtests: pyte
 
 def test_service_outlasts_its_python_and_its_archive(pip: Installer) -> None:
     host = pip.host
-
-    def python() -> str:
-        return host.run("readlink", f"/proc/{host.agent_pid()}/exe", check=False).strip()
-
-    def turn_on_unlock() -> None:
-        """The agent imports further modules for this."""
-        shell(host, f"echo 'on_unlock = true' >>{CONFIG}")
-
     with other_python(host):
-        assert pip.install("java") == 0
-        assert python() == OTHER
-    turn_on_unlock()
-    wait_until(lambda: python() == str(SYSTEM), seconds=120, what="the next Python runs", every=0.5)
-    assert pip.install("java") == 0
+        done = pip("install", "--program=java")
+        assert done.returncode == 0, done.stderr + host.run("journalctl", "--unit", UNIT_NAME)
+        pid = host.agent_pid()
+        assert host.run("readlink", f"/proc/{pid}/exe") == f"{OTHER}\n"
+    host.run("mv", PROGRAM, "/tmp/program")
+    # The agent imports further modules for this.
+    shell(host, f"echo 'on_unlock = true' >>{CONFIG}")
+    await_log(host, "logind")
+    assert "give it back: java" in host.run("/tmp/program", "status")
+    assert host.agent_pid() == pid
+    host.run("mv", "/tmp/program", PROGRAM)
     host.run("systemctl", "restart", UNIT_NAME)
-    pid = host.agent_pid()
-    host.run("rm", PROGRAM)
-    turn_on_unlock()
-    journal = ("journalctl", f"_PID={pid}")
-    wait_until(lambda: "logind" in host.run(*journal), seconds=120, what="it has tried logind", every=0.5)
-    assert "Traceback" not in host.run(*journal)
+    assert host.run("readlink", f"/proc/{host.agent_pid()}/exe") == f"{SYSTEM}\n"

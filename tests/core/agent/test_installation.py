@@ -17,7 +17,9 @@ def test_each_loss_is_named(subtests: pytest.Subtests) -> None:
         "precedence over pods": {"owner_first": False},
         "no longer looks for argv:idea": {"config": parse(b'match_commands = ["steam"]\non_unlock = true')},
         "an unlock or a login no longer": {"config": attrs.evolve(LIST, on_unlock=False)},
-        "new exceptions": {"config": parse(b'programs = ["steam", "argv:idea", "not:a"]\non_unlock = true')},
+        "new exceptions": {
+            "config": parse(b'programs = ["steam", "argv:idea", "except:a"]\non_unlock = true')
+        },
         "the group fivespot": {"config": attrs.evolve(LIST, request_group="staff")},
         "no longer has --kubeconfig=/k --poll": {"options": {}},
     }.items():
