@@ -53,8 +53,8 @@ def command(
     Machines with spec.node need no Cluster API. For them, it also names the DaemonSets that a taint of
     5-Spot keeps off their Nodes, and the volumes that only these Nodes can mount.
 
-    Run it as an administrator. It checks the permissions of the account in the controller's Deployment. If
-    there is no Deployment, it checks yours. With --as, it checks those of that user.
+    Run it as an administrator. It checks the permissions of the account of the controller's Deployment or
+    systemd service. Without either, it checks yours. With --as, it checks those of that user.
 
     The controller reads the Secrets with the kubeconfigs of child clusters, and no others. After you have
     created machines, grant access to these Secrets:

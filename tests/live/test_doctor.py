@@ -527,8 +527,12 @@ def test_plain_node_from_trial_to_installation(
         assert found == {}
         status, findings = examined()
         assert (status, "controller" in troubles(findings)) == (1, True)
-        assert not re.search("Deployment|its pods|reclaim-annotations", str(findings))
+        assert not re.search("Deployment|see its pods|reclaim-annotations", str(findings))
         assert run("doctor", "--kubeconfig", admin, "--print-roles").out == ""
+
+        # A service has no Deployment either, but an account, which still lacks the permissions for Nodes.
+        install("--systemd")
+        assert troubles(examined()[1])["permissions"].startswith(f"{ACCOUNT} may not")
 
         install("--image", "5spot")
         found = troubles(examined()[1])

@@ -12,7 +12,7 @@ import attrs
 
 from fivespot.adapters.kube.client.errors import ApiError, Forbidden, KindNotServed, NotFound
 from fivespot.adapters.kube.client.gateway import Gateway
-from fivespot.adapters.kube.client.resources import CRDS, LEASES, NODES, Resource
+from fivespot.adapters.kube.client.resources import CRDS, LEASES, NODES, SECRETS, Resource
 from fivespot.adapters.kube.client.sandbox_time import sandbox_time
 from fivespot.adapters.kube.control.machine.children import child_key
 from fivespot.adapters.kube.control.streams import CAPI_MACHINES, CLUSTERS, machines_stream, provider_stream
@@ -33,7 +33,7 @@ from fivespot.core.decision.lending import is_switched_off
 from fivespot.core.decision.messages import LEND_NODES
 from fivespot.core.decision.observation import MachineView, ProviderView
 from fivespot.core.errors import FivespotError
-from fivespot.core.names import CAPI_GROUP, CONTROLLER_ACCOUNT, PROVIDER_GROUP
+from fivespot.core.names import CAPI_GROUP, CONTROLLER_ACCOUNT, CONTROLLER_TOKEN, PROVIDER_GROUP
 from fivespot.core.ports import Clock
 from fivespot.core.text import counted
 from fivespot.core.tools.doctor import admission, checks, fleet_health, plain_nodes
@@ -205,7 +205,7 @@ class Examination:
             return _Running([unread("Deployments", error)], CONTROLLER_ACCOUNT)
         findings = list(replicas(found, self.namespace, has_leader=has_leader))
         if not ours(found):
-            return _Running(findings, outside=True)
+            return _Running(findings, await self._service_account(), outside=True)
         try:
             nodes = list((await self.gateway.list(NODES)).each())
         except ApiError as error:
@@ -214,6 +214,14 @@ class Examination:
             )
         unplaced = list(placement(found, nodes, {each.intent.node_name for each in here}, self.namespace))
         return _Running(findings + unplaced, controller_account(found), movable=not unplaced)
+
+    async def _service_account(self) -> str | None:
+        """Return the account of a controller that is a service of a host. Only that has a token Secret."""
+        try:
+            await self.gateway.get(SECRETS, self.namespace, CONTROLLER_TOKEN)
+        except ApiError:  # The finding about the permissions says whose they are.
+            return None
+        return CONTROLLER_ACCOUNT
 
     async def _is_controller(self) -> bool:
         """Whether we act as the controller: by impersonation, or in a pod of its namespace."""
