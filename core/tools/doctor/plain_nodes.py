@@ -4,10 +4,13 @@ import math
 from collections.abc import Iterable, Sequence
 from typing import Final, NamedTuple
 
+from fivespot.core.api import reasons
+from fivespot.core.api.common import condition
 from fivespot.core.api.machine_spec import ScheduledMachineSpec, TaintEffect
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.node.taints import applied_taints
 from fivespot.core.decision.observation import MachineView
+from fivespot.core.decision.phase import Phase
 from fivespot.core.names import AGENT_LABEL, AGENT_TAINT, CLOSED_TAINT, CONSENT, LEAVING_TAINT, LENT
 from fivespot.core.text import counted, listed
 from fivespot.core.tools.doctor.checks import Diagnosis, ok, warning
@@ -83,17 +86,23 @@ def own_pods(pods: Iterable[Object], nodes: Iterable[Object], *, movable: bool =
 
 
 def agents(machines: Iterable[MachineView]) -> list[Diagnosis]:
-    """Say where no condition tells about the agent: on a closed Node, it writes no heartbeat."""
-    names = [
-        machine.intent.node_name
-        for machine in machines
-        if machine.intent.node_name
-        and machine.spec
-        and machine.spec.has_agent
-        and not is_lent(machine.status)
-    ]
-    text = f"not checked on {listed(names)}: it reports only while lent; on the host, run: 5spot-agent check"
-    return [ok("node agent", text)] if names else []
+    """Say where no fault tells about the agent: on a closed Node, and in the first minutes of a loan."""
+    watched = [each for each in machines if each.intent.node_name and each.spec and each.spec.has_agent]
+    found = []
+    if names := [each.intent.node_name for each in watched if not is_lent(each.status)]:
+        text = f"not checked on {listed(names)}: it reports only while lent"
+        found.append(ok("node agent", f"{text}; on the host, run: 5spot-agent check"))
+    if names := [each.intent.node_name for each in watched if _awaits_agent(each)]:
+        text = f"has not confirmed the spec on {listed(names)} yet, so the owner may not get the host back"
+        fix = "none, if it is just starting; else install it, or run on the host: sudo 5spot-agent check"
+        found.append(warning("node agent", text, fix))
+    return found
+
+
+def _awaits_agent(machine: MachineView) -> bool:
+    ready = condition(machine.status.conditions, reasons.AGENT_READY)
+    is_open = machine.status.phase == Phase.ACTIVE.value
+    return is_open and ready is not None and ready.reason == reasons.AGENT_STARTING
 
 
 def _desk(node: Object, spec: ScheduledMachineSpec | None) -> _Desk:

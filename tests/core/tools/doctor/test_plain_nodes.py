@@ -12,7 +12,7 @@ from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.names import AGENT_TAINT, CLOSED_TAINT, CONSENT, LEAVING_TAINT
 from fivespot.core.tools.doctor.checks import Grade
-from fivespot.core.tools.doctor.plain_nodes import daemon_sets, own_pods
+from fivespot.core.tools.doctor.plain_nodes import agents, daemon_sets, own_pods
 from tests.support.builders import changed, scheduled_machine
 
 CLOSED, STUCK = "add the toleration", "set updateStrategy"
@@ -75,10 +75,10 @@ def test_daemon_set_is_named_only_if_it_needs_a_change(subtests: pytest.Subtests
             assert all(each.message.endswith(": kube-system/network") for each in warnings)
 
 
-def lender(**spec: Any) -> MachineView:
+def lender(status: dict[str, Any] | None = None, **spec: Any) -> MachineView:
     body = scheduled_machine("desk-7")
     body["spec"] = {"schedule": body["spec"]["schedule"], "node": {"name": "desk-7"}, **spec}
-    view = read_machine(body)
+    view = read_machine(body | {"status": status or {}})
     assert view.spec is not None, view.problems
     return view
 
@@ -119,6 +119,25 @@ def test_our_own_daemon_set_needs_no_change(folder: str) -> None:
     desk = changed(DESK, {"metadata.labels": {names.AGENT_LABEL: names.AGENT_LABEL_VALUE}})
     (found,) = daemon_sets([stored], [desk], "DaemonSets", [lender(notice="30m", nodeTaints=[LENT])])
     assert found.message == "1 on 1 Node of spec.node, and none needs a change"
+
+
+@pytest.mark.parametrize(
+    ("phase", "reason", "levels"),
+    [
+        ("Active", "AgentStarting", [Grade.WARNING]),
+        ("Active", "AgentWatching", []),
+        ("Pending", "AgentStarting", []),
+    ],
+)
+def test_open_node_without_a_heartbeat_gets_no_all_clear(
+    phase: str, reason: str, levels: list[Grade]
+) -> None:
+    ready = {"type": "AgentReady", "status": "Unknown", "reason": reason}
+    lent = lender(
+        {"phase": phase, "lentSince": "2026-03-02T19:00:00Z", "conditions": [ready]},
+        killIfCommands=["steam"],
+    )
+    assert [each.level for each in agents([lent])] == levels
 
 
 def test_missing_nodes_get_no_all_clear() -> None:
