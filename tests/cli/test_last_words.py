@@ -29,18 +29,6 @@ def test_hangup_names_only_open_nodes(tmp_path: Path) -> None:
     assert (tmp_path / "out").read_text() == ""
 
 
-def test_ctrl_c_in_an_outage_names_the_cached_nodes(tmp_path: Path) -> None:
-    with terminal(tmp_path) as here:
-        with here.running(f"{TRIAL} --renew-deadline 2 --retry-period 0.2") as process:
-            here.add_desk("desk-7")
-            here.wait_for_phase("desk-7", "Active")
-            here.portal.call(here.server.stop)
-            here.wait_for_log("no answer from")
-            process.send_signal(signal.SIGINT)
-            assert process.wait(SECONDS) == 0
-        assert one_line(here.log(), "Node desk-7 could not be read", close_command(["desk-7"]))
-
-
 def test_pod_ends_without_naming_nodes(tmp_path: Path) -> None:
     """A standby or the next pod takes over."""
     line = f"{TRIAL} --metrics-port 0 --health-port 0"

@@ -12,7 +12,7 @@ from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Object, Resource
 from fivespot.cli.process import restarts
 from fivespot.core.names import LEADER_LEASE, RECLAIM_REQUESTED, SYSTEM_NAMESPACE
-from tests.cli.running import lines
+from tests.cli.running import lines, run
 from tests.cli.terminals import LEASES, SECONDS, Terminal, terminal
 from tests.support.controlplane.waiting import wait_until
 from tests.support.faultyapi.faults import Answer
@@ -98,8 +98,10 @@ def test_trial_outlasts_an_outage_and_another_leader(tmp_path: Path) -> None:
         hand_lease_to(here, "")
         wait_until(lambda: here.is_closed("desk-7"), seconds=SECONDS, what="the reclaim is answered")
 
+        here.portal.call(here.server.stop)
         process.send_signal(signal.SIGINT)
         assert process.wait(SECONDS) == 0
+        assert lines(here.log(), "Node desk-8 could not be read, and was lent when last seen")
         assert "Traceback" not in here.log()
 
 
@@ -120,6 +122,6 @@ def test_outage_ends_only_a_supervised_provider(option: str, status: int, tmp_pa
 def test_trial_ends_if_its_first_start_fails(tmp_path: Path) -> None:
     with terminal(tmp_path) as here:
         here.portal.call(here.server.stop)
-        with here.running("controller run --with-providers") as process:
-            assert process.wait(SECONDS) == 1
-        assert here.log().startswith("Error: no answer from")
+        done = run("controller", "run", "--with-providers", "--kubeconfig", here.kubeconfig)
+    assert (done.status, done.err.count("\n")) == (1, 1)
+    assert done.err.startswith("Error: no answer from")
