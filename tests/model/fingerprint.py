@@ -17,6 +17,7 @@ from fivespot.core.decision.node.drain import NEVER_GONE
 from fivespot.core.decision.observation import CapiMachineView, DependentView, NodeView
 from fivespot.core.instant import format_instant, parse_instant
 from fivespot.core.names import (
+    AGENT_CONFIG,
     AGENT_HEARTBEAT,
     CLAIMED_BY,
     CONSENT,
@@ -156,7 +157,8 @@ def _node_mark(node: NodeView | None, capi: CapiMachineView | None) -> Any:
     if node is None:
         return None
     return (
-        node.ready, node.reachable, node.unschedulable, frozenset(node.annotations) - {AGENT_HEARTBEAT},
+        node.ready, node.reachable, node.unschedulable,
+        frozenset(node.annotations) - {AGENT_CONFIG, AGENT_HEARTBEAT},
         node.taints, node.volumes_attached, node.provider_id, node.labels.get(HOURS_LEFT),
         capi is not None and capi.provider_id == node.provider_id,
     )  # fmt: skip
