@@ -5,24 +5,24 @@ Nothing is written: the server stores neither dry runs nor the reviews that ask 
 
 from collections import Counter
 from collections.abc import AsyncIterator, Iterable
-from datetime import datetime, timedelta
+from datetime import datetime
 from typing import Any, Final, TypeVar
 
 import attrs
 
 from fivespot.adapters.kube.client.errors import ApiError, Forbidden, KindNotServed, NotFound
 from fivespot.adapters.kube.client.gateway import Gateway
-from fivespot.adapters.kube.client.resources import CRDS, LEASES, NODES, SECRETS, Resource
+from fivespot.adapters.kube.client.resources import CRDS, Resource
 from fivespot.adapters.kube.client.sandbox_time import sandbox_time
 from fivespot.adapters.kube.control.machine.children import child_key
 from fivespot.adapters.kube.control.streams import CAPI_MACHINES, CLUSTERS, machines_stream, provider_stream
-from fivespot.adapters.kube.doctor.access import connection, identity, permissions, unread, user_of
+from fivespot.adapters.kube.doctor.access import connection, permissions, unread
 from fivespot.adapters.kube.doctor.child_clusters import child_clusters
 from fivespot.adapters.kube.doctor.creations import try_creations
+from fivespot.adapters.kube.doctor.installation import Installation, Running
 from fivespot.adapters.kube.doctor.obstacles import read_pauses
 from fivespot.adapters.kube.doctor.plain_nodes import lacks_agent_pods, own_pods, users_of_nodes
 from fivespot.adapters.kube.doctor.policies import admission_policies
-from fivespot.adapters.kube.runtime.election.lease import read_lease
 from fivespot.adapters.kube.runtime.watch_state import Key, key_of
 from fivespot.adapters.kube.runtime.watches import WatchSpec
 from fivespot.core.api import reasons
@@ -33,19 +33,12 @@ from fivespot.core.decision.lending import is_switched_off
 from fivespot.core.decision.messages import LEND_NODES
 from fivespot.core.decision.observation import MachineView, ProviderView
 from fivespot.core.errors import FivespotError
-from fivespot.core.names import CAPI_GROUP, CONTROLLER_ACCOUNT, CONTROLLER_TOKEN, PROVIDER_GROUP
+from fivespot.core.names import CAPI_GROUP, CONTROLLER_ACCOUNT, PROVIDER_GROUP
 from fivespot.core.ports import Clock
 from fivespot.core.text import counted
 from fivespot.core.tools.doctor import admission, checks, fleet_health, plain_nodes
 from fivespot.core.tools.doctor.checks import Diagnosis, Grade, failed, ok, shortened
-from fivespot.core.tools.doctor.deployments import (
-    Deployment,
-    controller_account,
-    ours,
-    placement,
-    read_deployment,
-    replicas,
-)
+from fivespot.core.tools.doctor.deployments import controller_account
 from fivespot.core.tools.doctor.permissions import (
     FOR_PLAIN_NODES,
     KUBECONFIGS,
@@ -59,7 +52,6 @@ from fivespot.core.tools.fleet import Machine
 T = TypeVar("T")
 _SANDBOX: Final = ok("controllers", "this is a sandbox: it runs them itself, without Deployments and Leases")
 _NO_CLUSTER_API: Final = ok("Cluster API", "not needed: every machine has spec.node")
-_DEPLOYMENTS: Final = Resource("apps", "v1", "deployments", "Deployment", namespaced=True)
 
 
 @attrs.frozen(kw_only=True)
@@ -68,22 +60,6 @@ class Section:
 
     title: str
     findings: tuple[Diagnosis, ...]
-
-
-@attrs.frozen
-class _Running:
-    """How 5-Spot runs.
-
-    Attributes:
-        account: the controller's ServiceAccount; None for the current user.
-        outside: whether it is known to have no Deployment, as in a terminal or as a service of a host.
-        movable: False if no Node would take a new pod of a Deployment.
-    """
-
-    findings: list[Diagnosis]
-    account: str | None = None
-    outside: bool = False
-    movable: bool = True
 
 
 @attrs.frozen(kw_only=True)
@@ -123,7 +99,7 @@ class Examination:
             await examine_kind(self.gateway, kind, needed=kind.name in needed) for kind in kinds(self.allowed)
         ]
         here = [machine for machine in machines if machine.intent.in_own_cluster]
-        running = _Running([_SANDBOX]) if in_sandbox else await self._running(here)
+        running = Running([_SANDBOX]) if in_sandbox else await self._installation.running(here)
         yield Section(title="management cluster", findings=(reached, *known, *running.findings))
         findings = [*problems, *checks.specs(machines)]
         if not findings:
@@ -169,98 +145,23 @@ class Examination:
         machines = (await self._all(machines_stream(self.allowed))).values()
         keys = [child_key(known.value) for known in machines if isinstance(known, Present)]
         try:
-            name = controller_account(await self._deployments())
+            name = controller_account(await self._installation.deployments())
         except Forbidden:
             name = None
         account = {"kind": "ServiceAccount", "name": name or CONTROLLER_ACCOUNT, "namespace": self.namespace}
         return kubeconfig_roles([(key.namespace, key.secret) for key in keys if key.secret], account)
 
-    # Deployments, the leader, machines
+    # The installation, and the machines
 
-    async def _running(self, here: list[MachineView]) -> _Running:
-        leaders = (await self._leader(), *await self._other_leaders())
-        installed = await self._installation(here, has_leader=leaders[0].level is Grade.OK)
-        policies = await admission_policies(
-            self.gateway,
-            admission.IN_MANAGEMENT,
-            admission.SUBJECT,
-            as_controller=await self._is_controller(),
+    @property
+    def _installation(self) -> Installation:
+        return Installation(
+            gateway=self.gateway,
+            clock=self.clock,
+            namespace=self.namespace,
+            lease=self.lease,
+            impersonating=self.impersonating,
         )
-        return attrs.evolve(installed, findings=[*installed.findings, *leaders, *policies])
-
-    async def _deployments(self) -> list[Deployment]:
-        try:
-            listed = await self.gateway.list(_DEPLOYMENTS, self.namespace)
-        except NotFound:  # The sandbox does not serve the kind.
-            return []
-        return [read_deployment(item) for item in listed.each()]
-
-    async def _installation(self, here: list[MachineView], *, has_leader: bool) -> _Running:
-        """Check the Deployments. The machines `here` lend Nodes of this cluster."""
-        try:
-            found = await self._deployments()
-        except ApiError as error:
-            if isinstance(error, Forbidden) and await self._is_controller():
-                return _Running([ok("Deployments", "not checked: only other accounts may read them")])
-            return _Running([unread("Deployments", error)], CONTROLLER_ACCOUNT)
-        findings = list(replicas(found, self.namespace, has_leader=has_leader))
-        if not ours(found):
-            return _Running(findings, await self._service_account(), outside=True)
-        try:
-            nodes = list((await self.gateway.list(NODES)).each())
-        except ApiError as error:
-            return _Running(
-                [*findings, unread("Nodes for the pods of 5-Spot", error)], controller_account(found)
-            )
-        unplaced = list(placement(found, nodes, {each.intent.node_name for each in here}, self.namespace))
-        return _Running(findings + unplaced, controller_account(found), movable=not unplaced)
-
-    async def _service_account(self) -> str | None:
-        """Return the account of a controller that is a service of a host. Only that has a token Secret."""
-        try:
-            await self.gateway.get(SECRETS, self.namespace, CONTROLLER_TOKEN)
-        except ApiError:  # The finding about the permissions says whose they are.
-            return None
-        return CONTROLLER_ACCOUNT
-
-    async def _is_controller(self) -> bool:
-        """Whether we act as the controller: by impersonation, or in a pod of its namespace."""
-        try:
-            return self.impersonating or (await identity(self.gateway)).startswith(
-                user_of(self.namespace, "")
-            )
-        except ApiError:
-            return False
-
-    async def _leader(self) -> Diagnosis:
-        name = f"{self.namespace}/{self.lease}"
-        try:
-            lease = read_lease(await self.gateway.get(LEASES, self.namespace, self.lease))
-        except NotFound:
-            return checks.leader(name, "", None, timedelta(), self.clock.now())
-        except ApiError as error:
-            return unread(f"Lease {name}", error)
-        lasts = timedelta(seconds=lease.duration)
-        return checks.leader(name, lease.holder, lease.renewed, lasts, self.clock.now())
-
-    async def _other_leaders(self) -> list[Diagnosis]:
-        """Look for the Leases of other installations, each of which has its own namespace."""
-        try:
-            listed = await self.gateway.list(LEASES, field_selector=f"metadata.name={self.lease}")
-        except ApiError as error:
-            return [unread("other installations", error)]
-        leases = {str(item["metadata"]["namespace"]): read_lease(item) for item in listed.each()}
-        return [
-            failed(
-                f"Lease {namespace}/{self.lease}",
-                f"{lease.holder} is the leader in another namespace: 5-Spot is installed twice",
-                "uninstall one of the two",
-            )
-            for namespace, lease in leases.items()
-            if namespace != self.namespace
-            and checks.is_renewed(lease.renewed, timedelta(seconds=lease.duration), self.clock.now())
-            and lease.holder
-        ]
 
     async def _machines(self) -> tuple[list[MachineView], list[Diagnosis]]:
         try:
@@ -338,7 +239,7 @@ class Examination:
         return findings
 
     async def _own_nodes(
-        self, machines: list[MachineView], account: tuple[str, str] | None, running: _Running
+        self, machines: list[MachineView], account: tuple[str, str] | None, running: Running
     ) -> list[Diagnosis]:
         """Check what the machines with Nodes in the controller's own cluster need there."""
         found = await permissions(self.gateway, on_nodes(machines), "permissions", account, LEND_NODES)
@@ -347,7 +248,7 @@ class Examination:
                 self.gateway,
                 admission.IN_CHILD,
                 admission.SUBJECT,
-                as_controller=await self._is_controller(),
+                as_controller=await self._installation.is_controller(),
                 # The policy comes with the manifests of the agent.
                 optional=running.outside and await lacks_agent_pods(self.gateway),
             )

@@ -1,0 +1,142 @@
+"""Find out how 5-Spot runs: its Deployments, its leader and account, and its admission policies."""
+
+from datetime import timedelta
+from typing import Final
+
+import attrs
+
+from fivespot.adapters.kube.client.errors import ApiError, Forbidden, NotFound
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import LEASES, NODES, SECRETS, Resource
+from fivespot.adapters.kube.doctor.access import identity, unread, user_of
+from fivespot.adapters.kube.doctor.policies import admission_policies
+from fivespot.adapters.kube.runtime.election.lease import read_lease
+from fivespot.core.decision.observation import MachineView
+from fivespot.core.names import CONTROLLER_ACCOUNT, CONTROLLER_TOKEN
+from fivespot.core.ports import Clock
+from fivespot.core.tools.doctor import admission, checks
+from fivespot.core.tools.doctor.checks import Diagnosis, Grade, failed, ok
+from fivespot.core.tools.doctor.deployments import (
+    Deployment,
+    controller_account,
+    ours,
+    placement,
+    read_deployment,
+    replicas,
+)
+
+_DEPLOYMENTS: Final = Resource("apps", "v1", "deployments", "Deployment", namespaced=True)
+
+
+@attrs.frozen
+class Running:
+    """How 5-Spot runs.
+
+    Attributes:
+        account: the controller's ServiceAccount; None for the current user.
+        outside: whether it is known to have no Deployment, as in a terminal or as a service of a host.
+        movable: False if no Node would take a new pod of a Deployment.
+    """
+
+    findings: list[Diagnosis]
+    account: str | None = None
+    outside: bool = False
+    movable: bool = True
+
+
+@attrs.frozen(kw_only=True)
+class Installation:
+    """The 5-Spot that has its Lease in `namespace`. The attributes are those of `Examination`."""
+
+    gateway: Gateway
+    clock: Clock
+    namespace: str
+    lease: str
+    impersonating: bool
+
+    async def running(self, here: list[MachineView]) -> Running:
+        """Return the findings. The machines `here` lend Nodes of this cluster."""
+        leaders = (await self._leader(), *await self._other_leaders())
+        installed = await self._workloads(here, has_leader=leaders[0].level is Grade.OK)
+        policies = await admission_policies(
+            self.gateway,
+            admission.IN_MANAGEMENT,
+            admission.SUBJECT,
+            as_controller=await self.is_controller(),
+        )
+        return attrs.evolve(installed, findings=[*installed.findings, *leaders, *policies])
+
+    async def deployments(self) -> list[Deployment]:
+        """Return the Deployments in the namespace."""
+        try:
+            listed = await self.gateway.list(_DEPLOYMENTS, self.namespace)
+        except NotFound:  # The sandbox does not serve the kind.
+            return []
+        return [read_deployment(item) for item in listed.each()]
+
+    async def _workloads(self, here: list[MachineView], *, has_leader: bool) -> Running:
+        """Check the Deployments, and whether a Node takes their pods."""
+        try:
+            found = await self.deployments()
+        except ApiError as error:
+            if isinstance(error, Forbidden) and await self.is_controller():
+                return Running([ok("Deployments", "not checked: only other accounts may read them")])
+            return Running([unread("Deployments", error)], CONTROLLER_ACCOUNT)
+        findings = list(replicas(found, self.namespace, has_leader=has_leader))
+        if not ours(found):
+            return Running(findings, await self._service_account(), outside=True)
+        try:
+            nodes = list((await self.gateway.list(NODES)).each())
+        except ApiError as error:
+            return Running(
+                [*findings, unread("Nodes for the pods of 5-Spot", error)], controller_account(found)
+            )
+        unplaced = list(placement(found, nodes, {each.intent.node_name for each in here}, self.namespace))
+        return Running(findings + unplaced, controller_account(found), movable=not unplaced)
+
+    async def _service_account(self) -> str | None:
+        """Return the account of a controller that is a service of a host. Only that has a token Secret."""
+        try:
+            await self.gateway.get(SECRETS, self.namespace, CONTROLLER_TOKEN)
+        except ApiError:  # The finding about the permissions says whose they are.
+            return None
+        return CONTROLLER_ACCOUNT
+
+    async def is_controller(self) -> bool:
+        """Whether we act as the controller: by impersonation, or in a pod of its namespace."""
+        try:
+            return self.impersonating or (await identity(self.gateway)).startswith(
+                user_of(self.namespace, "")
+            )
+        except ApiError:
+            return False
+
+    async def _leader(self) -> Diagnosis:
+        name = f"{self.namespace}/{self.lease}"
+        try:
+            lease = read_lease(await self.gateway.get(LEASES, self.namespace, self.lease))
+        except NotFound:
+            return checks.leader(name, "", None, timedelta(), self.clock.now())
+        except ApiError as error:
+            return unread(f"Lease {name}", error)
+        lasts = timedelta(seconds=lease.duration)
+        return checks.leader(name, lease.holder, lease.renewed, lasts, self.clock.now())
+
+    async def _other_leaders(self) -> list[Diagnosis]:
+        """Look for the Leases of other installations, each of which has its own namespace."""
+        try:
+            listed = await self.gateway.list(LEASES, field_selector=f"metadata.name={self.lease}")
+        except ApiError as error:
+            return [unread("other installations", error)]
+        leases = {str(item["metadata"]["namespace"]): read_lease(item) for item in listed.each()}
+        return [
+            failed(
+                f"Lease {namespace}/{self.lease}",
+                f"{lease.holder} is the leader in another namespace: 5-Spot is installed twice",
+                "uninstall one of the two",
+            )
+            for namespace, lease in leases.items()
+            if namespace != self.namespace
+            and checks.is_renewed(lease.renewed, timedelta(seconds=lease.duration), self.clock.now())
+            and lease.holder
+        ]
