@@ -278,6 +278,8 @@ def _on_host(root: str) -> Iterator[None]:
         raise FivespotError(
             "only root can change the services of this host; use sudo, with the whole path of this program"
         )
+    # Python imports a codec at its first use, and finds none of its modules in another root.
+    parse(installed_file(AgentConfig()))
     os.chroot(root)
     os.chdir("/")
     service.require_systemd()

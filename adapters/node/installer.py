@@ -20,7 +20,7 @@ from fivespot.core.agent.node_list import COPY_PATH
 from fivespot.core.errors import FivespotError
 
 _RUNTIME: Final = Path("/run/5spot")
-_LAST_LIST: Final = Path(COPY_PATH).parent
+_LAST_LIST: Final = Path(COPY_PATH)
 _NO_PYTHON: Final = 69
 """The exit status of agent/launcher.sh on a host without a Python that it may use."""
 _TRIAL: Final = 120
@@ -211,7 +211,10 @@ def _switch_back(files: FileSet, outdated: Sequence[Path], before: Mapping[Path,
 def _tidy(*, follows: bool, owner_first: bool) -> None:
     """Delete what earlier installations have left, and the present one does not use."""
     if not follows:
-        shutil.rmtree(_LAST_LIST, ignore_errors=True)
+        # The folder may have other files, which stay.
+        with contextlib.suppress(OSError):
+            remove_file(_LAST_LIST)
+            _LAST_LIST.parent.rmdir()
     if not owner_first and STATE.exists():
         systemctl("reset-failed", OWNER_FIRST_UNIT.name, may_fail=True)
         with contextlib.suppress(OSError):

@@ -140,8 +140,7 @@ def test_python_that_a_user_can_change_never_runs(pip: Installer, subtests: pyte
 def test_service_outlasts_its_python_and_its_archive(pip: Installer) -> None:
     host = pip.host
     with other_python(host):
-        done = pip("install", "--program=java")
-        assert done.returncode == 0, done.stderr + host.run("journalctl", "--unit", UNIT_NAME)
+        assert pip.install("java") == 0
         pid = host.agent_pid()
         assert host.run("readlink", f"/proc/{pid}/exe") == f"{OTHER}\n"
     host.run("mv", PROGRAM, "/tmp/program")
