@@ -2,7 +2,9 @@
 
 import contextlib
 import functools
+import gc
 import importlib
+import linecache
 import marshal
 import os
 import sys
@@ -16,7 +18,7 @@ _LATE: Final = ("encodings.idna", "encodings.utf_16", "encodings.utf_8_sig")
 
 Another failed import ends the agent, and systemd starts it with the new Python.
 """
-_LARGE: Final = 8000
+_LARGE: Final = 4000
 """Bytes of source. The compiler's memory for a larger module would stay with the process: 1.5 MB in all."""
 
 
@@ -36,8 +38,12 @@ class _Importer(zipimport.zipimporter):
         # The docstrings of the commands are their help.
         level = 1 if fullname.startswith("fivespot.agent.") else 2
         build = functools.partial(compile, source, file, "exec", dont_inherit=True, optimize=level)
-        code: CodeType = (self.forks and len(source) > _LARGE and _in_child(build)) or build()
-        return code
+        if not self.forks or len(source) < _LARGE:
+            return build()
+        # The next module can reuse the memory of attrs' discarded classes and generated sources.
+        linecache.clearcache()
+        gc.collect()
+        return _in_child(build) or build()
 
 
 def _in_child(build: Callable[[], CodeType]) -> CodeType | None:

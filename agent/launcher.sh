@@ -81,6 +81,8 @@ choose() {
     return 1
 }
 
+# These save half a megabyte.
+export LC_ALL=C MALLOC_ARENA_MAX=1
 # By -X5spot-agent, the running agent knows that this Python is no program of the owner.
 found=$(choose) && exec "$found" -X5spot-agent -Xutf8 -IBS -- "$0" "$@"
 printf '%s\n' "Error: this host has no Python 3.11 or later in /usr/bin or /usr/local/bin that only root can change$found. \
