@@ -121,6 +121,8 @@ def test_lowest_versions_run_the_sandbox_and_the_extras(lowest_wheel: Path, tmp_
 def _use(home: Path, folder: Path) -> None:
     assert output_of(home / "bin" / "5spot", "--version").startswith("5spot ")
     assert output_of(home / "bin" / "5spot-agent", "--version").startswith("5spot-agent ")
+    output_of(home / "bin" / "5spot-agent", "pack", folder / "agent.pyz")
+    assert output_of(sys.executable, "-IS", folder / "agent.pyz", "--version").startswith("5spot-agent ")
     assert output_of(home / "bin" / "python", "-m", "fivespot", "--version", cwd=folder).startswith("5spot ")
     examples = ROOT / "deploy" / "examples"
     program = (
