@@ -235,7 +235,7 @@ def command(
     standard error, it prints the command by which the Nodes consent to be lent.
 
     \b
-      5spot init --nodes desk-7 --program steam --taint --rejoin next-window | kubectl apply -f -
+      5spot init --nodes desk-7 --program steam --taint | kubectl apply -f -
 
     Exit status: 1 if a row or a name is wrong, or if there is nothing to print.
     """  # noqa: D301 - \b is click's mark for a block

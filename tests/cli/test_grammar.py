@@ -42,8 +42,8 @@ def test_options_come_with_their_companions(subtests: pytest.Subtests) -> None:
         flags = {flag: param for param in command.params for flag in param.opts}
         with subtests.test(" ".join(words)):
             for param in command.params:
-                # Controllers have an account of their own, and the sandbox writes its kubeconfig.
-                if param.name != "kubeconfig" or words[-1] not in ("run", "sandbox"):
+                # Controllers have an account of their own, and two commands write a kubeconfig.
+                if param.name != "kubeconfig" or words[-1] not in ("run", "sandbox", "kubeconfig"):
                     assert companions.get(str(param.name), set()) <= set(flags)
                 if param.metavar in ("FILE", "PATH", "DIR"):
                     assert isinstance(param.type, click.Path | click.File)
