@@ -28,6 +28,7 @@ class Way(Generic[C]):
         tokens_for: the names and tokens of the Nodes whose changes concern a machine.
         find_nodes: `node` and `last_node` of the observation.
         recorded_node: the Node of a machine, as far as it is known without Cluster API's objects.
+        shows_loan: whether a Node itself shows that the host is lent, also if status is lost.
         needs_pods: whether the pods of that Node matter now.
         is_idle: whether these pods are only guarded, so that their watch is not urgent.
         plan_for: the plan; a decision if something has to be stored before anything else happens.
@@ -42,6 +43,7 @@ class Way(Generic[C]):
         [MachineView, CapiMachineView | None, Nodes, str], tuple[Known[NodeView], Known[NodeView]]
     ]
     recorded_node: Callable[[MachineView, Nodes], NodeView | None]
+    shows_loan: Callable[[MachineView, NodeView], bool]
     needs_pods: Callable[[MachineView, NodeView], bool]
     is_idle: Callable[[MachineView, NodeView], bool]
     context_of: Callable[[Observation, datetime, Policy], C]
@@ -56,6 +58,7 @@ CLUSTER_API: Final = Way(
     tokens_for=nodes.tokens_for,
     find_nodes=nodes.find_nodes,
     recorded_node=nodes.recorded_node,
+    shows_loan=lambda _machine, _node: False,
     needs_pods=nodes.needs_pods,
     is_idle=lambda _machine, _node: False,
     context_of=build_context.context_of,
@@ -69,6 +72,7 @@ PLAIN_NODE: Final = Way(
     tokens_for=lambda machine, _capi, _provider_id: {machine.intent.node_name},
     find_nodes=lambda machine, _capi, known, _provider_id: plain_context.find_nodes(machine, known),
     recorded_node=plain_context.recorded_node,
+    shows_loan=plain_context.shows_loan,
     needs_pods=plain_context.needs_pods,
     is_idle=plain_context.is_idle,
     context_of=plain_context.context_of,

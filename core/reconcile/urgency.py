@@ -10,6 +10,7 @@ from fivespot.core.decision.observation import CapiMachineView, MachineView, Nod
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.want.override import Override, override_of
+from fivespot.core.decision.ways import way_of
 from fivespot.core.names import EXCLUDE_NODE_DRAINING
 
 
@@ -46,7 +47,8 @@ def urgency_of(
         provider: its provider.
     """
     status, intent = machine.status, machine.intent
-    exists = created or is_lent(status) or status.shutdown is not None
+    shown = created or (node is not None and way_of(machine).shows_loan(machine, node))
+    exists = shown or is_lent(status) or status.shutdown is not None
     asked = exists and (intent.kill_switch or reclaims.is_requested(machine, node))
     if not released and must_leave_now(status, asked=asked):
         return Urgency.NOW

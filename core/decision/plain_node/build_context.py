@@ -27,6 +27,11 @@ def recorded_node(machine: MachineView, nodes: Nodes) -> NodeView | None:
     return _ours(machine, nodes.named(machine.intent.node_name))
 
 
+def shows_loan(machine: MachineView, node: NodeView) -> bool:
+    """Return whether the Node is the machine's, and is open, about to open, or being drained."""
+    return refusal(machine.metadata, node) is None and not _is_back(machine, node)
+
+
 def needs_pods(machine: MachineView, node: NodeView) -> bool:
     """Return whether the Node's pods matter: always, unless it is open and stays so."""
     closed = has_taint(node) or _is_back(machine, node)
