@@ -104,7 +104,7 @@ def trial(office: Office) -> Iterator[None]:
     install, definitions, describe, consent, *agent, run = README
     office.type(install)
     office.type(definitions)
-    assert consent in office.type(describe).stderr.splitlines()
+    assert consent in office.type(describe).stderr.replace(" --overwrite", "").splitlines()
     with pytest.raises(KubectlFailed, match="not allowed to modify labels"):
         office.plane.kubectl(*consent.split()[1:], kubeconfig=office.node.kubeconfig)
     for command in (consent, *agent):

@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from typing import Final
 
+from fivespot.core.agent.units import PROGRAM
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
 from fivespot.core.decision.actions import Cause
 from fivespot.core.names import DRAIN, LEAVING_TAINT, SYSTEM_NAMESPACE
@@ -35,7 +36,7 @@ AGENT_SET_UP: Final = "the list for the node agent is on the Node and in its Con
 _AGENT_PODS: Final = "if a DaemonSet installs the agent, run: kubectl describe pods -n 5spot-node-agent"
 _FOLLOW: Final = (
     "an agent that was installed by hand follows the spec after you delete /etc/5spot/reclaim.toml "
-    "and run: sudo 5spot-agent install"
+    f"and run: sudo {PROGRAM} install"
 )
 
 
@@ -48,7 +49,7 @@ def no_namespace(*, plain: bool) -> str:
 def owner_not_first(node: str, spec: ScheduledMachineSpec) -> str:
     return (
         f"{agent_watching(node, spec)}, but spec.reclaim.ownerFirst is not in force there; "
-        "if the agent was installed by hand, run on the host: sudo 5spot-agent install --owner-first; "
+        f"if the agent was installed by hand, run on the host: sudo {PROGRAM} install --owner-first; "
         "otherwise check 5spot-owner-first.service there, which deploy/node-agent-pod does not have"
     )
 
@@ -67,7 +68,7 @@ def agent_not_seen(node: str, spec: ScheduledMachineSpec) -> str:
     return (
         f"no node agent has reported from Node {node}, so {_triggers(spec)} may not give the host back: "
         "it is not installed, does not reach its Node, or is too old to report; on the host, run: "
-        f"sudo 5spot-agent check, or install it as in docs/agent.md; {_pods_of(spec)}"
+        f"sudo {PROGRAM} check, or install it as in docs/agent.md; {_pods_of(spec)}"
     )
 
 

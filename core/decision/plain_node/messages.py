@@ -56,7 +56,7 @@ def node_unreadable(node: str, why: str) -> str:
 
 
 def close_by_hand(node: str) -> str:
-    drain = f"kubectl drain {node} --ignore-daemonsets"
+    drain = f"kubectl drain {node} --ignore-daemonsets --delete-emptydir-data --force"
     return f". To give the host back by hand: {close_command([node])} && {drain}"
 
 

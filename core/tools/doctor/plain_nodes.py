@@ -4,6 +4,7 @@ import math
 from collections.abc import Iterable, Sequence
 from typing import Final, NamedTuple
 
+from fivespot.core.agent.units import PROGRAM
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.api.machine_spec import ScheduledMachineSpec, TaintEffect
@@ -94,7 +95,7 @@ def agents(machines: Iterable[MachineView]) -> list[Diagnosis]:
         found.append(ok("node agent", f"{text}; on the host, run: 5spot-agent check"))
     if names := [each.intent.node_name for each in watched if _awaits_agent(each)]:
         text = f"has not confirmed the spec on {listed(names)} yet, so the owner may not get the host back"
-        fix = "none, if it is just starting; else install it, or run on the host: sudo 5spot-agent check"
+        fix = f"none, if it is just starting; else install it, or run on the host: sudo {PROGRAM} check"
         found.append(warning("node agent", text, fix))
     return found
 
