@@ -119,16 +119,16 @@ async def _uninstall(
         except KindNotServed:
             if not open_nodes:
                 raise
-            cleanups = await clean_nodes(gateway, namespace, None, dry_run=not yes)
+            cleanups = await clean_nodes(gateway, namespace, (), (), dry_run=not yes)
             return [], cleanups, "\n".join([_NO_CRD, *cleanup_notes(cleanups, (), done=yes)])
         machines = list((await gateway.list(resource, namespace)).each())
-        count = counted(len(machines), "ScheduledMachine")
+        count, keys = counted(len(machines), "ScheduledMachine"), set(map(_name, machines))
         # Before the deletion: it removes the conditions, also if the command fails afterwards.
         for machine in machines:
             if warning := reset_warning(machine) or node_warning(machine):
                 click.echo(f"warning: {_name(machine)}: {one_line(warning)}", err=True)
         # Also with --yes: a user who may not read Nodes learns that before the deletion.
-        cleanups = await clean_nodes(gateway, namespace, (), dry_run=True) if open_nodes else []
+        cleanups = await clean_nodes(gateway, namespace, (), keys, dry_run=True) if open_nodes else []
         if patience is None:
             summary = f"Nothing was changed. --yes deletes {count}; what stays is in the last column."
             if open_nodes:
@@ -145,7 +145,7 @@ async def _uninstall(
         await _wait_for_nodes(gateway, resource, namespace, plain, patience, open_nodes=open_nodes)
         if open_nodes:
             again = list((await gateway.list(resource, namespace)).each())
-            cleanups = await clean_nodes(gateway, namespace, again, dry_run=False)
+            cleanups = await clean_nodes(gateway, namespace, again, keys, dry_run=False)
             notes = cleanup_notes(cleanups, plain, done=True)
         else:
             notes = await _closed_nodes(gateway, plain)

@@ -1,6 +1,6 @@
 """`5spot uninstall --open-nodes`: remove all of 5-Spot from plain Nodes."""
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from typing import TYPE_CHECKING
 
 from fivespot.core.tools.node_cleanup import Cleanup, cleanup_of
@@ -14,7 +14,12 @@ _TRIES = 5
 
 
 async def clean_nodes(
-    gateway: "Gateway", namespace: str | None, machines: "Sequence[Object] | None", *, dry_run: bool
+    gateway: "Gateway",
+    namespace: str | None,
+    machines: "Sequence[Object]",
+    deleted: Collection[str],
+    *,
+    dry_run: bool,
 ) -> list[Cleanup]:
     """Change the Nodes as `cleanup_of` says, and return the changes. A failure does not stop the others.
 
@@ -25,7 +30,7 @@ async def clean_nodes(
     from fivespot.adapters.kube.client.resources import NODES  # noqa: PLC0415
 
     async def clean(node: "Object", tries: int) -> Cleanup | None:
-        cleanup = cleanup_of(node, namespace, machines)
+        cleanup = cleanup_of(node, namespace, machines, deleted)
         if dry_run or cleanup is None or cleanup.patch is None:
             return cleanup
         try:

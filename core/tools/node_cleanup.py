@@ -3,7 +3,7 @@
 A Node is the stored object, because `NodeView` has only the keys that this release knows.
 """
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any
 
 import attrs
@@ -12,6 +12,7 @@ from fivespot.core import names
 from fivespot.core.decision.node.taints import applied_taints, plan_taints
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plain_node import messages
+from fivespot.core.decision.plain_node.consent import is_of_cluster_api
 from fivespot.core.decision.plain_node.steps import OUR_EXCLUSION, has_our_cordon
 from fivespot.core.decision.reading.child_cluster import read_node
 from fivespot.core.decision.reading.fields import entries, part
@@ -37,17 +38,21 @@ class Cleanup:
 
 
 def cleanup_of(
-    document: Mapping[str, Any], namespace: str | None, machines: Iterable[Mapping[str, Any]] | None
+    document: Mapping[str, Any],
+    namespace: str | None,
+    machines: Iterable[Mapping[str, Any]],
+    deleted: Collection[str] = (),
 ) -> Cleanup | None:
     """Return the change to a Node; None if it has nothing of ours, or is not a plain Node of the namespace.
 
     Args:
         document: the Node.
         namespace: None for all.
-        machines: those of the namespace that still exist; None if the cluster has no such kind.
+        machines: those of the namespace that still exist.
+        deleted: the keys of those that the command deletes.
     """
     node = read_node(document)
-    if node.annotations.get(names.NODE_MACHINE) or node.labels.get(names.K0SMOTRON_MACHINE):
+    if is_of_cluster_api(node):
         return None
     consent, claim = node.labels.get(names.CONSENT), node.annotations.get(names.CLAIMED_BY, "")
     if namespace not in (None, consent or claim.partition("/")[0]):
@@ -56,13 +61,11 @@ def cleanup_of(
     if not cleanup.removed:
         return None
     # A machine that loses its consent can no longer give the host back.
-    lenders = [
-        each["metadata"] for each in machines or () if plain_node(each) == node.name and not secret_of(each)
-    ]
+    lenders = [each["metadata"] for each in machines if plain_node(each) == node.name and not secret_of(each)]
     if lenders:
         key = f"{lenders[0]['namespace']}/{lenders[0]['name']}"
         return Cleanup(node=node.name, spared=f"ScheduledMachine {key} exists again; remove it from Git")
-    if machines is None and consent and claim.startswith(f"{consent}/"):
+    if consent and claim.startswith(f"{consent}/") and claim not in deleted:
         return Cleanup(node=node.name, spared=f"in another cluster, {messages.claimed(node.name, claim)}")
     return cleanup
 

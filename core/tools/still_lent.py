@@ -1,4 +1,4 @@
-"""What a controller says at its end: which plain Nodes stay lent, with nothing to answer their owners."""
+"""What a controller says at its end: which hosts stay lent, with nothing to answer their owners."""
 
 from collections.abc import Iterable, Mapping
 from typing import Final
@@ -8,7 +8,7 @@ from fivespot.core.decision.observation import MachineView, NodeView
 from fivespot.core.decision.plain_node.consent import refusal
 from fivespot.core.decision.plain_node.messages import close_by_hand
 from fivespot.core.names import CLOSED_TAINT, CONSENT
-from fivespot.core.text import natural_order
+from fivespot.core.text import listed, natural_order
 
 _UNANSWERED: Final = "Unless another controller runs, nothing answers its owner now, and nothing closes it"
 MACHINES_UNREAD: Final = (
@@ -18,16 +18,17 @@ MACHINES_UNREAD: Final = (
 
 
 def still_lent(machines: Iterable[MachineView], nodes: Mapping[str, NodeView] | None) -> list[str]:
-    """Return a warning for each plain Node that is lent, or may be.
+    """Return a warning for each plain Node that is lent, or may be, and one for Cluster API's lent machines.
 
     Args:
         machines: of both ways.
         nodes: by name, at least those of the controller's own cluster that consent; None if they are unknown.
     """
-    warnings = set()
+    warnings, joined = set(), []
     for machine in machines:
         name, intent = machine.intent.node_name, machine.intent
         if not name:
+            joined += [machine.metadata.key] if is_lent(machine.status) else []
             continue
         where = "" if intent.in_own_cluster else f" (in the cluster of Secret {intent.kubeconfig_secret[0]})"
         if nodes is None or where:
@@ -39,6 +40,11 @@ def still_lent(machines: Iterable[MachineView], nodes: Mapping[str, NodeView] | 
             continue
         advice = f"Start the controller again{close_by_hand(name)}"
         warnings.add(f"Node {name}{where} {state}. {_UNANSWERED}. {advice}")
+    if joined:
+        warnings.add(
+            f"still in their clusters: {listed(joined, 20)}. Unless another controller runs, no schedule and "
+            "no owner takes them out. Start the controller again, or run: kubectl delete machine NAME"
+        )
     return sorted(warnings, key=natural_order)
 
 

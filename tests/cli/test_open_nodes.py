@@ -26,7 +26,7 @@ def left_behind(name: str, namespace: str = "default") -> dict[str, Any]:
     """Return a Node with all that 5-Spot may leave, also keys of a later release, among those of others."""
     labels = {names.CONSENT: namespace, names.LENT: "true", names.EXCLUDE_DISRUPTION: "5spot"}
     annotations = {
-        names.CLAIMED_BY: f"{namespace}/{name}",
+        names.CLAIMED_BY: f"former/{name}",
         names.CORDONED_BY: f"{namespace}/{name}",
         names.RECLAIM_HOLD: "{}",
         names.APPLIED_TAINTS: json.dumps([NIGHTS]),
@@ -124,11 +124,12 @@ def test_taint_that_arrives_meanwhile_stays(floors: Floors) -> None:
 def test_nodes_that_are_still_lent_are_spared() -> None:
     desk, stored = left_behind("desk-7"), {"metadata": {"namespace": "default", "name": "desk-7"}}
     machine = plain("desk-7") | stored
-    for machines, why in (([machine], "exists again"), (None, "in another cluster")):
+    desk["metadata"]["annotations"][names.CLAIMED_BY] = "default/desk-7"
+    for machines, why in (([machine], "exists again"), ((), "in another cluster")):
         found = cleanup_of(desk, None, machines)
         assert (found.patch, why in found.spared) == (None, True)
     remote = plain("desk-7", kubeconfigSecretRef={"name": "lab"}) | stored
-    assert cleanup_of(desk, None, [remote, plain("desk-8")]).patch is not None
+    assert cleanup_of(desk, None, [remote, plain("desk-8")], {"default/desk-7"}).patch is not None
     assert "Secret default/lab stay closed" in cleanup_notes([], [remote], done=True)[-1]
     for key, mark in (("annotations", names.NODE_MACHINE), ("labels", names.K0SMOTRON_MACHINE)):
         of_cluster_api = node("worker", {names.LENT: "true"})

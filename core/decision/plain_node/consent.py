@@ -20,11 +20,16 @@ class Refusal(NamedTuple):
     message: str
 
 
+def is_of_cluster_api(node: NodeView) -> bool:
+    """Whether Cluster API or k0smotron has marked the Node as a Machine's."""
+    return bool(node.annotations.get(names.NODE_MACHINE) or node.labels.get(names.K0SMOTRON_MACHINE))
+
+
 def why_never_lent(node: NodeView) -> str:
     """Return why no machine may lend this Node, whatever its consent; empty if one may."""
     if role := next((label for label in CONTROL_PLANE_LABELS if label in node.labels), None):
         return messages.of_control_plane(node.name, role)
-    if node.annotations.get(names.NODE_MACHINE) or node.labels.get(names.K0SMOTRON_MACHINE):
+    if is_of_cluster_api(node):
         return messages.of_cluster_api(node.name)
     return ""
 

@@ -46,5 +46,9 @@ def test_unread_node_is_no_all_clear() -> None:
     assert "pc-7 (in the cluster of Secret lab) could not be read" in still_lent([elsewhere], {})[0]
 
 
-def test_machine_of_cluster_api_is_not_named() -> None:
-    assert still_lent([read_machine(builders.scheduled_machine("desk-1"))], None) == []
+def test_machine_of_cluster_api_is_named_while_it_is_lent() -> None:
+    body = builders.changed(builders.scheduled_machine("desk-1"), {"metadata.namespace": "default"})
+    reference = {"apiVersion": "cluster.x-k8s.io/v1beta2", "kind": "Machine", "name": "desk-1"}
+    assert still_lent([read_machine(body)], None) == []
+    (warning,) = still_lent([read_machine(body | {"status": {"machineRef": reference}})], None)
+    assert warning.startswith("still in their clusters: default/desk-1.")
