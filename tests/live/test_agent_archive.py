@@ -1,5 +1,6 @@
 """The agent of pip as a service: its choice of a Python, and upgrades that fail."""
 
+import socket
 import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -75,9 +76,18 @@ def test_upgrades_keep_or_name_each_protection(pip: Installer, agent_file: Path)
     pip.is_armed("steam")
 
 
-def test_failed_upgrade_changes_nothing(pip: Installer, agent_file: Path, subtests: pytest.Subtests) -> None:
+@pytest.fixture
+def busy_port() -> Iterator[int]:
+    """The host shares the network of this machine."""
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        yield server.getsockname()[1]
+
+
+def test_failed_upgrade_changes_nothing(
+    pip: Installer, agent_file: Path, busy_port: int, subtests: pytest.Subtests
+) -> None:
     host, static = pip.host, attrs.evolve(pip, agent=agent_file)
-    broken = ("--program=java", "--metrics-port=1", "--bind-address=no address")
+    broken = ("--program=java", f"--metrics-port={busy_port}")
     assert static("install", *broken).returncode == 1
     assert host.left_of_agent() == []
     assert pip("install", "--program=steam", "--owner-first").returncode == 0
