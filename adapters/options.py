@@ -13,6 +13,11 @@ def setting(*names: str, **attributes: Any) -> Callable[[F], F]:
     return click.option(*names, show_default=True, show_envvar=True, **attributes)
 
 
+def is_given(name: str) -> bool:
+    """Whether a flag or a variable has set this parameter of the running command."""
+    return click.get_current_context().get_parameter_source(name) is not click.core.ParameterSource.DEFAULT
+
+
 def with_options(command: Callable[..., Any], *options: Callable[[F], F]) -> F:
     """Return the command with these options, which its help lists in this order."""
     for option in reversed(options):

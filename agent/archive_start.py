@@ -68,7 +68,7 @@ def start() -> None:
     _pin(sys.path[0])
     with contextlib.suppress(OSError), open("/proc/self/comm", "w") as name:  # noqa: PTH123
         name.write("5spot-agent")
-    if sys.argv[1:2] == ["run"]:
+    if sys.argv[1:2] == ["run"] and sys.platform == "linux":
         _run()
     else:
         from fivespot.agent.main import main  # noqa: PLC0415 - from the pinned file

@@ -1,23 +1,28 @@
 """`5spot-agent check`: whether `run` would work on this machine, and what to do if not."""
 
+import os
 import sys
 from collections.abc import Iterator
-from contextlib import closing
+from contextlib import closing, suppress
 from datetime import UTC, datetime
 
 import attrs
 import click
 
-from fivespot.adapters.node.detector import open_detector
+from fivespot.adapters.node.detector import Choice, open_detector
+from fivespot.adapters.node.service import installed_unit
+from fivespot.adapters.options import is_given
 from fivespot.agent.client import NodeClient
-from fivespot.agent.lists import parse_listed, service_follows_node
+from fivespot.agent.lists import parse_listed
 from fivespot.agent.match import survey
 from fivespot.agent.options import Options, shared_options
 from fivespot.agent.settings import load_armed
 from fivespot.core.agent.config import AgentConfig
+from fivespot.core.agent.installation import kept_options
 from fivespot.core.agent.match import Hit
 from fivespot.core.agent.node import NodeState, identity_problem, request_patch
 from fivespot.core.agent.node_list import SOURCE
+from fivespot.core.agent.units import follows_node, options_in
 from fivespot.core.errors import FivespotError
 from fivespot.core.text import counted
 
@@ -28,9 +33,11 @@ def command(options: Options) -> None:
     """Test everything that `run` needs.
 
     If a test fails, the command says what to do, and exits with status 1. It changes nothing.
-    Without --config, it tests the list that the installed agent uses.
+    Without --config, it tests the list that the installed agent uses. It also takes the other options of
+    that agent, such as --kubeconfig, unless you give them.
     """
-    options = attrs.evolve(options, from_node=options.from_node or service_follows_node())
+    with suppress(OSError):
+        options = as_installed(options, installed_unit("/"))
     config: AgentConfig | FivespotError
     try:
         config = _config(options)
@@ -54,6 +61,21 @@ def command(options: Options) -> None:
             failed = True
             click.echo(f"FAILED  {name:<14} {error}")
     sys.exit(1 if failed else 0)
+
+
+def as_installed(options: Options, unit: str) -> Options:
+    """Return the options of the running command, with those of the agent's unit where none is given."""
+    given = [name.replace("_", "-") for name in attrs.fields_dict(Options) if is_given(name)]
+    kept = kept_options(options_in(unit) or {}, given + ["kubeconfig"] * bool(os.environ.get("KUBECONFIG")))
+    return attrs.evolve(
+        options,
+        from_node=options.from_node or (follows_node(unit) and "config" not in given),
+        kubeconfig=kept.get("kubeconfig", options.kubeconfig),
+        node_name=kept.get("node-name", options.node_name),
+        skip_host_id_check=options.skip_host_id_check or "skip-host-id-check" in kept,
+        detector=next((it for it in Choice if it.value == kept.get("detector")), options.detector),
+        poll=options.poll or "poll" in kept,
+    )
 
 
 def _config(options: Options) -> AgentConfig:

@@ -11,17 +11,26 @@ import click
 from fivespot.adapters.node import installer, service
 from fivespot.adapters.node.files import read_file
 from fivespot.adapters.node.weights import STATE
-from fivespot.adapters.options import setting
+from fivespot.adapters.options import is_given, setting
 from fivespot.agent import run
 from fivespot.agent.host_upkeep import manage
 from fivespot.agent.options import config_option, while_labelled
 from fivespot.agent.pack import IS_STATIC, own_file
 from fivespot.agent.settings import UnusableConfig, parse_armed, read
-from fivespot.core.agent.commands import Destination, config_from, installed_file, is_installed_file, origins
-from fivespot.core.agent.config import AgentConfig, InvalidConfig, parse
-from fivespot.core.agent.installation import Installation, losses, option_words
-from fivespot.core.agent.node_list import follows_node
-from fivespot.core.agent.units import agent_unit, options_in, proxy_file
+from fivespot.core.agent.commands import Destination, config_from, installed_file, origins
+from fivespot.core.agent.config import AgentConfig, parse
+from fivespot.core.agent.installation import (
+    PASSED_ON,
+    Given,
+    Installation,
+    foreign_program_warning,
+    installed,
+    losses,
+    next_installation,
+    option_words,
+)
+from fivespot.core.agent.node_list import COPY_PATH
+from fivespot.core.agent.units import agent_unit, proxy_file
 from fivespot.core.distributions import KUBELET_KUBECONFIGS, WITH_SYSTEMD
 from fivespot.core.errors import FivespotError
 
@@ -34,9 +43,7 @@ _host_root = setting(
 )
 
 
-_PASSED_ON: Final = ("skip_host_id_check", "detector", "poll", "metrics_port", "bind_address", "log_format")
-_KEPT: Final = {"kubeconfig", "node-name", *(name.replace("_", "-") for name in _PASSED_ON)}
-_SERVICE_OPTIONS: Final = [option for option in run.command.params if option.name in _PASSED_ON]
+_SERVICE_OPTIONS: Final = [it for it in run.command.params if it.opts[0].removeprefix("--") in PASSED_ON]
 
 
 @click.command("install", params=[*_SERVICE_OPTIONS])
@@ -97,9 +104,11 @@ def install_command(
     Without --program, --on-unlock or a configuration file, the agent follows its ScheduledMachine. The host
     need not be in a cluster: the service waits for each join.
 
-    To update or repair it, run the command again. If that fails, nothing changes. Without --program,
-    --on-unlock and --config, it keeps the installed settings. With one of them, it replaces all settings,
-    and names those that it removes.
+    To update or repair it, run the command again. Without --program, --on-unlock and --config, it keeps
+    the installed settings. With one of them, it replaces all settings, and names those that it removes.
+
+    If it fails, nothing changes, with one exception: a first installation with --host-root on a host without
+    Python exits with 1 and leaves its files. That service starts when the host gets a Python.
 
     The service gets the options that `run` has, too. With --from-cluster or --while-labelled, it also gets
     HTTPS_PROXY, HTTP_PROXY and NO_PROXY.
@@ -119,69 +128,45 @@ def install_command(
             )
         manage(host_root, kubeconfig, node_name, option_words(flags))
         return
-    replaces = bool(written) or _is_given("config")
-    text = written or (read(config) if replaces or os.path.lexists(config) else None)
-    program = own_file()
-    # The proxy of an administrator's shell is not meant for the service.
-    proxy = os.fsencode(proxy_file(os.environ) if while_labelled else "")
+    text = written or (read(config) if is_given("config") else None)
     options = flags | {name: it for name, it in (("kubeconfig", kubeconfig), ("node-name", node_name)) if it}
-    with _on_host(host_root):
-        present, old = read_file(service.CONFIG), _installed()
-        if written and present and not is_installed_file(present):
-            raise FivespotError(
-                f"{service.CONFIG} was edited, or not written by --program, so nothing was changed; "
-                "delete it, or edit it and run `install` without --program and --on-unlock"
-            )
-        text = present if text is None else text
-        if old and not replaces:
-            options = {name: value for name, value in old.options.items() if name in _KEPT} | options
-            owner_first = old.owner_first if owner_first is None else owner_first
-            proxy = proxy or read_file(service.PROXY) or b""
-        new = Installation(
-            config=None if text is None else parse_armed(text, config),
-            owner_first=bool(owner_first),
-            options=options,
-        )
-        _install(new, program, text, proxy, while_labelled=while_labelled, may_wait=host_root != "/")
-    # The pod's changes are those of the spec.
-    for loss in losses(old, new) if old and not while_labelled else ():
-        click.echo(f"Warning: {loss}", err=True)
-
-
-def _installed() -> Installation | None:
-    """Return the installation that this host has."""
-    unit = service.installed_unit("/")
-    options = options_in(unit)
-    if options is None and not service.OWNER_FIRST_UNIT.exists():
-        return None
-    options = options or {}
-    try:
-        config = None if follows_node(unit) else parse(read_file(service.CONFIG) or b"")
-    except InvalidConfig:
-        config = AgentConfig()
-    return Installation(
-        config=config,
-        owner_first=service.OWNER_FIRST_UNIT.exists(),
-        options={name: value for name, value in options.items() if name not in {"from-node", "while-exists"}},
+    given = Given(
+        text=text,
+        is_generated=bool(written),
+        default_text=read(config) if text is None and os.path.lexists(config) else None,
+        owner_first=owner_first,
+        options=options | ({"while-labelled": ""} if while_labelled else {}),
+        # The proxy of an administrator's shell is not meant for the service.
+        proxy=os.fsencode(proxy_file(os.environ) if while_labelled else ""),
     )
+    program = own_file()
+    with _on_host(host_root):
+        file = read_file(service.CONFIG)
+        old = installed(
+            service.installed_unit("/"),
+            file=file,
+            last_list=read_file(Path(COPY_PATH)) or b"",
+            owner_first=service.OWNER_FIRST_UNIT.exists(),
+            proxy=read_file(service.PROXY) or b"",
+        )
+        new = next_installation(old, given, file)
+        if new.text is not None:
+            parse_armed(new.text, config)
+        foreign = foreign_program_warning(read_file(service.PROGRAM))
+        _install(new, program, may_wait=host_root != "/")
+    # The pod's changes are those of the spec.
+    for warning in filter(None, (*(losses(old, new) if old and not while_labelled else ()), foreign)):
+        click.echo(f"Warning: {warning}", err=True)
 
 
-def _install(
-    new: Installation,
-    program: bytes,
-    text: bytes | None,
-    proxy: bytes,
-    *,
-    while_labelled: bool,
-    may_wait: bool,
-) -> None:
+def _install(new: Installation, program: bytes, *, may_wait: bool) -> None:
     """Change the host, and say what runs now."""
-    flags = dict(new.options)
+    flags = {name: value for name, value in new.options.items() if name != "while-labelled"}
     kubeconfig, node_name = flags.pop("kubeconfig", ""), flags.pop("node-name", "")
     kubeconfigs = (kubeconfig,) if kubeconfig else KUBELET_KUBECONFIGS
     found = next((path for path in kubeconfigs if Path(path).exists()), "")
     missing = f"this host has no kubeconfig at {' or '.join(kubeconfigs)}"
-    if while_labelled and not found:
+    if new.is_the_pods and not found:
         raise FivespotError(f"{missing}; name the kubelet's kubeconfig with --kubeconfig")
     if folder := installer.open_folder():
         problem = (
@@ -195,25 +180,26 @@ def _install(
     unit = agent_unit(
         kubeconfig=kubeconfig,
         node_name=node_name,
-        leaves_with=found if while_labelled else "",
+        leaves_with=found if new.is_the_pods else "",
         flags=option_words(flags),
-        proxy=bool(proxy),
-        follows=text is None,
+        proxy=bool(new.proxy),
+        follows=new.text is None,
     )
     try:
         waits = installer.install(
-            program, text, unit, owner_first=new.owner_first, proxy=proxy, may_wait=may_wait
+            program, new.text, unit, owner_first=new.owner_first, proxy=new.proxy, may_wait=may_wait
         )
     except KeyboardInterrupt:
         click.echo("\nThe services and their files are as before.", err=True, nl=False)
         raise
     if waits:
         raise FivespotError(
-            f"{service.UNIT_NAME} is installed, but starts only when it finds a Python: {waits}"
+            f"{service.UNIT_NAME} is installed, but starts only when it finds a Python: {waits}. "
+            "Its files stay; `uninstall` with the same --host-root removes them"
         )
     source = (
         "its ScheduledMachine names; `5spot-agent status` shows the list"
-        if text is None
+        if new.text is None
         else f"{service.CONFIG} names"
     )
     click.echo(f"{service.UNIT_NAME} runs, and looks for what {source}")
@@ -243,7 +229,7 @@ def _file_for(programs: Sequence[str], *, on_unlock: bool, from_cluster: bool) -
     if not (programs or on_unlock):
         return b""
     flag = "--program" if programs else "--on-unlock"
-    if from_cluster or _is_given("config"):
+    if from_cluster or is_given("config"):
         other = "--from-cluster" if from_cluster else "--config"
         raise click.UsageError(f"{flag} and {other} both say what the agent looks for; give only one")
     entries = origins(programs)
@@ -263,12 +249,8 @@ def _service_options(values: dict[str, Any]) -> dict[str, str]:
     return {
         name.replace("_", "-"): "" if value is True else str(value)
         for name, value in values.items()
-        if value is not False and _is_given(name)
+        if value is not False and is_given(name)
     }
-
-
-def _is_given(name: str) -> bool:
-    return click.get_current_context().get_parameter_source(name) is not click.core.ParameterSource.DEFAULT
 
 
 @contextmanager

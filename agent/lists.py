@@ -3,14 +3,15 @@
 from pathlib import Path
 
 import attrs
-import click
 
 from fivespot.adapters.node.files import file_stamp, read_file, remove_file, replace_file
 from fivespot.adapters.node.service import installed_unit
+from fivespot.adapters.options import is_given
 from fivespot.agent.settings import NothingToMatch, UnusableConfig, load_armed
 from fivespot.agent.status import Status
 from fivespot.core.agent.config import AgentConfig, InvalidConfig
-from fivespot.core.agent.node_list import NO_LIST, SOURCE, follows_node, listed_in
+from fivespot.core.agent.node_list import NO_LIST, SOURCE, listed_in
+from fivespot.core.agent.units import follows_node
 from fivespot.core.names import AGENT_CONFIG
 from fivespot.core.text import one_line
 
@@ -103,15 +104,9 @@ def parse_listed(text: str) -> AgentConfig:
     return config
 
 
-def names_config() -> bool:
-    """Whether the running command was given --config."""
-    source = click.get_current_context().get_parameter_source("config")
-    return source is not click.core.ParameterSource.DEFAULT
-
-
 def service_follows_node() -> bool:
     """Whether a command without --config is about an installed agent that takes its list from its Node."""
     try:
-        return not names_config() and follows_node(installed_unit("/"))
+        return not is_given("config") and follows_node(installed_unit("/"))
     except OSError:
         return False

@@ -1,8 +1,13 @@
 """The `5spot-agent` command."""
 
 import socket
+import sys
 
 import click
+
+if sys.platform == "win32":
+    # The imports below would fail.
+    sys.exit("Error: the agent runs only on Linux, and `5spot-agent pack` only on Linux and macOS")
 
 from fivespot._version import VERSION
 from fivespot.agent import check, install, match, owner_commands, owner_first, pack, run
@@ -15,7 +20,7 @@ from fivespot.core.errors import FivespotError
 @click.pass_context
 def cli(context: click.Context) -> None:
     """Request a machine back from its cluster when its owner starts a program."""
-    if not hasattr(socket, "AF_NETLINK") and context.invoked_subcommand not in {"pack", "match"}:
+    if not hasattr(socket, "AF_NETLINK") and context.invoked_subcommand != "pack":
         raise FivespotError("the agent runs only on Linux; `5spot-agent pack FILE` writes it for such a host")
 
 

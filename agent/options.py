@@ -10,10 +10,9 @@ import click
 from fivespot.adapters.node.detector import Choice
 from fivespot.adapters.node.host import host_identity
 from fivespot.adapters.node.procfs import Procfs
-from fivespot.adapters.options import setting, with_options
+from fivespot.adapters.options import is_given, setting, with_options
 from fivespot.agent.access import Access, find_access
 from fivespot.agent.client import NodeClient
-from fivespot.agent.lists import names_config
 from fivespot.core.agent.config import DEFAULT_PATH
 from fivespot.core.agent.node import HostIdentity
 from fivespot.core.agent.node_list import FLAG
@@ -76,7 +75,7 @@ def shared_options(command: Callable[..., Any]) -> Callable[..., Any]:
     @functools.wraps(command)
     def wrapped(**given: Any) -> Any:
         options = Options(**{name: given.pop(name) for name in attrs.fields_dict(Options)})
-        if options.from_node and names_config():
+        if options.from_node and is_given("config"):
             raise click.UsageError(f"{FLAG} and --config both say what the agent looks for; give only one")
         return command(options=options, **given)
 

@@ -27,8 +27,3 @@ def listed_in(text: str) -> AgentConfig:
         programs=found.programs,
         on_unlock=found.on_unlock,
     )
-
-
-def follows_node(unit: str) -> bool:
-    """Whether a unit runs an agent that takes its list from its Node."""
-    return any(line.startswith("ExecStart=") and FLAG in line.split() for line in unit.splitlines())

@@ -170,6 +170,11 @@ def options_in(unit: str) -> dict[str, str] | None:
     return options
 
 
+def follows_node(unit: str) -> bool:
+    """Whether a unit runs an agent that takes its list from its Node."""
+    return FLAG.removeprefix("--") in (options_in(unit) or {})
+
+
 def _words(unit: str, key: str) -> list[str]:
     lines = [
         line.removeprefix(key) for line in unit.replace("\\\n", " ").splitlines() if line.startswith(key)

@@ -19,8 +19,8 @@ from fivespot.agent.status import Status
 from fivespot.core.agent.config import AgentConfig
 from fivespot.core.agent.heartbeat import digest_in, file_digest
 from fivespot.core.agent.node import HostIdentity
-from fivespot.core.agent.node_list import follows_node, listed_in
-from fivespot.core.agent.units import agent_unit
+from fivespot.core.agent.node_list import listed_in
+from fivespot.core.agent.units import agent_unit, follows_node
 from fivespot.core.names import AGENT_CONFIG, AGENT_HEARTBEAT, LENT_SINCE, RECLAIM_REASON
 from tests.adapters.node.started import fake_process
 from tests.agent.nodes import HOST, Scene, run

@@ -1,13 +1,16 @@
 """The administrator's commands of the README need nothing that only Linux has."""
 
 import signal
+import socket
 import subprocess
 import sys
 from pathlib import Path
 
 import pytest
+from click.testing import CliRunner
 
 from fivespot.agent.archive import build
+from fivespot.agent.main import cli
 from tests.cli.running import ROOT, one_line
 from tests.cli.terminals import SECONDS, terminal
 
@@ -47,3 +50,9 @@ def test_trial_needs_no_linux(tmp_path: Path) -> None:
 def test_pack_needs_no_linux(tmp_path: Path) -> None:
     on_macos("fivespot.agent.main", "pack", tmp_path / "agent.pyz")
     assert (tmp_path / "agent.pyz").read_bytes() == build()
+
+
+def test_other_commands_of_the_agent_ask_for_linux(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.delattr(socket, "AF_NETLINK")
+    for name in cli.commands.keys() - {"pack"}:
+        assert "runs only on Linux" in str(CliRunner().invoke(cli, [name]).exception), name

@@ -10,6 +10,7 @@ import attrs
 import pytest
 
 from fivespot.adapters.node.service import CONFIG, OWNER_FIRST_UNIT, PROGRAM, UNIT, UNIT_NAME
+from fivespot.core.agent.node_list import COPY_PATH
 from tests.agent.running import AGENT
 from tests.live.test_agent_installation import Installer, await_log
 from tests.support.nodeagent.systemd_host import SystemdHost
@@ -62,7 +63,9 @@ def state(host: SystemdHost) -> str:
 
 def test_upgrades_keep_or_name_each_protection(pip: Installer, agent_file: Path) -> None:
     host, static = pip.host, attrs.evolve(pip, agent=agent_file)
-    assert "its ScheduledMachine" in pip("install", "--owner-first", "--node-name=desk-7").stdout
+    shell(host, f"mkdir -p {PROGRAM.parent}; echo '#!/usr/bin/python3' >{PROGRAM}")
+    first = pip("install", "--owner-first", "--node-name=desk-7")
+    assert ("its ScheduledMachine" in first.stdout, "sudo pip" in first.stderr) == (True, True)
     assert "no list yet" in host.run(PROGRAM, "status", check=False)
     unit = host.run("cat", UNIT, OWNER_FIRST_UNIT)
     for installer, start in ((static, "ELF"), (pip, "!/b")):
@@ -70,8 +73,9 @@ def test_upgrades_keep_or_name_each_protection(pip: Installer, agent_file: Path)
         assert (done.returncode, done.stderr) == (0, "")
         assert host.run("cat", UNIT, OWNER_FIRST_UNIT) == unit
         assert host.run("head", "-c4", PROGRAM)[1:] == start
+    shell(host, f"echo 'programs = [\"blender\"]' >{COPY_PATH}")
     warnings = pip("install", "--program=steam").stderr
-    for loss in ("precedence over pods", "no longer follows", "--node-name=desk-7"):
+    for loss in ("precedence over pods", "no longer follows", "looks for blender", "--node-name=desk-7"):
         assert loss in warnings
     pip.is_armed("steam")
 

@@ -1,38 +1,106 @@
-"""What a new installation takes away, and which processes belong to the archive."""
+"""What a new installation keeps and takes away, and which processes belong to the archive."""
+
+from pathlib import Path
 
 import attrs
 import pytest
 
-from fivespot.core.agent.config import AgentConfig, parse
-from fivespot.core.agent.installation import Installation, losses
+from fivespot.core.agent.commands import installed_file
+from fivespot.core.agent.config import AgentConfig
+from fivespot.core.agent.installation import (
+    Given,
+    Installation,
+    foreign_program_warning,
+    installed,
+    losses,
+    next_installation,
+)
 from fivespot.core.agent.match import Hit, Matcher
 from fivespot.core.agent.process import ProcessFacts
+from fivespot.core.agent.units import agent_unit
+from fivespot.core.errors import FivespotError
 
-LIST = parse(b'programs = ["steam", "argv:idea"]\non_unlock = true')
-OLD = Installation(config=LIST, owner_first=True, options={"kubeconfig": "/k", "poll": ""})
+LIST = b'programs = ["steam", "argv:idea"]\non_unlock = true\nscope = "all"\n'
+JAVA = b'programs = ["java"]\n'
+OLD = Installation(text=LIST, owner_first=True, options={"kubeconfig": "/k", "poll": ""}, proxy=b"a=b")
 
 
 def test_each_loss_is_named(subtests: pytest.Subtests) -> None:
     for text, change in {
         "precedence over pods": {"owner_first": False},
-        "no longer looks for argv:idea": {"config": parse(b'match_commands = ["steam"]\non_unlock = true')},
-        "an unlock or a login no longer": {"config": attrs.evolve(LIST, on_unlock=False)},
-        "new exceptions": {
-            "config": parse(b'programs = ["steam", "argv:idea", "except:a"]\non_unlock = true')
-        },
-        "the group fivespot": {"config": attrs.evolve(LIST, request_group="staff")},
+        "no longer looks for argv:idea": {"text": LIST.replace(b"argv:", b"")},
+        "no longer looks for steam": {"text": LIST.replace(b"steam", b"exact:steam")},
+        "an unlock or a login no longer": {"text": LIST.replace(b"true", b"false")},
+        "new exceptions": {"text": LIST.replace(b"]", b', "except:a"]')},
+        "programs in pods": {"text": LIST.replace(b"all", b"host")},
+        "less often": {"text": LIST + b"poll_interval_ms = 9000"},
+        "the group fivespot": {"text": LIST + b'request_group = "staff"'},
+        "which named steam, idea, an unlock": {"text": None},
         "no longer has --kubeconfig=/k --poll": {"options": {}},
+        "proxy": {"proxy": b""},
     }.items():
         with subtests.test(text):
             (loss,) = losses(OLD, attrs.evolve(OLD, **change))
             assert text in loss
-    (loss,) = losses(attrs.evolve(OLD, config=None), OLD)
-    assert "no longer follows" in loss
 
 
-def test_equal_or_stronger_installation_loses_nothing() -> None:
-    assert list(losses(OLD, OLD)) == []
-    assert list(losses(Installation(config=AgentConfig(match_commands=("steam",))), OLD)) == []
+def test_own_list_is_compared_with_the_last_one_of_the_node() -> None:
+    last = b'programs = ["steam", "blender"]\non_unlock = true'
+    old = installed(agent_unit(follows=True), file=None, last_list=last)
+    assert old is not None
+    follows, programs, unlock = losses(old, Installation(text=b'programs = ["steam"]'))
+    assert "no longer follows" in follows
+    assert programs.endswith("looks for blender")
+    assert "--on-unlock" in unlock
+    assert list(losses(old, next_installation(old, Given(), last))) == [follows], "the step of a rollback"
+    assert list(losses(old, next_installation(old, Given(), None))) == []
+
+
+@pytest.mark.parametrize(
+    ("narrow", "wide"),
+    [
+        (b'match_commands = ["steam"]', LIST),
+        (JAVA, JAVA + b"ignore_case = true"),
+        (JAVA, b'programs = ["nocase:Java"]'),
+        (b'programs = ["exact:java"]', JAVA),
+        (b'programs = ["java", "except:a"]', b'programs = ["java", "except:exact:a"]'),
+    ],
+)
+def test_only_the_narrower_list_loses_something(narrow: bytes, wide: bytes) -> None:
+    assert not list(losses(Installation(text=narrow), Installation(text=wide)))
+    assert list(losses(Installation(text=wide), Installation(text=narrow)))
+
+
+def test_settings_are_kept_unless_a_list_is_given() -> None:
+    assert next_installation(OLD, Given(), LIST) == OLD
+    assert next_installation(OLD, Given(text=JAVA), LIST) == Installation(text=JAVA)
+    changed = next_installation(OLD, Given(owner_first=False, options={"detector": "netlink"}), LIST)
+    assert (changed.owner_first, changed.options) == (False, {"kubeconfig": "/k", "detector": "netlink"})
+
+
+def test_only_the_list_of_the_pod_gives_way_to_that_of_the_node() -> None:
+    pods = installed(agent_unit(node_name="desk-7", leaves_with="/k"), file=LIST, owner_first=True)
+    following = Installation(text=None, owner_first=True, options={"node-name": "desk-7"})
+    for here in (None, LIST):
+        assert next_installation(pods, Given(default_text=here), LIST) == following
+    assert next_installation(pods, Given(default_text=JAVA), LIST).text == JAVA
+    assert next_installation(pods, Given(text=LIST), LIST).text == LIST
+    assert next_installation(pods, Given(options={"while-labelled": ""}), LIST) == pods
+    for other in (None, installed(agent_unit(), file=LIST)):
+        assert next_installation(other, Given(), LIST).text == LIST
+
+
+def test_generated_list_replaces_only_a_generated_file() -> None:
+    given = Given(text=JAVA, is_generated=True)
+    assert next_installation(OLD, given, installed_file(OLD.config)).text == JAVA
+    with pytest.raises(FivespotError, match="was edited"):
+        next_installation(OLD, given, LIST)
+
+
+def test_only_a_program_of_others_is_named() -> None:
+    launcher = (Path(__file__).parents[3] / "agent" / "launcher.sh").read_bytes()
+    assert not any(map(foreign_program_warning, (None, launcher, b"\x7fELF\x02")))
+    assert all(map(foreign_program_warning, (b"#!/usr/bin/python3\n", b"#!/bin/sh\n'exec' /a/python\n")))
 
 
 def test_python_of_the_archive_is_not_the_owners() -> None:

@@ -1,0 +1,34 @@
+"""`5spot-agent check` tests the service as it is installed."""
+
+import click
+import pytest
+from click.testing import CliRunner
+
+from fivespot.agent.check import as_installed
+from fivespot.agent.options import Options, shared_options
+from fivespot.core.agent.units import agent_unit
+
+UNIT = agent_unit(kubeconfig="/k", node_name="desk-7", flags=["--poll", "--skip-host-id-check"], follows=True)
+
+
+@pytest.mark.parametrize(
+    ("unit", "arguments", "variable", "wanted"),
+    [
+        (UNIT, "", None, "True /k desk-7 poll True"),
+        (UNIT, "--config=a --kubeconfig=/b --node-name=c --detector=auto", None, "False /b c auto True"),
+        (UNIT, "", "/mine", "True None desk-7 poll True"),
+        (agent_unit(flags=["--detector=netlink"]), "", None, "False None None netlink False"),
+        ("", "", None, "False None None auto False"),
+    ],
+    ids=["installed", "given", "variable", "detector", "no service"],
+)
+def test_unit_fills_in_what_is_not_given(
+    unit: str, arguments: str, variable: str | None, wanted: str
+) -> None:
+    @click.command()
+    @shared_options
+    def show(options: Options) -> None:
+        it = as_installed(options, unit)
+        click.echo(f"{it.from_node} {it.kubeconfig} {it.node_name} {it.choice.value} {it.skip_host_id_check}")
+
+    assert CliRunner().invoke(show, arguments, env={"KUBECONFIG": variable}).output.strip() == wanted
