@@ -1,6 +1,7 @@
 """The socket of the server: start and stop it, install kinds, create objects, and connect to it."""
 
 import asyncio
+import contextlib
 import ssl
 from collections.abc import Callable, Iterable
 from datetime import datetime
@@ -78,11 +79,14 @@ class ApiServer(RequestHandler):
         if self._listener is None:
             return
         self._web.stopped = True
-        self._listener.close()
-        self._listener = None
-        for connection in list(self._web.connections):
+        web_server, listener, self._listener = self._web, self._listener, None
+        for connection in list(web_server.connections):
             reset(connection.transport)
-        await self._web.shutdown(0.1)
+        # asyncio leaks a connection that it has accepted, but not set up before the listener closes.
+        with contextlib.closing(listener):
+            asyncio.get_running_loop().remove_reader(listener.sockets[0].fileno())
+            await asyncio.sleep(0)
+        await web_server.shutdown(0.1)
 
     def kubeconfig(self, token: str) -> str:
         """Return a kubeconfig with the token and the CA certificate inline."""
