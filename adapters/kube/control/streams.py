@@ -114,7 +114,13 @@ CAPI_MACHINES: Final = WatchSpec[Known[CapiMachineView]](
     tokens=_provider_ids,
 )
 NODES: Final = WatchSpec[Known[NodeView]](
-    group="", kind="Node", version="v1", urgent=True, read=known(reading.read_node), tokens=_node_tokens
+    group="",
+    kind="Node",
+    version="v1",
+    urgent=True,
+    perishable=True,
+    read=known(reading.read_node),
+    tokens=_node_tokens,
 )
 
 

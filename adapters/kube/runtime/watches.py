@@ -26,8 +26,8 @@ _LOOK_AGAIN: Final = 30.0
 _TRY_AGAIN: Final = 5.0
 _BETTER: Final = 300.0
 """Seconds between checks whether the preferred version is served now. Kinds are upgraded once in months."""
-_DENIED: Final = 15.0
-"""Seconds for which a stream may be forbidden before its cache counts as unreliable."""
+UNRELIABLE_AFTER: Final = 15.0
+"""Seconds for which a stream may be forbidden, or a `perishable` one fail, before its cache is unreliable."""
 _ALIVE: Final = 60.0
 """Seconds for which a stream may fail before the health checks report it."""
 
@@ -42,6 +42,7 @@ class WatchSpec(Generic[V]):
         label: the label that an object must have, with any value.
         fields: a field selector, as in a URL.
         brief, urgent: see `Reflector`. The first user decides.
+        perishable: whether its users distrust the cache after any long failure. They are told of its end.
         read: returns what the cache keeps of an object.
         tokens: returns the index keys of an object, such as its provider id.
     """
@@ -54,6 +55,7 @@ class WatchSpec(Generic[V]):
     fields: str | None = None
     brief: bool = attrs.field(default=False, eq=False)
     urgent: bool = attrs.field(default=False, eq=False)
+    perishable: bool = attrs.field(default=False, eq=False)
     read: Read[V] = attrs.field(eq=False, repr=False)
     tokens: Tokens[V] = attrs.field(default=no_tokens, eq=False, repr=False)
 
@@ -61,7 +63,7 @@ class WatchSpec(Generic[V]):
 Changed: TypeAlias = Callable[[WatchSpec[Any], Key, Any, Any], None]
 """Called with the stream, an object's key, and its old and new value in the cache. Must not block."""
 StateChanged: TypeAlias = Callable[[WatchSpec[Any], frozenset[str]], None]
-"""Called with a stream and its users when it has been synced, or `served` or `denied` has changed."""
+"""Called with a stream and its users when it is synced or reliable again, or `served` or `denied` changes."""
 
 
 @attrs.define(kw_only=True, eq=False)
@@ -71,6 +73,7 @@ class _Running:
     reflector: Reflector[Any] | None = None
     served: bool = True
     denied: Forbidden | None = None
+    failing_since: float = math.inf
     fault: FivespotError | None = None
     earlier: dict[Key, Any] = attrs.field(factory=dict)
     """The objects of earlier reflectors, until a list shows which of them were deleted meanwhile."""
@@ -273,16 +276,21 @@ class Watches:
             on_change=lambda key, old, new: self._change(stream, key, old, new),
             on_served_change=lambda served: None if served else lost.set(),
             on_end=lambda reason: self._metrics.restarted(stream.kind, reason),
-            on_failing=lambda: self._look_whether_denied(stream, running),
+            on_failing=lambda: self._look_whether_reliable(stream, running),
         )
 
-    def _look_whether_denied(self, stream: WatchSpec[Any], running: _Running) -> None:
+    def _look_whether_reliable(self, stream: WatchSpec[Any], running: _Running) -> None:
         reflector, before = running.reflector, running.denied
+        now, recovered = self._clock.monotonic(), False
         if reflector is None or reflector.failing is None:
-            running.denied = None
-        elif isinstance(reflector.failing, Forbidden) and reflector.failing_for >= _DENIED:
-            running.denied = reflector.failing
-        if (before is None) is not (running.denied is None):
+            # A list that finds no change would wake no user.
+            recovered = stream.perishable and now - running.failing_since >= UNRELIABLE_AFTER
+            running.denied, running.failing_since = None, math.inf
+        else:
+            running.failing_since = now - reflector.failing_for
+            if isinstance(reflector.failing, Forbidden) and reflector.failing_for >= UNRELIABLE_AFTER:
+                running.denied = reflector.failing
+        if recovered or (before is None) is not (running.denied is None):
             self._report(stream, running)
 
     def _change(self, stream: WatchSpec[V], key: Key, old: V | None, new: V | None) -> None:

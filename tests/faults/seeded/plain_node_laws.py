@@ -76,7 +76,9 @@ class PlainNodeLaws:
         name, limit, status = node.name, self._referee.limit, machine.get("status", {})
         as_wanted = self._here.condition("AsWanted", name)
         if OUT_OF_SERVICE in _taints(node.body) and not node.is_silent:
-            told = as_wanted.get("status") == "False" and OUT_OF_SERVICE["key"] in as_wanted["message"]
+            # AsWanted has room for one fault only.
+            report = self._here.condition("NodeUndisturbed", name).get("message", "")
+            told = as_wanted.get("status") == "False" and OUT_OF_SERVICE["key"] in report
             limit(f"truth: {name} does not report that it is out of service", SOON, wrong=not told)
         if node.is_lent:
             return

@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import asyncio
 import os
+from collections.abc import Iterable
 from contextlib import aclosing, closing, suppress
 from random import Random
 
@@ -27,7 +28,7 @@ from tests.faults.seeded.referee import TICK
 from tests.faults.seeded.replicas import Deployment, SingleReplica
 from tests.support.site.lab import lab
 from tests.support.site.virtual_time import VirtualClock, run_virtually
-from tests.support.sizes import seeds
+from tests.support.sizes import seeds, sized
 
 _SETTLES = 400.0
 """Seconds, more than the longest back-off."""
@@ -35,9 +36,11 @@ _STAYS = 70.0
 """Seconds, more than the back-off after a random fault."""
 _RESTS = 660.0
 """Seconds, more than the longest wait before a fault is checked again."""
+_FOUND_DEFECTS = (20095, 20189, 21241, 22431)
+"""Mornings with a pause after a restore, a version given out twice, a lost status, and a silent watch."""
 
 
-def _seeds(usual: range, *, one_in: int = 1) -> list[int]:
+def _seeds(usual: Iterable[int], *, one_in: int = 1) -> list[int]:
     first, _, last = os.environ.get("FIVESPOT_SEEDS", "").partition("-")
     if not first:
         return list(usual)
@@ -90,7 +93,7 @@ async def morning(clock: VirtualClock, seed: int) -> tuple[Office, Laws]:
     return office, laws
 
 
-@pytest.mark.parametrize("seed", _seeds(seeds(2, 24)))
+@pytest.mark.parametrize("seed", _seeds([*seeds(2, 24), *sized((), _FOUND_DEFECTS)]))
 def test_owners_get_their_machines_back(seed: int) -> None:
     office, laws = run_virtually(lambda clock: morning(clock, seed))
     # The other invariants of the lab do not know pods whose label exempts them from a drain.

@@ -2,7 +2,6 @@
 
 import asyncio
 from collections.abc import Awaitable, Callable
-from typing import Final
 
 import attrs
 
@@ -13,15 +12,12 @@ from fivespot.adapters.kube.control.machine.authors import Authors
 from fivespot.adapters.kube.control.machine.secrets import SecretMissing
 from fivespot.adapters.kube.control.streams import NODES, cached_view
 from fivespot.adapters.kube.runtime.reflector import Reflector
-from fivespot.adapters.kube.runtime.watches import Watches
+from fivespot.adapters.kube.runtime.watches import UNRELIABLE_AFTER, Watches
 from fivespot.core.api import reasons
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown
 from fivespot.core.decision.messages import LEND_NODES
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.errors import FivespotError
-
-_SILENT: Final = 15.0
-"""Seconds for which the watch of Nodes may fail before the child cluster counts as unreachable."""
 
 
 @attrs.define(eq=False, repr=False)
@@ -56,7 +52,7 @@ class Child:
     def silence(self) -> ApiError | None:
         """Return the error that has lasted so long that the cache is not reliable; None without one."""
         nodes = self.nodes
-        return nodes.failing if nodes is not None and nodes.failing_for > _SILENT else None
+        return nodes.failing if nodes is not None and nodes.failing_for > UNRELIABLE_AFTER else None
 
     def unreadable(self, fault: FivespotError | None, otherwise: str) -> Unknown:
         """Return Unknown, with the reason why a part of this cluster cannot be read, and the remedy."""
