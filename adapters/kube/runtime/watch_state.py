@@ -39,7 +39,7 @@ Key: TypeAlias = tuple[str, str]
 
 V = TypeVar("V")
 Read: TypeAlias = Callable[[Object, V | None], V]
-"""Returns what the cache keeps of an object, given the previous value of that key. It must not raise."""
+"""Returns what the cache keeps of an object, given its previous value, or None in a list. Must not raise."""
 
 
 Tokens: TypeAlias = Callable[[V], Iterable[str]]

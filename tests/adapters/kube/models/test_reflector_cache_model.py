@@ -135,7 +135,8 @@ class ReflectorCache(RuleBasedStateMachine):
 
     def read(self, item: Object, before: Kept | None) -> Kept:
         metadata = item["metadata"]
-        assert before == self.watching.objects.get(key(metadata["name"]))
+        # A list passes no earlier value.
+        assert before in (None, self.watching.objects.get(key(metadata["name"])))
         return kept(item)
 
     def took(self, before: dict[Key, Kept], changes: list[CacheChange[Kept]]) -> None:
