@@ -55,7 +55,7 @@ class Installation:
 
 @attrs.frozen(kw_only=True)
 class Given:
-    """What an `install` was told.
+    """The arguments of `install`.
 
     Attributes:
         text: the list of --program, --on-unlock or --config; None without these.

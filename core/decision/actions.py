@@ -399,5 +399,5 @@ class Decision:
 
 
 def differing(found: Mapping[str, str], wanted: Mapping[str, str | None]) -> Mapping[str, str | None]:
-    """Return the wanted labels or annotations that an object does not have. None stands for no key."""
+    """Return the entries of `wanted` that differ from `found`. The value None removes a key."""
     return {key: value for key, value in wanted.items() if found.get(key) != value}

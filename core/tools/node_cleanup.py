@@ -27,7 +27,7 @@ class Cleanup:
         removed: each thing that goes, such as `taint KEY:EFFECT`.
         patch: a merge patch for this version of the Node.
         spared: why the Node stays as it is; then nothing is removed.
-        cordoned: whether a cordon of somebody else stays.
+        cordoned: whether the Node keeps a cordon that is not ours.
     """
 
     node: str

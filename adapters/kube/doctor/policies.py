@@ -34,7 +34,7 @@ async def admission_policies(
 ) -> list[Diagnosis]:
     """Check that the cluster enforces these policies. The controller needs no permission to read them.
 
-    An `optional` policy is no part of this installation, so it is checked only if somebody has applied it.
+    An `optional` policy is checked only if it exists: this installation does not need it.
     """
     try:
         policies, bindings = [list((await gateway.list(kind)).each()) for kind in _KINDS]

@@ -42,7 +42,7 @@ class WatchSpec(Generic[V]):
         label: the label that an object must have, with any value.
         fields: a field selector, as in a URL.
         brief, urgent: see `Reflector`. The first user decides.
-        perishable: whether its users distrust the cache after any long failure. They are told of its end.
+        perishable: whether any long failure makes the cache unreliable. Its recovery then calls `on_state`.
         read: returns what the cache keeps of an object.
         tokens: returns the index keys of an object, such as its provider id.
     """

@@ -51,7 +51,7 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> CapiContext:
     cluster = value_of(obs.cluster)
     paused_by = _paused_by(machine, seen, cluster)
     node = our_node(obs, meta, capi)
-    joined = joined_node(obs, meta, capi, paused=paused_by is not None)
+    joined = joined_node(obs, meta, node, seen, paused=paused_by is not None)
     request = reclaims.request_on(value_of(joined))
     awaited = request if request is not None and reclaims.is_awaited(machine) else None
     stale = awaited if awaited is not None and reclaims.is_stale(awaited, machine, seen) else None

@@ -112,16 +112,16 @@ def _is_another(obs: Observation, node: NodeView) -> bool:
 
 
 def joined_node(
-    obs: Observation, machine: Metadata, capi: Known[CapiMachineView], *, paused: bool
+    obs: Observation, machine: Metadata, node: Known[NodeView], capi: CapiMachineView | None, *, paused: bool
 ) -> Known[NodeView]:
-    """Return `our_node`, or a Node that names this machine and that Cluster API cannot find yet.
+    """Return `node`, or a Node that names this machine and that Cluster API cannot find yet.
 
     Until then, the machine is not Active. But the Node may have pods, and a reclaim request.
     """
-    node, seen, ours = our_node(obs, machine, capi), value_of(obs.node), value_of(capi)
+    seen = value_of(obs.node)
     if seen is None or _is_another(obs, seen):
         return node
-    if paused and ours is not None and not ours.provider_id and seen in obs.unclaimed_nodes:
+    if paused and capi is not None and not capi.provider_id and seen in obs.unclaimed_nodes:
         # Cluster API records no provider id during a pause, and the owner must not wait for its end.
         return obs.node
     joining = isinstance(node, Unknown) and not seen.provider_id

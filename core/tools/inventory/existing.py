@@ -128,7 +128,7 @@ def _require_not_awaited(
 
 
 def _differs(manifest: Manifest, stored: Manifest) -> str:
-    """Return why an apply of the manifest would not leave the stored object as it is; empty if it would."""
+    """Return what `kubectl apply` would change in the stored object; empty if nothing."""
     if stored["metadata"].get("deletionTimestamp"):
         return f"{_label(stored)} is being deleted; run this command again when it is gone"
     new, old = _spec(manifest), _spec(stored)
