@@ -10,6 +10,7 @@ import attrs
 import click
 
 from fivespot.adapters.node.detector import Choice, open_detector
+from fivespot.adapters.node.power import power_supplies
 from fivespot.adapters.node.service import installed_unit
 from fivespot.adapters.options import is_given
 from fivespot.agent.client import NodeClient
@@ -18,10 +19,12 @@ from fivespot.agent.match import survey
 from fivespot.agent.options import Options, shared_options
 from fivespot.agent.settings import load_armed
 from fivespot.core.agent.config import AgentConfig
+from fivespot.core.agent.duties import UNLOCK
 from fivespot.core.agent.installation import kept_options
 from fivespot.core.agent.match import Hit
 from fivespot.core.agent.node import NodeState, identity_problem, request_patch
 from fivespot.core.agent.node_list import SOURCE
+from fivespot.core.agent.power import is_on_battery
 from fivespot.core.agent.units import follows_node, options_in
 from fivespot.core.errors import FivespotError
 from fivespot.core.text import counted
@@ -51,6 +54,7 @@ def command(options: Options) -> None:
         ("detector", _detector(options, usable)),
         ("logind", _logind(usable)),
         ("node", _node(options)),
+        ("sleep lock", _sleep_lock(options)),
     )
     failed = False
     for name, lines in tests:
@@ -89,9 +93,8 @@ def _config(options: Options) -> AgentConfig:
 def _configuration(options: Options, config: AgentConfig | FivespotError) -> Iterator[str]:
     if isinstance(config, FivespotError):
         raise config
-    unlock = ("an unlock or a login",) if config.on_unlock else ()
     source = SOURCE if options.from_node else options.config
-    yield f"{source} looks for {', '.join((*config.looks_for, *unlock))}"
+    yield f"{source} looks for {', '.join(config.causes)}"
 
 
 def _processes(options: Options, config: AgentConfig) -> Iterator[str]:
@@ -132,12 +135,23 @@ def _detector(options: Options, config: AgentConfig) -> Iterator[str]:
 
 
 def _logind(config: AgentConfig) -> Iterator[str]:
-    if not config.on_unlock:
+    if UNLOCK not in config.triggers:
         return
     from fivespot.adapters.node.logind import sessions  # noqa: PLC0415 - saves memory in `run`
 
     desktops = [session for session in sessions() if session.is_desktop]
     yield f"{counted(len(desktops), 'desktop session')}, {sum(it.locked for it in desktops)} locked"
+
+
+def _sleep_lock(options: Options) -> Iterator[str]:
+    node = _read_node(options)
+    if node is None or node.closed or node.awake_until is None:
+        return
+    from fivespot.adapters.node.logind import block_sleep  # noqa: PLC0415 - saves memory in `run`
+
+    block_sleep("5-Spot", "5spot-agent check").close()
+    battery = "; the host runs on battery, so it may sleep now" * is_on_battery(power_supplies())
+    yield f"logind grants it{battery}"
 
 
 def _node(options: Options) -> Iterator[str]:

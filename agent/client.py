@@ -16,6 +16,7 @@ from fivespot.adapters.kube.client.errors import ApiRequest, Unavailable, error_
 from fivespot.agent.access import Access, NoAccess, find_access
 from fivespot.agent.connecting import first_connection
 from fivespot.core.agent.heartbeat import heartbeat_patch
+from fivespot.core.agent.keeping import keep_patch
 from fivespot.core.agent.node import NodeState, node_state, request_patch
 
 T = TypeVar("T")
@@ -143,10 +144,14 @@ class NodeClient(ApiClient):
         """Write the request, and return the Node with it. Raise Conflict if the Node has changed."""
         return self.patch(request_patch(node.uid, reason, at, node.resource_version))
 
+    def keep(self, node: NodeState, until: datetime, now: datetime) -> NodeState:
+        """Write the end of `request --until`, and return the Node. Raise Conflict if it has changed."""
+        return self.patch(keep_patch(node, until, now))
+
     def renew_heartbeat(self, node: NodeState, digest: str, at: datetime) -> NodeState:
         """Write the heartbeat, and return the Node with it. Raise Conflict if another loan may have begun."""
         # A plain Node keeps its uid, and a late heartbeat would open it without a new scan.
-        version = node.resource_version if node.lent_since else ""
+        version = node.resource_version if node.is_plain else ""
         return self.patch(heartbeat_patch(node.uid, digest, at, version))
 
     def patch(self, patch: Mapping[str, Any], *, dry_run: bool = False) -> NodeState:
@@ -183,7 +188,8 @@ def _host_name() -> str:
 
 def _node(response: HTTPResponse) -> NodeState:
     date = parsedate_tz(response.headers.get("Date"))
-    return node_state(json.load(response), datetime.fromtimestamp(mktime_tz(date), UTC) if date else None)
+    server_time = datetime.fromtimestamp(mktime_tz(date), UTC) if date else None
+    return node_state(json.load(response), server_time, datetime.now(UTC))
 
 
 class _Connection(HTTPConnection):

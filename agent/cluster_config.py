@@ -18,6 +18,7 @@ from fivespot.agent.client import ApiClient
 from fivespot.agent.status import Status
 from fivespot.core.agent.config import InvalidConfig, parse
 from fivespot.core.agent.config_map import text_in
+from fivespot.core.agent.duties import AGENT_FIELDS
 from fivespot.core.names import AGENT_CONFIG_KEY, AGENT_CONFIG_PREFIX, OWNER_FIRST_KEY, SYSTEM_NAMESPACE
 
 _WATCH: Final = 60
@@ -86,7 +87,7 @@ def _problem(text: bytes) -> str:
     if not text:
         return (
             f" has no key {AGENT_CONFIG_KEY}, or does not exist; "
-            "the controller writes it for machines with killIfCommands or reclaim.onUnlock"
+            f"the controller writes it for machines with {AGENT_FIELDS}"
         )
     try:
         parse(text)

@@ -1,7 +1,7 @@
 """`5spot-agent install` and `uninstall`: the agent as a systemd service of a host."""
 
 import os
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, Final
@@ -19,6 +19,7 @@ from fivespot.agent.pack import IS_STATIC, own_file
 from fivespot.agent.settings import UnusableConfig, parse_armed, read
 from fivespot.core.agent.commands import Destination, config_from, installed_file, origins
 from fivespot.core.agent.config import AgentConfig, parse
+from fivespot.core.agent.duties import TRIGGERS, Trigger
 from fivespot.core.agent.installation import (
     PASSED_ON,
     Given,
@@ -46,6 +47,13 @@ _host_root = setting(
 _SERVICE_OPTIONS: Final = [it for it in run.command.params if it.opts[0].removeprefix("--") in PASSED_ON]
 
 
+def _trigger_options(command: Callable[..., None]) -> Callable[..., None]:
+    for it in TRIGGERS:
+        text = f"{it.event.capitalize()} takes the machine back, as with reclaim.{it.field}."
+        command = click.option(it.option, is_flag=True, help=f"{text} Writes {service.CONFIG}.")(command)
+    return command
+
+
 @click.command("install", params=[*_SERVICE_OPTIONS])
 @_host_root
 @config_option
@@ -57,11 +65,7 @@ _SERVICE_OPTIONS: Final = [it for it in run.command.params if it.opts[0].removep
     help="A program that takes the machine back, as in killIfCommands; may be repeated. "
     f"Writes {service.CONFIG}.",
 )
-@click.option(
-    "--on-unlock",
-    is_flag=True,
-    help=f"An unlock or a login takes the machine back, as with reclaim.onUnlock. Writes {service.CONFIG}.",
-)
+@_trigger_options
 @click.option(
     "--kubeconfig",
     type=click.Path(readable=False),
@@ -93,7 +97,6 @@ def install_command(
     node_name: str | None,
     *,
     programs: Sequence[str],
-    on_unlock: bool,
     from_cluster: bool,
     owner_first: bool | None,
     while_labelled: bool,
@@ -115,8 +118,9 @@ def install_command(
     """
     if passed_on["detector"] == "pyroute2":
         raise click.UsageError("--detector is pyroute2, which the installed agent lacks; write netlink")
+    triggers = tuple([it for it in TRIGGERS if passed_on.pop(it.key)])
     flags = _service_options(passed_on)
-    written = _file_for(programs, on_unlock=on_unlock, from_cluster=from_cluster)
+    written = _file_for(programs, triggers, from_cluster=from_cluster)
     if kubeconfig and not Path(kubeconfig).is_absolute():
         raise click.UsageError(f"--kubeconfig is {kubeconfig}; write the whole path on the host, from /")
     if from_cluster:
@@ -224,11 +228,11 @@ def uninstall_command(host_root: str) -> None:
         )
 
 
-def _file_for(programs: Sequence[str], *, on_unlock: bool, from_cluster: bool) -> bytes:
-    """Return the configuration that --program and --on-unlock describe; empty without them."""
-    if not (programs or on_unlock):
+def _file_for(programs: Sequence[str], triggers: tuple[Trigger, ...], *, from_cluster: bool) -> bytes:
+    """Return the configuration that --program and the options of triggers describe; empty without them."""
+    if not (programs or triggers):
         return b""
-    flag = "--program" if programs else "--on-unlock"
+    flag = "--program" if programs else triggers[0].option
     if from_cluster or is_given("config"):
         other = "--from-cluster" if from_cluster else "--config"
         raise click.UsageError(f"{flag} and {other} both say what the agent looks for; give only one")
@@ -236,7 +240,7 @@ def _file_for(programs: Sequence[str], *, on_unlock: bool, from_cluster: bool) -
     for each in entries:
         if each.destination is Destination.NOWHERE:
             raise click.UsageError(f"--program {each.entry!r} {each.reason}")
-    text = installed_file(config_from(entries, AgentConfig(on_unlock=on_unlock)))
+    text = installed_file(config_from(entries, AgentConfig(triggers=triggers)))
     try:
         parse_armed(text, flag)
     except UnusableConfig as error:

@@ -10,6 +10,7 @@ from fivespot.adapters.options import is_given
 from fivespot.agent.settings import NothingToMatch, UnusableConfig, load_armed
 from fivespot.agent.status import Status
 from fivespot.core.agent.config import AgentConfig, InvalidConfig
+from fivespot.core.agent.config_map import with_known_keys
 from fivespot.core.agent.node_list import NO_LIST, SOURCE, listed_in
 from fivespot.core.agent.units import follows_node
 from fivespot.core.names import AGENT_CONFIG
@@ -59,7 +60,8 @@ class NodeList:
 
     def take(self, text: str) -> bool:
         """Take the annotation of a Node that was just read, or "" without one. Return whether it is new."""
-        if text == self._text:
+        # The copy has to be usable as a list of its own, as after a rollback.
+        if (text := with_known_keys(text)) == self._text:
             return False
         self._text = text
         try:

@@ -1,32 +1,21 @@
-"""`5spot-agent status` and `request`, and the running agent's answers. Only that agent has credentials."""
+"""`5spot-agent status` and `request`. They ask the running agent: only it has credentials."""
 
-import atexit
-import functools
 import json
+import math
 import sys
+from datetime import UTC, datetime
 from pathlib import Path
-from threading import Thread
-from typing import Final
 
-import attrs
 import click
 
 from fivespot.adapters.node import local_socket
-from fivespot.adapters.node.local_socket import Caller
 from fivespot.adapters.node.procfs import Procfs
 from fivespot.adapters.options import setting
+from fivespot.agent.answers import CANCEL, KEEP, REQUEST, STATUS
 from fivespot.agent.options import proc_root_option
-from fivespot.agent.reporter import Reporter
-from fivespot.agent.status import Status
-from fivespot.agent.watcher import Watcher
-from fivespot.core.agent.owner import LAST_RESORT, Loan, refusal, request_lines, status_lines
-
-_STATUS: Final = b"status"
-_REQUEST: Final = b"request"
-_PATIENCE: Final = 3.0
-"""Seconds for which an answer waits for the API server."""
-_HANGS: Final = 10.0
-"""Seconds without a step of the watcher after which `status` says that it hangs."""
+from fivespot.core.agent.keeping import why_not_until
+from fivespot.core.agent.owner import LAST_RESORT
+from fivespot.core.errors import InvalidSpec
 
 socket_option = setting(
     "--socket",
@@ -42,68 +31,53 @@ socket_option = setting(
 @socket_option
 @proc_root_option
 def status_command(socket: Path, proc_root: str) -> None:
-    """Say whether this machine is lent, and what gives it back.
+    """Say whether this machine is lent, why, and what gives it back.
 
     Every user may ask. The exit status is 1 if no agent answers.
     """
-    _ask(socket, _STATUS, Procfs(proc_root))
+    _ask(socket, STATUS, Procfs(proc_root))
 
 
 @click.command("request")
+@click.option(
+    "--until",
+    metavar="TIME",
+    help="Also keep the machine until this local time, such as 08:00, monday or 3h; at most a week. "
+    "Only for a machine that stays in its cluster.",
+)
+@click.option("--cancel", is_flag=True, help="Take back an earlier --until.")
 @socket_option
 @proc_root_option
-def request_command(socket: Path, proc_root: str) -> None:
-    """Ask for this machine back now.
+def request_command(until: str | None, socket: Path, proc_root: str, *, cancel: bool) -> None:
+    """Ask for this machine back now, or keep it for a while.
 
-    This needs root, or the group that `request_group` in the configuration names (by default fivespot). The
-    exit status is 0 if the cluster has the request, or the machine is not lent.
+    This is for the user who is logged in at the machine's screen, for root, and for the group that
+    `request_group` in the configuration names (by default fivespot).
+
+    The exit status is 0 if the cluster has the request. Without --until, it is also 0 if the machine is
+    not lent.
     """
-    _ask(socket, _REQUEST, Procfs(proc_root))
+    if until is not None and cancel:
+        raise click.UsageError("--cancel takes back what --until asks for; give only one")
+    question = CANCEL if cancel else REQUEST if until is None else b"%s %d" % (KEEP, _seconds_of(until))
+    _ask(socket, question, Procfs(proc_root))
 
 
-def answer_owner(path: Path, reporter: Reporter, watcher: Watcher, procfs: Procfs, status: Status) -> None:
-    """Answer both commands in a thread. Without its socket, as in a pod, the agent still does all else."""
+def _seconds_of(text: str) -> int:
+    """Return the Unix seconds of --until. The running agent may have another time zone than its caller."""
+    from fivespot.core.typed_time import parse_time  # noqa: PLC0415 - saves memory in `run`
+
+    now = datetime.now(UTC)
     try:
-        server = local_socket.listen(path)
-    except OSError as error:
-        status.log("info", f"`status` and `request` are not available: {path}: {error.strerror or error}")
-        return
-    atexit.register(path.unlink, missing_ok=True)
-    # The socket shows that no other agent uses this file.
-    reporter.keep_in(path.with_suffix(".waiting"))
-    answer = functools.partial(_answer, reporter, watcher, procfs)
-    Thread(target=local_socket.serve, args=(server, answer), name="owner", daemon=True).start()
-
-
-def _answer(reporter: Reporter, watcher: Watcher, procfs: Procfs, question: bytes, caller: Caller) -> bytes:
-    if question == _STATUS:
-        loan = _loan(reporter, procfs)
-        hangs, problem = watcher.stalled_for > _HANGS, watcher.unlocks.problem
-        no_logind = "logind has not answered yet" if problem is None else problem
-        said = status_lines(
-            loan, watcher.config, hangs=hangs, no_logind=no_logind, source=watcher.source.name
-        )
-        ok, lines = True, list(said)
-    elif question == _REQUEST:
-        ok, lines = _request(reporter, procfs, caller, watcher.config.request_group)
-    else:
-        ok, lines = False, ["The running agent does not know this command."]
-    return json.dumps([ok, lines]).encode()
-
-
-def _request(reporter: Reporter, procfs: Procfs, caller: Caller, group: str) -> tuple[bool, list[str]]:
-    facts = Procfs().read(caller.pid)
-    if refused := refusal(facts, is_root=caller.uid == 0, is_member=caller.is_in(group), group=group):
-        return False, [refused]
-    reporter.submit(f"owner-request: uid {caller.uid}")
-    loan = _loan(reporter, procfs)
-    return loan.is_settled, request_lines(loan)
-
-
-def _loan(reporter: Reporter, procfs: Procfs) -> Loan:
-    """Return the loan's state. Pods can lack a Node: a failed reset, a wrong --node-name or --kubeconfig."""
-    loan = reporter.loan(_PATIENCE)
-    return attrs.evolve(loan, runs_kubernetes=loan.node is None and bool(procfs.kubernetes_process()))
+        until = parse_time(text).resolve_on_host(now)
+        problem = why_not_until(until, now)
+    except InvalidSpec as error:
+        problem = error.remedy
+    except ImportError:
+        problem = "this agent knows no names of time zones; write the local time"
+    if problem:
+        raise click.UsageError(f"--until is {text!r}: {problem}")
+    return math.floor(until.timestamp())
 
 
 def _ask(path: Path, question: bytes, procfs: Procfs) -> None:
@@ -115,5 +89,5 @@ def _ask(path: Path, question: bytes, procfs: Procfs) -> None:
             lines += ["It is probably lent: Kubernetes runs on it.", LAST_RESORT]
         else:
             lines += ["It is probably not lent: Kubernetes was not found among its programs."]
-    click.echo("\n".join(lines), err=not ok and question == _REQUEST)
+    click.echo("\n".join(lines), err=not ok and question != STATUS)
     sys.exit(0 if ok else 1)

@@ -7,7 +7,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 from random import Random
 from threading import Condition, Event
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, Protocol
 
 from fivespot.adapters.kube.client.backoff import URGENT, Backoff
 from fivespot.adapters.kube.client.errors import ApiError, Conflict, NotFound
@@ -15,11 +15,15 @@ from fivespot.adapters.node.host import host_identity
 from fivespot.adapters.node.waiting import WaitingFile
 from fivespot.adapters.node.weights import in_force
 from fivespot.agent.access import NoAccess, NotJoined
+from fivespot.agent.keeping import Keeper
+from fivespot.agent.presence import uptime as host_uptime
 from fivespot.agent.status import Status
 from fivespot.core.agent.delivery import Match, awaits_kubelet, was_lent
 from fivespot.core.agent.heartbeat import RENEW_AFTER, marked, marked_digest_in
+from fivespot.core.agent.keeping import KEEP_REASON
 from fivespot.core.agent.node import HostIdentity, NodeState, identity_problem
 from fivespot.core.agent.owner import Loan
+from fivespot.core.agent.presence import AWAY
 
 if TYPE_CHECKING:
     from fivespot.core.ports import ReclaimRequester
@@ -33,11 +37,19 @@ _CLOSED_PAUSE: Final = 1.0
 """The same on a closed Node, whose owner works all day. Only a read shows that no loan has begun."""
 _SCAN_COUNTS: Final = 30.0
 """Seconds for which a scan shows that the watcher works. A read in /proc can hang."""
+_SOON, _EXPECTED = 0.5, 5.0
+"""Seconds between two reads after the answer that the owner is away, and for how long: a loan may begin."""
 _PART: Final = "node"
 
 
-def _uptime() -> float:
-    return time.clock_gettime(time.CLOCK_BOOTTIME)
+class NodeDuty(Protocol):
+    """A part of the agent that the Node turns on, and whose state the heartbeat reports."""
+
+    def see(self, node: NodeState | None) -> None:
+        """Take the Node of this host after a read; None if there is none."""
+
+    def words(self) -> tuple[str, ...] | None:
+        """Return the words for a heartbeat; None if the heartbeat has to wait for them."""
 
 
 class Reporter:
@@ -52,6 +64,8 @@ class Reporter:
         status: gets problems, and the number of requests.
         uptime: returns the seconds since the boot.
         listed: takes the list on the Node of this host after each read, and returns whether it is a new one.
+        duties: see the Node after each read.
+        keeper: has a waiting `request --until`.
     """
 
     def __init__(
@@ -59,14 +73,21 @@ class Reporter:
         client: "ReclaimRequester",
         host: HostIdentity | None,
         status: Status,
-        uptime: Callable[[], float] = _uptime,
+        uptime: Callable[[], float] = host_uptime,
         listed: Callable[[str], bool] = lambda _: False,
+        *,
+        duties: Sequence[NodeDuty] = (),
+        keeper: Keeper | None = None,
     ) -> None:
         self._client = client
         self._host = host
         self._status = status
         self._uptime = uptime
         self._listed = listed
+        self._duties = duties
+        self.keeper = keeper or Keeper(None, status)
+        self._last_words: tuple[str, ...] | None = ()
+        self._loan_expected_until = 0.0
         self._loan_id: str | None = None
         self._node: NodeState | None = None
         self._armed = False
@@ -140,6 +161,12 @@ class Reporter:
         if self._due_heartbeat():
             self._wake.set()
 
+    def ticked(self) -> None:
+        """Renew the heartbeat soon if a duty has something new to say."""
+        before, self._last_words = self._last_words, self._words()
+        if before != self._last_words and self._due_heartbeat():
+            self._wake.set()
+
     def loan(self, seconds: float) -> Loan:
         """Return the state of the loan. Wait at most `seconds` for a new read of the Node."""
         asked_at = self._uptime()
@@ -148,10 +175,12 @@ class Reporter:
             read = self._changed.wait_for(lambda: self._looked_at >= asked_at, seconds)
             return Loan(
                 name=self._client.name,
+                at=datetime.now(UTC),
                 node=self._node,
                 problem=self._problem or ("" if read else "the cluster does not answer"),
                 match=self._shown,
                 undelivered=bool(self._waiting),
+                waiting_until=self.keeper.waiting,
                 absence=self._absence if self._node is None else "",
             )
 
@@ -163,12 +192,13 @@ class Reporter:
         failures, random = 0, Random()  # noqa: S311 - for the jitter of retries
         while True:
             matched, requests = bool(self._waiting), self._status.requests
-            failures = 0 if self.look() or not self._waiting else failures + 1
+            failures = 0 if self.look() or not (self._waiting or self.keeper.waiting) else failures + 1
             if matched and requests == self._status.requests:
                 time.sleep(_CLOSED_PAUSE if self._node is not None and self._node.closed else _PAUSE)
             if not self._waiting:
                 when_idle()
-            self._wake.wait(_RETRY.delay(failures, random) if failures else _REFRESH)
+            usual = _SOON if self._uptime() < self._loan_expected_until else _REFRESH
+            self._wake.wait(_RETRY.delay(failures, random) if failures else usual)
             self._wake.clear()
 
     def look(self) -> bool:
@@ -197,12 +227,14 @@ class Reporter:
 
     def _look(self, matches: Sequence[Match]) -> bool:
         node = None
-        if self._node is not None and not self._problem:
+        if self._node is not None and not self._problem and self.keeper.waiting is None:
             # The Node was read a few seconds ago. If it has not changed since, one request is enough.
             with suppress(Conflict):
                 node = self._deliver(matches, self._node)
         if node is None:
             node = self._client.read()
+            if not self._identity_problem(node):
+                node = self.keeper.deliver(self._client, node) or node
             node = self._deliver(matches, node) or node
         self._remember(node)
         if self._online_since is None:
@@ -218,6 +250,9 @@ class Reporter:
             Conflict: the Node has changed since it was read.
         """
         match = next((match for match in matches if was_lent(match, node, self._uptime())), None)
+        if match is None and not node.closed and node.is_kept(now := datetime.now(UTC)):
+            # An older controller does not know the annotation.
+            match = Match(reason=KEEP_REASON, at=now, uptime=self._uptime(), uid=node.loan_id)
         if match is None or node.requested or self._identity_problem(node):
             return None
         self._sent = match
@@ -230,6 +265,8 @@ class Reporter:
         armed = not (self._problem or node.requested or node.closed)
         newly = armed and (new_list or not self._armed or self._loan_id != node.loan_id)
         self._node, self._loan_id, self._armed, self.labelled = node, node.loan_id, armed, node.labelled
+        for duty in self._duties:
+            duty.see(None if self._problem else node)
         if newly:
             # The lock keeps `scanned` from recording a scan that began before this loan.
             with self._changed:
@@ -246,29 +283,34 @@ class Reporter:
     def _forget_node(self, why: str, level: str) -> None:
         self._absence = why
         self._node, self._loan_id, self._armed, self._problem = None, "", False, ""
+        self.keeper.deliver(self._client, None)
+        for duty in self._duties:
+            duty.see(None)
         self._status.problem(_PART, why, level=level)
 
     def _identity_problem(self, node: NodeState) -> str:
         return "" if self._host is None else identity_problem(self._client.name, self._host, node.identity)
 
+    def _words(self) -> tuple[str, ...] | None:
+        said = [duty.words() for duty in self._duties]
+        return None if None in said else tuple(word for words in said for word in words or ())
+
     def _due_heartbeat(self) -> str:
         """Return the digest to write now, or "". A match goes first: a heartbeat lets pods onto the Node."""
-        node, scan, now = self._node, self._scan, self._uptime()
-        if (
-            node is None
-            or scan is None
-            or not (self._armed and node.labelled)
-            or self._problem
-            or self._waiting
-        ):
+        node, scan, now, words = self._node, self._scan, self._uptime(), self._words()
+        if node is None or scan is None or words is None or not node.labelled:
             return ""
-        digest, scanned_at = scan
+        asked = node.closed and node.is_asked(datetime.now(UTC))
+        if not (self._armed or asked) or self._problem or self._waiting or self.keeper.waiting:
+            return ""
+        digest, scanned_at = marked(scan[0], *words), scan[1]
         due = now >= self._renew_at or marked_digest_in(node.heartbeat) != digest
         return digest if due and now - scanned_at < _SCAN_COUNTS else ""
 
     def _renew_heartbeat(self) -> None:
         if self._node is None or not (digest := self._due_heartbeat()):
             return
+        news = self._node.closed and AWAY in digest.split() and AWAY not in self._node.heartbeat.split()
         try:
             self._remember(self._client.renew_heartbeat(self._node, digest, datetime.now(UTC)))
         except Conflict:
@@ -279,4 +321,5 @@ class Reporter:
             self._status.problem("heartbeat", f"the heartbeat was not written: {error}", level="warning")
         else:
             self._renew_at = self._uptime() + RENEW_AFTER
+            self._loan_expected_until = self._uptime() + _EXPECTED if news else 0.0
             self._status.problem("heartbeat", "")

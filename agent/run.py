@@ -16,15 +16,20 @@ from fivespot.adapters.node.files import read_file, replace_file
 from fivespot.adapters.node.service import own_unit
 from fivespot.adapters.node.systemd import notify_ready
 from fivespot.adapters.options import setting
+from fivespot.agent.answers import Answers
 from fivespot.agent.cluster_config import configurations
+from fivespot.agent.keeping import Keeper
 from fivespot.agent.lists import FileList, NodeList
 from fivespot.agent.options import Options, shared_options, while_labelled
-from fivespot.agent.owner_commands import answer_owner, socket_option
+from fivespot.agent.owner_commands import socket_option
+from fivespot.agent.presence import OwnerPresence
 from fivespot.agent.removal import end_when_removed
 from fivespot.agent.reporter import Reporter
 from fivespot.agent.settings import UnusableConfig, load_armed
+from fivespot.agent.sleep_lock import SleepLock
 from fivespot.agent.status import Status
 from fivespot.agent.watcher import Watcher
+from fivespot.core.agent.keeping import WAITING_NAME
 from fivespot.core.agent.node_list import COPY_PATH, FLAG
 from fivespot.core.agent.units import REMOVED, is_old_by_hand
 
@@ -74,7 +79,8 @@ _HUNG: Final = 30
     type=click.Path(dir_okay=False, readable=False, path_type=Path),
     default=COPY_PATH,
     metavar="FILE",
-    help=f"File in which {FLAG} keeps the last list, for a start without a network.",
+    help=f"File in which {FLAG} keeps the last list, for a start without a network. "
+    "A waiting `request --until` is kept beside it.",
 )
 @click.option(
     "--while-exists",
@@ -114,16 +120,15 @@ def command(
     signal.signal(signal.SIGUSR1, lambda *_: sys.exit(REMOVED))
     status = Status(as_json=log_format == "json" or (log_format == "auto" and not sys.stderr.isatty()))
     if from_cluster:
-        config, changes = Path(options.config), configurations(options.access, options.node, status)
-        try:
-            # After a restart during an outage, the last copy is all there is.
-            load_armed(options.config)
-        except UnusableConfig:
-            replace_file(config, next(changes))
-        Thread(target=_follow, args=(changes, config), name="configuration", daemon=True).start()
+        _copy_from_cluster(options, status)
     source = NodeList(list_copy, status) if options.from_node else FileList(options.config)
     listed = source.take if isinstance(source, NodeList) else lambda _: False
-    reporter = None if dry_run else Reporter(options.client(), options.host(), status, listed=listed)
+    presence, sleep_lock, reporter = OwnerPresence(), SleepLock(status), None
+    if not dry_run:
+        duties, keeper = (presence, sleep_lock), Keeper(list_copy.with_name(WAITING_NAME), status)
+        reporter = Reporter(
+            options.client(), options.host(), status, listed=listed, duties=duties, keeper=keeper
+        )
     watcher = Watcher(
         source,
         options.procfs,
@@ -132,6 +137,8 @@ def command(
         submit=reporter.submit if reporter else lambda *_: True,
         scanned=reporter.scanned if reporter and not once else lambda _: None,
         newly_armed=reporter.newly_armed if reporter else Event(),
+        presence=presence,
+        ticked=reporter.ticked if reporter else lambda: None,
     )
     if once:
         if reporter:
@@ -143,7 +150,7 @@ def command(
     if metrics_port:
         status.serve(bind_address, metrics_port)
     if reporter:
-        answer_owner(socket, reporter, watcher, options.procfs, status)
+        Answers(reporter, watcher, sleep_lock, options.procfs).serve(socket, status)
         watchdog = functools.partial(_end_if_hung, watcher, status)
         Thread(target=reporter.run, args=(watchdog,), name="reporter", daemon=True).start()
     notify_ready()
@@ -155,6 +162,17 @@ def command(
         file, labelled = Path(while_exists) if while_exists else None, reporter if while_labelled else None
         Thread(target=end_when_removed, args=(file, labelled, status), name="removal", daemon=True).start()
     watcher.run()
+
+
+def _copy_from_cluster(options: Options, status: Status) -> None:
+    """Keep the file of --config up to date, in a thread. Without a usable file, wait for the first copy."""
+    config, changes = Path(options.config), configurations(options.access, options.node, status)
+    try:
+        # After a restart during an outage, the last copy is all there is.
+        load_armed(options.config)
+    except UnusableConfig:
+        replace_file(config, next(changes))
+    Thread(target=_follow, args=(changes, config), name="configuration", daemon=True).start()
 
 
 def _follow(changes: Iterator[bytes], config: Path) -> None:

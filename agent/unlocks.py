@@ -3,16 +3,21 @@
 import time
 from collections.abc import Callable
 from threading import Thread
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from fivespot.agent.status import Status
+from fivespot.core.agent.presence import Sign
+from fivespot.core.agent.sessions import UNLOCKED
+
+if TYPE_CHECKING:
+    from fivespot.adapters.node.logind import Follower
 
 _RETRY: Final = 1.0
 """Seconds between two tries to reach the bus."""
 
 
 class Unlocks:
-    """The part of the agent that `on_unlock` turns on.
+    """The part of the agent that notices the trigger `UNLOCK`.
 
     Args:
         submit: takes the reason and executable of a match.
@@ -23,6 +28,7 @@ class Unlocks:
         self._submit = submit
         self._status = status
         self._thread: Thread | None = None
+        self._follower: Follower | None = None
         self._wanted = False
         self._problem: str | None = None
 
@@ -30,6 +36,18 @@ class Unlocks:
     def problem(self) -> str | None:
         """Why no unlock would be noticed; empty if it would. None while this is off, or starts."""
         return self._problem if self._wanted else None
+
+    @property
+    def sign(self) -> Sign | None:
+        """Why the owner does not count as away now; None if each desktop is locked, or if this is off."""
+        if not self._wanted:
+            return None
+        return self._follower.sign if self._follower is not None and self._problem == "" else Sign.UNKNOWN
+
+    @property
+    def lasting_reason(self) -> str:
+        """The reason of a request while the owner is there, for a machine with `awayFor`; else empty."""
+        return "" if self.sign in {None, Sign.UNKNOWN} else UNLOCKED
 
     def turn(self, *, on: bool) -> None:
         """Turn the requests on or off. Once started, the thread keeps following the sessions."""
@@ -43,7 +61,7 @@ class Unlocks:
     def _run(self) -> None:
         from fivespot.adapters.node.logind import Follower, LogindUnavailable  # noqa: PLC0415 - saves memory
 
-        follower = Follower(self._returned, self._set_problem)
+        follower = self._follower = Follower(self._returned, self._set_problem)
         while True:
             try:
                 follower.follow()

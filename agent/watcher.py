@@ -11,12 +11,15 @@ import attrs
 from fivespot.adapters.node.detector import Choice, Detector, open_detector
 from fivespot.adapters.node.procfs import Procfs
 from fivespot.agent.lists import FileList, NodeList
+from fivespot.agent.presence import OwnerPresence
 from fivespot.agent.settings import NothingToMatch, UnusableConfig
 from fivespot.agent.status import Status
 from fivespot.agent.unlocks import Unlocks
 from fivespot.core.agent.config import AgentConfig
-from fivespot.core.agent.heartbeat import list_digest, with_logind
+from fivespot.core.agent.duties import UNLOCK, Trigger
+from fivespot.core.agent.heartbeat import list_digest, marked
 from fivespot.core.agent.match import Hit, Matcher, reason
+from fivespot.core.agent.presence import Sign
 from fivespot.core.agent.proc_events import EventsLost
 from fivespot.core.text import one_line
 
@@ -26,6 +29,8 @@ _SCAN: Final = 15.0
 """Seconds between two scans of all processes. They find programs that change their name after the start."""
 _RETRY: Final = 300.0
 """Seconds between two tries to use the kernel's events instead of polling."""
+_SOURCES: Final = {UNLOCK: Unlocks}
+"""The class that notices each trigger."""
 
 
 @attrs.define(eq=False, repr=False, slots=False)
@@ -40,6 +45,8 @@ class Watcher:
         submit: takes a match's reason and executable. If it returns False, the next scan submits it again.
         scanned: takes the digest of the list after each scan of all processes.
         newly_armed: when it is set, the programs that already run have to be submitted again.
+        presence: gets each match, and the signs of the owner once a second.
+        ticked: is called after that.
 
     Raises:
         UnusableConfig: a file cannot be used, or matches nothing. A Node may get its list later.
@@ -53,6 +60,8 @@ class Watcher:
     _submit: Callable[[str, str], bool]
     _scanned: Callable[[str], None]
     _newly_armed: Event
+    presence: OwnerPresence
+    _ticked: Callable[[], None]
 
     def __attrs_post_init__(self) -> None:
         self._itself = self._procfs.itself()
@@ -62,14 +71,17 @@ class Watcher:
         """The pids that the current scan still has to match."""
         self._found: set[tuple[int, int]] = set()
         """The processes that matched since the scan began."""
+        self._running: set[tuple[int, int]] = set()
+        """The processes that match, and have not ended."""
+        self._hidden = ""
         self._stamp = self.source.stamp()
         self._config = AgentConfig()
         self._config = self.source.load() if isinstance(self.source, FileList) else self._load()
         self._matcher = Matcher(self._config)
         self._detector = self._open()
-        self.unlocks = Unlocks(self._submit, self._status)
-        self._logind: bool | None = None
-        """Whether logind was reached at the last tick; None if it was not tried."""
+        self.sources = {trigger: source(self._report, self._status) for trigger, source in _SOURCES.items()}
+        self._working: dict[Trigger, bool] = {}
+        """Whether each trigger's source worked at the last tick. One that is off, or starts, is missing."""
         self._next_tick = self._next_scan = 0.0
         self._stepped_at = time.monotonic()
 
@@ -104,19 +116,26 @@ class Watcher:
         self._next_scan = time.monotonic() + _SCAN
         self._unread = self._procfs.pids()
         self._found = set()
-        self._status.problem("processes", self._procfs.hidden_problem())
+        self._hidden = self._procfs.hidden_problem()
+        self._status.problem("processes", self._hidden)
+        # With `awayFor`, a state counts like a program that runs: its beginning may have been missed.
+        for source in self.sources.values():
+            if self.presence.is_asked and (why := source.lasting_reason):
+                self._report(why, "")
 
     def _scan_next(self) -> None:
         self._examine(self._unread.pop(), announced=False)
         if not self._unread:
             # Forget processes that have ended.
             self._reported &= self._found
-            # A heartbeat that says nothing about logind would look like that of an older agent.
-            connecting = self._config.on_unlock and self._logind is None
+            self._running &= self._found
+            # A heartbeat that says nothing about a trigger would look like that of an older agent.
+            connecting = any(it not in self._working for it in self._config.triggers)
             # A heartbeat for the previous list would open a plain Node.
             outdated = self.source.stamp() != self._stamp
             if not (connecting or outdated or self._procfs.hidden_problem()):
-                self._scanned(with_logind(list_digest(self._config), reached=self._logind))
+                words = (it.word_for(works=self._working[it]) for it in self._config.triggers)
+                self._scanned(marked(list_digest(self._config), *words))
 
     def _step(self) -> None:
         """Compare the next program that starts with the configuration, and then one process of a full scan.
@@ -146,16 +165,35 @@ class Watcher:
         if self._choice is Choice.AUTO and self._detector.name is Choice.POLL and now >= self._next_try:
             self._replace_detector()
         self._reload()
-        self.unlocks.turn(on=self._config.on_unlock)
-        problem = self.unlocks.problem
-        before, self._logind = self._logind, None if problem is None else not problem
+        for trigger, source in self.sources.items():
+            source.turn(on=trigger in self._config.triggers)
+        problems = {trigger: source.problem for trigger, source in self.sources.items()}
+        before, self._working = (
+            self._working,
+            {it: not why for it, why in problems.items() if why is not None},
+        )
         if self._newly_armed.is_set():
             self._newly_armed.clear()
             self._reported.clear()
             self._begin_scan()
-        elif now >= self._next_scan or self._logind != before:
+        elif now >= self._next_scan or self._working != before:
             # The end of a scan renews the heartbeat.
             self._begin_scan()
+        self._check_presence()
+        self._ticked()
+
+    def _check_presence(self) -> None:
+        # One process that runs is enough, and a browser has dozens.
+        while self._running and not self._procfs.runs(*(first := next(iter(self._running)))):
+            self._running.remove(first)
+        signs = [source.sign for source in self.sources.values()]
+        signs += [Sign.PROGRAM] if self._running else []
+        signs += [Sign.UNKNOWN] if self._hidden or not self._config.armed else []
+        self.presence.checked([sign for sign in signs if sign is not None])
+
+    def _report(self, why: str, executable: str) -> bool:
+        self.presence.interrupt()
+        return self._submit(why, executable)
 
     def _examine(self, pid: int, *, announced: bool) -> None:
         """Match one process, and report it if it is new.
@@ -168,7 +206,8 @@ class Watcher:
         facts, hit = examined[0], examined[1]
         at, process = datetime.now(UTC), (facts.pid, facts.started)
         self._found.add(process)
-        if process in self._reported or not self._submit(reason(hit), hit.executable):
+        self._running.add(process)
+        if process in self._reported or not self._report(reason(hit), hit.executable):
             return
         self._reported.add(process)
         self._status.matches += 1
@@ -197,6 +236,7 @@ class Watcher:
         self._status.log("info", f"read {self.source.name}")
         interval = self._config.poll_interval
         self._config, self._matcher = config, Matcher(config)
+        self.presence.interrupt()
         # A new detector would lose the events that wait in the present one.
         if self._detector.name is Choice.POLL and config.poll_interval != interval:
             self._replace_detector()

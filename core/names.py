@@ -67,6 +67,17 @@ CLAIMED_BY: Final = f"{MACHINE_GROUP}/claimed-by"
 """An annotation with `namespace/name` of the machine that opens and closes the Node."""
 LENT_SINCE: Final = f"{MACHINE_GROUP}/lent-since"
 """An annotation from just before the Node opens until it is closed and drained."""
+AWAY_FOR: Final = f"{MACHINE_GROUP}/away-for"
+"""An annotation with `spec.reclaim.awayFor`."""
+WANTED_UNTIL: Final = f"{MACHINE_GROUP}/wanted-until"
+"""An annotation with an instant, or NO_END. Until then, the agent reports whether the owner is away."""
+NO_END: Final = "no-end"
+KEPT_UNTIL: Final = f"{MACHINE_GROUP}/kept-until"
+"""The annotation of `5spot-agent request --until`, with an instant."""
+
+# On a lent Node of a machine with `spec.reclaim.keepAwake`
+AWAKE_UNTIL: Final = f"{MACHINE_GROUP}/awake-until"
+"""A label with Unix seconds."""
 
 # Annotations on a schedule that was generated from a calendar
 CALENDAR: Final = f"{MACHINE_GROUP}/calendar"

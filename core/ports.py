@@ -144,5 +144,8 @@ class ReclaimRequester(Protocol):
     def request_reclaim(self, node: NodeState, reason: str, at: datetime) -> NodeState:
         """Write the request, and return the Node with it. This fails if the Node is no longer `node`."""
 
+    def keep(self, node: NodeState, until: datetime, now: datetime) -> NodeState:
+        """Write the end of `request --until`, and return the Node with it. This fails like a request."""
+
     def renew_heartbeat(self, node: NodeState, digest: str, at: datetime) -> NodeState:
         """Write the heartbeat for the list with this digest, and return the Node with it."""

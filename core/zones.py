@@ -11,8 +11,6 @@ import re
 from collections.abc import Mapping
 from zoneinfo import ZoneInfo
 
-import tzdata  # type: ignore[import-untyped]
-
 from fivespot.core.errors import InvalidSpec
 
 MAX_NAME_LENGTH = 64
@@ -42,6 +40,8 @@ _ABBREVIATION = re.compile(r"[A-Z]{2,5}", re.ASCII)
 
 def _file(name: str) -> bytes:
     """Return a file of the package. Importing `importlib.resources` would delay each command by 40 ms."""
+    import tzdata  # type: ignore[import-untyped]  # noqa: PLC0415 - the agent's archive lacks it
+
     content: bytes = tzdata.__loader__.get_data(f"{tzdata.__path__[0]}/{name}")
     return content
 

@@ -16,6 +16,7 @@ from fivespot.adapters.node.service import CONFIG, FILES, OWNER_FIRST_UNIT, PROG
 from fivespot.adapters.node.systemd import systemctl
 from fivespot.adapters.node.weights import STATE
 from fivespot.core.agent import units
+from fivespot.core.agent.keeping import WAITING_NAME
 from fivespot.core.agent.node_list import COPY_PATH
 from fivespot.core.errors import FivespotError
 
@@ -211,9 +212,12 @@ def _switch_back(files: FileSet, outdated: Sequence[Path], before: Mapping[Path,
 def _tidy(*, follows: bool, owner_first: bool) -> None:
     """Delete what earlier installations have left, and the present one does not use."""
     if not follows:
-        # The folder may have other files, which stay.
         with contextlib.suppress(OSError):
             remove_file(_LAST_LIST)
+    if not UNIT.exists():
+        with contextlib.suppress(OSError):
+            remove_file(_LAST_LIST.with_name(WAITING_NAME))
+            # The folder may have other files, which stay.
             _LAST_LIST.parent.rmdir()
     if not owner_first and STATE.exists():
         systemctl("reset-failed", OWNER_FIRST_UNIT.name, may_fail=True)

@@ -136,6 +136,11 @@ class Procfs:
                 return NamedProcess(pid, stat.comm)
         return None
 
+    def runs(self, pid: int, started: int) -> bool:
+        """Return whether the process with this pid and start has not ended. This reads no command line."""
+        stat = self._stat(pid)
+        return stat is not None and stat.started == started and not stat.is_dead
+
     def cmdline(self, pid: int) -> bytes | None:
         """Return the start of a command line, to see whether it changes; None if the process has ended."""
         return self._file(f"{pid}/cmdline")

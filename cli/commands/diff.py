@@ -29,11 +29,11 @@ from fivespot.core.text import listed
 from fivespot.core.tools.doctor.checks import warning
 from fivespot.core.tools.fleet import DEFAULT_NAMESPACE, Document, Fleet
 from fivespot.core.tools.selection import Selection
-from fivespot.core.tools.typed_time import TypedTime
 from fivespot.core.tools.views.applying import applied, applied_pauses, in_namespace, namespaces_of
 from fivespot.core.tools.views.difference import Difference, compare, edited_specs, shared_hosts
 from fivespot.core.tools.views.first_drain import new_nodes, with_first_drains
 from fivespot.core.tools.views.obstacles import Obstacles
+from fivespot.core.typed_time import TypedTime
 
 if TYPE_CHECKING:
     from fivespot.adapters.kube.client.apply_preview import ApplyFlags, Preview

@@ -32,9 +32,9 @@ from fivespot.core.text import counted, listed, one_line
 from fivespot.core.tools.explanation import Explanation, explain
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.selection import Selection, UnknownMachine, one_called
-from fivespot.core.tools.typed_time import TypedTime
 from fivespot.core.tools.views.attention import holdups
 from fivespot.core.tools.views.obstacles import Obstacles
+from fivespot.core.typed_time import TypedTime
 from fivespot.core.zones import zone
 
 if TYPE_CHECKING:
@@ -215,6 +215,8 @@ def _next(explained: Explanation, instant: str | None) -> str:
             return "when spec.enabled is set to true"
         case Decider.CLUSTER_DELETING:
             return "nothing: its Cluster is being deleted"
+        case Decider.OWNER:
+            return f"{provider} decides again {instant}" if instant else "when the owner has been away"
         case Decider.OVERRIDE:
             removed = f"when the annotation {OVERRIDE} is removed"
             return f"{provider} decides again {instant}" if instant else removed

@@ -15,7 +15,7 @@ from fivespot.core.errors import plain
 from fivespot.core.text import counted
 from fivespot.core.tools.linting import Finding, Level, lint
 from fivespot.core.tools.selection import Selection
-from fivespot.core.tools.typed_time import TypedTime
+from fivespot.core.typed_time import TypedTime
 
 if TYPE_CHECKING:
     from fivespot.core.api.allowed import AllowedGroups

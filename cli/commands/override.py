@@ -36,7 +36,7 @@ from fivespot.core.names import OVERRIDE_FIELD_MANAGER
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.machine_changes import current_override, override_patch, shortens_off
 from fivespot.core.tools.selection import Selection
-from fivespot.core.tools.typed_time import TypedTime
+from fivespot.core.typed_time import TypedTime
 
 if TYPE_CHECKING:
     from fivespot.adapters.kube.client.gateway import Gateway

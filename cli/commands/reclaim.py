@@ -30,6 +30,7 @@ from fivespot.core.api.common import condition
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reclaim import messages
 from fivespot.core.decision.reclaim.manual import ReclaimedMachine, reclaimed, release_command
+from fivespot.core.decision.reclaim.owner_hold import reason_by_hand
 from fivespot.core.errors import FivespotError
 from fivespot.core.instant import format_instant
 from fivespot.core.names import RECLAIM_FIELD_MANAGER, RECLAIM_RELEASE
@@ -147,7 +148,7 @@ async def _request(
         return MachineResult(key, "unchanged", f"{shown} {out}")
     name, uid = node_for_request(machine)
     if not dry_run:
-        patch = request_patch(uid, reason, present())
+        patch = request_patch(uid, reason_by_hand(machine.intent, reason), present())
         try:
             await child.merge_patch(NODES, None, name, patch, field_manager=RECLAIM_FIELD_MANAGER)
         except (NotFound, Invalid) as error:

@@ -10,7 +10,7 @@ import click
 from fivespot.cli.fleets import load_documents, path_arguments, require_sound
 from fivespot.cli.options.groups import group_options
 from fivespot.cli.options.instants import TIME, instant_of, present
-from fivespot.core.tools.typed_time import TypedTime
+from fivespot.core.typed_time import TypedTime
 
 if TYPE_CHECKING:
     from fivespot.core.api.allowed import AllowedGroups

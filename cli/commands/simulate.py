@@ -28,7 +28,7 @@ from fivespot.core.tools.simulation.delays import Delays
 from fivespot.core.tools.simulation.run import simulate
 from fivespot.core.tools.simulation.script.reading import read_script
 from fivespot.core.tools.simulation.unknown_answers import unknown_answers
-from fivespot.core.tools.typed_time import TypedTime
+from fivespot.core.typed_time import TypedTime
 
 if TYPE_CHECKING:
     from fivespot.core.api.allowed import AllowedGroups

@@ -7,10 +7,10 @@ from typing import TYPE_CHECKING, Final, TypeVar
 import click
 
 from fivespot.cli.output import clock
+from fivespot.core import typed_time
 from fivespot.core.errors import InvalidSpec, shown
 from fivespot.core.instant import format_instant
-from fivespot.core.tools import typed_time
-from fivespot.core.tools.typed_time import TypedTime
+from fivespot.core.typed_time import TypedTime
 from fivespot.core.zones import DEFAULT, zone
 
 if TYPE_CHECKING:
@@ -22,7 +22,7 @@ _SANDBOX_TIME: Final = "fivespot.sandbox_time"
 
 
 class Typed(click.ParamType[T]):
-    """A value that a function of `core/tools/typed_time.py` reads."""
+    """A value that a function of `core/typed_time.py` reads."""
 
     def __init__(self, name: str, parse: Callable[[str], T]) -> None:
         self.name, self._parse = name, parse

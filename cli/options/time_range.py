@@ -10,7 +10,7 @@ from fivespot.cli.options.instants import TIME, instant_of
 from fivespot.core.instant import format_instant
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.simulation.run import MAX_LENGTH
-from fivespot.core.tools.typed_time import TypedTime
+from fivespot.core.typed_time import TypedTime
 
 
 def range_options(start_help: str, end_help: str) -> Callable[[F], F]:

@@ -7,7 +7,7 @@ from datetime import timedelta
 
 import attrs
 
-from fivespot.core.agent.config import ON_UNLOCK, AgentConfig
+from fivespot.core.agent.config import AgentConfig
 from fivespot.core.agent.patterns import ARGV_PREFIX, Pattern, read_entry, why_no_name
 from fivespot.core.agent.toml_lines import quoted
 
@@ -76,8 +76,7 @@ def render(config: AgentConfig, entries: Sequence[EntryPattern] = ()) -> str:
     out.append(f"ignore_case = {'true' if config.ignore_case else 'false'}")
     if config.request_group != AgentConfig().request_group:
         out.append(f"request_group = {quoted(config.request_group)}")
-    if config.on_unlock:
-        out.append(ON_UNLOCK)
+    out += [f"{it.key} = true" for it in config.triggers]
     return "\n".join(out) + "\n"
 
 

@@ -9,14 +9,12 @@ from typing import Any, Final
 
 import attrs
 
+from fivespot.core.agent.duties import TRIGGERS, Trigger, events_of
 from fivespot.core.agent.patterns import Pattern, read_entry
 from fivespot.core.agent.toml_lines import Place, lines
 from fivespot.core.errors import InvalidSpec
 
 DEFAULT_PATH: Final = "/etc/5spot/reclaim.toml"
-
-ON_UNLOCK: Final = "on_unlock = true"
-"""The last line of a generated file, if the machine has `spec.reclaim.onUnlock`."""
 
 MAX_PATTERNS: Final = 100
 MAX_BYTES: Final = 2**20
@@ -68,7 +66,7 @@ class AgentConfig:
         scope: which processes count.
         ignore_case: whether `Java` and `java` are the same, for all patterns.
         request_group: name or number of the group that may run `5spot-agent request`.
-        on_unlock: whether an unlock or a login at a desktop session requests the machine back.
+        triggers: the events that request the machine back, too.
     """
 
     match_commands: tuple[str, ...] = ()
@@ -78,7 +76,7 @@ class AgentConfig:
     scope: Scope = Scope.HOST
     ignore_case: bool = False
     request_group: str = "fivespot"
-    on_unlock: bool = False
+    triggers: tuple[Trigger, ...] = ()
 
     @property
     def patterns(self) -> tuple[Pattern, ...]:
@@ -101,9 +99,14 @@ class AgentConfig:
         return tuple(dict.fromkeys(it.text for it in self.programs if it.exception))
 
     @property
+    def causes(self) -> tuple[str, ...]:
+        """All that requests the machine back, in words."""
+        return (*self.looks_for, *events_of(self.triggers))
+
+    @property
     def armed(self) -> bool:
-        """Whether anything requests the machine back: a pattern, or an unlock."""
-        return bool(self.looks_for) or self.on_unlock
+        """Whether anything requests the machine back."""
+        return bool(self.causes)
 
 
 def parse(data: bytes) -> AgentConfig:
@@ -121,7 +124,7 @@ def parse(data: bytes) -> AgentConfig:
         scope=file.scope("scope"),
         ignore_case=file.flag("ignore_case"),
         request_group=file.group("request_group"),
-        on_unlock=file.flag("on_unlock"),
+        triggers=tuple(it for it in TRIGGERS if file.flag(it.key)),
     )
 
 
@@ -162,8 +165,8 @@ class _File:
 
     def refuse_unknown_keys(self) -> None:
         for key, value in self.document.items():
-            if key not in _KEYS:
-                raise self.refused(key, value, f"there is no such key; there are {', '.join(_KEYS)}")
+            if key not in KEYS:
+                raise self.refused(key, value, f"there is no such key; there are {', '.join(KEYS)}")
 
     def patterns(self, key: str) -> tuple[Pattern, ...]:
         found = self.document.get(key, [])
@@ -220,4 +223,4 @@ _LISTS: Final[Mapping[str, Callable[[str], Pattern]]] = {
     "match_argv_substrings": lambda text: Pattern(text, in_command_line=True),
     "programs": read_entry,
 }
-_KEYS = (*_LISTS, "poll_interval_ms", "scope", "ignore_case", "request_group", "on_unlock")
+KEYS = (*_LISTS, "poll_interval_ms", "scope", "ignore_case", "request_group", *(it.key for it in TRIGGERS))

@@ -1,29 +1,51 @@
-"""The keys of an agent's ConfigMap.
+"""The configuration that the controller writes, in a form that the agents of all releases accept.
 
-Agents of 3cd6df6 refuse a file with the key `programs`, and would then watch for nothing. So such a file has
-a key of its own, and `reclaim.toml` has a wider list that every agent reads (ADR/0049).
+An agent refuses a file with a key that it does not know, and then watches for nothing. So each key after the
+first release is written as a comment, which an agent reads if it knows the key (ADR/0057).
 
-Agents up to 16b439c refuse `on_unlock`, too. In the ConfigMap, that line is a comment (ADR/0057).
+`programs` is no such key, because it replaces entries of the other lists. A file with it has its own key in
+the ConfigMap, and `reclaim.toml` has a wider list that every agent reads (ADR/0049).
 """
 
 import functools
+import re
 from collections.abc import Mapping
 from typing import Any, Final
 
 import attrs
 
 from fivespot.core.agent.commands import render
-from fivespot.core.agent.config import ON_UNLOCK, AgentConfig, InvalidConfig, parse
+from fivespot.core.agent.config import KEYS, AgentConfig, InvalidConfig, parse
 from fivespot.core.names import AGENT_CONFIG_KEY
 
 FULL_KEY: Final = "reclaim-v2.toml"
-_PLAIN: Final = f"\n{ON_UNLOCK}\n"
-_COMMENTED: Final = f"\n# For agents that know this key: {ON_UNLOCK}\n"
+_PLAIN_KEYS: Final = (
+    "match_commands",
+    "match_argv_substrings",
+    "programs",
+    "poll_interval_ms",
+    "scope",
+    "ignore_case",
+)
+"""Never add to these."""
+_COMMENT: Final = "# For agents that know this key: "
+_LATER_KEY: Final = re.compile(rf"^(?!(?:{'|'.join(_PLAIN_KEYS)}) = )(?=\w+ = )", re.MULTILINE)
+_KNOWN_KEY: Final = re.compile(rf"^{_COMMENT}(?=(?:{'|'.join(KEYS)}) = )", re.MULTILINE)
+
+
+def for_older_agents(text: str) -> str:
+    """Return a generated configuration with each later key as a comment. Its value has to fit on its line."""
+    return _LATER_KEY.sub(_COMMENT, text)
+
+
+def with_known_keys(text: str) -> str:
+    """Return the reverse of `for_older_agents`. The keys of later releases stay comments."""
+    return _KNOWN_KEY.sub("", text)
 
 
 def data_for(text: str) -> dict[str, str]:
     """Return the `data` of the ConfigMap for the text of a configuration."""
-    text = text.replace(_PLAIN, _COMMENTED)
+    text = for_older_agents(text)
     config = _parsed(text)
     if config is None or not config.programs:
         return {AGENT_CONFIG_KEY: text}
@@ -41,7 +63,7 @@ def text_in(data: Mapping[str, Any]) -> str:
     if not isinstance(common, str):
         return ""
     agrees = isinstance(full, str) and (config := _parsed(full)) and widened(config) == _parsed(common)
-    return str(full if agrees else common).replace(_COMMENTED, _PLAIN)
+    return with_known_keys(str(full if agrees else common))
 
 
 def widened(config: AgentConfig) -> AgentConfig:

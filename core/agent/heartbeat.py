@@ -1,5 +1,6 @@
 """A node agent's heartbeat: an annotation of its Node with a digest of its list, and the time of its host.
 
+Between the two, words confirm its duties (`duties.py`).
 The time only makes each value a new one. No program compares it with another clock (ADR/0048).
 """
 
@@ -16,7 +17,6 @@ from fivespot.core.names import AGENT_HEARTBEAT
 RENEW_AFTER: Final = 120.0
 """Seconds between two heartbeats."""
 _OWNER_FIRST: Final = "owner-first"
-_LOGIND: Final = {True: "logind", False: "no-logind"}
 
 
 def list_digest(config: AgentConfig) -> str:
@@ -44,26 +44,19 @@ def digest_in(value: str) -> str:
     return value.partition(" ")[0]
 
 
-def marked(digest: str, *, owner_first: bool) -> str:
-    """Return the digest for a heartbeat, and a word after it if the owner has precedence over pods."""
-    return f"{digest} {_OWNER_FIRST}" if owner_first else digest
-
-
-def with_logind(digest: str, *, reached: bool | None) -> str:
-    """Return the digest, and a word after it on whether the agent reaches logind; None: it does not try."""
-    return digest if reached is None else f"{digest} {_LOGIND[reached]}"
-
-
-def has_logind(value: str) -> bool | None:
-    """Return what a value of the annotation says about logind, as in `with_logind`."""
-    return next((reached for reached, word in _LOGIND.items() if word in value.split()), None)
+def marked(digest: str, *words: str, owner_first: bool = False) -> str:
+    """Return a heartbeat without its time. `owner_first`: the owner has precedence over the pods."""
+    return " ".join((digest, *words, *[_OWNER_FIRST] * owner_first))
 
 
 @functools.lru_cache(maxsize=256)
-def confirmation(text: str, *, owner_first: bool) -> str:
-    """Return the marked digest of a healthy agent with this `reclaim.toml`, or raise InvalidConfig."""
+def confirmation(text: str, *words: str, owner_first: bool) -> str:
+    """Return the marked digest of a healthy agent with this `reclaim.toml`, or raise InvalidConfig.
+
+    `words` are those for the duties that its Node asks for.
+    """
     config = parse(text.encode())
-    return marked(with_logind(list_digest(config), reached=config.on_unlock or None), owner_first=owner_first)
+    return marked(list_digest(config), *(it.word for it in config.triggers), *words, owner_first=owner_first)
 
 
 def marked_digest_in(value: str) -> str:

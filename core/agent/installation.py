@@ -153,8 +153,7 @@ def losses(old: Installation, new: Installation) -> Iterator[str]:
             yield "the agent no longer follows its ScheduledMachine, because it has its own list"
         yield from _list_losses(old.config, new.config)
     elif old.text is not None and (config := old.config).armed:
-        unlock = ("an unlock or a login",) if config.on_unlock else ()
-        named = ", ".join((*config.looks_for, *unlock))
+        named = ", ".join(config.causes)
         yield f"the list of its ScheduledMachine replaces {DEFAULT_PATH}, which named {named}"
     if dropped := {name: value for name, value in old.options.items() if name not in new.options}:
         yield f"the service no longer has {' '.join(option_words(dropped))}"
@@ -167,8 +166,9 @@ def _list_losses(old: AgentConfig, new: AgentConfig) -> Iterator[str]:
         yield f"the agent no longer looks for {gone}"
     if old.armed and (added := _beyond(new, old, exception=True)):
         yield f"the agent has new exceptions, which never take the machine back: {added}"
-    if old.on_unlock and not new.on_unlock:
-        yield "an unlock or a login no longer takes the machine back; to keep that, add --on-unlock"
+    for it in old.triggers:
+        if it not in new.triggers:
+            yield f"{it.event} no longer takes the machine back; to keep that, add {it.option}"
     if old.scope is Scope.ALL and new.scope is not Scope.ALL:
         yield 'programs in pods no longer take the machine back; to keep that, write scope = "all"'
     if new.poll_interval > old.poll_interval:

@@ -13,6 +13,7 @@ import attrs
 
 from fivespot.core.agent.command_line import WORD_BYTE, TextSearch, command_line
 from fivespot.core.agent.config import AgentConfig, Scope
+from fivespot.core.agent.duties import PROGRAM_REASON
 from fivespot.core.agent.patterns import Pattern
 from fivespot.core.agent.process import Exclusion, Itself, ProcessFacts, excluded_by_nature, is_agent
 from fivespot.core.agent.programs import (
@@ -78,7 +79,7 @@ NOBODY = Itself()
 
 def reason(hit: Hit) -> str:
     """Return the reason that a reclaim request carries."""
-    return f"process-match: {hit.pattern}"
+    return f"{PROGRAM_REASON}: {hit.pattern}"
 
 
 class Matcher:

@@ -1,23 +1,35 @@
 """What the agent reads from its Node, and the request that it writes there."""
 
 from collections.abc import Iterable, Mapping
-from datetime import datetime
-from typing import Any
+from datetime import UTC, datetime, timedelta
+from typing import Any, Final
 
 import attrs
 
-from fivespot.core.instant import format_instant, parse_instant
+from fivespot.core.api.duration import Duration
+from fivespot.core.errors import InvalidSpec
+from fivespot.core.instant import format_instant, from_seconds, instant_or_none, later, parse_instant
 from fivespot.core.names import (
     AGENT_CONFIG,
     AGENT_HEARTBEAT,
     AGENT_LABEL,
     AGENT_LABEL_VALUE,
+    AWAKE_UNTIL,
+    AWAY_FOR,
     CLOSED_TAINT,
+    KEPT_UNTIL,
     LENT_SINCE,
+    NO_END,
+    RECLAIM_HOLD,
     RECLAIM_REASON,
     RECLAIM_REQUESTED,
     RECLAIM_REQUESTED_AT,
+    WANTED_UNTIL,
 )
+
+_SAME_TIME: Final = timedelta(seconds=5)
+"""The API server's time has whole seconds, and its answer takes time. A smaller difference may be none."""
+_NEVER: Final = datetime.max.replace(tzinfo=UTC)
 
 
 @attrs.frozen(kw_only=True)
@@ -53,6 +65,11 @@ class NodeState:
         closed: whether it stays registered, and is not lent now.
         lent_since: the value of the annotation; empty unless the Node stays registered, and is lent.
         lent_for: whole seconds from `lent_since` to the API server's time; None if unknown.
+        requested_at: the time in the request.
+        held: whether a hold keeps it closed.
+        away_for: `spec.reclaim.awayFor` of its machine.
+        skew: how far the API server's clock is ahead of the host's.
+        wanted_until, kept_until, awake_until: the instants in these marks, by the host's clock.
     """
 
     uid: str
@@ -68,6 +85,26 @@ class NodeState:
     lent_since: str = ""
     lent_for: float | None = None
     config: str = ""
+    requested_at: datetime | None = None
+    held: bool = False
+    away_for: Duration | None = None
+    skew: timedelta = timedelta()
+    wanted_until: datetime | None = None
+    kept_until: datetime | None = None
+    awake_until: datetime | None = None
+
+    @property
+    def is_plain(self) -> bool:
+        """Whether it stays registered between two loans."""
+        return self.closed or bool(self.lent_since)
+
+    def is_asked(self, now: datetime) -> bool:
+        """Whether the controller wants to know if the owner is away."""
+        return self.away_for is not None and self.wanted_until is not None and now < self.wanted_until
+
+    def is_kept(self, now: datetime) -> bool:
+        """Whether the owner's `request --until` applies."""
+        return self.kept_until is not None and now < self.kept_until
 
     @property
     def loan_id(self) -> str:
@@ -85,8 +122,30 @@ def is_closed(taints: Iterable[tuple[str, str]], annotations: Mapping[str, str])
     return LENT_SINCE not in annotations and (CLOSED_TAINT, "NoSchedule") in taints
 
 
-def node_state(node: Mapping[str, Any], server_time: datetime | None = None) -> NodeState:
-    """Read a Node object of the API server."""
+def wanted_until(annotations: Mapping[str, str]) -> datetime | None:
+    """Return until when the agent of a Node reports whether the owner is away; None if it is not asked."""
+    value = annotations.get(WANTED_UNTIL)
+    return _NEVER if value == NO_END else instant_or_none(value)
+
+
+def awake_until(labels: Mapping[str, str]) -> datetime | None:
+    """Return until when the agent of a Node holds the sleep lock; None without a usable label."""
+    try:
+        return from_seconds(int(labels[AWAKE_UNTIL])) if AWAKE_UNTIL in labels else None
+    except (ValueError, OverflowError):
+        return None
+
+
+def node_state(
+    node: Mapping[str, Any], server_time: datetime | None = None, host_time: datetime | None = None
+) -> NodeState:
+    """Read a Node object of the API server, which has answered at these times."""
+    skew = server_time - host_time if server_time and host_time else timedelta()
+    skew = skew if abs(skew) > _SAME_TIME else timedelta()
+
+    def on_host(at: datetime | None) -> datetime | None:
+        return later(at, -skew) if at is not None else None
+
     metadata = node["metadata"]
     annotations, created = metadata.get("annotations") or {}, metadata.get("creationTimestamp")
     info = node.get("status", {}).get("nodeInfo", {})
@@ -104,12 +163,26 @@ def node_state(node: Mapping[str, Any], server_time: datetime | None = None) -> 
         closed=is_closed(taints, annotations),
         lent_since=annotations.get(LENT_SINCE, ""),
         lent_for=_seconds_since(annotations.get(LENT_SINCE, ""), server_time),
+        requested_at=instant_or_none(annotations.get(RECLAIM_REQUESTED_AT)),
+        held=RECLAIM_HOLD in annotations,
+        away_for=_duration(annotations.get(AWAY_FOR)),
+        skew=skew,
+        wanted_until=on_host(wanted_until(annotations)),
+        kept_until=on_host(instant_or_none(annotations.get(KEPT_UNTIL))),
+        awake_until=on_host(awake_until(metadata.get("labels") or {})),
         identity=HostIdentity(
             machine_id=info.get("machineID", ""),
             system_uuid=info.get("systemUUID", ""),
             boot_id=info.get("bootID", ""),
         ),
     )
+
+
+def _duration(text: str | None) -> Duration | None:
+    try:
+        return Duration.parse(text) if text else None
+    except InvalidSpec:
+        return None
 
 
 def _seconds_since(instant: str, now: datetime | None) -> float | None:

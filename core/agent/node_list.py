@@ -3,6 +3,8 @@
 from typing import Final
 
 from fivespot.core.agent.config import AgentConfig, parse
+from fivespot.core.agent.config_map import with_known_keys
+from fivespot.core.agent.duties import AGENT_FIELDS
 
 COPY_PATH: Final = "/var/lib/5spot/reclaim.toml"
 """The last list. After a boot, the owner may log in before the network is up."""
@@ -10,7 +12,7 @@ FLAG: Final = "--from-node"
 SOURCE: Final = "the ScheduledMachine of this host"
 NO_LIST: Final = (
     "the agent has no list yet: it follows the ScheduledMachine of this host, which has to exist and have "
-    "killIfCommands or reclaim.onUnlock; the controller then writes the list on the Node"
+    f"{AGENT_FIELDS}; the controller then writes the list on the Node"
 )
 
 
@@ -20,10 +22,10 @@ def listed_in(text: str) -> AgentConfig:
     Only what a spec can say counts. Other accounts may be able to write the text, and must not
     choose who may use the socket, or how often a root service reads all processes.
     """
-    found = parse(text.encode(errors="replace"))
+    found = parse(with_known_keys(text).encode(errors="replace"))
     return AgentConfig(
         match_commands=found.match_commands,
         match_argv_substrings=found.match_argv_substrings,
         programs=found.programs,
-        on_unlock=found.on_unlock,
+        triggers=found.triggers,
     )

@@ -1,22 +1,27 @@
-"""What the agent tells the owner of its host, and who may request the machine back by hand."""
+"""What `5spot-agent status` tells the owner of a host."""
 
-from collections.abc import Iterator
-from datetime import tzinfo
+from collections.abc import Collection, Iterator, Mapping
+from datetime import datetime, timedelta, tzinfo
 from typing import Final
 
 import attrs
 
 from fivespot.core.agent.config import AgentConfig
 from fivespot.core.agent.delivery import Match
+from fivespot.core.agent.duties import Trigger
 from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.node_list import SOURCE
-from fivespot.core.agent.process import ProcessFacts
+from fivespot.core.agent.power import Sleep
+from fivespot.core.agent.presence import Sign, needed_absence
 from fivespot.core.agent.units import PROGRAM
-from fivespot.core.text import one_line
+from fivespot.core.text import counted, one_line
 
 LAST_RESORT: Final = (
     'If you cannot wait, call your IT department, or see "If nobody answers" in docs/owners.md of 5-Spot.'
 )
+HOW_TO_KEEP: Final = "To keep it for a while: 5spot-agent request --until 08:00"
+_ANSWER: Final = timedelta(seconds=15)
+"""A request that is older should have had an answer."""
 
 
 @attrs.frozen(kw_only=True)
@@ -25,26 +30,40 @@ class Loan:
 
     Attributes:
         name: of the Node.
+        at: the present, by the host's clock.
         node: as it was last read; None if there was none.
         problem: why `node` may be wrong now; empty if it was just read.
         match: the cause of the request, else the last match.
         undelivered: whether a match has yet to reach the Node.
+        waiting_until: the end of a `request --until` that has yet to reach the Node.
         absence: why the agent has found no Node; empty if it has one, or does not know.
         runs_kubernetes: whether a kubelet or a pod runs although the agent has no Node.
+        signs, away: why the owner counts as there, and for how many seconds the owner has been away.
+        sleep: the state of the sleep lock.
     """
 
     name: str
+    at: datetime
     node: NodeState | None = None
     problem: str = ""
     match: Match | None = None
     undelivered: bool = False
+    waiting_until: datetime | None = None
     absence: str = ""
     runs_kubernetes: bool = False
+    signs: Collection[Sign] = ()
+    away: float = 0.0
+    sleep: Sleep = Sleep.ALLOWED
 
     @property
     def is_closed(self) -> bool:
         """Whether the Node stays registered, and was not lent at the last read."""
         return self.node is not None and self.node.closed
+
+    @property
+    def is_kept(self) -> bool:
+        """Whether the Node had a `request --until` at the last read that still applies."""
+        return self.node is not None and self.node.is_kept(self.at)
 
     @property
     def is_settled(self) -> bool:
@@ -53,6 +72,12 @@ class Loan:
             self.node is None or self.node.closed or self.node.requested
         )
 
+    @property
+    def overdue_since(self) -> datetime | None:
+        """When the request on the Node was made, if the machine should be back by now."""
+        since = self.node.requested_at if self.node is not None and self.node.requested else None
+        return since if since is not None and self.at - since > _ANSWER else None
+
 
 def status_lines(
     loan: Loan,
@@ -60,68 +85,30 @@ def status_lines(
     zone: tzinfo | None = None,
     *,
     hangs: bool = False,
-    no_logind: str = "",
+    failures: Mapping[Trigger, str] = {},
     source: str = "",
 ) -> Iterator[str]:
     """Yield the lines of `5spot-agent status`. Times are in `zone`, by default that of the host.
 
-    `no_logind` is why the agent would notice no unlock; empty if it would. `source` has given the list.
+    `failures` says why the agent would not notice a trigger. `source` has given the list.
     """
-    yield _lent(loan)
-    if hangs:
-        yield f"The agent hangs, so no program gives it back now. Use `sudo {PROGRAM} request`."
-    elif source == SOURCE and not config.armed:
-        yield f"No program gives it back: the agent has no list yet. It waits for one from {source}."
-    elif config.looks_for or not config.on_unlock:
-        yield (
-            f"These programs {'should ' if loan.runs_kubernetes else ''}give it back: "
-            f"{', '.join(config.looks_for) or 'none'}."
-        )
-    if config.exceptions:
-        yield f"These do not count: {', '.join(config.exceptions)}."
-    if config.on_unlock and no_logind:
-        yield f"Unlocking the screen does not give it back now: {one_line(no_logind)}."
-    elif config.on_unlock:
-        yield (
-            f"Logging in at the desktop {'should give' if loan.runs_kubernetes else 'gives'} it back. "
-            "So does unlocking the screen, if your desktop reports its lock."
-        )
+    yield lent_line(loan)
+    yield from keep_lines(loan, zone)
+    if loan.node is not None and not loan.problem:
+        yield from _why_closed(loan, loan.node) if loan.is_closed else _why_lent(loan, loan.node, zone)
+    yield from _causes(loan, config, hangs=hangs, failures=failures, source=source)
     if loan.match is not None and loan.match.executable:
         yield (
             f"The program that matched: {loan.match.executable}, "
             f"on {loan.match.at.astimezone(zone):%Y-%m-%d at %H:%M:%S}."
         )
-    yield from _request(loan)
+    yield from request_state(loan, zone)
     if source and config.armed:
         yield f"The agent has its list from {source}."
 
 
-def request_lines(loan: Loan) -> list[str]:
-    """Return the lines of `5spot-agent request`."""
-    if loan.problem or loan.runs_kubernetes:
-        return [_lent(loan), *_request(loan)]
-    if loan.node is None or loan.is_closed:
-        return [_lent(loan)]
-    if not loan.node.requested:
-        return list(_request(loan))
-    return [
-        "The cluster has your request. Its work should stop within seconds; check with `5spot-agent status`."
-    ]
-
-
-def refusal(caller: ProcessFacts | None, *, is_root: bool, is_member: bool, group: str) -> str:
-    """Return why a process may not request the machine back, or "". An ending process hides its pod."""
-    if caller is None or caller.cgroup is None or caller.is_dead or caller.in_pod:
-        return "Only a program of the host may request this machine back, not one in a pod."
-    if not (is_root or is_member):
-        return (
-            f"Only root and members of the group {group} may request this machine back. Use sudo, "
-            "or ask your IT department."
-        )
-    return ""
-
-
-def _lent(loan: Loan) -> str:
+def lent_line(loan: Loan) -> str:
+    """Return whether the machine is lent."""
     if loan.runs_kubernetes:
         why = one_line(loan.problem or loan.absence)
         return f"This machine is probably lent: Kubernetes runs on it. The agent cannot check it now: {why}."
@@ -142,16 +129,30 @@ def _lent(loan: Loan) -> str:
     return f"This machine is lent to a cluster, as {loan.name}."
 
 
-def _request(loan: Loan) -> Iterator[str]:
+def keep_lines(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
+    """Yield the state of `request --until`; nothing without one."""
+    if (until := loan.waiting_until) is not None:
+        wish = f"to keep it until {_shown(until, zone)}" if until > loan.at else "to keep it no longer"
+        yield f"Your request {wish} has not reached the cluster. The agent keeps trying."
+    elif loan.is_kept and loan.node is not None and loan.node.kept_until is not None:
+        yield (
+            f"You keep it until {_shown(loan.node.kept_until, zone)}. "
+            "To take that back: 5spot-agent request --cancel"
+        )
+
+
+def request_state(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
+    """Yield how far a request to give the machine back is."""
     if loan.node is not None and loan.node.requested and not loan.is_closed:
         asked = f"The request to give it back ({one_line(loan.node.reason, 100) or 'no reason'})"
+        since = f" It was made on {_shown(at, zone)}." if (at := loan.overdue_since) else ""
         if loan.node.cordoned:
             yield (
                 f"{asked} is under way: the cluster starts no more work here, "
-                "but the machine has not left yet."
+                f"but the machine has not left yet.{since}"
             )
         else:
-            yield f"{asked} is unanswered. An answer should take only seconds."
+            yield f"{asked} is unanswered. An answer should take only seconds.{since}"
         yield LAST_RESORT
     elif loan.undelivered and (loan.problem or not loan.is_closed):
         yield (
@@ -162,5 +163,61 @@ def _request(loan: Loan) -> Iterator[str]:
     elif loan.runs_kubernetes:
         yield "The agent cannot ask for it back now."
         yield LAST_RESORT
-    else:
+    elif not (loan.is_kept or loan.waiting_until):
         yield "No request is waiting."
+
+
+def _why_closed(loan: Loan, node: NodeState) -> Iterator[str]:
+    if loan.is_kept:
+        return
+    if node.away_for is not None and node.is_asked(loan.at):
+        wait = f"The cluster waits until you have been away for {node.away_for.text}"
+        sign = next((it for it in Sign if it in loan.signs), None)
+        if sign is not None:
+            yield f"{wait}: {sign.value}."
+        elif (left := needed_absence(node.away_for.seconds) - loan.away) > 0:
+            yield f"{wait}: that is in {counted(int(-(-left // 60)), 'minute')}."
+        else:
+            yield f"You have been away for {node.away_for.text}, so the cluster may lend it at any moment."
+    elif node.held:
+        yield "It was taken back. It stays yours until that ends by itself, or your IT department ends it."
+    else:
+        away = f", once you have been away for {node.away_for.text}" if node.away_for is not None else ""
+        yield f"The cluster does not ask for it now. It may be lent when its schedule allows that{away}."
+
+
+def _why_lent(loan: Loan, node: NodeState, zone: tzinfo | None) -> Iterator[str]:
+    age = node.lent_for if node.lent_since else node.age
+    since = f" on {_shown(loan.at - timedelta(seconds=age), zone)}" if age and age > 0 else ""
+    yield f"Its schedule, or your IT department, has begun this loan{since}."
+    if loan.sleep.value:
+        yield loan.sleep.value
+
+
+def _causes(
+    loan: Loan, config: AgentConfig, *, hangs: bool, failures: Mapping[Trigger, str], source: str
+) -> Iterator[str]:
+    if hangs:
+        yield f"The agent hangs, so no program gives it back now. Use `sudo {PROGRAM} request`."
+    elif source == SOURCE and not config.armed:
+        yield f"No program gives it back: the agent has no list yet. It waits for one from {source}."
+    elif config.looks_for or not config.triggers:
+        yield (
+            f"These programs {'should ' if loan.runs_kubernetes else ''}give it back: "
+            f"{', '.join(config.looks_for) or 'none'}."
+        )
+    if config.exceptions:
+        yield f"These do not count: {', '.join(config.exceptions)}."
+    for trigger in config.triggers:
+        if failure := failures.get(trigger):
+            yield f"{trigger.for_owner_if_failed}: {one_line(failure)}."
+        else:
+            yield trigger.for_owner.format(gives="should give" if loan.runs_kubernetes else "gives")
+
+
+def _shown(at: datetime, zone: tzinfo | None) -> str:
+    """Return the minute. An instant that comes from another clock may be a second early."""
+    try:
+        return f"{(at + timedelta(seconds=2)).astimezone(zone):%A %Y-%m-%d at %H:%M}"
+    except (OverflowError, ValueError):
+        return f"the year {at.year}"

@@ -2,7 +2,7 @@
 
 import attrs
 
-from fivespot.core.agent.process import ProcessFacts
+from fivespot.core.agent.process import DEAD, ProcessFacts
 
 _PF_EXITING = 0x00000004
 _PF_KTHREAD = 0x00200000
@@ -23,6 +23,11 @@ class Stat:
     is_thread: bool
     started: int
     exiting: bool
+
+    @property
+    def is_dead(self) -> bool:
+        """Whether the process has ended, or is ending."""
+        return self.exiting or self.state in DEAD
 
 
 def parse_stat(text: bytes) -> Stat | None:

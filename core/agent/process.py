@@ -16,7 +16,7 @@ NAME = b"5spot-agent"
 _POD = re.compile(
     rb"(?:[^/\n]*-)?pod(?:[0-9a-f]{8}([-_])[0-9a-f]{4}(?:\1[0-9a-f]{4}){2}\1[0-9a-f]{12}|[0-9a-f]{32})(?:\.slice)?"
 )
-_DEAD = frozenset("ZXx")
+DEAD = frozenset("ZXx")
 _MAY_BE_IN_EXEC = frozenset("RD")
 """The states of a process during an exec: it runs, or waits for the program's file."""
 _RUNC_INIT_COMM = b"runc:["
@@ -61,7 +61,7 @@ class ProcessFacts:
     @property
     def is_dead(self) -> bool:
         """Whether it has ended, or is ending. A zombie still waits for its parent to collect it."""
-        return self.exiting or self.state in _DEAD
+        return self.exiting or self.state in DEAD
 
     @property
     def in_exec(self) -> bool:
@@ -93,7 +93,7 @@ def is_pod_cgroup(text: bytes) -> bool:
 
 def is_of_kubernetes(comm: bytes, state: str, cgroup: bytes) -> bool:
     """Whether a process is a kubelet or belongs to a pod, and has not ended."""
-    return state not in _DEAD and (comm in KUBELET_PROCESSES or is_pod_cgroup(cgroup))
+    return state not in DEAD and (comm in KUBELET_PROCESSES or is_pod_cgroup(cgroup))
 
 
 def has_v1_hierarchy(text: bytes) -> bool:

@@ -30,7 +30,9 @@ RestartSec=5
 KillMode=control-group
 # For the socket of `5spot-agent status` and `request`, and a request that waits during a restart.
 RuntimeDirectory=5spot
-RuntimeDirectoryPreserve=yes{state}
+RuntimeDirectoryPreserve=yes
+# For the last list and a waiting `request --until`, which the agent needs after a boot without a network.
+StateDirectory=5spot
 
 # With --while-labelled, the agent ends with this code when the host has left its cluster, \
 or is to have no agent.
@@ -68,10 +70,6 @@ SystemCallFilter=@system-service
 [Install]
 WantedBy=multi-user.target
 """
-
-_STATE: Final = (
-    "\n# For the last list, which the agent needs after a boot without a network.\nStateDirectory=5spot"
-)
 
 OWNER_FIRST: Final = f"""\
 # Written by `5spot-agent install --owner-first`. `5spot-agent uninstall` removes it.
@@ -142,7 +140,6 @@ def agent_unit(
         kubeconfig=_quoted(f"KUBECONFIG={kubeconfig}"),
         node_name=_quoted(f"NODE_NAME={node_name}"),
         proxy=f"\nEnvironmentFile=-{PROXY_FILE}" if proxy else "",
-        state=_STATE if follows else "",
         options=(f" {FLAG}" if follows else "") + leaving + "".join(f" {_argument(flag)}" for flag in flags),
         removed=REMOVED,
     )

@@ -9,6 +9,7 @@ from typing import Any, Final
 
 import attrs
 
+from fivespot.core.agent.duties import AGENT_FIELDS, TRIGGERS, Trigger
 from fivespot.core.api.allowed import GROUP_PATTERN, VERSION_PATTERN
 from fivespot.core.api.common import (
     KEY_PREFIX_LENGTH,
@@ -229,27 +230,50 @@ class ReclaimPolicy:
         "cluster at once. The host needs logind. Like killIfCommands, this installs the node agent.",
         default=None,
     )
+    away_for: Duration | None = prop(
+        "The Node opens only when the owner has been away for this long: no program of killIfCommands has "
+        "run and, with onUnlock, no desktop was unlocked. That also ends the hold of such a reclaim. "
+        "Less than 10s counts as 10s. Needs spec.node, and killIfCommands or onUnlock.",
+        default=None,
+    )
+    keep_awake: bool | None = prop(
+        "true: the host does not sleep from the beginning of a loan to the end of its drain, unless it runs "
+        "on battery. The host needs logind. Needs killIfCommands or onUnlock.",
+        default=None,
+    )
 
 
-def _needs_agent(field: str) -> Rule:
-    """Return the rule that `field` of spec.reclaim may be true only for a machine that has a node agent."""
+def _needs_agent(field: str, *, is_flag: bool = True) -> Rule:
+    """Return the rule that `field` of spec.reclaim may be set only for a machine that has a node agent."""
 
     def holds(spec: Mapping[str, Any]) -> bool:
         reclaim = spec.get("reclaim") or {}
-        return not reclaim.get(field) or bool(spec.get("killIfCommands") or reclaim.get("onUnlock"))
+        has_agent = spec.get("killIfCommands") or any(reclaim.get(it.field) for it in TRIGGERS)
+        return not reclaim.get(field) or bool(has_agent)
 
+    is_true = f" && self.reclaim.{field}" if is_flag else ""
     return Rule(
         cel=(
-            f"!(has(self.reclaim) && has(self.reclaim.{field}) && self.reclaim.{field}) || "
+            f"!(has(self.reclaim) && has(self.reclaim.{field}){is_true}) || "
             "(has(self.killIfCommands) && size(self.killIfCommands) > 0) || "
-            "(has(self.reclaim.onUnlock) && self.reclaim.onUnlock)"
+            + " || ".join(f"(has(self.reclaim.{it.field}) && self.reclaim.{it.field})" for it in TRIGGERS)
         ),
         holds=holds,
-        states="needs `killIfCommands` or `reclaim.onUnlock`",
+        states="needs " + " or ".join(f"`{name}`" for name in AGENT_FIELDS.split(" or ")),
         remedy=f"{field} needs the node agent; list the owner's programs in spec.killIfCommands, "
-        f"set spec.reclaim.onUnlock, or remove {field}",
+        f"set {' or '.join(it.path for it in TRIGGERS)}, or remove {field}",
         field=f"reclaim.{field}",
     )
+
+
+_AWAY_NEEDS_NODE: Final = Rule(
+    cel="!(has(self.reclaim) && has(self.reclaim.awayFor)) || has(self.node)",
+    holds=lambda spec: (spec.get("reclaim") or {}).get("awayFor") is None or spec.get("node") is not None,
+    states="needs `node`",
+    remedy="with Cluster API, no agent can report between two loans; "
+    "lend the host with spec.node, or use spec.reclaim.rejoin instead of awayFor",
+    field="reclaim.awayFor",
+)
 
 
 def _required_without_node(field: str) -> Rule:
@@ -279,6 +303,9 @@ _TO_CREATE: Final = ("clusterName", "bootstrapSpec", "infrastructureSpec")
 @rules(
     _needs_agent("ownerFirst"),
     _needs_agent("requireAgent"),
+    _needs_agent("keepAwake"),
+    _needs_agent("awayFor", is_flag=False),
+    _AWAY_NEEDS_NODE,
     *map(_required_without_node, _TO_CREATE),
     *map(_refused_with_node, (*_TO_CREATE, "machineTemplate", "version", "failureDomain")),
 )
@@ -388,14 +415,14 @@ class ScheduledMachineSpec:
     kata: KataFile | None = prop("Refused: a field of finos/5-spot.", default=None)
 
     @property
-    def reclaims_on_unlock(self) -> bool:
-        """Whether `reclaim.onUnlock` is true."""
-        return bool(self.reclaim and self.reclaim.on_unlock)
+    def triggers(self) -> tuple[Trigger, ...]:
+        """What requests the machine back beside `killIfCommands`."""
+        return tuple([it for it in TRIGGERS if getattr(self.reclaim, it.key)]) if self.reclaim else ()
 
     @property
     def has_agent(self) -> bool:
         """Whether the host gets a node agent."""
-        return bool(self.kill_if_commands) or self.reclaims_on_unlock
+        return bool(self.kill_if_commands) or bool(self.triggers)
 
     @property
     def accepts_reclaims(self) -> bool:

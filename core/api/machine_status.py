@@ -141,6 +141,10 @@ class Reclaim:
     window_opened_at: datetime | None = prop(
         "For `rejoin: NextWindow`: when the window opened that ends the hold.", default=None
     )
+    owner_done_at: datetime | None = prop(
+        "For `awayFor` and `5spot-agent request --until`: when the owner no longer needed the host.",
+        default=None,
+    )
     stale_cleared_for: str | None = prop(
         "The uid of the CAPI Machine for which an outdated request was removed.", default=None
     )
@@ -191,6 +195,7 @@ class Decider(Enum):
     PROVIDER = "Provider"
     HELD = "Held"
     NEVER_RESOLVED = "NeverResolved"
+    OWNER = "Owner"
 
 
 @attrs.frozen(kw_only=True)

@@ -89,10 +89,10 @@ CHILD_CLUSTER_REACHABLE: Final = _type("ChildClusterReachable",
     "whether the child cluster can be reached; between two windows, only if it cannot")
 AGENT_PROJECTED: Final = _type("AgentProjected",
     "whether the node agent's list is on the Node and in its ConfigMap, and the Node has its label; "
-    "only with `killIfCommands` or `reclaim.onUnlock`")
+    "only for a machine with a node agent")
 AGENT_READY: Final = _type("AgentReady",
-    "whether a node agent on the host watches for the present `killIfCommands` and `reclaim.onUnlock`; "
-    "only while there is a Node")
+    "whether a node agent on the host watches for the present `killIfCommands`, and heeds `spec.reclaim`; "
+    "only while the host is lent, or `awayFor` waits for its owner")
 RECLAIM_HONOURED: Final = _type("ReclaimHonoured",
     "False while a reclaim request is on a Node whose machine has no emergency path")
 HOST_UNIQUE: Final = _type("HostUnique",
@@ -133,6 +133,10 @@ SCHEDULE_INACTIVE: Final = _reason("ScheduleInactive", _ROUTINE,
 SCHEDULE_DISABLED: Final = _reason("ScheduleDisabled", _ROUTINE, "`spec.enabled` is false")
 AWAITING_SCHEDULE: Final = _reason("AwaitingSchedule", _ROUTINE,
     "the provider has never had an answer that could be read")
+WAITING_FOR_OWNER: Final = _reason("WaitingForOwner", _ROUTINE,
+    "the Node stays closed until its agent reports that the owner has been away for `spec.reclaim.awayFor`")
+KEPT_BY_OWNER: Final = _reason("KeptByOwner", _ROUTINE,
+    "the owner keeps the Node closed with `5spot-agent request --until`; the message has the end")
 GRACE_PERIOD_ACTIVE: Final = _reason("GracePeriodActive", _ROUTINE, "a graceful removal has begun")
 NODE_DRAINING: Final = _reason("NodeDraining", _ROUTINE, "pods are being evicted")
 PODS_ENDING: Final = _reason("PodsEnding", _ROUTINE,
@@ -229,6 +233,9 @@ NODE_LEFT_OPEN: Final = _reason("NodeLeftOpen", _WARNING,
 FOREIGN_CORDON: Final = _reason("ForeignCordon", _WARNING,
     "the Node of `spec.node` is open, but has a cordon that 5-Spot did not set",
     "when the cordon is no longer needed, run `kubectl uncordon`")
+LOCK_NOT_REPORTED: Final = _reason("LockNotReported", _WARNING,
+    "`spec.reclaim.awayFor` has waited four hours for a desktop that has never reported a lock",
+    "if the screen is locked, its locker does not tell logind: log out instead, or remove `reclaim.onUnlock`")
 OWNER_NOT_FIRST: Final = _reason("OwnerNotFirst", _WARNING,
     "`spec.reclaim.ownerFirst` is set, but the pods on the host lack the low weight or the memory limit",
     "if the agent was installed by hand, run `5spot-agent install --owner-first`; see docs/owner-first.md")
@@ -250,11 +257,11 @@ AGENT_SILENT: Final = _reason("AgentSilent", _FAULT,
     "the node agent has not renewed its heartbeat for three minutes",
     "on the host, run `systemctl status 5spot-reclaim-agent` and `5spot-agent check`")
 AGENT_OUTDATED: Final = _reason("AgentOutdated", _FAULT,
-    "after four minutes, the node agent still watches for another list, or ignores `reclaim.onUnlock`",
+    "after four minutes, the node agent still watches for another list, or ignores a field of `spec.reclaim`",
     "on the host, `5spot-agent status` says where the list is from; update or delete an own `reclaim.toml`, "
     "and run `5spot-agent install`; with a DaemonSet, read the log of its pod")
 AGENT_WITHOUT_LOGIND: Final = _reason("AgentWithoutLogind", _FAULT,
-    "`spec.reclaim.onUnlock` is set, but the node agent cannot reach logind",
+    "the node agent cannot reach logind, or gets no sleep lock from it; the message names the field",
     "on the host, run `systemctl status dbus systemd-logind` and `5spot-agent check`")
 
 # `doctor` repeats the dry run, and fails if its own result keeps the machine from joining.

@@ -73,6 +73,10 @@ _NAMES: Final[Sequence[tuple[str, str]]] = (
     (names.APPLIED_TAINTS, "annotation on a Node: the taints that 5-Spot has set, as JSON"),
     (names.LEAVES_AT, "label on a Node with `spec.notice`: its announced end, in Unix seconds"),
     (names.LEAVING_TAINT, "taint on a Node with `spec.notice`: it leaves soon"),
+    (names.AWAY_FOR, "annotation on a plain Node: the value of `spec.reclaim.awayFor`"),
+    (names.WANTED_UNTIL, "annotation on a plain Node: until then, its agent reports if the owner is away"),
+    (names.KEPT_UNTIL, "annotation on a plain Node: its owner keeps it closed until then"),
+    (names.AWAKE_UNTIL, "label on a lent Node: its agent holds the sleep lock until then, in Unix seconds"),
     (names.CORDONED_BY, "annotation on a Node: 5-Spot has cordoned it"),
     (
         names.RECLAIM_RELEASE,

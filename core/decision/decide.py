@@ -18,8 +18,9 @@ from fivespot.core.api.reasons import (
 from fivespot.core.decision.actions import UPKEEP, AddFinalizer, Decision, Event, EventType, Group
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.lending import is_let_go
+from fivespot.core.decision.node.awake import awake_upkeep
 from fivespot.core.decision.observation import NodeView, Observation
-from fivespot.core.decision.plan import Plan, best_effort, required
+from fivespot.core.decision.plan import Plan, best_effort, groups_of, required
 from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
 from fivespot.core.decision.reclaim.hold_copy import copy_hold, has_outdated_copy, restored_hold
 from fivespot.core.decision.reclaim.request import hold_until
@@ -67,7 +68,7 @@ def decide(observation: Observation, now: datetime, policy: Policy = DEFAULT_POL
         return plan
     if plan.confirm:
         return Decision(status=context.status, confirm=plan.confirm)
-    return _with_hold_copied(context, _to_decision(way, context, plan))
+    return _with_hold_copied(context, _to_decision(way, context, _with_host_awake(context, plan)))
 
 
 def node_to_stop(context: ReconcileContext) -> NodeView | None:
@@ -102,6 +103,14 @@ def _remove_released_copy(context: ReconcileContext) -> Decision | None:
 
 _BEFORE_THE_PLAN: Final = (_let_go, _take_ownership, _restore_hold, _remove_released_copy)
 """The first step that returns a decision ends the reconcile. If none does, the plan decides."""
+
+
+def _with_host_awake(context: ReconcileContext, plan: Plan) -> Plan:
+    """Add the upkeep of the sleep lock. It goes last, because it changes the Node's resourceVersion."""
+    actions, renew_at = awake_upkeep(context)
+    if renew_at is not None:
+        return attrs.evolve(plan, wakes=(*plan.wakes, renew_at))
+    return attrs.evolve(plan, groups=groups_of(*plan.groups, best_effort(*actions))) if actions else plan
 
 
 def _with_hold_copied(context: ReconcileContext, decision: Decision) -> Decision:
@@ -187,7 +196,8 @@ def _earliest(context: ReconcileContext, plan: Plan, more: tuple[datetime | None
     evictions = [later(entry.evicted_at, context.obs.clock_set_by) for entry in context.obs.returning]
     override = context.facts.override
     ends = override.until if isinstance(override, Override) else None
-    instants = filter(None, (*plan.wakes, *more, *evictions, overdue, steady, hold, ends))
+    kept = context.facts.owner.until
+    instants = filter(None, (*plan.wakes, *more, *evictions, overdue, steady, hold, ends, kept))
     return min([at for at in instants if at > context.now], default=None)
 
 

@@ -50,6 +50,7 @@ class Intent:
     rejoin: Rejoin | None = None
     kubeconfig_secret_ref: SecretKeyReference | None = None
     node_name: str = ""
+    away_for: Duration | None = None
 
     @property
     def names_cluster(self) -> bool:

@@ -8,6 +8,7 @@ from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.reclaim.messages import reclaim_in_progress, reclaimed_again
 from fivespot.core.decision.reclaim.next_window import follow_provider
+from fivespot.core.decision.reclaim.owner_hold import follow_owner
 
 
 def node_reference(context: ReconcileContext, node: NodeView | None) -> NodeReference | None:
@@ -39,7 +40,9 @@ def reclaim_record(context: ReconcileContext) -> Reclaim | None:
         return record
     if reclaims.is_released(context.machine, context.now):
         return reclaims.release(record)
-    return follow_provider(context, record)
+    return follow_owner(
+        context.machine.intent, context.facts.owner, follow_provider(context, record), context.now
+    )
 
 
 def new_reclaim(context: ReconcileContext, request: reclaims.Request, node: NodeView) -> Reclaim:

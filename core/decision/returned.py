@@ -13,6 +13,7 @@ from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.plan import required
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.reclaim.messages import reclaim_held
+from fivespot.core.decision.reclaim.owner_hold import ending
 from fivespot.core.decision.records import reclaim_record
 from fivespot.core.names import FINALIZER
 
@@ -31,8 +32,12 @@ def hold_after_reclaim(context: ReconcileContext) -> tuple[Reclaim | None, tuple
         record = attrs.evolve(record, running_pods=None)
     after = context.machine.intent.rejoin_after
     held = reclaims.hold(record, context.now, timedelta(seconds=after.seconds) if after else None)
-    text = reclaim_held(record.reason, reclaims.kubectl_release(context.machine))
-    return held, (Event(reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE, text),)
+    return held, (Event(reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE, _held(context, record)),)
+
+
+def _held(context: ReconcileContext, record: Reclaim) -> str:
+    release = reclaims.kubectl_release(context.machine)
+    return reclaim_held(record.reason, release, ends=ending(context.machine.intent, record.reason))
 
 
 def why_not_lent(context: ReconcileContext) -> tuple[str, str]:
@@ -42,8 +47,9 @@ def why_not_lent(context: ReconcileContext) -> tuple[str, str]:
         text = context.target.why if context.obs.host_killed_by else messages.KILLED
         return reasons.KILL_SWITCH_ACTIVATED, text
     if context.target.decider is Decider.RECLAIM and record is not None:
-        text = reclaim_held(record.reason, reclaims.kubectl_release(context.machine))
-        return reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE, text
+        return reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE, _held(context, record)
+    if context.target.decider is Decider.OWNER:
+        return context.facts.owner.reason, context.target.why
     if not intent.enabled:
         return reasons.SCHEDULE_DISABLED, messages.DISABLED
     if context.target.decider is Decider.NEVER_RESOLVED:

@@ -9,6 +9,7 @@ from typing import Final
 import attrs
 
 from fivespot.core.agent.commands import EntryPattern, origins
+from fivespot.core.agent.duties import UNLOCK
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.api.machine_spec import Rejoin, ScheduleReference
@@ -171,7 +172,7 @@ def explain_observation(obs: Observation, now: datetime) -> Explanation:
         notice=notice_of(context),
         rejoin=obs.machine.intent.rejoin,
         programs=origins(obs.machine.spec.kill_if_commands or () if obs.machine.spec is not None else ()),
-        on_unlock=obs.machine.spec is not None and obs.machine.spec.reclaims_on_unlock,
+        on_unlock=obs.machine.spec is not None and UNLOCK in obs.machine.spec.triggers,
         node=node,
     )
 

@@ -194,7 +194,7 @@ def why_overruled(machine: MachineView, now: datetime) -> str | None:
     """Return why a machine stays out, whatever its override and its provider say; None if they decide."""
     target: Target = way_of(machine).context_of(Observation(machine=machine), now, DEFAULT_POLICY).target
     match target.decider:
-        case Decider.OVERRIDE | Decider.PROVIDER | Decider.HELD | Decider.NEVER_RESOLVED:
+        case Decider.OVERRIDE | Decider.PROVIDER | Decider.HELD | Decider.NEVER_RESOLVED | Decider.OWNER:
             return None
         case (
             Decider.DELETED

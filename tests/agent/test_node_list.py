@@ -17,6 +17,7 @@ from fivespot.agent.reporter import Reporter
 from fivespot.agent.settings import NothingToMatch, UnusableConfig
 from fivespot.agent.status import Status
 from fivespot.core.agent.config import AgentConfig
+from fivespot.core.agent.duties import UNLOCK
 from fivespot.core.agent.heartbeat import digest_in, file_digest
 from fivespot.core.agent.node import HostIdentity
 from fivespot.core.agent.node_list import listed_in
@@ -50,7 +51,7 @@ def test_node_decides_only_what_a_spec_can_say() -> None:
     more = (
         'on_unlock = true\nrequest_group = "users"\nscope = "all"\npoll_interval_ms = 1\nignore_case = true'
     )
-    assert listed_in(JAVA + more) == AgentConfig(match_commands=("java",), on_unlock=True)
+    assert listed_in(JAVA + more) == AgentConfig(match_commands=("java",), triggers=(UNLOCK,))
 
 
 def test_only_the_flag_of_the_command_means_following() -> None:

@@ -16,7 +16,8 @@ from click.testing import CliRunner
 
 from fivespot.adapters.node.local_socket import Caller, listen, serve
 from fivespot.agent.main import cli
-from fivespot.core.agent.owner import LAST_RESORT, refusal
+from fivespot.core.agent.by_hand import refusal
+from fivespot.core.agent.owner import LAST_RESORT
 from fivespot.core.agent.process import ProcessFacts
 from fivespot.core.names import RECLAIM_REASON
 from tests.adapters.node.started import fake_process, program, running, unique
@@ -153,10 +154,10 @@ def test_only_the_socket_of_a_dead_agent_is_replaced(tmp_path: Path) -> None:
 
 def test_root_in_a_pod_may_not_request_the_machine() -> None:
     shell = ProcessFacts(pid=7, ppid=1, comm=b"sh", exe=b"/bin/sh", argv=(b"sh",), cgroup=b"0::/user.slice\n")
-    assert not refusal(shell, is_root=True, is_member=False, group="")
+    assert not refusal(shell, is_allowed=True, group="")
     in_pod = attrs.evolve(shell, cgroup=f"0::/kubepods/pod{uuid4()}/c\n".encode())
     for caller in (in_pod, attrs.evolve(shell, state="Z"), None):
-        assert "not one in a pod" in refusal(caller, is_root=True, is_member=True, group="")
+        assert "not one in a pod" in refusal(caller, is_allowed=True, group="")
 
 
 @pytest.mark.quick(0)

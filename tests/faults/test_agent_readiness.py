@@ -11,7 +11,8 @@ import pytest
 from fivespot.adapters.kube.control.machine.controller import MachineController
 from fivespot.adapters.telemetry.metrics import Metrics
 from fivespot.core.agent.config import AgentConfig
-from fivespot.core.agent.heartbeat import heartbeat, list_digest, marked, with_logind
+from fivespot.core.agent.duties import UNLOCK
+from fivespot.core.agent.heartbeat import heartbeat, list_digest, marked
 from fivespot.core.agent.node import is_labelled
 from fivespot.core.agent.node_list import listed_in
 from fivespot.core.decision.reading import read_machine
@@ -49,7 +50,8 @@ async def beat(
 ) -> None:
     at = datetime(1999, 1, 1, tzinfo=UTC) - timedelta(seconds=here.clock.monotonic())
     listed = list_digest(AgentConfig(match_commands=(program,) if program else ()))
-    digest = marked(with_logind(listed, reached=logind), owner_first=owner_first)
+    words = () if logind is None else (UNLOCK.word_for(works=logind),)
+    digest = marked(listed, *words, owner_first=owner_first)
     here.change_node(annotations={AGENT_HEARTBEAT: heartbeat(digest, at)})
     await here.rest(then)
 

@@ -20,6 +20,7 @@ import pytest
 from fivespot.adapters.node.host import host_identity
 from fivespot.adapters.node.service import CONFIG, OWNER_FIRST_UNIT, PROGRAM, PROXY, UNIT, UNIT_NAME
 from fivespot.core.agent.config import parse
+from fivespot.core.agent.duties import UNLOCK
 from fivespot.core.names import AGENT_LABEL, RECLAIM_REASON, SYSTEM_NAMESPACE
 from tests.adapters.node.started import SLEEP, running, unique
 from tests.adapters.node.started import program as copy_of_sleep
@@ -123,7 +124,7 @@ def test_program_replaces_only_its_own_file(installer: Installer) -> None:
         assert installer("install", "--program=steam", "--program=argv:idea", "--on-unlock").returncode == 0
         installer.is_armed("steam")
         written = parse(config.read_bytes())
-        assert (written.looks_for, written.on_unlock) == (("steam", "idea"), True)
+        assert (written.looks_for, written.triggers) == (("steam", "idea"), (UNLOCK,))
         config.write_text(edited := config.read_text().replace("steam", "blender"))
         done = installer("install", "--program=steam")
         assert (done.returncode, config.read_text()) == (1, edited)

@@ -12,7 +12,7 @@ import yaml
 
 from fivespot.adapters.node.host import host_identity
 from fivespot.adapters.node.service import PROGRAM
-from fivespot.core.agent.heartbeat import has_logind
+from fivespot.core.agent import duties
 from fivespot.core.agent.sessions import LOGIN, UNLOCK
 from fivespot.core.names import AGENT_HEARTBEAT, AGENT_LABEL, RECLAIM_REASON
 from tests.adapters.node.started import program, running, unique
@@ -113,7 +113,10 @@ def test_service_requests_the_machine_back(agent_file: Path, desktop: Desktop, c
     def steps(scene: Scene) -> None:
         def reports(*, reached: bool) -> None:
             wait_until(
-                lambda: has_logind(scene.annotations("desk-8").get(AGENT_HEARTBEAT, "")) is reached,
+                lambda: (
+                    duties.UNLOCK.confirmed_by(scene.annotations("desk-8").get(AGENT_HEARTBEAT, ""))
+                    is reached
+                ),
                 seconds=120,
                 what=f"the heartbeat says that logind is reached: {reached}",
             )

@@ -59,7 +59,7 @@ def test_released_agent_requests_the_machine_back(
     name = unique()
     entries = [f"exact:nocase:{name}", "except:GradleDaemon"] if prefixed else [name, f"{name} -b"]
     data = written_for(entries, on_unlock=on_unlock)
-    assert parse(text_in(data).encode()).on_unlock is on_unlock
+    assert bool(parse(text_in(data).encode()).triggers) is on_unlock
     assert (FULL_KEY in data) is prefixed
 
     async def story(scene: Scene) -> None:

@@ -6,7 +6,8 @@ from typing import Final
 
 import attrs
 
-from fivespot.core.agent.heartbeat import digest_in, file_digest, has_logind, is_owner_first
+from fivespot.core.agent.heartbeat import is_owner_first
+from fivespot.core.agent.presence import LOCK_UNREPORTED
 from fivespot.core.api import reasons
 from fivespot.core.api.common import Condition, condition
 from fivespot.core.api.machine_spec import NodeTaint, ScheduledMachineSpec, TaintEffect
@@ -14,7 +15,7 @@ from fivespot.core.api.machine_status import Manner, Taint
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Unknown
 from fivespot.core.decision.node import messages
-from fivespot.core.decision.node.agent_setup import agent_file
+from fivespot.core.decision.node.agent_duties import duties_on, has_list, is_asked
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plan import ConditionState
 from fivespot.core.instant import later
@@ -29,6 +30,8 @@ _START: Final = timedelta(minutes=4)
 """How long an agent may take to start, which includes the pull of its image, or to get a new list."""
 _UNREAD: Final = timedelta(minutes=2)
 """How long the condition stays True while the Node cannot be read, as after the start of a controller."""
+_NEVER_LOCKS: Final = timedelta(hours=4)
+"""How long a desktop that has reported no lock may keep its Node closed without a Warning."""
 _TAINT: Final = NodeTaint(key=AGENT_TAINT, effect=TaintEffect.NO_SCHEDULE)
 
 
@@ -47,7 +50,7 @@ _NO_AGENT: Final = Readiness()
 def agent_readiness(context: ReconcileContext) -> Readiness:
     """Return whether an agent watches for everything that the spec names."""
     spec = context.machine.spec
-    if spec is None or not spec.has_agent or _is_being_freed(context):
+    if spec is None or not spec.has_agent or not _matters(context):
         return _NO_AGENT
     before = condition(context.status.conditions, reasons.AGENT_READY)
     if context.joined is not None:
@@ -79,9 +82,12 @@ def with_startup_taint(recorded: Sequence[Taint], node: NodeView) -> Sequence[Ta
     return [*(taint for taint in recorded if taint.key != AGENT_TAINT), *startup] if startup else recorded
 
 
-def _is_being_freed(context: ReconcileContext) -> bool:
-    """Whether a request of the agent could not free the host any sooner."""
-    return not context.may_keep_host or context.target.manner is Manner.NOW
+def _matters(context: ReconcileContext) -> bool:
+    """Whether a request of the agent could free the host sooner, or its answer could open the Node."""
+    if context.may_keep_host:
+        return context.target.manner is not Manner.NOW
+    node = context.joined
+    return node is not None and node.ready and is_asked(node, context.now)
 
 
 def _by_heartbeat(
@@ -103,21 +109,33 @@ def _by_heartbeat(
         problem = ConditionState("False", reasons.AGENT_OUTDATED, text)
         outdated = _after_start(context, before, starting, problem)
         return Readiness(outdated.condition, min(filter(None, (outdated.until, until)), default=None))
-    if spec.reclaims_on_unlock and not has_logind(value):
-        text = messages.agent_without_logind(node.name)
+    if failed := [duty for duty in duties_on(spec, node) if not duty.confirmed_by(value)]:
+        text = messages.agent_fails(node.name, failed[0])
         return Readiness(ConditionState("False", reasons.AGENT_WITHOUT_LOGIND, text), until)
+    if LOCK_UNREPORTED in value.split() and not context.keeps_host:
+        if (warn_at := _lock_overdue_at(context, before)) <= context.now:
+            text = messages.lock_not_reported(node.name)
+            return Readiness(ConditionState("False", reasons.LOCK_NOT_REPORTED, text), until)
+        until = min(until or warn_at, warn_at)
     if renewed or stored == reasons.AGENT_WATCHING:
         return _watching(node, spec, value, until)
     return Readiness(starting, until)
 
 
+def _lock_overdue_at(context: ReconcileContext, before: Condition | None) -> datetime:
+    """Return when a desktop has had its time to report a lock. The condition is True since the wait began."""
+    if before is not None and before.reason == reasons.LOCK_NOT_REPORTED:
+        return context.now
+    since = before.last_transition_time if before is not None and before.status == "True" else None
+    return later(since or context.now.replace(microsecond=0), _NEVER_LOCKS)
+
+
 def _outdated(node: NodeView, spec: ScheduledMachineSpec, heartbeat: str) -> str:
     """Return how the agent's configuration differs from the spec; empty if it does not."""
-    if digest_in(heartbeat) != file_digest(agent_file(spec)):
+    if not has_list(spec, node):
         return messages.agent_outdated(node.name)
-    if spec.reclaims_on_unlock and has_logind(heartbeat) is None:
-        return messages.agent_ignores_unlock(node.name)
-    return ""
+    ignored = (duty for duty in duties_on(spec, node) if duty.confirmed_by(heartbeat) is None)
+    return next((messages.agent_ignores(node.name, duty) for duty in ignored), "")
 
 
 def _after_start(

@@ -8,6 +8,8 @@ import functools
 
 from fivespot.core.agent.commands import config_from, origins, render
 from fivespot.core.agent.config import AgentConfig
+from fivespot.core.agent.config_map import for_older_agents
+from fivespot.core.agent.duties import Trigger
 from fivespot.core.agent.node import is_labelled
 from fivespot.core.api import reasons
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
@@ -88,14 +90,15 @@ def agent_condition(context: ReconcileContext) -> ConditionState | None:
 
 
 def agent_file(spec: ScheduledMachineSpec, *, comments: bool = True) -> str:
-    """Return a machine's `reclaim.toml`. With comments, it may be too long for an annotation."""
-    return _rendered(spec.kill_if_commands or (), on_unlock=spec.reclaims_on_unlock, comments=comments)
+    """Return a machine's `reclaim.toml`. Without the comments on its entries, it fits into an annotation."""
+    return _rendered(spec.kill_if_commands or (), spec.triggers, comments=comments)
 
 
 @functools.lru_cache(maxsize=512)
-def _rendered(commands: tuple[str, ...], *, on_unlock: bool, comments: bool) -> str:
+def _rendered(commands: tuple[str, ...], triggers: tuple[Trigger, ...], *, comments: bool) -> str:
     entries = origins(commands)
-    return render(config_from(entries, AgentConfig(on_unlock=on_unlock)), entries if comments else ())
+    text = render(config_from(entries, AgentConfig(triggers=triggers)), entries if comments else ())
+    return text if comments else for_older_agents(text)
 
 
 def needs_agent_config(machine: MachineView, node: NodeView | None) -> bool:

@@ -10,7 +10,9 @@ from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.observation import Intent, Slot
 from fivespot.core.instant import later
 
-_NEVER_WAITS = frozenset({Decider.DELETED, Decider.KILL_SWITCH, Decider.RECLAIM, Decider.CLUSTER_DELETING})
+_NEVER_WAITS = frozenset(
+    {Decider.DELETED, Decider.KILL_SWITCH, Decider.RECLAIM, Decider.OWNER, Decider.CLUSTER_DELETING}
+)
 """A drain with one of these causes needs no slot."""
 
 

@@ -27,6 +27,7 @@ _OF_DRAIN: Final = {
     Decider.PROVIDER.value: Cause.SCHEDULE,
     Decider.HELD.value: Cause.SCHEDULE,
     Decider.NEVER_RESOLVED.value: Cause.SCHEDULE,
+    Decider.OWNER.value: Cause.SCHEDULE,
     REPLACEMENT: Cause.REPLACEMENT,
 }
 

@@ -9,9 +9,9 @@ from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.node.notice import Notice
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.instant import later
-from fivespot.core.names import HOURS_LEFT, LEAVES_AT, LENT, LENT_VALUE
+from fivespot.core.names import AWAKE_UNTIL, HOURS_LEFT, LEAVES_AT, LENT, LENT_VALUE
 
-NOT_LENT: Final[Mapping[str, None]] = dict.fromkeys((LENT, LEAVES_AT, HOURS_LEFT))
+NOT_LENT: Final[Mapping[str, None]] = dict.fromkeys((LENT, LEAVES_AT, HOURS_LEFT, AWAKE_UNTIL))
 """The change of labels for a Node that is no longer lent."""
 _HOUR: Final = timedelta(hours=1)
 _EARLY: Final = timedelta(minutes=2)

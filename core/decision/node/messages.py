@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from typing import Final
 
+from fivespot.core.agent.duties import Duty, Trigger, events_of
 from fivespot.core.agent.units import PROGRAM
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
 from fivespot.core.decision.actions import Cause
@@ -55,12 +56,12 @@ def owner_not_first(node: str, spec: ScheduledMachineSpec) -> str:
 
 
 def agent_watching(node: str, spec: ScheduledMachineSpec) -> str:
-    watched = _asked(spec, "the programs of spec.killIfCommands", "an unlock or a login")
+    watched = _asked(spec, "the programs of spec.killIfCommands", events_of(spec.triggers))
     return f"the node agent on Node {node} watches for {watched}"
 
 
 def agent_starting(node: str, spec: ScheduledMachineSpec) -> str:
-    fields = _asked(spec, "spec.killIfCommands", "spec.reclaim.onUnlock")
+    fields = _asked(spec, "spec.killIfCommands", [it.path for it in spec.triggers])
     return f"waiting for the node agent on Node {node} to confirm {fields}"
 
 
@@ -86,34 +87,43 @@ def agent_outdated(node: str) -> str:
     )
 
 
-def agent_ignores_unlock(node: str) -> str:
+def agent_ignores(node: str, duty: Duty) -> str:
+    text = f"the node agent on Node {node} ignores {duty.path}: "
+    if not isinstance(duty, Trigger):
+        return f"{text}it is too old for this field, and needs an upgrade"
     return (
-        f"the node agent on Node {node} watches for no unlock: it has a list of its own without "
-        f"on_unlock = true, or it is too old for spec.reclaim.onUnlock and needs an upgrade; {_FOLLOW}"
+        f"{text}it has a list of its own without {duty.key} = true, "
+        f"or it is too old for this field and needs an upgrade; {_FOLLOW}"
     )
 
 
-def agent_without_logind(node: str) -> str:
+def agent_fails(node: str, duty: Duty) -> str:
+    return f"the node agent on Node {node} {duty.failure}, so {duty.path} has no effect; {duty.remedy}"
+
+
+def lock_not_reported(node: str) -> str:
     return (
-        f"the node agent on Node {node} cannot reach logind, so spec.reclaim.onUnlock has no effect; "
-        "on the host, run: systemctl status dbus systemd-logind"
+        f"the desktop on Node {node} has never reported a lock, so spec.reclaim.awayFor keeps the Node "
+        f"closed until its owner logs out; to try it, lock the screen, and run over SSH: sudo {PROGRAM} check"
     )
 
 
-def _asked(spec: ScheduledMachineSpec, programs: str, unlock: str) -> str:
-    """Return the texts for the fields that the spec sets."""
-    texts = ((programs, spec.kill_if_commands), (unlock, spec.reclaims_on_unlock))
-    return " and ".join(text for text, is_set in texts if is_set)
+def _asked(spec: ScheduledMachineSpec, programs: str, triggers: Sequence[str]) -> str:
+    """Return the text for the programs if the spec has any, and the texts of its triggers."""
+    return " and ".join((programs, *triggers) if spec.kill_if_commands else triggers)
 
 
 def _triggers(spec: ScheduledMachineSpec) -> str:
-    return _asked(spec, "the owner's programs", "an unlock")
+    return _asked(spec, "the owner's programs", events_of(spec.triggers))
 
 
 def _pods_of(spec: ScheduledMachineSpec) -> str:
-    """Return the remedy for a missing heartbeat. An older agent does not run without a program to match."""
-    too_old = "an agent that is too old for spec.reclaim.onUnlock does not run; "
-    return _AGENT_PODS if spec.kill_if_commands else f"{too_old}{_AGENT_PODS}"
+    """Return the remedy for a missing heartbeat. An older agent needs a program to match, and a loan."""
+    if spec.reclaim is not None and spec.reclaim.away_for is not None:
+        return f"an agent that is too old for spec.reclaim.awayFor does not report; {_AGENT_PODS}"
+    if spec.kill_if_commands:
+        return _AGENT_PODS
+    return f"an agent that is too old for {spec.triggers[0].path} does not run; {_AGENT_PODS}"
 
 
 def setting_up_agent(part: str, *, wanted: bool) -> str:

@@ -10,6 +10,7 @@ from fivespot.core.decision.observation import MachineView, Nodes, NodeView, Obs
 from fivespot.core.decision.plain_node.closing import has_begun
 from fivespot.core.decision.plain_node.consent import refusal
 from fivespot.core.decision.plain_node.context import PlainContext
+from fivespot.core.decision.plain_node.owner import owner_of
 from fivespot.core.decision.plain_node.steps import has_taint, is_closed, lent_since
 from fivespot.core.decision.policy import Policy
 from fivespot.core.decision.reclaim import request as reclaims
@@ -58,7 +59,8 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> PlainContext:
     opened = untainted and node is not None and lent_since(node) is not None
     begun = opened and not (is_lent(status) or status.shutdown is not None or decided_by_override(status))
     lent = opened or (is_lent(status) and since is not None and (node is None or untainted))
-    verdict, spot, facts = targets.facts_of(obs, now, policy, requested, begun=begun, lent=lent)
+    owner = owner_of(obs, node, since, now, policy, tainted=not untainted)
+    verdict, spot, facts = targets.facts_of(obs, now, policy, requested, begun=begun, lent=lent, owner=owner)
     target = targets.target_of(facts)
     removal = None if target.up else status.shutdown
     draining = removal is not None and node is not None and has_begun(removal, node)

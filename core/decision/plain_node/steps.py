@@ -12,6 +12,7 @@ from fivespot.core.decision.node.labels import NOT_LENT
 from fivespot.core.decision.node.taints import applied_taints, plan_taints
 from fivespot.core.decision.observation import FoundTaint, NodeView
 from fivespot.core.decision.plain_node.context import PlainContext
+from fivespot.core.decision.plain_node.owner import marks_for
 from fivespot.core.decision.reclaim.hold_copy import copy_for_host
 from fivespot.core.decision.records import reclaim_record
 from fivespot.core.instant import format_instant, parse_instant
@@ -90,7 +91,7 @@ def give_back(context: PlainContext, node: NodeView, record: Reclaim | None) -> 
 def leave(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
     """Remove all that 5-Spot has put on a closed Node, but the taint that keeps it closed, and its hold."""
     exclusion = node.labels.get(names.EXCLUDE_DISRUPTION)
-    marks = (names.CLAIMED_BY, names.APPLIED_TAINTS, names.AGENT_CONFIG, names.AGENT_HEARTBEAT, *NO_REQUEST)
+    of_agent = (names.AGENT_CONFIG, names.AGENT_HEARTBEAT, names.AWAY_FOR, *NO_REQUEST)
     return _change(
         context,
         node,
@@ -101,7 +102,7 @@ def leave(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
             names.AGENT_LABEL: None,
             names.EXCLUDE_DISRUPTION: None if exclusion == OUR_EXCLUSION else exclusion,
         },
-        annotations=dict.fromkeys(marks),
+        annotations=dict.fromkeys((names.CLAIMED_BY, names.APPLIED_TAINTS, *of_agent)),
     )
 
 
@@ -147,6 +148,7 @@ def _change(
     # If a person has lifted our cordon, the mark goes, so that it claims no later one.
     marked = has_our_cordon(node) if cordoned is None else cordoned
     claimed = {
+        **marks_for(context, node, ends_loan=step is NodeStep.RETURN),
         names.CLAIMED_BY: context.mark,
         names.LENT_SINCE: since,
         names.CORDONED_BY: context.mark if marked else None,

@@ -20,6 +20,7 @@ _NODE_KEYS = frozenset(
     | {names.LENT, names.LEAVES_AT, names.HOURS_LEFT}
     | {names.K0SMOTRON_MACHINE, names.NODE_MACHINE, names.NODE_CLUSTER_NAMESPACE, names.CORDONED_BY}
     | {names.CONSENT, names.CLAIMED_BY, names.LENT_SINCE, names.EXCLUDE_DISRUPTION}
+    | {names.AWAY_FOR, names.WANTED_UNTIL, names.KEPT_UNTIL, names.AWAKE_UNTIL}
     | {*CONTROL_PLANE_LABELS}
     | {names.RECLAIM_REQUESTED, names.RECLAIM_REASON, names.RECLAIM_REQUESTED_AT, names.RECLAIM_HOLD}
 )

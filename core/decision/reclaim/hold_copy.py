@@ -5,7 +5,8 @@ GitOps tools leave those alone that are not in Git. Either copy brings the other
 removes the annotation before it changes status.
 
 The copy names its machine and its host, so that it does not hold a manifest that is copied for another desk.
-A Node that outlasts its machine carries a copy, too. It has only the time: borrowers can read Nodes.
+A Node that outlasts its machine carries a copy, too. It has only the time, and what ends the hold:
+borrowers can read Nodes.
 """
 
 import json
@@ -20,6 +21,7 @@ from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reclaim import messages
 from fivespot.core.decision.reclaim import request as reclaims
+from fivespot.core.decision.reclaim.owner_hold import reason_for_host
 from fivespot.core.decision.records import reclaim_record
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import RECLAIM_HOLD
@@ -64,14 +66,20 @@ def restored_hold(context: ReconcileContext) -> Reclaim | None:
     if reclaims.held(context.status.reclaim) or reclaims.in_progress(context.status.reclaim):
         return None
     own, text = _copy_on(context.machine), context.hold_on_host
-    of_host = attrs.evolve(_read(text), reason=messages.HELD_BY_NODE) if text is not None else None
+    of_host = _read(text) if text is not None else None
+    if of_host is not None:
+        reason = reason_for_host(context.machine.intent, of_host.reason)
+        of_host = attrs.evolve(of_host, reason=reason or messages.HELD_BY_NODE)
     return next(filter(None, (_hold_from(context, copy) for copy in (own, of_host) if copy)), None)
 
 
 def copy_for_host(context: ReconcileContext, record: Reclaim | None) -> str | None:
     """Return the annotation for a Node whose machine has this `status.reclaim`; None if it needs none."""
     hold = record if record is not None and record.state is not None else restored_hold(context)
-    return json.dumps(encode(_Copy(observed_at=hold.observed_at))) if hold is not None else None
+    if hold is None:
+        return None
+    reason = reason_for_host(context.machine.intent, hold.reason)
+    return json.dumps(encode(_Copy(observed_at=hold.observed_at, reason=reason)))
 
 
 def _hold_from(context: ReconcileContext, copy: _Copy) -> Reclaim | None:

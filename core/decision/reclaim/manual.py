@@ -6,6 +6,7 @@ import attrs
 
 from fivespot.core.api.machine_spec import Rejoin
 from fivespot.core.decision.observation import MachineView
+from fivespot.core.decision.reclaim.owner_hold import ending
 from fivespot.core.decision.reclaim.request import held, hold_until, in_progress
 from fivespot.core.errors import FivespotError
 from fivespot.core.instant import format_instant
@@ -21,6 +22,7 @@ class ReclaimedMachine:
         since: when the controller noticed the request.
         until: when `rejoinAfter` ends the hold; None if it does not.
         next_window: whether the provider's next window ends the hold.
+        ends: when the owner's side ends the hold, in words; empty if it does not.
         release: the value of the annotation that releases the machine.
         running_pods: pods that end only with the reset of the host.
     """
@@ -34,6 +36,7 @@ class ReclaimedMachine:
     release: str
     running_pods: tuple[str, ...] = ()
     next_window: bool = False
+    ends: str = ""
 
 
 def reclaimed(machine: MachineView) -> ReclaimedMachine | None:
@@ -50,6 +53,7 @@ def reclaimed(machine: MachineView) -> ReclaimedMachine | None:
         until=hold_until(machine),
         running_pods=stored.running_pods or (),
         next_window=machine.intent.rejoin is Rejoin.NEXT_WINDOW,
+        ends=ending(machine.intent, stored.reason),
         release=format_instant(stored.observed_at),
     )
 

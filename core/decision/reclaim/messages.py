@@ -16,8 +16,10 @@ def reclaim_in_progress(reason: str | None) -> str:
     return f"reclaim in progress: {reason}"
 
 
-def reclaim_held(reason: str | None, release: str = "") -> str:
+def reclaim_held(reason: str | None, release: str = "", *, ends: str = "") -> str:
     text = f"kept out of the cluster after a reclaim: {reason}"
+    if ends:
+        return f"{text}; this ends {ends}"
     return f"{text}; to release it: {release}" if release else text
 
 
@@ -31,3 +33,11 @@ def reclaimed_again(minutes: int) -> str:
 
 def stale_request_removed(reason: str) -> str:
     return f"removed a reclaim request that is older than this machine: {reason}"
+
+
+OWNER_WAS_THERE: Final = "the owner was there"
+ENDS_WITH_KEEPING: Final = "at the time that the owner has named"
+
+
+def ends_by_absence(away_for: str) -> str:
+    return f"when the owner has been away for {away_for}"

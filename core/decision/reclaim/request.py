@@ -193,7 +193,7 @@ def repeats_of(reclaim: Reclaim) -> int | None:
 
 
 def is_released(machine: MachineView, now: datetime) -> bool:
-    """Whether the release annotation, `enabled: false`, `rejoinAfter` or the next window ends the hold."""
+    """Whether a release, `enabled: false`, `rejoinAfter`, the next window or the owner ends the hold."""
     stored = machine.status.reclaim
     if stored is None or stored.state is not ReclaimState.HELD:
         return False
@@ -204,6 +204,7 @@ def is_released(machine: MachineView, now: datetime) -> bool:
         or not machine.intent.enabled
         or (until is not None and now >= until)
         or (stored.window_opened_at is not None and machine.intent.rejoin is Rejoin.NEXT_WINDOW)
+        or stored.owner_done_at is not None
     )
 
 

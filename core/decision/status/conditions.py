@@ -123,6 +123,8 @@ def _scheduled(sources: Sources) -> ConditionState:
         return ConditionState("True", reasons.SCHEDULE_ACTIVE, text)
     if target.decider is Decider.RECLAIM and sources.plan.state is Presence.GONE:
         return ConditionState("False", reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE, text)
+    if target.decider is Decider.OWNER:
+        return ConditionState("False", sources.context.facts.owner.reason, text)
     return ConditionState("False", _NOT_SCHEDULED.get(target.decider, reasons.SCHEDULE_INACTIVE), text)
 
 

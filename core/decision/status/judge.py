@@ -72,7 +72,7 @@ def as_wanted(phase: str | None, conditions: Mapping[str, Condition]) -> Conditi
     wanted = conditions[reasons.SCHEDULED].status == "True"
     arrived = ready.status == "True" if wanted else phase in RESTING_VALUES
     agent = conditions.get(reasons.AGENT_READY)
-    if wanted and arrived and agent is not None and agent.status != "True":
+    if arrived and agent is not None and agent.status != "True":
         # Otherwise a commit that adds killIfCommands would pass although no agent is installed.
         return ConditionState("Unknown", agent.reason, agent.message)
     # During a wait, the phase may be the stored one.

@@ -18,6 +18,7 @@ from fivespot.core.decision.reclaim import request as reclaim
 from fivespot.core.decision.reclaim.messages import reclaim_held, reclaim_in_progress
 from fivespot.core.decision.want import messages
 from fivespot.core.decision.want.override import Override, override_of
+from fivespot.core.decision.want.owner import SILENT, Owner
 from fivespot.core.decision.want.verdict import Effective, Verdict, effective, spot_schedule, verdict_of
 from fivespot.core.errors import InvalidSpec
 
@@ -29,6 +30,7 @@ class Facts:
     Attributes:
         requested: a request that starts a reclaim now.
         override: the annotation's override, even if it has ended. An InvalidSpec says why it is ignored.
+        owner: what the host says about its owner.
     """
 
     obs: Observation
@@ -36,6 +38,7 @@ class Facts:
     requested: reclaim.Request | None
     override: Override | InvalidSpec | None
     now: datetime
+    owner: Owner = SILENT
 
 
 @attrs.frozen
@@ -62,7 +65,8 @@ class Step:
 class Target:
     """Whether the machine is wanted, and why, in one sentence.
 
-    `manner` matters only if `up` is False. `until` is the end of an override that decides, if it has one.
+    `manner` matters only if `up` is False. `until` is the end of an override or an owner's request that
+    decides, if it has one.
     """
 
     up: bool
@@ -94,6 +98,7 @@ def facts_of(
     *,
     begun: bool,
     lent: bool,
+    owner: Owner = SILENT,
 ) -> tuple[Verdict, SpotScheduleStatus, Facts]:
     """Return the provider's answer, the new `status.spotSchedule`, and the input of the steps.
 
@@ -110,7 +115,8 @@ def facts_of(
         effective(verdict, spot, machine_exists=stays),
         override_of(obs.machine.metadata.annotations),
     )
-    return verdict, spot, Facts(obs=obs, schedule=schedule, requested=requested, override=override, now=now)
+    facts = Facts(obs=obs, schedule=schedule, requested=requested, override=override, now=now, owner=owner)
+    return verdict, spot, facts
 
 
 def _kill_switch_text(facts: Facts) -> str:
@@ -184,16 +190,23 @@ _CHAIN: Final = (
         lambda facts: messages.switch("spec.enabled", on=facts.obs.machine.intent.enabled),
     ),
     _Link(Decider.CLUSTER_DELETING, _cluster_deleting, _cluster_text),
+    _Link(
+        Decider.OWNER,
+        lambda facts: bool(facts.owner.reason) and offer_of(facts).up,
+        lambda facts: facts.owner.message,
+    ),
     _Link(Decider.OVERRIDE, lambda facts: _override(facts) is not None, _override_text, _override_is_on),
 )
 """The steps, strongest first. If none of them applies, the schedule decides."""
+_OF_OPERATORS: Final = tuple(link for link in _CHAIN if link.decider not in {Decider.RECLAIM, Decider.OWNER})
 
 
 def chain(facts: Facts) -> tuple[Step, ...]:
-    """Return all steps with their results, strongest first."""
+    """Return all steps with their results, strongest first. The owner's is there only if it applies."""
     links = tuple(
         Step(decider=link.decider, decides=link.decides(facts), up=link.up(facts), text=link.text(facts))
         for link in _CHAIN
+        if link.decider is not Decider.OWNER or link.decides(facts)
     )
     schedule = facts.schedule
     last = Step(decider=schedule.decider, decides=True, up=schedule.active, text=schedule.text)
@@ -202,7 +215,16 @@ def chain(facts: Facts) -> tuple[Step, ...]:
 
 def target_of(facts: Facts) -> Target:
     """Return the target from the first step that applies."""
-    for link in _CHAIN:
+    return _first_of(_CHAIN, facts)
+
+
+def offer_of(facts: Facts) -> Target:
+    """Return what the target would be if the owner did not need the host."""
+    return _first_of(_OF_OPERATORS, facts)
+
+
+def _first_of(links: tuple[_Link, ...], facts: Facts) -> Target:
+    for link in links:
         if link.decides(facts):
             return _target(facts, link.decider, link.text(facts), up=link.up(facts))
     schedule = facts.schedule
@@ -211,6 +233,7 @@ def target_of(facts: Facts) -> Target:
 
 def _target(facts: Facts, decider: Decider, why: str, *, up: bool) -> Target:
     override = _override(facts) if decider is Decider.OVERRIDE else None
+    kept_until = facts.owner.until if decider is Decider.OWNER else None
     # The kill switch and a reclaim make a removal urgent, whichever step decides.
     machine = facts.obs.machine
     asked = machine.intent.kill_switch or facts.requested is not None
@@ -219,5 +242,5 @@ def _target(facts: Facts, decider: Decider, why: str, *, up: bool) -> Target:
         decider=decider,
         manner=Manner.NOW if not up and must_leave_now(machine.status, asked=asked) else Manner.GRACEFUL,
         why=why,
-        until=override.until if override is not None else None,
+        until=override.until if override is not None else kept_until,
     )

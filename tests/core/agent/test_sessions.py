@@ -6,6 +6,7 @@ import pytest
 from fivespot.core.agent.commands import config_from, origins, render
 from fivespot.core.agent.config import AgentConfig, InvalidConfig, parse
 from fivespot.core.agent.config_map import data_for, text_in
+from fivespot.core.agent.duties import TRIGGERS
 from fivespot.core.agent.heartbeat import file_digest
 from fivespot.core.agent.sessions import LOGIN, UNLOCK, Session, request_reason
 
@@ -34,13 +35,13 @@ def test_only_a_login_or_an_unlock_is_a_reason(subtests: pytest.Subtests) -> Non
 @pytest.mark.parametrize("entries", [[], ["java"], ["exact:code"], ["x\non_unlock = true\ny"]])
 def test_config_map_hides_the_key_from_older_agents(entries: list[str]) -> None:
     found = origins(entries)
-    without, text = (render(config_from(found, AgentConfig(on_unlock=on)), found) for on in (False, True))
+    without, text = (render(config_from(found, AgentConfig(triggers=on)), found) for on in ((), TRIGGERS))
     data = data_for(text)
     assert [parse(it.encode()) for it in data.values()] == [
         parse(it.encode()) for it in data_for(without).values()
     ]
     assert (text_in(data), text_in(data_for(without))) == (text, without)
-    assert parse(text.encode()).on_unlock
+    assert parse(text.encode()).triggers == TRIGGERS
     assert file_digest(text) == file_digest(without)
 
 

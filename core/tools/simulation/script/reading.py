@@ -15,7 +15,7 @@ from fivespot.core.text import listed
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.simulation.schedules import Providers
 from fivespot.core.tools.simulation.script.events import ScriptEvent, Verb
-from fivespot.core.tools.typed_time import parse_span, parse_time
+from fivespot.core.typed_time import parse_span, parse_time
 
 MAX_EVENTS: Final = 100_000
 

@@ -375,6 +375,17 @@ spec:
                   onUnlock:
                     description: 'true: when a person unlocks the screen or logs in at a desktop session, the machine leaves the cluster at once. The host needs logind. Like killIfCommands, this installs the node agent.'
                     type: boolean
+                  awayFor:
+                    description: 'The Node opens only when the owner has been away for this long: no program of killIfCommands has run and, with onUnlock, no desktop was unlocked. That also ends the hold of such a reclaim. Less than 10s counts as 10s. Needs spec.node, and killIfCommands or onUnlock.'
+                    type: string
+                    pattern: ^[0-9]{1,8}[smh]$
+                    maxLength: 9
+                    x-kubernetes-validations:
+                    - rule: '!self.matches(''^[0-9]{1,8}[smh]$'') || duration(self) <= duration(''24h'')'
+                      message: write a whole number and one of s, m, h, at most 24h, such as 90s, 5m or 2h
+                  keepAwake:
+                    description: 'true: the host does not sleep from the beginning of a loan to the end of its drain, unless it runs on battery. The host needs logind. Needs killIfCommands or onUnlock.'
+                    type: boolean
                 x-kubernetes-validations:
                 - rule: '!(has(self.rejoin) && has(self.rejoinAfter))'
                   message: rejoin and rejoinAfter exclude each other; remove one of them
@@ -475,6 +486,15 @@ spec:
             - rule: '!(has(self.reclaim) && has(self.reclaim.requireAgent) && self.reclaim.requireAgent) || (has(self.killIfCommands) && size(self.killIfCommands) > 0) || (has(self.reclaim.onUnlock) && self.reclaim.onUnlock)'
               message: requireAgent needs the node agent; list the owner's programs in spec.killIfCommands, set spec.reclaim.onUnlock, or remove requireAgent
               fieldPath: .reclaim.requireAgent
+            - rule: '!(has(self.reclaim) && has(self.reclaim.keepAwake) && self.reclaim.keepAwake) || (has(self.killIfCommands) && size(self.killIfCommands) > 0) || (has(self.reclaim.onUnlock) && self.reclaim.onUnlock)'
+              message: keepAwake needs the node agent; list the owner's programs in spec.killIfCommands, set spec.reclaim.onUnlock, or remove keepAwake
+              fieldPath: .reclaim.keepAwake
+            - rule: '!(has(self.reclaim) && has(self.reclaim.awayFor)) || (has(self.killIfCommands) && size(self.killIfCommands) > 0) || (has(self.reclaim.onUnlock) && self.reclaim.onUnlock)'
+              message: awayFor needs the node agent; list the owner's programs in spec.killIfCommands, set spec.reclaim.onUnlock, or remove awayFor
+              fieldPath: .reclaim.awayFor
+            - rule: '!(has(self.reclaim) && has(self.reclaim.awayFor)) || has(self.node)'
+              message: with Cluster API, no agent can report between two loans; lend the host with spec.node, or use spec.reclaim.rejoin instead of awayFor
+              fieldPath: .reclaim.awayFor
             - rule: has(self.node) || has(self.clusterName)
               message: set clusterName; only a machine with spec.node has none
               fieldPath: .clusterName
@@ -924,6 +944,12 @@ spec:
                     maxLength: 35
                   windowOpenedAt:
                     description: 'For `rejoin: NextWindow`: when the window opened that ends the hold.'
+                    type: string
+                    pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    format: date-time
+                    maxLength: 35
+                  ownerDoneAt:
+                    description: 'For `awayFor` and `5spot-agent request --until`: when the owner no longer needed the host.'
                     type: string
                     pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                     format: date-time

@@ -23,16 +23,18 @@ spec:
     expression: "oldObject == null ? {} : oldObject.metadata.?annotations.orValue({})"
   - name: heartbeat
     expression: "'5spot.finos.org/agent-heartbeat'"
+  - name: kept
+    expression: "'5spot.finos.org/kept-until'"
   - name: list
     expression: "'5spot.finos.org/agent-config'"
   - name: keysOfAgent
-    expression: variables.keys + [variables.heartbeat]
+    expression: variables.keys + [variables.heartbeat, variables.kept]
   - name: changed
     expression: >-
       variables.keysOfAgent.filter(key, key in variables.now
         && !(key in variables.was && variables.was[key] == variables.now[key]))
   - name: requests
-    expression: variables.keys.exists(key, key in variables.changed)
+    expression: variables.changed.exists(key, key != variables.heartbeat)
   # The service of deploy/node-agent has the credentials of its kubelet.
   - name: isKubelet
     expression: >-
@@ -72,7 +74,7 @@ spec:
         && object.metadata.?ownerReferences.orValue([]) == oldObject.metadata.?ownerReferences.orValue([])
         && object.spec == oldObject.spec && object.status == oldObject.status)
     reason: Forbidden
-    message: the node agent may change nothing but the reclaim annotations and the heartbeat of its own Node
+    message: the node agent may change nothing but the reclaim annotations, kept-until and the heartbeat of its own Node
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -54,6 +54,8 @@ SAMPLES = {
     "reclaim.rejoin": ["NextWindow"],
     "reclaim.ownerFirst": [True],
     "reclaim.requireAgent": [True],
+    "reclaim.awayFor": ["10m", "0s", "3h"],
+    "reclaim.keepAwake": [True],
     "reclaim.onUnlock": [True],
     "notice": ["30m", "20h"],
     "nodeTaints.key": ["example.com/desk"],

@@ -82,12 +82,18 @@ class TypedTime:
         Raises:
             InvalidSpec: zones disagree, the clock skips or repeats the time, or its year is not 1 to 9999.
         """
-        now = require_aware(now)
-        after = require_aware(after or now)
+        return self._resolve(now, after or now, sorted(zones) or [DEFAULT])
+
+    def resolve_on_host(self, now: datetime) -> datetime:
+        """Return the instant like `resolve`, in the zone of the operating system."""
+        return self._resolve(now, now, ())
+
+    def _resolve(self, now: datetime, after: datetime, zones: Collection[str]) -> datetime:
+        now, after = require_aware(now), require_aware(after)
         try:
             if self.span is not None:
                 return now if self.text.lower() == "now" else after + self.span
-            places = [self.zone] if self.zone else [zone(name) for name in sorted(zones) or [DEFAULT]]
+            places = [self.zone] if self.zone or not zones else [zone(name) for name in zones]
             instants = {self._in_zone(place, now, after) for place in places}
         except OverflowError:
             raise InvalidSpec("", self.text, "it is outside the years 1 to 9999") from None
@@ -99,7 +105,7 @@ class TypedTime:
             raise InvalidSpec("", self.text, remedy)
         return instants.pop()
 
-    def _in_zone(self, place: tzinfo, now: datetime, after: datetime) -> datetime:
+    def _in_zone(self, place: tzinfo | None, now: datetime, after: datetime) -> datetime:
         if self.day is None:
             day = after.astimezone(place).date()
             while self.weekday not in (None, day.weekday()) or max(self._readings(day, place)) <= after:
@@ -114,10 +120,12 @@ class TypedTime:
                 else "does not exist: the clock skips it"
             )
             either = " or ".join(at.astimezone(place).isoformat() for at in sorted((first, second)))
-            raise InvalidSpec("", self.text, f"in {place}, this time {how}; write {either}")
+            raise InvalidSpec(
+                "", self.text, f"in {place or 'the local zone'}, this time {how}; write {either}"
+            )
         return first
 
-    def _readings(self, day: date, place: tzinfo) -> tuple[datetime, datetime]:
+    def _readings(self, day: date, place: tzinfo | None) -> tuple[datetime, datetime]:
         """Return the instant by the offset before a change of the clock, and by that after it (PEP 495)."""
         local = datetime.combine(day, time(), place) + (self.clock or timedelta())
         # A day has one beginning, even if the clock changes at midnight.
@@ -208,6 +216,6 @@ def _zone(match: re.Match[str]) -> tzinfo:
         offset = timedelta(hours=int(digits[:2]), minutes=int(digits[2:] or 0))
         return timezone(-offset if name[0] == "-" else offset)
     try:
-        return zone(name if "/" in name else DEFAULT)
+        return zone(name) if "/" in name else UTC
     except InvalidSpec as error:
         raise InvalidSpec("", match.string, error.remedy) from None

@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 from fivespot.cli.output import clock, span
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.instant import format_instant
-from fivespot.core.tools.typed_time import parse_seconds, parse_span, parse_time
+from fivespot.core.typed_time import parse_seconds, parse_span, parse_time
 from fivespot.core.zones import names, zone
 
 NOW = datetime(2026, 3, 27, 10, tzinfo=UTC)

@@ -1,0 +1,18 @@
+"""Reads the power supplies of this host."""
+
+from collections.abc import Iterator
+from contextlib import suppress
+from pathlib import Path
+from typing import Final
+
+SUPPLIES: Final = "/sys/class/power_supply"
+
+
+def power_supplies(folder: str = SUPPLIES) -> Iterator[dict[str, str]]:
+    """Yield the attributes of each supply that `is_on_battery` needs, as far as it has them."""
+    for supply in Path(folder).glob("*"):
+        found = {}
+        for name in ("type", "scope", "status", "online"):
+            with suppress(OSError):
+                found[name] = (supply / name).read_text(errors="replace").strip()
+        yield found

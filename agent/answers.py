@@ -1,0 +1,114 @@
+"""The running agent's answers to `5spot-agent status` and `request`."""
+
+import atexit
+import json
+from datetime import UTC, datetime
+from pathlib import Path
+from threading import Thread
+from typing import Final
+
+import attrs
+
+from fivespot.adapters.node import local_socket
+from fivespot.adapters.node.local_socket import Caller
+from fivespot.adapters.node.procfs import Procfs
+from fivespot.agent.reporter import Reporter
+from fivespot.agent.sleep_lock import SleepLock
+from fivespot.agent.status import Status
+from fivespot.agent.watcher import Watcher
+from fivespot.core.agent import by_hand
+from fivespot.core.agent.by_hand import Answer
+from fivespot.core.agent.keeping import KEEP_REASON, why_not_until
+from fivespot.core.agent.owner import Loan, status_lines
+from fivespot.core.agent.sessions import is_at_desk
+from fivespot.core.instant import LAST_SECOND, from_seconds
+
+STATUS: Final = b"status"
+REQUEST: Final = b"request"
+KEEP: Final = b"keep"
+"""A blank and Unix seconds follow."""
+CANCEL: Final = b"cancel"
+_PATIENCE: Final = 3.0
+"""Seconds for which an answer waits for the API server."""
+_HANGS: Final = 10.0
+"""Seconds without a step of the watcher after which `status` says that it hangs."""
+
+
+@attrs.frozen
+class Answers:
+    """Answers the callers of the agent's socket from the parts of the agent."""
+
+    _reporter: Reporter
+    _watcher: Watcher
+    _sleep_lock: SleepLock
+    _procfs: Procfs
+
+    def serve(self, path: Path, status: Status) -> None:
+        """Answer in a thread. Without its socket, as in a pod, the agent still does all else."""
+        try:
+            server = local_socket.listen(path)
+        except OSError as error:
+            status.log("info", f"`status` and `request` are not available: {path}: {error.strerror or error}")
+            return
+        atexit.register(path.unlink, missing_ok=True)
+        # The socket shows that no other agent uses this file.
+        self._reporter.keep_in(path.with_suffix(".waiting"))
+        Thread(target=local_socket.serve, args=(server, self._encoded), name="owner", daemon=True).start()
+
+    def _encoded(self, question: bytes, caller: Caller) -> bytes:
+        return json.dumps(self._status() if question == STATUS else self._change(question, caller)).encode()
+
+    def _status(self) -> Answer:
+        watcher = self._watcher
+        failures = {
+            trigger: f"{trigger.word} has not answered yet" if source.problem is None else source.problem
+            for trigger, source in watcher.sources.items()
+        }
+        loan, hangs = self._loan(), watcher.stalled_for > _HANGS
+        lines = status_lines(loan, watcher.config, hangs=hangs, failures=failures, source=watcher.source.name)
+        return Answer(ok=True, lines=list(lines))
+
+    def _change(self, question: bytes, caller: Caller) -> Answer:
+        verb, _, seconds = question.partition(b" ")
+        if question not in {REQUEST, CANCEL} and not (verb == KEEP and seconds.isdigit()):
+            return Answer(ok=False, lines=["The running agent does not know this command."])
+        if refused := self._refusal(caller):
+            return Answer(ok=False, lines=[refused])
+        now, reporter = datetime.now(UTC), self._reporter
+        if question == REQUEST:
+            reporter.submit(f"owner-request: uid {caller.uid}")
+            return by_hand.answer_to_request(self._loan())
+        if question == CANCEL:
+            before = self._loan()
+            reporter.keeper.ask(now)
+            return by_hand.answer_to_cancel(before, self._loan())
+        until = from_seconds(min(int(seconds), LAST_SECOND))
+        if problem := why_not_until(until, now):
+            return Answer(ok=False, lines=[f"--until is refused: {problem}."])
+        reporter.keeper.ask(until)
+        # A Node of Cluster API cannot be kept, but it is given back.
+        reporter.submit(KEEP_REASON)
+        return by_hand.answer_to_until(self._loan())
+
+    def _refusal(self, caller: Caller) -> str:
+        group, facts = self._watcher.config.request_group, Procfs().read(caller.pid)
+        allowed = caller.uid == 0 or caller.is_in(group) or _is_at_desk(caller.uid)
+        return by_hand.refusal(facts, is_allowed=allowed, group=group)
+
+    def _loan(self) -> Loan:
+        """Return the loan. Pods can lack a Node: after a failed reset, or with a wrong --node-name."""
+        loan = self._reporter.loan(_PATIENCE)
+        signs, away = self._watcher.presence.now()
+        running = loan.node is None and bool(self._procfs.kubernetes_process())
+        return attrs.evolve(
+            loan, runs_kubernetes=running, signs=signs, away=away, sleep=self._sleep_lock.state
+        )
+
+
+def _is_at_desk(uid: int) -> bool:
+    from fivespot.adapters.node.logind import LogindUnavailable, sessions  # noqa: PLC0415 - saves memory
+
+    try:
+        return is_at_desk(uid, sessions())
+    except LogindUnavailable:
+        return False

@@ -1,0 +1,96 @@
+"""What a spec asks of the node agent beside its list of programs, and how a heartbeat confirms it.
+
+CONTRIBUTING.md has the steps for a new trigger.
+"""
+
+from collections.abc import Iterable
+from typing import Final
+
+import attrs
+
+PROGRAM_REASON: Final = "process-match"
+"""The beginning of a request's reason if a listed program runs."""
+_LOGIND: Final = "on the host, run: systemctl status dbus systemd-logind"
+
+
+@attrs.frozen(kw_only=True)
+class Duty:
+    """A field of `spec.reclaim` that only the agent can fulfil.
+
+    Attributes:
+        field: its name.
+        word: in the heartbeat. `no-` in front says that the agent has tried and failed. An agent that
+            ignores the field writes neither.
+        failure, remedy: what such an agent cannot do, and what a person can do then.
+    """
+
+    field: str
+    word: str
+    failure: str = ""
+    remedy: str = ""
+
+    @property
+    def path(self) -> str:
+        """The field, for a message."""
+        return f"spec.reclaim.{self.field}"
+
+    def word_for(self, *, works: bool) -> str:
+        """Return the word for a heartbeat."""
+        return self.word if works else f"no-{self.word}"
+
+    def confirmed_by(self, heartbeat: str) -> bool | None:
+        """Return whether the agent of this heartbeat fulfils the duty; None if it ignores it."""
+        words = heartbeat.split()
+        return next((works for works in (True, False) if self.word_for(works=works) in words), None)
+
+
+@attrs.frozen(kw_only=True)
+class Trigger(Duty):
+    """An event that requests the machine back, as a listed program does. Its field is true or false.
+
+    Attributes:
+        key: in `reclaim.toml`, and the name of the attribute of `ReclaimPolicy`.
+        reason: the beginning of a request's reason.
+        event: the trigger in a sentence.
+        for_owner, for_owner_if_failed: what `5spot-agent status` says. `{gives}` is a form of the verb.
+    """
+
+    key: str
+    reason: str
+    event: str
+    for_owner: str
+    for_owner_if_failed: str
+
+    @property
+    def option(self) -> str:
+        """The option of `5spot-agent install`."""
+        return f"--{self.key.replace('_', '-')}"
+
+
+UNLOCK: Final = Trigger(
+    field="onUnlock",
+    key="on_unlock",
+    word="logind",
+    reason="desktop-session",
+    event="an unlock or a login",
+    failure="cannot reach logind",
+    remedy=_LOGIND,
+    for_owner="Logging in at the desktop {gives} it back. "
+    "So does unlocking the screen, if your desktop reports its lock.",
+    for_owner_if_failed="Unlocking the screen does not give it back now",
+)
+TRIGGERS: Final = (UNLOCK,)
+
+# These two have no key. The controller asks for them on the Node, so an agent with its own list obeys, too.
+AWAY_FOR: Final = Duty(field="awayFor", word="away-for")
+KEEP_AWAKE: Final = Duty(
+    field="keepAwake", word="keep-awake", failure="gets no sleep lock from logind", remedy=_LOGIND
+)
+
+AGENT_FIELDS: Final = " or ".join(("killIfCommands", *(f"reclaim.{it.field}" for it in TRIGGERS)))
+"""The fields that give a machine an agent, for a message."""
+
+
+def events_of(triggers: Iterable[Trigger]) -> tuple[str, ...]:
+    """Return the triggers in words."""
+    return tuple(it.event for it in triggers)

@@ -1,0 +1,35 @@
+"""`spec.reclaim.keepAwake`: a label tells the agent until when to hold the sleep lock (ADR/0066).
+
+The controller moves that end while the host is lent. So the lock ends by itself if no controller runs.
+"""
+
+from datetime import datetime, timedelta
+from typing import Final
+
+from fivespot.core.agent.node import awake_until
+from fivespot.core.api.machine_status import Manner
+from fivespot.core.decision.actions import SetLabels
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.instant import later, seconds
+from fivespot.core.names import AWAKE_UNTIL
+
+_AHEAD: Final = timedelta(hours=2)
+_RENEWED_BEFORE: Final = timedelta(hours=1)
+
+
+def awake_upkeep(context: ReconcileContext) -> tuple[tuple[SetLabels, ...], datetime | None]:
+    """Return the action that the label needs, and when to renew it. The end of a loan removes it."""
+    node, spec, now = context.joined, context.machine.spec, context.now
+    if node is None or spec is None or not context.keeps_host or context.paused_by is not None:
+        return (), None
+    if context.target.manner is Manner.NOW:
+        return (), None  # the owner waits for the other requests
+    value: str | None = None
+    if spec.reclaim is not None and spec.reclaim.keep_awake and context.policy.label_hours:
+        until = awake_until(node.labels)
+        if until is not None and later(now, _RENEWED_BEFORE) < until <= later(now, _AHEAD):
+            return (), later(until, -_RENEWED_BEFORE)
+        value = str(seconds(later(now, _AHEAD)))
+    elif AWAKE_UNTIL not in node.labels:
+        return (), None
+    return (SetLabels(node=node.name, uid=node.uid, labels={AWAKE_UNTIL: value}),), None

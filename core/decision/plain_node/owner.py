@@ -1,0 +1,131 @@
+"""Whether the owner needs the host of a plain Node, and when the controller asks its agent (ADR/0065).
+
+With `spec.reclaim.awayFor`, a Node opens after two answers. The first one begins the loan. The second one
+comes after that, so it is no leftover of an agent that has stopped.
+"""
+
+from datetime import datetime, timedelta
+from typing import Final
+
+from fivespot.core import names
+from fivespot.core.agent.presence import AWAY, LOCK_UNREPORTED
+from fivespot.core.api import reasons
+from fivespot.core.api.common import condition
+from fivespot.core.api.duration import Duration
+from fivespot.core.api.machine_status import Decider
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.knowledge import Unknown
+from fivespot.core.decision.lending import is_lent
+from fivespot.core.decision.node.agent_duties import is_asked, is_confirmed
+from fivespot.core.decision.observation import MachineView, NodeView, Observation
+from fivespot.core.decision.plain_node import messages
+from fivespot.core.decision.policy import Policy
+from fivespot.core.decision.reclaim.owner_hold import ends_by_absence
+from fivespot.core.decision.want.owner import SILENT, Owner
+from fivespot.core.decision.want.target import offer_of
+from fivespot.core.decision.want.verdict import OVERDUE, announced_end
+from fivespot.core.instant import format_instant, instant_or_none, later
+
+_ANSWER_COUNTS: Final = timedelta(minutes=3)
+"""For how long after the beginning of a loan the second answer opens the Node."""
+
+
+def owner_of(
+    obs: Observation,
+    node: NodeView | None,
+    since: datetime | None,
+    now: datetime,
+    policy: Policy,
+    *,
+    tainted: bool,
+) -> Owner:
+    """Return what our Node says. `since` is the beginning of its loan, and None without one."""
+    machine, away_for = obs.machine, obs.machine.intent.away_for
+    if node is None:
+        return _as_stored(machine) if isinstance(obs.node, Unknown) else SILENT
+    if (until := _kept_until(node, now)) is not None:
+        return Owner(reasons.KEPT_BY_OWNER, messages.kept(node.name, until), until, is_read=True)
+    if away_for is None:
+        return Owner(is_read=True)
+    answer = _answer(machine, node, now)
+    away = AWAY in answer
+    if since is None:
+        # The gate reports a Node that is not Ready. Its agent is probably off, too.
+        waits = node.ready and not away
+    elif tainted:
+        # A drain is finished. Else the Node is about to open, and `opening.py` waits for a heartbeat.
+        goes_on = machine.status.shutdown is None and (away or names.AGENT_HEARTBEAT not in node.annotations)
+        waits = not (goes_on and since <= now < later(since, _ANSWER_COUNTS if away else policy.scan_wait))
+    else:
+        waits = _was_found_open(machine, node)
+    if not waits:
+        return Owner(is_read=True, is_away=away)
+    return Owner(reasons.WAITING_FOR_OWNER, _waiting(node, away_for, answer), is_read=True)
+
+
+def marks_for(context: ReconcileContext, node: NodeView, *, ends_loan: bool) -> dict[str, str | None]:
+    """Return the annotations about the owner that the Node should have. None removes one."""
+    away_for = context.machine.intent.away_for
+    marks = {names.AWAY_FOR: away_for.text if away_for else None, names.WANTED_UNTIL: _question(context)}
+    if context.facts.owner.until is None:
+        marks[names.KEPT_UNTIL] = None
+    was_asked = names.WANTED_UNTIL in node.annotations
+    same = was_asked == (marks[names.WANTED_UNTIL] is not None)
+    same = same and marks[names.AWAY_FOR] == node.annotations.get(names.AWAY_FOR)
+    if (ends_loan and (away_for or was_asked)) or not (same or context.keeps_host):
+        # An answer counts only for its own question, and does not stay on the Node after it.
+        marks[names.AGENT_HEARTBEAT] = None
+    return marks
+
+
+def _question(context: ReconcileContext) -> str | None:
+    """Return until when the agent has to answer; None unless only its answer can keep the Node closed."""
+    intent, facts, record = context.machine.intent, context.facts, context.status.reclaim
+    if intent.away_for is None or facts.owner.until is not None or not (offer := offer_of(facts)).up:
+        return None
+    reason = record.reason if record is not None and context.target.decider is Decider.RECLAIM else None
+    if reason is not None and not ends_by_absence(intent, reason):
+        return None
+    # The end silences the agent also if no controller runs then.
+    end = offer.until if offer.decider is Decider.OVERRIDE else announced_end(context.verdict, context.status)
+    if end is None or context.now >= (until := later(end, OVERDUE)):
+        return names.NO_END
+    return format_instant(until.replace(microsecond=0))
+
+
+def _kept_until(node: NodeView, now: datetime) -> datetime | None:
+    until = instant_or_none(node.annotations.get(names.KEPT_UNTIL))
+    return until if until is not None and now < until else None
+
+
+def _answer(machine: MachineView, node: NodeView, now: datetime) -> list[str]:
+    """Return the words of a heartbeat that answers the present question; none if there is no such one."""
+    spec, away_for = machine.spec, machine.intent.away_for
+    current = away_for is not None and node.annotations.get(names.AWAY_FOR) == away_for.text
+    if spec is None or not (current and is_asked(node, now) and is_confirmed(spec, node)):
+        return []
+    return node.annotations[names.AGENT_HEARTBEAT].split()
+
+
+def _was_found_open(machine: MachineView, node: NodeView) -> bool:
+    """Whether a Node was open before its machine, so that no agent has vouched for it."""
+    if (shutdown := machine.status.shutdown) is not None:
+        return shutdown.cause == Decider.OWNER.value
+    return names.LENT_SINCE not in node.annotations and not is_lent(machine.status)
+
+
+def _waiting(node: NodeView, away_for: Duration, answer: list[str]) -> str:
+    if not answer or AWAY in answer:
+        return messages.awaits_agent(node.name, away_for.text)
+    return messages.awaits_owner(node.name, away_for.text, lock_unreported=LOCK_UNREPORTED in answer)
+
+
+def _as_stored(machine: MachineView) -> Owner:
+    """While the Node cannot be read, its last word counts."""
+    stored = condition(machine.status.conditions, reasons.SCHEDULED)
+    if stored is None or machine.status.decided_by != Decider.OWNER.value:
+        return SILENT
+    until = machine.status.next_transition
+    if stored.reason == reasons.KEPT_BY_OWNER and until is not None:
+        return Owner(stored.reason, messages.kept(machine.intent.node_name, until), until)
+    return Owner(reasons.WAITING_FOR_OWNER, messages.owner_unknown(machine.intent.node_name))

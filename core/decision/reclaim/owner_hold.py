@@ -1,0 +1,58 @@
+"""Holds that end when the owner no longer needs the host: by `awayFor`, or by `request --until` (ADR/0065).
+
+The reason of the request tells them from the others. `status.reclaim.ownerDoneAt` records the end.
+"""
+
+from datetime import datetime
+from typing import Final
+
+import attrs
+
+from fivespot.core.agent.duties import PROGRAM_REASON, TRIGGERS
+from fivespot.core.agent.keeping import KEEP_REASON
+from fivespot.core.api.machine_status import Reclaim
+from fivespot.core.decision.observation import Intent
+from fivespot.core.decision.reclaim import messages
+from fivespot.core.decision.want.owner import Owner
+
+_OF_PRESENCE: Final = (
+    messages.OWNER_WAS_THERE,
+    *(f"{it}: " for it in (PROGRAM_REASON, *(trigger.reason for trigger in TRIGGERS))),
+)
+
+
+def ends_by_absence(intent: Intent, reason: str | None) -> bool:
+    """Whether the hold of a request with this reason ends when the owner has been away."""
+    return intent.away_for is not None and (reason or "").startswith(_OF_PRESENCE)
+
+
+def ends_with_keeping(intent: Intent, reason: str | None) -> bool:
+    """Whether the hold of a request with this reason ends at the time that the owner has named."""
+    return bool(intent.node_name) and reason == KEEP_REASON
+
+
+def ending(intent: Intent, reason: str | None) -> str:
+    """Return in words when the owner's side ends a hold; empty if it does not."""
+    if intent.away_for is not None and ends_by_absence(intent, reason):
+        return messages.ends_by_absence(intent.away_for.text)
+    return messages.ENDS_WITH_KEEPING if ends_with_keeping(intent, reason) else ""
+
+
+def reason_for_host(intent: Intent, reason: str | None) -> str | None:
+    """Return the reason for the copy of a hold on its Node. It only says what ends the hold."""
+    if ends_by_absence(intent, reason):
+        return messages.OWNER_WAS_THERE
+    return reason if ends_with_keeping(intent, reason) else None
+
+
+def reason_by_hand(intent: Intent, reason: str) -> str:
+    """Return the reason for an operator's request. Its hold must not pass for one that ends by itself."""
+    return f"by hand: {reason}" if ending(intent, reason) else reason
+
+
+def follow_owner(intent: Intent, owner: Owner, hold: Reclaim, now: datetime) -> Reclaim:
+    """Return the record of a hold with what its Node says now."""
+    done = (owner.is_away and ends_by_absence(intent, hold.reason)) or (
+        owner.is_read and owner.until is None and ends_with_keeping(intent, hold.reason)
+    )
+    return attrs.evolve(hold, owner_done_at=now) if done else hold
