@@ -2,7 +2,8 @@
 
 import os
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
+from datetime import timedelta
 from pathlib import Path
 from typing import IO, Any, BinaryIO, Final
 
@@ -14,12 +15,13 @@ from fivespot.cli.commands.init_nodes import Wish, print_machines
 from fivespot.cli.fleets import PATH, kustomize_option, load_documents, require_no_problems, require_sound
 from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
 from fivespot.cli.options.groups import group_options
-from fivespot.cli.options.instants import ZONE
+from fivespot.cli.options.instants import SPAN, ZONE
 from fivespot.cli.options.objects import NAMESPACE, OBJECT
 from fivespot.cli.options.selection import checked_selector
 from fivespot.cli.output import echo_manifests, output_option
 from fivespot.cli.terminal import progress
 from fivespot.core import zones
+from fivespot.core.agent.duties import AWAY_FOR, KEEP_AWAKE, TRIGGERS
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.text import counted, listed
@@ -37,7 +39,7 @@ from fivespot.core.tools.inventory.pattern import (
     with_value,
     without_state,
 )
-from fivespot.core.tools.inventory.rejoin import rejoin_field, with_rejoin
+from fivespot.core.tools.inventory.reclaim import agent_note, duration_text, rejoin_field, with_reclaim
 from fivespot.core.tools.inventory.reservation import DISK, MEMORY, SIZE, with_reservation
 from fivespot.core.tools.inventory.sheet import MAX_BYTES, Sheet, column_name, filled_columns, read_sheet
 from fivespot.core.tools.inventory.spelling import label_key
@@ -55,6 +57,7 @@ _ONLY_WITH_SHEET: Final = {
 }
 _ONLY_WITH_NODES: Final = {
     "programs": "a sheet has the column programs",
+    "away_for": "with Cluster API, no agent can report between two loans; use --nodes, or --rejoin instead",
     **dict.fromkeys(
         ("overwrite", "kubeconfig", "context", "acting_as", "as_group"), "a sheet is read without a cluster"
     ),
@@ -89,6 +92,20 @@ def _rejoin(_context: click.Context, _option: click.Parameter, text: str | None)
         raise click.BadParameter(f"{text!r}: {error.remedy}") from error
 
 
+def _away_for(_context: click.Context, _option: click.Parameter, span: timedelta | None) -> str | None:
+    try:
+        return None if span is None else duration_text(span)
+    except InvalidSpec as error:
+        raise click.BadParameter(error.remedy) from error
+
+
+def _trigger_options(function: Callable[..., None]) -> Callable[..., None]:
+    for it in reversed(TRIGGERS):
+        text = f"Give the host back at {it.event}.  [default: that of --like; else no]"
+        function = click.option(it.option, it.key, is_flag=True, help=text)(function)
+    return function
+
+
 def _mapping(_context: click.Context, _option: click.Parameter, texts: Sequence[str]) -> dict[str, str]:
     mapped: dict[str, str] = {}
     for text in texts:
@@ -117,12 +134,26 @@ def _mapping(_context: click.Context, _option: click.Parameter, texts: Sequence[
     help="With --nodes: a program that gives the host back. May be repeated.  "
     "[default: those of --like; else none]",
 )
+@_trigger_options
+@click.option(
+    "--away-for",
+    type=SPAN,
+    metavar="DURATION",
+    callback=_away_for,
+    help="With --nodes: lend a host only when its owner has been away for this long, such as 10m, also after "
+    "a reclaim. Needs --program or --on-unlock.  [default: that of --like; else do not wait]",
+)
+@click.option(
+    "--keep-awake",
+    is_flag=True,
+    help="Do not let a lent host sleep. Needs a program or --on-unlock.  [default: that of --like; else no]",
+)
 @click.option(
     "--rejoin",
     metavar="WHEN",
     callback=_rejoin,
     help="When a reclaimed machine is lent again: next-window, or after a time such as 2h.  "
-    "[default: that of --like; else when a person releases it]",
+    "[default: that of --like; else when a person releases it, or by --away-for]",
 )
 @click.option(
     "--overwrite",
@@ -200,6 +231,8 @@ def command(
     sheet: BinaryIO | None,
     nodes: tuple[str, ...],
     programs: tuple[str, ...],
+    away_for: str | None,
+    keep_awake: bool,
     rejoin: Mapping[str, str],
     overwrite: bool,
     cluster_name: str | None,
@@ -215,6 +248,7 @@ def command(
     allowed: AllowedGroups,
     output: str,
     cluster: ClusterAccess,
+    **triggers: bool,
 ) -> None:
     """Print a schedule, and a machine for each row of a sheet, or for each Node of --nodes.
 
@@ -235,7 +269,8 @@ def command(
     standard error, it prints the command by which the Nodes consent to be lent.
 
     \b
-      5spot init --nodes desk-7 --program steam --taint | kubectl apply -f -
+      5spot init --nodes desk-7 --program steam --taint --away-for 10m \\
+        | kubectl apply -f -
 
     Exit status: 1 if a row or a name is wrong, or if there is nothing to print.
     """  # noqa: D301 - \b is click's mark for a block
@@ -256,12 +291,17 @@ def command(
         pattern = attrs.evolve(pattern, machine=with_value(pattern.machine, "metadata.namespace", namespace))
     if taint:
         pattern = attrs.evolve(pattern, machine=with_taint(pattern.machine))
-    if rejoin:
-        pattern = attrs.evolve(pattern, machine=with_rejoin(pattern.machine, rejoin))
+    asked = {it.field: triggers[it.key] for it in TRIGGERS} | {
+        AWAY_FOR.field: away_for,
+        KEEP_AWAKE.field: keep_awake,
+    }
+    if fields := {name: value for name, value in {**rejoin, **asked}.items() if value}:
+        pattern = attrs.evolve(pattern, machine=with_reclaim(pattern.machine, fields))
     if sizes := {name: size for name, size in ((MEMORY, reserve_memory), (DISK, reserve_disk)) if size}:
         pattern = attrs.evolve(pattern, machine=with_reservation(pattern.machine, sizes))
     notes += taint_notes(pattern.machine)
     if sheet is None:
+        _require_agent(pattern, has_programs=bool(programs), give="--program NAME")
         pattern, label_notes = without_own_labels(pattern, (), ())
         notes += label_notes
         wish = Wish(nodes=nodes, pattern=pattern, notes=notes, own_zone=bool(timezone), overwrite=overwrite)
@@ -272,14 +312,16 @@ def command(
     inherited = [column_name(key) for key in pattern.machine["metadata"].get("labels", {})]
     read = read_sheet(sheet.read(MAX_BYTES + 1), sheet.name, mapped, [*COLUMNS, *labels, *inherited])
     rows = read.rows
+    has_programs = any("programs" in row.cells for row in rows)
+    _require_agent(pattern, has_programs=has_programs, give="the column programs")
     labels += [name for name in inherited_columns(pattern, rows) if name not in labels]
     _require_labels(read, labels, mapped)
     if like is not None:
         pattern, label_notes = without_own_labels(pattern, rows, labels)
         notes += label_notes + _copy_notes(pattern)
     notes += _column_notes(read, labels)
-    if like is None and any("programs" in row.cells for row in rows):
-        notes.append("programs give a host back only if it runs the node agent; see docs/agent.md")
+    if like is None and (note := agent_note(pattern.machine, has_programs=has_programs)):
+        notes.append(f"{note}; see docs/agent.md")
     with progress(f"writing {counted(len(rows), 'machine')}"):
         manifests, problems = manifests_of(
             rows, pattern, file=sheet.name, label_columns=labels, allowed=allowed
@@ -306,6 +348,17 @@ def _require_one_source(sheet: BinaryIO | None, nodes: Sequence[str]) -> None:
         name = option.name or ""
         if name in refused and context.get_parameter_source(name) is ParameterSource.COMMANDLINE:
             raise click.UsageError(f"{option.opts[0]} does not work with {source}: {refused[name]}")
+
+
+def _require_agent(pattern: FleetPattern, *, has_programs: bool, give: str) -> None:
+    """Refuse the options that need the node agent, if the machines get none."""
+    given = click.get_current_context().params
+    for option, name in (("--away-for", "away_for"), ("--keep-awake", "keep_awake")):
+        if given[name] and not agent_note(pattern.machine, has_programs=has_programs):
+            others = " or ".join(it.option for it in TRIGGERS)
+            raise click.UsageError(
+                f"{option} needs the node agent, which watches for the owner: add {give} or {others}"
+            )
 
 
 def _default(

@@ -21,7 +21,7 @@ from fivespot.core.tools.inventory.existing import Addition, Existing, addition
 from fivespot.core.tools.inventory.node_notes import consent_notes, drain_notes, system_notes
 from fivespot.core.tools.inventory.nodes import lendable, node_manifests, program_mistake
 from fivespot.core.tools.inventory.pattern import FleetPattern, beside_other_zone, with_value
-from fivespot.core.tools.inventory.rejoin import rejoin_notes
+from fivespot.core.tools.inventory.reclaim import agent_note, hold_notes, waits_for_owner
 
 if TYPE_CHECKING:
     from fivespot.adapters.kube.client.gateway import Gateway
@@ -56,12 +56,9 @@ def print_machines(
         machine = with_value(machine, "spec.killIfCommands", [*dict.fromkeys(programs)])
         if (mistake := program_mistake(machine, allowed)) is not None:
             raise click.BadParameter(f"{shown(mistake.value)}: {mistake.text}", param_hint="'--program'")
-    if machine["spec"].get("killIfCommands"):
-        notes.append(
-            "programs give a host back only if it runs the node agent, which needs no list: "
-            "it follows its machine; see docs/agent.md"
-        )
-        notes += rejoin_notes(machine)
+    if note := agent_note(machine):
+        notes.append(f"{note}, which needs no list: it follows its machine; see docs/agent.md")
+        notes += hold_notes(machine)
     if secret := machine["spec"].get("kubeconfigSecretRef"):
         notes.append(f"the Nodes must be those of the cluster in Secret {secret['name']}")
     wish = attrs.evolve(wish, pattern=attrs.evolve(wish.pattern, machine=machine), notes=notes)
@@ -101,7 +98,9 @@ async def _compute(wish: Wish, cluster: ClusterAccess) -> tuple[Addition, list[s
         *of_pattern,
         *of_found,
         *system_notes(it for it in listed.each() if it["metadata"]["name"] in printed),
-        *consent_notes(nodes, namespace, drain_notes(working, pods)),
+        *consent_notes(
+            nodes, namespace, drain_notes(working, pods), at_once=waits_for_owner(pattern.machine)
+        ),
     ]
 
 

@@ -126,6 +126,31 @@ def test_rejoin_replaces_only_that_of_the_pattern(floors: Floors) -> None:
 
 
 @on_floors
+def test_owner_options_add_to_the_pattern(floors: Floors) -> None:
+    add_node(floors, "desk-7")
+    ended = floors.run(f"{DESKS} --program steam --away-for 1h30m")
+    schedule, machine = printed(ended)
+    assert machine["spec"]["reclaim"] == {"awayFor": "90m"}
+    assert "reclaimed by hand" in one_line(ended.err, "5spot reclaim release")
+    assert "even at the desk" in one_line(ended.err, "--on-unlock")
+    assert one_line(ended.err, "drains it").startswith("at first")
+    floors.add("default", {**machine, "metadata": {"name": "accepted"}})
+    machine["spec"]["reclaim"]["rejoin"] = "NextWindow"
+    like = written(floors.kubeconfig.parent, schedule, machine)
+    ended = floors.run("init --nodes desk-7 --overwrite --on-unlock --keep-awake --like", str(like))
+    added = {"onUnlock": True, "keepAwake": True}
+    assert printed(ended)[1]["spec"]["reclaim"] == {**machine["spec"]["reclaim"], **added}
+    assert not [word for word in ("reclaim release", "--on-unlock") if word in ended.err]
+    ended = floors.run(f"{DESKS} --overwrite --on-unlock")
+    assert "a login gives a host back only if" in ended.err
+    assert "\na reclaimed machine stays out" in ended.err
+    sheet = like.with_name("hosts.csv")
+    sheet.write_text("name,address\ndesk-1,192.0.2.1\n")
+    ended = run("init", sheet, "--cluster", "night", "--on-unlock", "--keep-awake", "--rejoin", "1h30m")
+    assert printed(ended)[1]["spec"]["reclaim"] == {"rejoinAfter": "90m", **added}
+
+
+@on_floors
 def test_windows_and_wsl_nodes_get_a_warning(floors: Floors) -> None:
     add_node(floors, "labelled", ("kubernetes.io/os", "windows"))
     for name, info in {
@@ -195,6 +220,13 @@ def test_options_of_the_other_source_are_refused(tmp_path: Path, subtests: pytes
         "--nodes a,,b": "'--nodes'",
         "--nodes a --rejoin tomorrow": "'--rejoin': 'tomorrow': write next-window",
         "--nodes a --rejoin 25h": "at most 24h",
+        "--nodes a --away-for 10m": "--away-for needs the node agent",
+        "--nodes a --keep-awake": "add --program NAME or --on-unlock",
+        "SHEET --cluster c --keep-awake": "add the column programs or --on-unlock",
+        "SHEET --cluster c --on-unlock --away-for 10m": "--away-for does not work with SHEET",
+        "--nodes a --on-unlock --away-for 10": "'--away-for': '10': write a duration",
+        "--nodes a --on-unlock --away-for 2d": "at most 24h",
+        "--nodes a --on-unlock --away-for 1.5s": "whole seconds",
         "--nodes a=b --program=": "'--program'",
         "--nodes a=b --cluster c": "--cluster does not work with --nodes",
         "--nodes a=b --column a=b": "--column does not work with --nodes",

@@ -56,16 +56,22 @@ def drain_notes(working: Sequence[NodeView], pods: Mapping[str, Sequence[PodView
     return notes
 
 
-def consent_notes(nodes: Sequence[NodeView], namespace: str, of_drain: Sequence[str]) -> list[str]:
-    """Return what the Nodes need. The last line is the command for the consent, unless all have given it."""
+def consent_notes(
+    nodes: Sequence[NodeView], namespace: str, of_drain: Sequence[str], *, at_once: bool
+) -> list[str]:
+    """Return what the Nodes need. The last line is the command for the consent, unless all have given it.
+
+    `at_once`: an open Node is drained also within its hours, because no agent has reported yet.
+    """
     flag = f"--register-with-taints={CLOSED_TAINT}:NoSchedule"
     notes = [f"start each kubelet with {flag}, or a Node that registers anew is open"]
     for node in nodes:
         consenting = attrs.evolve(node, labels={**node.labels, CONSENT: namespace})
         if refused := refusal(Metadata(name=machine_name(node.name), namespace=namespace), consenting):
             notes.append(refused.message)
+    when = "at first, and then outside its hours" if at_once else "outside its hours"
     notes.append(
-        "outside its hours, 5-Spot closes a Node and drains it: it evicts the pods, but not static ones or "
+        f"{when}, 5-Spot closes a Node and drains it: it evicts the pods, but not static ones or "
         "those of DaemonSets"
     )
     notes += of_drain

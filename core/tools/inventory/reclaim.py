@@ -1,0 +1,83 @@
+"""The options of `5spot init` for `spec.reclaim`, and the notes on what they do."""
+
+from collections.abc import Mapping
+from datetime import timedelta
+from typing import Any, Final
+
+from fivespot.core.agent.duties import AWAY_FOR, TRIGGERS, UNLOCK, events_of
+from fivespot.core.api.duration import LIMIT_SECONDS, Duration
+from fivespot.core.api.machine_spec import Rejoin
+from fivespot.core.errors import InvalidSpec
+from fivespot.core.tools.inventory.pattern import with_value
+from fivespot.core.typed_time import parse_span
+
+_NEXT_WINDOW: Final = "next-window"
+_REJOIN_FIELDS: Final = ("rejoin", "rejoinAfter")
+_DURATION: Final = "whole seconds, at most 24h, such as 90s, 10m or 1h30m"
+
+
+def duration_text(span: timedelta) -> str:
+    """Return a duration as the API has it, in one unit: `90m`. Raise InvalidSpec if the API has none such."""
+    seconds = span.total_seconds()
+    if seconds % 1 or seconds > LIMIT_SECONDS:
+        raise InvalidSpec("", span, f"write {_DURATION}")
+    size, unit = next(it for it in ((3600, "h"), (60, "m"), (1, "s")) if seconds % it[0] == 0)
+    return f"{int(seconds) // size}{unit}"
+
+
+def rejoin_field(text: str) -> dict[str, str]:
+    """Return the field of `spec.reclaim` for `next-window` or a duration. Raise InvalidSpec otherwise."""
+    if text in (_NEXT_WINDOW, Rejoin.NEXT_WINDOW.value):
+        return {"rejoin": Rejoin.NEXT_WINDOW.value}
+    try:
+        return {"rejoinAfter": Duration.parse(text).text}
+    except InvalidSpec:
+        pass
+    try:
+        return {"rejoinAfter": duration_text(parse_span(text))}
+    except InvalidSpec as error:
+        raise InvalidSpec("", text, f"write {_NEXT_WINDOW}, or a duration in {_DURATION}") from error
+
+
+def with_reclaim(machine: Mapping[str, Any], fields: Mapping[str, Any]) -> dict[str, Any]:
+    """Return a manifest with these fields of `spec.reclaim`. One way to rejoin replaces the other."""
+    replaced = _REJOIN_FIELDS if fields.keys() & _REJOIN_FIELDS else ()
+    others = {key: value for key, value in _reclaim(machine).items() if key not in replaced}
+    return with_value(machine, "spec.reclaim", {**others, **fields})
+
+
+def waits_for_owner(machine: Mapping[str, Any]) -> bool:
+    """Whether the machine has `awayFor`."""
+    return AWAY_FOR.field in _reclaim(machine)
+
+
+def agent_note(machine: Mapping[str, Any], *, has_programs: bool = False) -> str:
+    """Return what the node agent is needed for; empty if the machine has none, and gets no programs."""
+    events = events_of(it for it in TRIGGERS if _reclaim(machine).get(it.field))
+    if has_programs or machine["spec"].get("killIfCommands"):
+        return f"{' and '.join(('programs', *events))} give a host back only if it runs the node agent"
+    return f"{' or '.join(events)} gives a host back only if it runs the node agent" if events else ""
+
+
+def hold_notes(machine: Mapping[str, Any]) -> list[str]:
+    """Return what `awayFor` waits for, and which holds only a person ends."""
+    reclaim = _reclaim(machine)
+    rejoins = any(reclaim.get(key) for key in _REJOIN_FIELDS)
+    stays = f"stays out until `5spot reclaim release`, unless you add --rejoin {_NEXT_WINDOW}"
+    if not waits_for_owner(machine):
+        return [] if rejoins else [f"a reclaimed machine {stays}"]
+    opens = (
+        "a Node opens, also after a reclaim, when its agent reports that the owner has been away for "
+        f"{reclaim[AWAY_FOR.field]}; without an agent, it stays closed"
+    )
+    blind = f"the owner is away while no listed program runs, even at the desk; {UNLOCK.option} changes that"
+    by_hand = "follows the rule to rejoin instead" if rejoins else stays
+    return [
+        opens,
+        *[blind] * (not reclaim.get(UNLOCK.field)),
+        f"a machine that is reclaimed by hand {by_hand}",
+    ]
+
+
+def _reclaim(machine: Mapping[str, Any]) -> Mapping[str, Any]:
+    return machine["spec"].get("reclaim") or {}
