@@ -364,7 +364,7 @@ class FaultyPorts(FakePorts):
         """Perform an action, but without the heartbeat that the simulation adds: the scan is a move."""
         fake, node = self.fake, self.fake.node
         changed = fake.perform(action, self.at)
-        if node is None or not (states.begins_loan(action) or isinstance(action, act.WriteAgentConfig)):
+        if node is None or fake.node is None or fake.node is node:
             return changed
         beat = getattr(action, "annotations", {}).get(AGENT_HEARTBEAT, node.annotations.get(AGENT_HEARTBEAT))
         annotations = {**fake.node.annotations, AGENT_HEARTBEAT: beat}

@@ -11,7 +11,6 @@ from typing import Any, Final, TypeVar
 
 import attrs
 
-from fivespot.core.agent.heartbeat import confirmation
 from fivespot.core.api.common import OwnerReference
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.cluster_api.manifest import creations
@@ -33,6 +32,7 @@ from fivespot.core.instant import format_instant
 from fivespot.core.names import (
     AGENT_HEARTBEAT,
     APPLIED_TAINTS,
+    AWAKE_UNTIL,
     CAPI_MACHINE_KIND,
     CORDONED_BY,
     FINALIZER,
@@ -42,6 +42,7 @@ from fivespot.core.names import (
     NODE_MACHINE,
     RECLAIM_HOLD,
 )
+from fivespot.core.tools.simulation.agents import healthy_heartbeat
 
 _FIELDS: Final = {
     act.Role.MACHINE: "capi",
@@ -67,6 +68,7 @@ class FakeCluster:
     agent_config: AgentConfigView | None = None
     cluster: Known[ClusterView] = _CLUSTER
     gone: bool = False
+    owner_away: bool = True
     created: int = attrs.field(default=0, eq=False)
 
     def observe(self, provider: Known[ProviderView], same_host: str = "") -> Observation:
@@ -183,7 +185,7 @@ class FakeCluster:
                 annotated = {**annotations, APPLIED_TAINTS: applied}
                 self.node = attrs.evolve(self.node, taints=action.taints, annotations=annotated)
             case act.SetLabels():
-                self.node = attrs.evolve(self.node, labels=_merged(self.node.labels, action.labels))
+                self._set_labels(self.node, action.labels)
             case act.LabelNode():
                 labels, listed = (
                     _merged(self.node.labels, action.labels),
@@ -197,10 +199,7 @@ class FakeCluster:
                     text=action.text,
                     owner_first=action.owner_first,
                 )
-                # A healthy agent confirms the list. In a simulation, its heartbeat needs no renewal.
-                digest = confirmation(action.text, owner_first=action.owner_first)
-                confirmed = {**annotations, AGENT_HEARTBEAT: digest}
-                self.node = attrs.evolve(self.node, annotations=confirmed)
+                self.answer()
             case act.DeleteAgentConfig():
                 self.agent_config = None
             case act.DeleteNode():
@@ -212,18 +211,28 @@ class FakeCluster:
             case _:
                 pass
 
+    def _set_labels(self, node: NodeView, labels: Mapping[str, str | None]) -> None:
+        self.node = attrs.evolve(node, labels=_merged(node.labels, labels))
+        if AWAKE_UNTIL in labels:
+            self.answer()
+
     def _change_node(self, node: NodeView, action: act.ChangeNode) -> None:
-        annotations, config = _merged(node.annotations, action.annotations), self.agent_config
-        if action.step is act.NodeStep.LEND and config is not None:
-            # A healthy agent scans its host at once.
-            annotations[AGENT_HEARTBEAT] = confirmation(config.text, owner_first=bool(config.owner_first))
         self.node = attrs.evolve(
             node,
             taints=node.taints if action.taints is None else action.taints,
             unschedulable=node.unschedulable if action.cordoned is None else action.cordoned,
             labels=_merged(node.labels, action.labels),
-            annotations=annotations,
+            annotations=_merged(node.annotations, action.annotations),
         )
+        self.answer()
+
+    def answer(self) -> None:
+        """Write the heartbeat of a healthy agent. It answers at once, and needs no renewal."""
+        if (node := self.node) is None or self.agent_config is None:
+            return
+        beat = healthy_heartbeat(self.agent_config, node, away=self.owner_away)
+        if beat and beat != node.annotations.get(AGENT_HEARTBEAT):
+            self.node = attrs.evolve(node, annotations={**node.annotations, AGENT_HEARTBEAT: beat})
 
     # What Cluster API and its providers do; `world.py` calls these when they are due
 

@@ -68,6 +68,8 @@ SAMPLES = {
 NEEDS = {
     "reclaim.ownerFirst": AGENT,
     "reclaim.requireAgent": AGENT,
+    "reclaim.awayFor": AGENT,
+    "reclaim.keepAwake": AGENT,
     "kubeconfigSecretRef.key": {"kubeconfigSecretRef": {"name": "grid"}},
     **{name: {"nodeTaints": [TAINT]} for name in FIELDS if name.startswith("nodeTaints.")},
 }
