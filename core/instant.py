@@ -10,6 +10,7 @@ from datetime import UTC, datetime, timedelta
 from typing import Final
 
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
+_FIRST = datetime.min.replace(tzinfo=UTC)
 _LAST = datetime.max.replace(tzinfo=UTC)
 _SECOND = timedelta(seconds=1)
 _RFC3339 = re.compile(
@@ -17,7 +18,7 @@ _RFC3339 = re.compile(
     re.ASCII,
 )
 
-FIRST_SECOND = int((datetime.min.replace(tzinfo=UTC) - _EPOCH) / _SECOND)
+FIRST_SECOND = int((_FIRST - _EPOCH) / _SECOND)
 LAST_SECOND = (datetime.max.replace(tzinfo=UTC) - _EPOCH) // _SECOND
 """First and last second since 1970 that a datetime can express."""
 
@@ -43,11 +44,11 @@ def from_seconds(value: int) -> datetime:
 
 
 def later(at: datetime, span: timedelta) -> datetime:
-    """Return `at` plus `span`, at most the last datetime. A provider may publish the end of the year 9999."""
+    """Return `at` plus `span`, within the years 1 to 9999. Other programs may write their very ends."""
     try:
         return at + span
     except OverflowError:
-        return _LAST
+        return _LAST if span > timedelta() else _FIRST
 
 
 def format_instant(at: datetime) -> str:

@@ -114,11 +114,8 @@ class TypedTime:
             day = self.day if isinstance(self.day, date) else now.astimezone(place).date() + self.day * _DAY
         first, second = self._readings(day, place)
         if first != second:
-            how = (
-                "is ambiguous: the clock shows it twice"
-                if first < second
-                else "does not exist: the clock skips it"
-            )
+            twice = first.astimezone(place).time() == second.astimezone(place).time()
+            how = "is ambiguous: the clock shows it twice" if twice else "does not exist: the clock skips it"
             either = " or ".join(at.astimezone(place).isoformat() for at in sorted((first, second)))
             raise InvalidSpec(
                 "", self.text, f"in {place or 'the local zone'}, this time {how}; write {either}"

@@ -93,9 +93,6 @@ def status_lines(
     `failures` says why the agent would not notice a trigger. `source` has given the list.
     """
     yield lent_line(loan)
-    yield from keep_lines(loan, zone)
-    if loan.node is not None and not loan.problem:
-        yield from _why_closed(loan, loan.node) if loan.is_closed else _why_lent(loan, loan.node, zone)
     yield from _causes(loan, config, hangs=hangs, failures=failures, source=source)
     if loan.match is not None and loan.match.executable:
         yield (
@@ -103,6 +100,10 @@ def status_lines(
             f"on {loan.match.at.astimezone(zone):%Y-%m-%d at %H:%M:%S}."
         )
     yield from request_state(loan, zone)
+    # After the lines of earlier releases, which a script may read by their position.
+    yield from keep_lines(loan, zone)
+    if loan.node is not None and not loan.problem:
+        yield from _why_closed(loan, loan.node) if loan.is_closed else _why_lent(loan, loan.node, zone)
     if source and config.armed:
         yield f"The agent has its list from {source}."
 

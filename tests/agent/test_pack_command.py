@@ -40,7 +40,7 @@ def test_archive_has_each_package_that_it_imports(archive: Path) -> None:
             imported |= {alias.name.partition(".")[0] for alias in node.names}
         elif isinstance(node, ast.ImportFrom):
             imported.add(node.module.partition(".")[0])
-    assert imported - held - sys.stdlib_module_names == {"psutil"}
+    assert imported - held - sys.stdlib_module_names == {"psutil", "tzdata"}
 
 
 @pytest.mark.quick(0)

@@ -1,6 +1,7 @@
 """Times and durations as people type them."""
 
 import contextlib
+import time
 from datetime import UTC, datetime, timedelta
 
 import pytest
@@ -127,3 +128,16 @@ def test_any_text_is_an_instant_or_is_refused(text: str, now: datetime, zones: s
         assert at.tzinfo is UTC
         if typed.span is None and typed.day is None:
             assert timedelta() < at - now <= timedelta(days=8)
+
+
+def test_host_zone_follows_its_change_of_the_clock(monkeypatch: pytest.MonkeyPatch) -> None:
+    try:
+        with monkeypatch.context() as changed:
+            changed.setenv("TZ", "CET-1CEST,M3.5.0,M10.5.0/3")
+            time.tzset()
+            ends = [format_instant(parse_time(it).resolve_on_host(NOW)) for it in ("08:00", "monday 08:00")]
+            with pytest.raises(InvalidSpec, match="the clock skips it"):
+                parse_time("sunday 02:30").resolve_on_host(NOW)
+    finally:
+        time.tzset()
+    assert ends == ["2026-03-28T07:00:00Z", "2026-03-30T06:00:00Z"]

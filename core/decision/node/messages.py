@@ -88,12 +88,12 @@ def agent_outdated(node: str) -> str:
 
 
 def agent_ignores(node: str, duty: Duty) -> str:
-    text = f"the node agent on Node {node} ignores {duty.path}: "
+    too_old = f"too old for {duty.path} and needs an upgrade"
     if not isinstance(duty, Trigger):
-        return f"{text}it is too old for this field, and needs an upgrade"
+        return f"the node agent on Node {node} is {too_old}"
     return (
-        f"{text}it has a list of its own without {duty.key} = true, "
-        f"or it is too old for this field and needs an upgrade; {_FOLLOW}"
+        f"the node agent on Node {node} does not watch for {duty.event}: it has a list of its own without "
+        f"{duty.key} = true, or it is {too_old}; {_FOLLOW}"
     )
 
 

@@ -1,0 +1,166 @@
+"""The agent answers whether its owner is away, and delivers `request --until`."""
+
+import asyncio
+import functools
+import os
+import time
+from collections.abc import Iterator
+from contextlib import closing, contextmanager
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
+
+import pytest
+
+from fivespot.agent.access import find_access
+from fivespot.agent.client import NodeClient
+from fivespot.agent.keeping import Keeper
+from fivespot.agent.presence import OwnerPresence
+from fivespot.agent.reporter import Reporter
+from fivespot.core import names
+from fivespot.core.agent.keeping import KEEP_REASON
+from fivespot.core.agent.presence import AWAY, Sign
+from fivespot.core.instant import format_instant, parse_instant
+from tests.adapters.node.started import program, running, unique
+from tests.agent.nodes import HOST, NO_NODE, Scene, run
+from tests.agent.test_closed_node import close, lend, scan, until
+from tests.agent.test_owner_commands import ask
+from tests.support.faultyapi.faults import Answer
+
+ASKED = {names.AWAY_FOR: "10s", names.WANTED_UNTIL: names.NO_END}
+MORNING = (datetime.now(UTC) + timedelta(hours=13)).replace(microsecond=0)
+
+
+@contextmanager
+def started(scene: Scene) -> Iterator[OwnerPresence]:
+    """Give the scene a new reporter with its parts, as after a start of the agent."""
+    presence, keeper = OwnerPresence(scene.clock.monotonic), Keeper(scene.list_copy, scene.status)
+    with closing(NodeClient("desk-7", functools.partial(find_access, str(scene.kubeconfig)))) as client:
+        scene.reporter = Reporter(
+            client, HOST, scene.status, scene.clock.monotonic, duties=[presence], keeper=keeper
+        )
+        yield presence
+
+
+def words(scene: Scene) -> list[str]:
+    return scene.annotations().get(names.AGENT_HEARTBEAT, "").split()[1:-1]
+
+
+def test_closed_node_gets_an_answer_only_while_it_asks(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        async def watch(seconds: int, *signs: Sign) -> tuple[list[str], int]:
+            for _ in range(seconds):
+                scene.clock.advance(1)
+                presence.checked(signs)
+            scan(scene)
+            await scene.look()
+            return words(scene), scene.patches()
+
+        with started(scene) as presence:
+            for marks in ({names.AWAY_FOR: "10s"}, ASKED | {names.WANTED_UNTIL: "2020-01-01T00:00:00Z"}):
+                close(scene, **marks)
+                assert await watch(20) == ([], 0)
+            close(scene, **ASKED)
+            assert await watch(1) == (["away-for", AWAY], 1)
+            presence.interrupt()
+            assert await watch(0) == (["away-for"], 2)
+            assert await watch(5, Sign.PROGRAM) == await watch(10) == (["away-for"], 2)
+            assert await watch(1) == (["away-for", AWAY], 3)
+
+    run(story, tmp_path)
+
+
+@pytest.mark.slow
+def test_owner_is_away_only_after_the_program_has_ended(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        name = unique()
+        close(scene, **ASKED)
+        with scene.agent(f'match_commands = ["{name}"]', "--poll") as watching:
+            with running([program(tmp_path, name), "600"]):
+                await until(lambda: "one of your programs runs" in ask("status", watching.socket)[1])
+                await until(lambda: words(scene) == ["away-for"])
+                ended = time.monotonic()
+            await until(lambda: AWAY in words(scene))
+        assert time.monotonic() - ended >= 10
+        assert names.RECLAIM_REQUESTED not in scene.annotations()
+
+    run(story, tmp_path)
+
+
+def test_end_that_is_not_delivered_outlasts_a_restart(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        close(scene)
+        outage = scene.api.faults.add(Answer(503), times=None)
+        with started(scene):
+            scene.reporter.keeper.ask(MORNING)
+            assert not await scene.look()
+        outage.remove()
+        with started(scene):
+            await scene.look()
+        assert scene.annotations() == {names.KEPT_UNTIL: format_instant(MORNING)}
+        close(scene)
+        with started(scene):
+            await scene.look()
+        assert scene.annotations() == {}, "an administrator's removal stays"
+
+    run(story, tmp_path)
+
+
+def test_kept_node_that_an_older_controller_lends_is_requested(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        for end, reason in ((MORNING - timedelta(days=1), None), (MORNING, KEEP_REASON)):
+            lend(scene)
+            scene.change(annotations=scene.annotations() | {names.KEPT_UNTIL: format_instant(end)})
+            await scene.look()
+            assert scene.annotations().get(names.RECLAIM_REASON) == reason
+
+    run(story, tmp_path)
+
+
+@pytest.mark.parametrize("joined", [True, False])
+def test_host_of_cluster_api_is_not_kept(tmp_path: Path, joined: bool) -> None:
+    async def story(scene: Scene) -> None:
+        if not joined:
+            scene.api.faults.add(NO_NODE, times=None)
+        with started(scene):
+            scene.reporter.keeper.ask(MORNING)
+            await scene.look()
+            assert (scene.reporter.keeper.waiting, scene.patches()) == (None, 0)
+
+    run(story, tmp_path)
+
+
+@pytest.mark.quick(0)
+def test_until_frees_a_lent_node_and_can_be_taken_back(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        async def request(*options: str) -> str:
+            async with asyncio.timeout(240):
+                while (said := await asyncio.to_thread(ask, "request", watching.socket, *options))[0]:
+                    print(said)
+            return said[1]
+
+        lend(scene, 3600)
+        config = f'match_commands = ["{unique()}"]\nrequest_group = "{os.getgid()}"'
+        with scene.agent(config, "--poll", f"--list-copy={scene.list_copy}") as watching:
+            await asyncio.to_thread(watching.expect, "node: ok")
+            assert "You keep it until" in await request("--until", format_instant(MORNING))
+            assert abs(parse_instant(scene.annotations()[names.KEPT_UNTIL]) - MORNING) < timedelta(minutes=5)
+            assert scene.annotations()[names.RECLAIM_REASON] == KEEP_REASON
+            await request("--cancel")
+            assert names.KEPT_UNTIL not in scene.annotations()
+
+    run(story, tmp_path)
+
+
+@pytest.mark.parametrize(
+    ("options", "error"),
+    [
+        (["--until", "8d"], "more than a week"),
+        (["--until", "yesterday"], "has passed"),
+        (["--until", "25:00"], "from 00:00 to 24:00"),
+        (["--until", ""], "write a time"),
+        (["--until", "3h", "--cancel"], "give only one"),
+    ],
+)
+def test_wrong_end_is_a_usage_error(tmp_path: Path, options: list[str], error: str) -> None:
+    status, text = ask("request", tmp_path / "socket", *options)
+    assert (status, error in text) == (2, True)

@@ -1,0 +1,197 @@
+"""`awayFor`, `request --until` and `keepAwake` with the whole controller. The test plays the agent."""
+
+from collections.abc import Awaitable, Callable
+from datetime import timedelta
+from typing import Any
+
+import pytest
+
+from fivespot.core import names
+from fivespot.core.agent.duties import KEEP_AWAKE, UNLOCK
+from fivespot.core.agent.heartbeat import heartbeat, list_digest, marked
+from fivespot.core.agent.keeping import KEEP_REASON
+from fivespot.core.agent.node import awake_until
+from fivespot.core.agent.node_list import listed_in
+from fivespot.core.agent.presence import answer
+from fivespot.core.decision.reading import read_machine
+from fivespot.core.decision.reclaim.owner_hold import reason_by_hand
+from fivespot.core.instant import format_instant
+from tests.support.site.lab import Lab, lab
+from tests.support.site.plain_node import PROGRAM, PlainNode
+from tests.support.site.virtual_time import VirtualClock, run_virtually
+
+plain_only = pytest.mark.one_way("with Cluster API, there is no Node between two loans")
+AWAY, THERE = answer(away=True), answer(away=False)
+WAITING = ("Inactive", "WaitingForOwner", "True")
+
+
+def run(story: Callable[[Lab, PlainNode], Awaitable[None]], *, closed: bool = True, **reclaim: Any) -> None:
+    async def whole(clock: VirtualClock) -> None:
+        async with lab(clock) as here:
+            desk = PlainNode(here, closed=closed)
+            await here.live()
+            desk.add_machine(killIfCommands=[PROGRAM], reclaim={"awayFor": "10m"} | reclaim)
+            await here.rest(5)
+            await story(here, desk)
+            await here.end()
+
+    run_virtually(whole)
+
+
+def marks(node: dict) -> dict[str, str]:
+    return node["metadata"].get("annotations") or {}
+
+
+def beat(here: Lab, node: dict, *words: str) -> dict[str, str]:
+    digest = list_digest(listed_in(marks(node)[names.AGENT_CONFIG]))
+    return {names.AGENT_HEARTBEAT: heartbeat(marked(digest, *words), here.clock.now())}
+
+
+async def say(desk: PlainNode, *words: str, then: float = 2) -> None:
+    desk.change(annotations=beat(desk.here, desk.body, *words))
+    await desk.here.rest(then)
+
+
+async def lend(desk: PlainNode) -> None:
+    await say(desk, *AWAY)
+    assert (desk.is_lent, desk.is_open) == (True, False)
+    await say(desk, *AWAY)
+    assert desk.is_open
+
+
+async def request(desk: PlainNode, reason: str) -> None:
+    desk.change(annotations={names.RECLAIM_REQUESTED: "true", names.RECLAIM_REASON: reason})
+    await desk.here.rest(10)
+    assert (desk.here.phase(), desk.is_lent) == ("Disabled", False)
+
+
+def state(here: Lab) -> tuple[str, str, str]:
+    return here.phase(), here.condition("Ready")["reason"], here.condition("AsWanted")["status"]
+
+
+@plain_only
+def test_desk_is_lent_between_two_visits_of_its_owner() -> None:
+    async def story(here: Lab, desk: PlainNode) -> None:
+        await say(desk, *THERE, then=100)
+        assert (state(here), desk.is_lent) == (WAITING, False)
+        await lend(desk)
+        await request(desk, f"process-match: {PROGRAM}")
+        assert here.status()["message"].endswith("this ends when the owner has been away for 10m")
+        await say(desk, *THERE, then=100)
+        assert (here.phase(), here.condition("AsWanted")["status"]) == ("Disabled", "True")
+        await lend(desk)
+        assert len(here.status()["reclaim"]["history"]) == 1
+        here.schedule(active=False)
+        await here.rest(60)
+        assert not {names.WANTED_UNTIL, names.AGENT_HEARTBEAT} & marks(desk.body).keys()
+
+    run(story)
+
+
+@plain_only
+def test_unknown_is_not_away() -> None:
+    async def story(here: Lab, desk: PlainNode) -> None:
+        assert state(here) == (*WAITING[:2], "Unknown")
+        await here.rest(300)
+        assert here.condition("AsWanted")["reason"] == "AgentNotSeen"
+        for words in (AWAY, (UNLOCK.word,), (UNLOCK.word_for(works=False), *AWAY)):
+            await say(desk, *words)
+            assert (desk.is_lent, here.condition("AsWanted")["status"]) == (False, "False")
+        # The agent dies after its first answer.
+        await say(desk, UNLOCK.word, *AWAY, then=600)
+        assert (desk.is_lent, desk.pods(), here.condition("AsWanted")["status"]) == (False, [], "False")
+
+    run(story, onUnlock=True)
+
+
+@plain_only
+@pytest.mark.quick(0)
+def test_desktop_that_never_locks_gets_a_warning() -> None:
+    async def story(here: Lab, desk: PlainNode) -> None:
+        for hours, reason in ((3.9, "AgentWatching"), (0.2, "LockNotReported")):
+            for _ in range(int(hours * 30)):
+                await say(desk, UNLOCK.word, *answer(away=False, lock_unreported=True), then=120)
+            assert "has not reported a lock yet" in here.status()["message"]
+            assert here.condition("AgentReady")["reason"] == reason
+
+    run(story, onUnlock=True)
+
+
+@plain_only
+def test_node_that_is_found_open_waits_for_its_agent() -> None:
+    async def story(here: Lab, desk: PlainNode) -> None:
+        assert (desk.is_open, state(here)[:2]) == (False, WAITING[:2])
+        await lend(desk)
+
+    run(story, closed=False)
+
+
+@plain_only
+@pytest.mark.quick(1)
+@pytest.mark.parametrize(
+    "reason", ["trading starts", "owner-request: uid 0", "process-match: x", KEEP_REASON]
+)
+def test_absence_ends_no_hold_of_a_person(reason: str) -> None:
+    async def story(here: Lab, desk: PlainNode) -> None:
+        await lend(desk)
+        await request(desk, reason_by_hand(read_machine(here.machine()).intent, reason))
+        await say(desk, *AWAY, then=100)
+        assert (here.phase(), names.WANTED_UNTIL in marks(desk.body)) == ("Disabled", False)
+
+    run(story)
+
+
+@plain_only
+@pytest.mark.quick(1)
+@pytest.mark.parametrize("lent", [True, False])
+def test_kept_desk_is_lent_only_after_the_owners_time(lent: bool) -> None:
+    async def story(here: Lab, desk: PlainNode) -> None:
+        here.schedule(active=lent)
+        await here.rest(60)
+        until = format_instant((here.clock.now() + timedelta(hours=1)).replace(microsecond=0))
+        desk.change(annotations={names.KEPT_UNTIL: until})
+        if lent:
+            await request(desk, KEEP_REASON)
+        here.edit(annotations={names.OVERRIDE: "on"})
+        await here.rest(3500)
+        assert (desk.is_lent, here.condition("AsWanted")["status"]) == (False, "True")
+        assert lent or (state(here)[1], here.status()["nextTransition"]) == ("KeptByOwner", until)
+        await here.rest(140)
+        assert (desk.is_open, names.KEPT_UNTIL in marks(desk.body)) == (True, False)
+
+    run(story, awayFor=None)
+
+
+@pytest.mark.quick(0)
+@pytest.mark.usefixtures("way")
+def test_host_stays_awake_to_the_end_of_its_drain() -> None:
+    async def story(clock: VirtualClock) -> None:
+        def hours_left() -> float | None:
+            until = awake_until(here.node()["metadata"].get("labels") or {})
+            return until and (until - clock.now()) / timedelta(hours=1)
+
+        async with lab(clock) as here:
+            here.add_agent_namespace()
+            await here.live()
+            here.add_machine(killIfCommands=[PROGRAM], reclaim={"keepAwake": True}, onDrainTimeout="Hold")
+            await here.until_phase("Active")
+            for words, reason in (((), "AgentStarting"), ((KEEP_AWAKE.word,), "AgentWatching")):
+                here.change_node(annotations=beat(here, here.node(), *words))
+                await here.rest(5)
+                assert here.condition("AgentReady")["reason"] == reason
+            here.edit(reclaim={"keepAwake": False})
+            await here.rest(5)
+            assert hours_left() is None
+            here.edit(reclaim={"keepAwake": True})
+            here.pod("web-1")
+            here.budget("web", 0)
+            here.schedule(active=False)
+            await here.rest(3700)
+            assert here.phase() == "ShuttingDown"
+            assert 1.5 < hours_left() <= 2
+            here.budget("web", 9)
+            await here.until_phase("Inactive")
+            assert here.way.resets or hours_left() is None
+            await here.end()
+
+    run_virtually(story)

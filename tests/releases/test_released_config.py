@@ -1,0 +1,65 @@
+"""The agent of each release accepts the configuration of a spec with every field."""
+
+import json
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import attrs
+import pytest
+
+from fivespot.core.agent.config import KEYS, parse
+from fivespot.core.agent.config_map import data_for, for_older_agents, text_in, with_known_keys
+from fivespot.core.agent.duties import TRIGGERS
+from fivespot.core.agent.node_list import listed_in
+from fivespot.core.api.codec import decode
+from fivespot.core.api.machine_spec import ReclaimPolicy, ScheduledMachineSpec
+from fivespot.core.decision.node.agent_setup import agent_file
+from tests.support import builders
+
+AGENTS = sorted((Path(__file__).parent / "agents").glob("*.zip"))
+NOT_FLAGS = {"rejoin_after": "1h", "rejoin": "NextWindow", "away_for": "10m"}
+"""Each other field of `spec.reclaim` gets true."""
+READ = """
+import json, sys
+from fivespot.core.agent import config
+try:
+    from fivespot.core.agent.config_map import text_in
+except ImportError:
+    text_in = lambda data: data["reclaim.toml"]
+assert ".zip" in config.__file__
+print(json.dumps([config.parse(text_in(data).encode()).armed for data in json.load(sys.stdin)]))
+"""
+
+
+def with_every_field(*programs: str) -> ScheduledMachineSpec:
+    names = {name: name[0] + name.title().replace("_", "")[1:] for name in attrs.fields_dict(ReclaimPolicy)}
+    reclaim = {wire: NOT_FLAGS.get(name, True) for name, wire in names.items()}
+    spec = {"schedule": builders.reference(), "node": {"name": "desk"}, "killIfCommands": list(programs)}
+    return decode(spec | {"reclaim": reclaim}, ScheduledMachineSpec)
+
+
+SPECS = [with_every_field("java", "idea -b"), with_every_field("exact:nocase:code", "except:Gradle")]
+
+
+@pytest.mark.parametrize("agent", AGENTS, ids=lambda it: it.stem)
+def test_released_agent_accepts_a_spec_with_every_field(agent: Path) -> None:
+    maps = json.dumps([data_for(agent_file(spec)) for spec in SPECS])
+    environment = {**os.environ, "PYTHONPATH": str(agent)}
+    said = subprocess.check_output([sys.executable, "-c", READ], input=maps, env=environment, text=True)
+    assert json.loads(said) == [True, True]
+
+
+@pytest.mark.parametrize("spec", SPECS)
+def test_this_agent_gets_every_key(spec: ScheduledMachineSpec) -> None:
+    full = parse(agent_file(spec).encode())
+    assert full.triggers == TRIGGERS
+    assert parse(text_in(data_for(agent_file(spec))).encode()) == full
+    assert listed_in(agent_file(spec, comments=False)) == full
+
+
+def test_key_of_a_later_release_stays_a_comment() -> None:
+    assert "on_battery" not in KEYS
+    written = for_older_agents(f"{agent_file(SPECS[0])}on_battery = true\n")
+    assert parse(with_known_keys(written).encode()) == parse(agent_file(SPECS[0]).encode())
