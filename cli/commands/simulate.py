@@ -124,6 +124,7 @@ def command(
       - {at: wednesday, edit: sm/desk-9, spec: {enabled: false}}
       - {at: thursday 05:00, unreadable: tbss/nights, for: 3h}
       - {at: friday 19:00, answer: pss/idle, active: true}
+      - {at: saturday 19:00, present: desk-7, until: 23:00}
 
     Exit status: 0 if the command succeeds, 1 if a cluster would refuse an object in PATH or the script is
     refused, 2 if the command line is wrong. After an error, nothing is simulated.

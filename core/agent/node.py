@@ -165,7 +165,7 @@ def node_state(
         lent_for=_seconds_since(annotations.get(LENT_SINCE, ""), server_time),
         requested_at=instant_or_none(annotations.get(RECLAIM_REQUESTED_AT)),
         held=RECLAIM_HOLD in annotations,
-        away_for=_duration(annotations.get(AWAY_FOR)),
+        away_for=away_for(annotations),
         skew=skew,
         wanted_until=on_host(wanted_until(annotations)),
         kept_until=on_host(instant_or_none(annotations.get(KEPT_UNTIL))),
@@ -178,9 +178,10 @@ def node_state(
     )
 
 
-def _duration(text: str | None) -> Duration | None:
+def away_for(annotations: Mapping[str, str]) -> Duration | None:
+    """Return `spec.reclaim.awayFor` of a Node's machine; None without a usable annotation."""
     try:
-        return Duration.parse(text) if text else None
+        return Duration.parse(text) if (text := annotations.get(AWAY_FOR)) else None
     except InvalidSpec:
         return None
 

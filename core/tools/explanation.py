@@ -34,7 +34,7 @@ from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.provider_tree import Branch, provider_tree
 from fivespot.core.tools.selection import UnknownMachine, one_called
 from fivespot.core.tools.simulation.periods import next_window
-from fivespot.core.tools.simulation.plain_nodes import is_left_alone
+from fivespot.core.tools.simulation.plain_nodes import is_left_alone, with_answer
 from fivespot.core.tools.simulation.schedules import ProviderKey
 from fivespot.core.tools.simulation.world import World
 
@@ -282,6 +282,7 @@ def _placed(world: World, key: str, killer: str, *, stored: bool) -> Explanation
     """Explain one machine, with the zone and the start of its provider's answer."""
     place = world.places[key]
     rejoins_at = _advance_hold(world, key, stored=stored)
+    place.fake.node = with_answer(place.fake.machine, place.fake.node)
     obs = attrs.evolve(place.fake.observe(world.seen_by(key)), host_killed_by=killer)
     found = explain_observation(obs, world.now)
     found = attrs.evolve(found, rejoins_at=rejoins_at)

@@ -1,11 +1,95 @@
 """What the stand-in for a node agent writes on its Node, in a simulation and in the sandbox."""
 
-from fivespot.core.agent.duties import KEEP_AWAKE
-from fivespot.core.agent.heartbeat import confirmation
-from fivespot.core.agent.presence import answer
+from datetime import datetime, timedelta
+from typing import Final
+
+import attrs
+
+from fivespot.core.agent.config import parse
+from fivespot.core.agent.duties import KEEP_AWAKE, PROGRAM_REASON, UNLOCK
+from fivespot.core.agent.heartbeat import confirmation, heartbeat, marked_digest_in
+from fivespot.core.agent.node import away_for
+from fivespot.core.agent.presence import answer, needed_absence
 from fivespot.core.decision.observation import AgentConfigView, NodeView
 from fivespot.core.decision.plain_node.steps import is_closed
-from fivespot.core.names import AWAKE_UNTIL, WANTED_UNTIL
+from fivespot.core.instant import format_instant, later
+from fivespot.core.names import (
+    AGENT_HEARTBEAT,
+    AWAKE_UNTIL,
+    RECLAIM_REASON,
+    RECLAIM_REQUESTED,
+    RECLAIM_REQUESTED_AT,
+    WANTED_UNTIL,
+)
+
+
+@attrs.frozen(kw_only=True)
+class SimulatedOwner:
+    """The person at a host, who unlocks its desktop and runs a listed program.
+
+    Attributes:
+        presences: the ids of those that have not ended. They may overlap.
+        arrived_at, left_at: the last start and the last end of a presence; None for long ago.
+    """
+
+    presences: frozenset[int] = frozenset()
+    arrived_at: datetime | None = None
+    left_at: datetime | None = None
+
+    def with_presence(self, presence: int, now: datetime, *, present: bool) -> "SimulatedOwner":
+        """Return the owner after the start or the end of a presence. Repeating that changes nothing."""
+        if present == (presence in self.presences):
+            return self
+        if present:
+            return attrs.evolve(self, presences=self.presences | {presence}, arrived_at=now)
+        return attrs.evolve(self, presences=self.presences - {presence}, left_at=now)
+
+    def away_at(self, node: NodeView | None, now: datetime) -> datetime | None:
+        """Return when the absence reaches the Node's `awayFor`; None unless that is still to come."""
+        if self.presences or self.left_at is None or node is None:
+            return None
+        needed = away_for(node.annotations)
+        at = later(self.left_at, timedelta(seconds=needed_absence(needed.seconds))) if needed else now
+        return at if at > now else None
+
+    def is_away(self, node: NodeView | None, now: datetime) -> bool:
+        """Whether the owner has been away for the Node's `awayFor`."""
+        return not self.presences and self.away_at(node, now) is None
+
+
+ALWAYS_AWAY: Final = SimulatedOwner()
+
+
+def request_annotations(reason: str, at: datetime) -> dict[str, str]:
+    """Return the annotations of a reclaim request."""
+    return {RECLAIM_REQUESTED: "true", RECLAIM_REASON: reason, RECLAIM_REQUESTED_AT: format_instant(at)}
+
+
+def agent_writes(
+    config: AgentConfigView, node: NodeView, owner: SimulatedOwner, now: datetime
+) -> dict[str, str]:
+    """Return the annotations that a healthy agent writes now. Its heartbeat needs no renewal.
+
+    Raises:
+        InvalidConfig: an agent would refuse the list.
+    """
+    if config.node_uid != node.uid:
+        return {}
+    if reason := _request_reason(config, node, owner, now):
+        return request_annotations(reason, now)
+    beat = healthy_heartbeat(config, node, away=owner.is_away(node, now))
+    written = marked_digest_in(node.annotations.get(AGENT_HEARTBEAT, ""))
+    return {AGENT_HEARTBEAT: heartbeat(beat, now)} if beat and beat != written else {}
+
+
+def _request_reason(config: AgentConfigView, node: NodeView, owner: SimulatedOwner, now: datetime) -> str:
+    """Return why an agent requests its machine back now; empty if it does not."""
+    if not owner.presences or is_closed(node) or RECLAIM_REQUESTED in node.annotations:
+        return ""
+    if parse(config.text.encode()).patterns:
+        return f"{PROGRAM_REASON}: a listed program"
+    # Without `awayFor`, an agent reports an unlock only when it happens.
+    return f"{UNLOCK.reason}: unlock" if owner.arrived_at == now or WANTED_UNTIL in node.annotations else ""
 
 
 def healthy_heartbeat(config: AgentConfigView, node: NodeView, *, away: bool = True) -> str:

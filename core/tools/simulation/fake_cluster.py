@@ -30,7 +30,6 @@ from fivespot.core.decision.observation import (
 from fivespot.core.decision.reading import read_capi_machine, read_dependent
 from fivespot.core.instant import format_instant
 from fivespot.core.names import (
-    AGENT_HEARTBEAT,
     APPLIED_TAINTS,
     AWAKE_UNTIL,
     CAPI_MACHINE_KIND,
@@ -42,7 +41,7 @@ from fivespot.core.names import (
     NODE_MACHINE,
     RECLAIM_HOLD,
 )
-from fivespot.core.tools.simulation.agents import healthy_heartbeat
+from fivespot.core.tools.simulation.agents import ALWAYS_AWAY, SimulatedOwner, agent_writes
 
 _FIELDS: Final = {
     act.Role.MACHINE: "capi",
@@ -68,7 +67,7 @@ class FakeCluster:
     agent_config: AgentConfigView | None = None
     cluster: Known[ClusterView] = _CLUSTER
     gone: bool = False
-    owner_away: bool = True
+    owner: SimulatedOwner = ALWAYS_AWAY
     created: int = attrs.field(default=0, eq=False)
 
     def observe(self, provider: Known[ProviderView], same_host: str = "") -> Observation:
@@ -116,6 +115,8 @@ class FakeCluster:
                 self._change_node(self.node, action)
             case _:
                 self._on_node(action)
+        if _concerns_agent(action):
+            self.run_agent(now)
         return _objects(self) != before
 
     def _finalizer(self, *, add: bool) -> None:
@@ -185,7 +186,7 @@ class FakeCluster:
                 annotated = {**annotations, APPLIED_TAINTS: applied}
                 self.node = attrs.evolve(self.node, taints=action.taints, annotations=annotated)
             case act.SetLabels():
-                self._set_labels(self.node, action.labels)
+                self.node = attrs.evolve(self.node, labels=_merged(self.node.labels, action.labels))
             case act.LabelNode():
                 labels, listed = (
                     _merged(self.node.labels, action.labels),
@@ -199,7 +200,6 @@ class FakeCluster:
                     text=action.text,
                     owner_first=action.owner_first,
                 )
-                self.answer()
             case act.DeleteAgentConfig():
                 self.agent_config = None
             case act.DeleteNode():
@@ -211,11 +211,6 @@ class FakeCluster:
             case _:
                 pass
 
-    def _set_labels(self, node: NodeView, labels: Mapping[str, str | None]) -> None:
-        self.node = attrs.evolve(node, labels=_merged(node.labels, labels))
-        if AWAKE_UNTIL in labels:
-            self.answer()
-
     def _change_node(self, node: NodeView, action: act.ChangeNode) -> None:
         self.node = attrs.evolve(
             node,
@@ -224,15 +219,12 @@ class FakeCluster:
             labels=_merged(node.labels, action.labels),
             annotations=_merged(node.annotations, action.annotations),
         )
-        self.answer()
 
-    def answer(self) -> None:
-        """Write the heartbeat of a healthy agent. It answers at once, and needs no renewal."""
-        if (node := self.node) is None or self.agent_config is None:
-            return
-        beat = healthy_heartbeat(self.agent_config, node, away=self.owner_away)
-        if beat and beat != node.annotations.get(AGENT_HEARTBEAT):
-            self.node = attrs.evolve(node, annotations={**node.annotations, AGENT_HEARTBEAT: beat})
+    def run_agent(self, now: datetime) -> None:
+        """Write what a healthy node agent would."""
+        node, config = self.node, self.agent_config
+        if node and config and (written := agent_writes(config, node, self.owner, now)):
+            self.node = attrs.evolve(node, annotations={**node.annotations, **written})
 
     # What Cluster API and its providers do; `world.py` calls these when they are due
 
@@ -291,6 +283,12 @@ def cluster_from_status(machine: MachineView, cluster: ClusterView | None, now: 
         if status.ready:
             fake.join(uid)
     return fake
+
+
+def _concerns_agent(action: act.Action) -> bool:
+    if isinstance(action, act.SetLabels):
+        return AWAKE_UNTIL in action.labels
+    return isinstance(action, act.ChangeNode | act.WriteAgentConfig)
 
 
 def _with_metadata(view: V, **changes: Any) -> V:

@@ -18,7 +18,7 @@ from fivespot.core.tools.simulation.fake_cluster import FakeCluster
 
 @attrs.frozen(kw_only=True)
 class Change:
-    """A machine changed its phase.
+    """A machine changed its phase. In one phase, it may also have begun or ended to wait for its owner.
 
     Attributes:
         at: the instant.
@@ -135,6 +135,12 @@ class History:
     def add(self, at: datetime, change: Transition) -> None:
         """Record a change of phase."""
         self._steps.append((at - self.begun, change))
+
+    def merge_last(self) -> None:
+        """Make one change of the last two, if they have the same instant. The later cause counts."""
+        match self._steps[-2:]:
+            case [(first_at, first), (at, last)] if first_at == at:
+                self._steps[-2:] = [(at, last._replace(before=first.before))]
 
     def begin_with_last(self) -> None:
         """Keep only the present phase, as the beginning of the history."""

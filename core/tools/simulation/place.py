@@ -5,11 +5,11 @@ from datetime import UTC, datetime
 import attrs
 
 from fivespot.core.api import reasons
-from fivespot.core.api.machine_status import ScheduledMachineStatus
+from fivespot.core.api.machine_status import Decider, ScheduledMachineStatus
 from fivespot.core.decision.actions import Decision
 from fivespot.core.decision.phase import Phase, may_follow
 from fivespot.core.errors import FivespotError
-from fivespot.core.names import LEAVES_AT
+from fivespot.core.names import KEPT_UNTIL, LEAVES_AT
 from fivespot.core.reconcile.memory import Memory
 from fivespot.core.tools.simulation.fake_cluster import FakeCluster
 from fivespot.core.tools.simulation.history import GivenNotice, History, Transition, cause_of, reason_of
@@ -43,6 +43,7 @@ class Place:
     same_node: tuple[str, ...] = ()
     ignored: list[str] = attrs.field(factory=list)
     memory: Memory = attrs.field(factory=Memory)
+    _waits_for: str = ""
 
     def stored(self, now: datetime, before: ScheduledMachineStatus, decision: Decision) -> None:
         """Record the notice and the change of phase of a decision whose status was written."""
@@ -73,13 +74,27 @@ class Place:
             raise InvariantBroken(message)
         verdict, reason = self._verdict_text(), reason_of(self.fake.machine.status) if new else ""
         self.history.add(now, Transition(old, new, cause, decided_by or "", verdict, summary, reason))
+        self._waits_for = cause if decided_by == Decider.OWNER.value else ""
+
+    def note_waiting(self, now: datetime) -> None:
+        """Record that a machine at rest has begun or ended to wait for its owner. That changes no phase."""
+        status = self.fake.machine.status
+        waits = status.decided_by == Decider.OWNER.value
+        if not (waits or self._waits_for):
+            return
+        cause, summary = cause_of(status)
+        if cause != self._waits_for:
+            self.note(now, status.phase, status.phase, cause, status.decided_by, summary)
+            self.history.merge_last()
 
     def repeats(self, now: datetime, answering: SimulatedProvider, *, scripted: bool) -> bool:
         """Return whether the machine reacts to this answer as before, so that it needs no reconcile.
 
         `scripted`: the script has further events for the machine or its provider.
         """
-        disturbed = self.under_way or scripted or self.shares_host or answering.outages
+        node = self.fake.node
+        owner_counts = not self.fake.owner.is_away(node, now) or (node and KEPT_UNTIL in node.annotations)
+        disturbed = self.under_way or scripted or self.shares_host or answering.outages or owner_counts
         known = self.history.answered(
             now,
             self.fake,

@@ -1,22 +1,38 @@
 """The Nodes of `spec.node` at the start of a simulation or a sandbox."""
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable, Mapping
+from datetime import datetime
 from typing import Final
 
+import attrs
+
 from fivespot.core import names
+from fivespot.core.agent.heartbeat import confirmation
+from fivespot.core.agent.keeping import LONGEST
+from fivespot.core.agent.presence import answer
 from fivespot.core.api import reasons
 from fivespot.core.api.common import Condition, condition
+from fivespot.core.decision.node.agent_readiness import AGENT_PROBLEMS
+from fivespot.core.decision.node.agent_setup import agent_file
 from fivespot.core.decision.observation import FoundTaint, MachineView, NodeView
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.plain_node.consent import LEFT_ALONE
 from fivespot.core.decision.plain_node.steps import TAINT
-from fivespot.core.instant import format_instant
+from fivespot.core.decision.reclaim.owner_hold import ends_by_absence, ends_with_keeping
+from fivespot.core.instant import format_instant, later
 from fivespot.core.tools.fleet import Machine
+from fivespot.core.tools.simulation.agents import ALWAYS_AWAY, SimulatedOwner
 from fivespot.core.tools.simulation.history import reason_of
 
-_OUT_OF_SERVICE: Final = Condition(
-    type=reasons.NODE_UNDISTURBED, status="False", reason=reasons.NODE_OUT_OF_SERVICE
-)
+_NO_ANSWER: Final = AGENT_PROBLEMS | {reasons.LOCK_NOT_REPORTED}
+_LASTING: Final[Mapping[str, Collection[str]]] = {
+    reasons.READY: LEFT_ALONE,
+    reasons.NODE_UNDISTURBED: (reasons.NODE_OUT_OF_SERVICE,),
+    reasons.SCHEDULED: (reasons.WAITING_FOR_OWNER, reasons.KEPT_BY_OWNER),
+    reasons.AGENT_READY: _NO_ANSWER,
+}
+"""For each type of condition, the reasons that change the future of a machine."""
+_NEVER_AWAY: Final = SimulatedOwner(presences=frozenset({-1}))
 
 
 def is_left_alone(machine: MachineView) -> bool:
@@ -25,15 +41,63 @@ def is_left_alone(machine: MachineView) -> bool:
 
 
 def lasting_conditions(machine: MachineView) -> tuple[Condition, ...]:
-    """Return the stored conditions that `node_of` reads, without messages and times. A person ends them."""
-    if is_left_alone(machine):
-        return (Condition(type=reasons.READY, status="False", reason=reason_of(machine.status)),)
-    return (_OUT_OF_SERVICE,) if _is_out_of_service(machine) else ()
+    """Return the stored conditions that this module reads, without messages and times."""
+    return tuple(
+        Condition(type=of_type, status="False", reason=reason)
+        for of_type, lasting in _LASTING.items()
+        if (reason := _reason(machine, of_type)) in lasting
+        and (of_type != reasons.AGENT_READY or awaits_absence(machine))
+    )
 
 
-def _is_out_of_service(machine: MachineView) -> bool:
-    found = condition(machine.status.conditions, reasons.NODE_UNDISTURBED)
-    return found is not None and found.reason == reasons.NODE_OUT_OF_SERVICE
+def _reason(machine: MachineView, of_type: str) -> str:
+    found = condition(machine.status.conditions, of_type)
+    return found.reason if found is not None else ""
+
+
+def _hold_reason(machine: MachineView) -> str | None:
+    record = machine.status.reclaim
+    return record.reason if record is not None and record.state is not None else None
+
+
+def awaits_absence(machine: MachineView) -> bool:
+    """Whether the stored status says that the owner is there, or was at the last reclaim."""
+    waits = _reason(machine, reasons.SCHEDULED) == reasons.WAITING_FOR_OWNER
+    held = ends_by_absence(machine.intent, _hold_reason(machine))
+    return machine.intent.away_for is not None and (waits or held)
+
+
+def owner_from_status(machine: MachineView, start: datetime) -> SimulatedOwner:
+    """Return the owner of a machine's Node. One who is there leaves at `start`, if the agent can tell."""
+    if not awaits_absence(machine):
+        return ALWAYS_AWAY
+    unseen = _reason(machine, reasons.AGENT_READY) in _NO_ANSWER
+    return _NEVER_AWAY if unseen else SimulatedOwner(left_at=start)
+
+
+def with_answer(machine: MachineView, node: NodeView | None) -> NodeView | None:
+    """Return the Node with its agent's answer about the owner, for a verdict without a reconcile."""
+    if node is None or machine.spec is None or machine.intent.away_for is None:
+        return node
+    words = answer(away=not awaits_absence(machine))
+    marks = {
+        names.AWAY_FOR: machine.intent.away_for.text,
+        names.WANTED_UNTIL: names.NO_END,
+        names.AGENT_HEARTBEAT: confirmation(agent_file(machine.spec), *words, owner_first=False),
+    }
+    return attrs.evolve(node, annotations={**node.annotations, **marks})
+
+
+def _kept_until(machine: MachineView) -> datetime | None:
+    """Return the end of `5spot-agent request --until`. If a hold does not say, it is the latest possible."""
+    status = machine.status
+    if (
+        status.reclaim
+        and status.reclaim.observed_at
+        and ends_with_keeping(machine.intent, _hold_reason(machine))
+    ):
+        return status.next_transition or later(status.reclaim.observed_at, LONGEST)
+    return status.next_transition if _reason(machine, reasons.SCHEDULED) == reasons.KEPT_BY_OWNER else None
 
 
 def by_node(machines: Iterable[Machine]) -> list[list[Machine]]:
@@ -58,7 +122,8 @@ def node_of(machine: MachineView) -> NodeView | None:
         return None
     since = {names.LENT_SINCE: format_instant(status.lent_since)} if status.lent_since else {}
     taints = [] if since and status.phase == Phase.ACTIVE.value else [TAINT]
-    if _is_out_of_service(machine):
+    kept = {names.KEPT_UNTIL: format_instant(until)} if (until := _kept_until(machine)) else {}
+    if _reason(machine, reasons.NODE_UNDISTURBED) == reasons.NODE_OUT_OF_SERVICE:
         taints.append(FoundTaint(key=names.OUT_OF_SERVICE, effect="NoExecute"))
     return NodeView(
         name=name,
@@ -69,5 +134,5 @@ def node_of(machine: MachineView) -> NodeView | None:
         taints=tuple(taints),
         # Every refusal has the same phases as a missing consent.
         labels={} if is_left_alone(machine) else {names.CONSENT: meta.namespace},
-        annotations={names.CLAIMED_BY: meta.key, **since},
+        annotations={names.CLAIMED_BY: meta.key, **since, **kept},
     )

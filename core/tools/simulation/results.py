@@ -2,6 +2,7 @@
 
 from collections.abc import Hashable, Sequence
 from datetime import UTC, datetime, timedelta
+from itertools import pairwise
 
 import attrs
 
@@ -131,12 +132,12 @@ class MachineStory:
         history = self._history if self._changes is None and self._intervals is None else None
         if history is None:
             spans = (it.end - it.start for it in self.intervals if it.phase is Phase.ACTIVE)
-            return sum(spans, timedelta()) / _HOUR, max(0, len(self.changes) - 1)
+            return sum(spans, timedelta()) / _HOUR, _transitions([it.after for it in self.changes])
         if (key := (self.end, self._shift)) not in history.totals:
             steps = self._steps(history)
             ends = [*(at for at, _ in steps[1:]), self.end]
             spans = (end - at for (at, it), end in zip(steps, ends, strict=False) if it.after is Phase.ACTIVE)
-            history.totals[key] = sum(spans, timedelta()) / _HOUR, max(0, len(steps) - 1)
+            history.totals[key] = sum(spans, timedelta()) / _HOUR, _transitions([it.after for _, it in steps])
         return history.totals[key]
 
 
@@ -194,6 +195,10 @@ class Run:
         known = ", ".join(f"{story.namespace}/{story.name}" for story in self.machines)
         message = f"no machine {machine!r}; there are {known or 'none'}"
         raise KeyError(message)
+
+
+def _transitions(phases: Sequence[Phase | None]) -> int:
+    return sum(before is not after for before, after in pairwise(phases))
 
 
 def _phases(changes: Sequence[Change], end: datetime) -> tuple[PhaseInterval, ...]:

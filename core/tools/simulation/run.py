@@ -16,9 +16,9 @@ from fivespot.core.tools.simulation.history import Shift
 from fivespot.core.tools.simulation.place import Place
 from fivespot.core.tools.simulation.reclaim_times import ReclaimSeries
 from fivespot.core.tools.simulation.results import AnswerInterval, MachineStory, ProviderStory, Run
-from fivespot.core.tools.simulation.script.events import ScriptEvent, Verb
+from fivespot.core.tools.simulation.script.events import ENDS, ScriptEvent, Verb
 from fivespot.core.tools.simulation.script.reading import read_script
-from fivespot.core.tools.simulation.unknown_answers import unknown_answers
+from fivespot.core.tools.simulation.unknown_answers import unknown_absences, unknown_answers
 from fivespot.core.tools.simulation.world import World
 
 MAX_LENGTH: Final = timedelta(days=3660)
@@ -74,7 +74,7 @@ def simulate(
     outcomes = _outcomes(groups, scripted, world, run_world)
     places = {key: place for key, (place, _) in outcomes.items()}
     answered = {it.target for it in scripted.get("", ()) if it.verb is Verb.ANSWER}
-    warnings = unknown_answers(fleet, answered)
+    warnings = unknown_answers(fleet, answered) + unknown_absences(fleet)
     if events:
         # An edit may refer to another provider.
         machines = tuple(Machine(view=places[it.key].fake.machine) for it in fleet.machines)
@@ -151,7 +151,7 @@ def _with_effects(
         if event.at < end:
             why = next(ignored[event.machine]) if event.machine else ""
             yield event if why == event.ignored else attrs.evolve(event, ignored=why)
-        elif event.verb is not Verb.READABLE:
+        elif event.verb not in ENDS.values():
             yield attrs.evolve(event, ignored="the simulation ends before it")
 
 

@@ -1,10 +1,11 @@
-"""Warn of what a simulation cannot foresee: the answers of some providers, and the end of a pause."""
+"""Warn of what a simulation cannot foresee: the answers of some providers, the end of a pause, and owners."""
 
 from collections import Counter
 from collections.abc import Collection, Iterator
 
 from fivespot.core.text import counted, listed
 from fivespot.core.tools.fleet import Fleet
+from fivespot.core.tools.simulation.plain_nodes import awaits_absence
 from fivespot.core.tools.simulation.schedules import ProviderKey, Providers
 
 
@@ -42,6 +43,17 @@ def unknown_answers(fleet: Fleet, scripted: Collection[ProviderKey] = ()) -> tup
                 f"{label} cannot be computed, so {effect}; a script of `5spot simulate` can give its answers"
             )
     return (*found, *_pauses(fleet))
+
+
+def unknown_absences(fleet: Fleet) -> tuple[str, ...]:
+    """Return a warning if stored statuses wait for owners."""
+    if not (waiting := [it.key for it in fleet.machines if awaits_absence(it.view)]):
+        return ()
+    text = (
+        f"it is not known when the owners of {listed(waiting)} leave; the simulation assumes that they do "
+        "at its start, or never if AgentReady reports a problem"
+    )
+    return (text,)
 
 
 def _pauses(fleet: Fleet) -> Iterator[str]:

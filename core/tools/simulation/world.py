@@ -21,12 +21,13 @@ from fivespot.core.errors import InvalidSpec
 from fivespot.core.instant import later
 from fivespot.core.reconcile.hosts import Hosts
 from fivespot.core.tools.fleet import Fleet, Machine
+from fivespot.core.tools.simulation.agents import ALWAYS_AWAY
 from fivespot.core.tools.simulation.delays import Delays
 from fivespot.core.tools.simulation.fake_cluster import cluster_from_status
 from fivespot.core.tools.simulation.fake_ports import FakePorts, complete
 from fivespot.core.tools.simulation.history import History
 from fivespot.core.tools.simulation.place import InvariantBroken, Place
-from fivespot.core.tools.simulation.plain_nodes import by_node, node_of
+from fivespot.core.tools.simulation.plain_nodes import by_node, node_of, owner_from_status
 from fivespot.core.tools.simulation.schedules import ProviderKey, Providers
 from fivespot.core.tools.simulation.script.effects import change_machine, change_provider
 from fivespot.core.tools.simulation.script.events import ScriptEvent, Verb
@@ -88,8 +89,9 @@ class World:
                 references.setdefault(key, []).append(machine.key)
         for sharing in by_node(fleet.machines):
             node, keys = node_of(sharing[0].view), tuple(it.key for it in sharing)
-            for each in keys:
-                places[each].fake.node, places[each].same_node = node, keys
+            owner = owner_from_status(sharing[0].view, start)
+            for place in map(places.__getitem__, keys):
+                place.fake.node, place.fake.owner, place.same_node = node, owner, keys
         return cls(
             start=start,
             now=start,
@@ -107,6 +109,10 @@ class World:
             if event.verb is Verb.ANSWER and event.at == self.now:
                 # As for a schedule, the answer at the start has been the same for long.
                 change_provider(self.providers[event.target], event)
+            elif event.verb is Verb.PRESENT and event.at == self.now and event.machine:
+                # Otherwise the machine would begin lent, and be reclaimed at once.
+                change_machine(self.places[event.machine].fake, event)
+                self._share_node(self.places[event.machine])
         self._unplayed.update(event.machine or event.target for event in script)
         for key in self.providers.members_first():
             self._advance_provider(key)
@@ -198,6 +204,7 @@ class World:
             place = self.places[event.machine]
             touched = [place.key]
             place.ignored.append(change_machine(place.fake, event))
+            self._share_node(place)
             self._index(place)
             provider = Machine(view=place.fake.machine).provider_key
             if provider is not None and provider != place.provider:
@@ -251,6 +258,8 @@ class World:
     def _reconcile(self, place: Place) -> bool:
         """Run the controller's reconcile once, and record what it did. Return whether another one is due."""
         fake, before, node = place.fake, place.fake.machine, place.fake.node
+        if fake.owner is not ALWAYS_AWAY:
+            fake.run_agent(self.now)
         ports = FakePorts(
             fake=fake, provider=self.seen_by(place.key), at=self.now, origin=self.start, hosts=self._hosts
         )
@@ -268,14 +277,17 @@ class World:
         if ports.stored or ports.performed or result.again:
             self._index(place)
             return True
-        self._wake(place, min(map(ports.instant, result.at), default=None))
+        place.note_waiting(self.now)
+        wakes = (*map(ports.instant, result.at), fake.owner.away_at(fake.node, self.now))
+        self._wake(place, min(filter(None, wakes), default=None))
         return False
 
     def _share_node(self, place: Place) -> None:
-        """Show a changed Node to the other machines that name it."""
+        """Show a changed Node, and its owner, to the other machines that name it."""
         for other in map(self.places.__getitem__, place.same_node):
-            if other.fake.node != place.fake.node:
+            if (other.fake.node, other.fake.owner) != (place.fake.node, place.fake.owner):
                 other.fake.node, other.fake.agent_config = place.fake.node, place.fake.agent_config
+                other.fake.owner = place.fake.owner
                 self._enqueue([other.key])
 
     def _follow(self, place: Place, action: object) -> None:

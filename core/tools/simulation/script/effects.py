@@ -6,6 +6,7 @@ from typing import Any, assert_never
 
 import attrs
 
+from fivespot.core.agent.duties import AGENT_FIELDS
 from fivespot.core.api.admission import problems_of_document, problems_of_update
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
 from fivespot.core.api.codec import encode
@@ -16,15 +17,10 @@ from fivespot.core.decision.knowledge import Present
 from fivespot.core.decision.observation import ClusterView, MachineView
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.decision.reclaim.manual import reclaimed
+from fivespot.core.decision.reclaim.owner_hold import reason_by_hand
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.instant import format_instant
-from fivespot.core.names import (
-    RECLAIM_REASON,
-    RECLAIM_RELEASE,
-    RECLAIM_REQUESTED,
-    RECLAIM_REQUESTED_AT,
-    group_of,
-)
+from fivespot.core.names import RECLAIM_RELEASE, group_of
+from fivespot.core.tools.simulation.agents import request_annotations
 from fivespot.core.tools.simulation.fake_cluster import FakeCluster
 from fivespot.core.tools.simulation.schedules import SimulatedProvider, answering
 from fivespot.core.tools.simulation.script.events import ScriptEvent, Verb
@@ -44,6 +40,8 @@ def change_machine(fake: FakeCluster, event: ScriptEvent) -> str:
             return _request(fake, event)
         case Verb.RELEASE:
             return _release(fake)
+        case Verb.PRESENT | Verb.AWAY:
+            return _presence(fake, event)
         case Verb.EDIT:
             fake.machine = _edited(machine, event)
             if fake.machine.intent.cluster_name != machine.intent.cluster_name:
@@ -53,6 +51,13 @@ def change_machine(fake: FakeCluster, event: ScriptEvent) -> str:
             return "this is no provider"
         case _:
             assert_never(event.verb)
+
+
+def _presence(fake: FakeCluster, event: ScriptEvent) -> str:
+    present, spec = event.verb is Verb.PRESENT, fake.machine.spec
+    fake.owner = fake.owner.with_presence(event.index, event.at, present=present)
+    unseen = present and not (spec and spec.has_agent)
+    return f"no node agent notices the owner; give the machine spec.{AGENT_FIELDS}" if unseen else ""
 
 
 def _release(fake: FakeCluster) -> str:
@@ -73,11 +78,7 @@ def _request(fake: FakeCluster, event: ScriptEvent) -> str:
         return "its Node is not lent at this time"
     if fake.node is None:
         return "the machine is not in its cluster at this time"
-    request = {
-        RECLAIM_REQUESTED: "true",
-        RECLAIM_REASON: event.reason,
-        RECLAIM_REQUESTED_AT: format_instant(event.at),
-    }
+    request = request_annotations(reason_by_hand(fake.machine.intent, event.reason), event.at)
     fake.node = attrs.evolve(fake.node, annotations={**fake.node.annotations, **request})
     return ""
 
@@ -144,7 +145,7 @@ def change_provider(simulated: SimulatedProvider, event: ScriptEvent) -> None:
             simulated.set_answer(event.at, active=event.active)
         case Verb.UNREADABLE | Verb.READABLE:
             simulated.outages += 1 if event.verb is Verb.UNREADABLE else -1
-        case Verb.RECLAIM | Verb.RELEASE:
+        case Verb.RECLAIM | Verb.RELEASE | Verb.PRESENT | Verb.AWAY:
             return  # events of machines
         case _:
             assert_never(event.verb)

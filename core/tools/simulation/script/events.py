@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from datetime import datetime
 from enum import Enum
-from typing import Any
+from typing import Any, Final
 
 import attrs
 
@@ -11,7 +11,7 @@ from fivespot.core.names import MACHINE_KIND
 
 
 class Verb(Enum):
-    """What an event does. Users do not write READABLE: it is the end of an outage."""
+    """What an event does. Users do not write the verbs in ENDS."""
 
     RECLAIM = "reclaim"
     RELEASE = "release"
@@ -19,6 +19,12 @@ class Verb(Enum):
     UNREADABLE = "unreadable"
     READABLE = "readable again"
     ANSWER = "answer"
+    PRESENT = "present"
+    AWAY = "away again"
+
+
+ENDS: Final = {Verb.UNREADABLE: Verb.READABLE, Verb.PRESENT: Verb.AWAY}
+"""The events that last, each with the event at its end."""
 
 
 @attrs.frozen(kw_only=True)

@@ -14,7 +14,7 @@ from fivespot.core.names import MACHINE_KIND
 from fivespot.core.text import listed
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.simulation.schedules import Providers
-from fivespot.core.tools.simulation.script.events import ScriptEvent, Verb
+from fivespot.core.tools.simulation.script.events import ENDS, ScriptEvent, Verb
 from fivespot.core.typed_time import parse_span, parse_time
 
 MAX_EVENTS: Final = 100_000
@@ -27,6 +27,7 @@ _FIELDS: Final = {
     "edit": ("spec",),
     "unreadable": ("for", "until"),
     "answer": ("active",),
+    "present": ("for", "until"),
 }
 """The fields of each verb, besides `at`."""
 _KIND_NAMES: Final = {word: kind.name.lower() for kind in KINDS for word in (kind.short, kind.plural)}
@@ -96,7 +97,7 @@ class _Reader:
             event = ScriptEvent(index=index, at=at, verb=verb, target=target, timezone=timezone, **details)
             yield event
             if end is not None:
-                yield attrs.evolve(event, at=end, verb=Verb.READABLE)
+                yield attrs.evolve(event, at=end, verb=ENDS[verb])
 
     def _instant(self, entry: Mapping[str, Any], field: str, zones: set[str], since: datetime) -> datetime:
         """Return a field's instant. Durations and weekdays count from `since`, hours from the last `at`."""
@@ -115,7 +116,7 @@ class _Reader:
             raise InvalidSpec(field, value, error.remedy) from error
 
     def _end(self, entry: Mapping[str, Any], zones: set[str], at: datetime) -> datetime | None:
-        """Return the end of an outage; None if it has none."""
+        """Return the end of an outage or a presence; None if it has none."""
         if "until" in entry:
             if "for" in entry:
                 raise InvalidSpec("for", entry["for"], "write either `for` or `until`")
@@ -129,8 +130,9 @@ class _Reader:
         else:
             return None
         if end <= at:
+            what = "presence" if Verb.PRESENT.value in entry else "outage"
             raise InvalidSpec(
-                field, entry[field], f"the outage must end after its start, {format_instant(at)}"
+                field, entry[field], f"the {what} must end after its start, {format_instant(at)}"
             )
         return end
 
@@ -161,7 +163,7 @@ class _Reader:
         """Return why a verb does not apply to an object; empty if it does."""
         if key not in self._providers:
             return "this is a machine; name a provider" if verb in (Verb.UNREADABLE, Verb.ANSWER) else ""
-        if verb in (Verb.RECLAIM, Verb.RELEASE):
+        if verb in (Verb.RECLAIM, Verb.RELEASE, Verb.PRESENT):
             return "this is a provider; name a machine"
         if self._providers[key].logic is None:
             return (
