@@ -18,9 +18,9 @@ from fivespot.agent.connecting import first_connection
 from fivespot.core.agent.heartbeat import heartbeat_patch
 from fivespot.core.agent.keeping import keep_patch
 from fivespot.core.agent.node import NodeState, node_state, request_patch
+from fivespot.core.names import NODE_AGENT
 
 T = TypeVar("T")
-FIELD_MANAGER: Final = "5spot-reclaim-agent"
 _SECONDS: Final = 10.0
 """For each step of a request. A request that takes longer is sent again."""
 _OPEN_SECONDS: Final = 1.0
@@ -165,7 +165,7 @@ class NodeClient(ApiClient):
             ApiError: the request did not succeed.
             NoAccess: there are no credentials.
         """
-        path = f"{self._path()}?fieldManager={FIELD_MANAGER}{'&dryRun=All' if dry_run else ''}"
+        path = f"{self._path()}?fieldManager={NODE_AGENT}{'&dryRun=All' if dry_run else ''}"
         return self._node_request("patch", path, patch)
 
     def _node_request(self, verb: str, path: str, patch: Mapping[str, Any] | None = None) -> NodeState:
@@ -216,7 +216,7 @@ class _Connection(HTTPConnection):
     def ask(self, path: str, patch: Mapping[str, Any] | None) -> HTTPResponse:
         """Send a merge patch, or a GET if there is none."""
         context, body = self._access.context, None if patch is None else json.dumps(patch).encode()
-        headers = [("Accept", "application/json"), ("User-Agent", FIELD_MANAGER), *context.headers]
+        headers = [("Accept", "application/json"), ("User-Agent", NODE_AGENT), *context.headers]
         if context.token:
             headers.append(("Authorization", f"{context.scheme} {context.token}"))
         if body:

@@ -1,40 +1,61 @@
-"""A stand-in for node agents: it confirms each list of programs with one heartbeat in each loan.
+"""A stand-in for node agents: it confirms each list of programs, and reports the owners of plain Nodes.
 
-It renews none: that would take most of a virtual night. The sandbox sets `Policy.agent_silent_after` to None.
+It renews no heartbeat: that would take most of a virtual night. The sandbox sets `Policy.agent_silent_after`
+to None.
 """
 
 import contextlib
+from collections.abc import Container, Mapping
+from typing import Final
 
 from fivespot.adapters.kube.client.errors import NotFound
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import CONFIG_MAPS, NODES, Object, Resource
 from fivespot.adapters.sandbox.worker import Worker
 from fivespot.core.agent.config import InvalidConfig
-from fivespot.core.agent.heartbeat import heartbeat_patch, marked_digest_in
 from fivespot.core.decision.reading import read_agent_config, read_node
-from fivespot.core.names import AGENT_CONFIG_PREFIX, AGENT_HEARTBEAT, SYSTEM_NAMESPACE
+from fivespot.core.names import AGENT_CONFIG_PREFIX, SYSTEM_NAMESPACE
 from fivespot.core.ports import Clock
-from fivespot.core.tools.simulation.agents import healthy_heartbeat
+from fivespot.core.tools.simulation.agents import ALWAYS_AWAY, SimulatedOwner, agent_writes
+
+OWNER_PRESENT: Final = "sandbox/owner-present"
+"""While a Node has this annotation, its owner is there."""
 
 
 class Agents(Worker):
-    """The node agents of one child cluster."""
+    """The node agents of one child cluster.
 
-    def __init__(self, child: Gateway, clock: Clock) -> None:
+    Args:
+        owners: of the plain Nodes at the start, by the name of the Node.
+        real_agents: the Nodes that have one. The stand-in would report that a person who is there is away.
+    """
+
+    def __init__(
+        self, child: Gateway, clock: Clock, owners: Mapping[str, SimulatedOwner], real_agents: Container[str]
+    ) -> None:
         super().__init__(clock, (child, CONFIG_MAPS), (child, NODES))
         self._child = child
+        self._owners = dict(owners)
+        self._real_agents = real_agents
 
     async def look_at(self, resource: Resource, body: Object) -> None:
-        """Write the heartbeat on a Node that owns a ConfigMap, unless its agent rests."""
+        """Write a heartbeat or a request on a Node that owns a ConfigMap."""
         name = body["metadata"]["name"].removeprefix(AGENT_CONFIG_PREFIX if resource == CONFIG_MAPS else "")
-        config_map = self._seen.get((CONFIG_MAPS, SYSTEM_NAMESPACE, f"{AGENT_CONFIG_PREFIX}{name}"))
-        if config_map is None or (found := self._seen.get((NODES, "", name))) is None:
+        if name in self._real_agents or (found := self._seen.get((NODES, "", name))) is None:
             return
-        config, node = read_agent_config(config_map), read_node(found)
-        if config.node_uid != node.uid:
+        node, now = read_node(found), self._clock.now()
+        present = OWNER_PRESENT in found["metadata"].get("annotations", {})
+        owner = self._owners[name] = self._owners.get(name, ALWAYS_AWAY).with_presence(
+            0, now, present=present
+        )
+        if (away_at := owner.away_at(node, now)) is not None:
+            self.again(NODES, "", name, (away_at - now).total_seconds())
+        if (
+            config_map := self._seen.get((CONFIG_MAPS, SYSTEM_NAMESPACE, AGENT_CONFIG_PREFIX + name))
+        ) is None:
             return
         with contextlib.suppress(NotFound, InvalidConfig):
-            digest = healthy_heartbeat(config, node)
-            if digest and marked_digest_in(node.annotations.get(AGENT_HEARTBEAT, "")) != digest:
-                patch = heartbeat_patch(node.uid, digest, self._clock.now())
-                await self._child.merge_patch(NODES, None, name, patch)
+            if written := agent_writes(read_agent_config(config_map), node, owner, now):
+                # A stale Node may look lent, or show an earlier question.
+                meta = {"uid": node.uid, "resourceVersion": node.resource_version, "annotations": written}
+                await self._child.merge_patch(NODES, None, name, {"metadata": meta})

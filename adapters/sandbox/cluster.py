@@ -8,7 +8,7 @@ from __future__ import annotations
 import asyncio
 import json
 import secrets
-from collections.abc import AsyncIterator, Iterable, Mapping
+from collections.abc import AsyncIterator, Container, Iterable, Mapping
 from contextlib import asynccontextmanager
 from functools import partial
 from typing import Any, Final
@@ -17,7 +17,6 @@ import attrs
 
 from fivespot.adapters.apiserver.errors import Cause, Object
 from fivespot.adapters.apiserver.handler import ADMIN
-from fivespot.adapters.apiserver.server import ApiServer
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.sandbox.agents import Agents
 from fivespot.adapters.sandbox.clusterapi import ClusterApi
@@ -32,6 +31,7 @@ from fivespot.core.errors import shown
 from fivespot.core.names import LAST_APPLIED, group_of
 from fivespot.core.ports import Clock
 from fivespot.core.tools.fleet import DEFAULT_NAMESPACE
+from fivespot.core.tools.simulation.agents import SimulatedOwner
 from fivespot.core.tools.simulation.delays import Delays
 
 _OLDER: Final = ("v1beta1",)
@@ -42,7 +42,7 @@ _FIRST: Final = ("CustomResourceDefinition", "Namespace")
 class Cluster:
     """A running cluster: its API server, and the token of the administrator."""
 
-    server: ApiServer
+    server: SandboxServer
     token: str = attrs.field(repr=False)
 
     @property
@@ -102,10 +102,19 @@ async def cluster(clock: Clock) -> AsyncIterator[Cluster]:
         await server.stop()
 
 
-async def run_stand_ins(gateway: Gateway, clock: Clock, delays: Delays, nodes: Iterable[str] = ()) -> None:
-    """Act as Cluster API, its providers and the hosts, until cancelled. `nodes` stay registered."""
+async def run_stand_ins(
+    gateway: Gateway,
+    clock: Clock,
+    delays: Delays,
+    owners: Mapping[str, SimulatedOwner],
+    real_agents: Container[str],
+) -> None:
+    """Act as Cluster API, its providers and the hosts, until cancelled.
+
+    The Nodes in `owners` stay registered. Those in `real_agents` need no stand-in for their agent.
+    """
     kubelets = Kubelets(gateway, clock, join=delays.join.total_seconds())
-    for name in nodes:
+    for name in owners:
         kubelets.keep_on(name)
     machines = ClusterApi(
         gateway,
@@ -117,7 +126,7 @@ async def run_stand_ins(gateway: Gateway, clock: Clock, delays: Delays, nodes: I
     )
     async with asyncio.TaskGroup() as group:
         group.create_task(kubelets.run())
-        group.create_task(Agents(gateway, clock).run())
+        group.create_task(Agents(gateway, clock, owners, real_agents).run())
         group.create_task(machines.run())
 
 

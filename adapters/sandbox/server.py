@@ -1,5 +1,8 @@
 """What the sandbox's API server answers besides objects: its time, and who the user is."""
 
+from collections.abc import Callable
+from datetime import datetime
+from email.utils import format_datetime
 from typing import Final
 
 from aiohttp import web
@@ -11,6 +14,7 @@ from fivespot.adapters.apiserver.requests import RequestInfo
 from fivespot.adapters.apiserver.server import ApiServer
 from fivespot.adapters.kube.client.sandbox_time import TIME_FIELD
 from fivespot.core.instant import format_instant
+from fivespot.core.names import NODE_AGENT
 
 _REVIEWS: Final = {
     "selfsubjectreviews": ("SelfSubjectReview", {"userInfo": {"username": ADMIN}}),
@@ -19,11 +23,27 @@ _REVIEWS: Final = {
 
 
 class SandboxServer(ApiServer):
-    """An API server whose only user may do everything."""
+    """An API server whose only user may do everything.
+
+    Attributes:
+        real_agents: the names of the Nodes that a real node agent has asked for.
+    """
+
+    def __init__(self, *, tls: bool, now: Callable[[], datetime]) -> None:
+        super().__init__(tls=tls, now=now)
+        self.real_agents: set[str] = set()
+
+    async def _handle(self, request: web.BaseRequest) -> web.StreamResponse:
+        response = await super()._handle(request)
+        # A node agent translates the instants on its Node by this header.
+        response.headers["Date"] = format_datetime(self.world.time(), usegmt=True)
+        return response
 
     async def _respond(
         self, request: web.BaseRequest, user: str | None, what: RequestInfo, content: Content
     ) -> web.StreamResponse:
+        if user and what.resource == "nodes" and request.headers.get("User-Agent") == NODE_AGENT:
+            self.real_agents.add(what.name)
         if user and what.resource.strip("/") == "version":
             return status_response(200, {**VERSION, TIME_FIELD: format_instant(self.world.time())})
         if user and what.verb == "create" and what.resource in _REVIEWS:

@@ -7,6 +7,7 @@ from fivespot.adapters.kube.client.fleet import MACHINES
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import NODES, Object, Resource
 from fivespot.adapters.kube.runtime.watch_state import Key
+from fivespot.adapters.sandbox.agents import OWNER_PRESENT
 from fivespot.core.agent.node import request_patch
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.decision.reclaim.manual import node_to_ask, reclaimed
@@ -28,12 +29,29 @@ class Actions:
         self._deleted: dict[tuple[str, str, str], tuple[Resource, Object]] = {}
 
     async def start_program(self, key: Key) -> str:
-        """Request a reclaim, as the node agent does when the owner starts a program."""
+        """Request a reclaim, as the node agent does when the owner starts a program.
+
+        With `awayFor`, it matters how long the program runs: the next call ends it.
+        """
         machine = read_machine(await self._gateway.get(MACHINES, *key))
+        if (away_for := machine.intent.away_for) is not None:
+            if await self._toggle_owner(machine.intent.node_name):
+                return (
+                    f"the owner of {key[1]} has started {_PROGRAM}, and stays until you press the key again"
+                )
+            return f"the owner of {key[1]} has left, and counts as away in {away_for.text}"
         node, uid = node_to_ask(machine)
         patch = request_patch(uid, f"process-match: {_PROGRAM}", self._clock.now())
         await self._gateway.merge_patch(NODES, None, node, patch)
         return f"the owner of {key[1]} has started {_PROGRAM}"
+
+    async def _toggle_owner(self, node: str) -> bool:
+        """Let the owner of a plain Node arrive or leave. Return whether the owner is there now."""
+        found = await self._gateway.get(NODES, None, node)
+        arrives = OWNER_PRESENT not in found["metadata"].get("annotations", {})
+        patch = {"metadata": {"annotations": {OWNER_PRESENT: "true" if arrives else None}}}
+        await self._gateway.merge_patch(NODES, None, node, patch)
+        return arrives
 
     async def release(self, key: Key) -> str:
         """Let a reclaimed machine join again."""

@@ -25,6 +25,7 @@ from fivespot.core.names import SYSTEM_NAMESPACE
 from fivespot.core.provider.kinds import PROVIDER_KINDS
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.simulation.delays import Delays
+from fivespot.core.tools.simulation.plain_nodes import by_node, owner_from_status
 from fivespot.core.tools.simulation.prerequisites import missing_objects
 
 _BEGIN: Final = datetime.min.replace(tzinfo=UTC)
@@ -93,7 +94,7 @@ async def sandbox(
                 await Gateway.connect(kubeconfig=file) as gateway,
                 await Gateway.connect(kubeconfig=file) as others,
             ):
-                working = asyncio.ensure_future(_work(gateway, others, clock, manifests, delays))
+                working = asyncio.ensure_future(_work(here, gateway, others, clock, manifests, delays))
                 try:
                     yield Sandbox(
                         cluster=here,
@@ -109,7 +110,12 @@ async def sandbox(
 
 
 async def _work(
-    gateway: Gateway, others: Gateway, clock: VirtualClock, manifests: Manifests, delays: Delays
+    here: Cluster,
+    gateway: Gateway,
+    others: Gateway,
+    clock: VirtualClock,
+    manifests: Manifests,
+    delays: Delays,
 ) -> None:
     """Run the stand-ins and the controllers of `5spot controller run` and `provider run` until cancelled."""
     # No resync: a virtual week would spend most of its time on a thousand of them.
@@ -123,11 +129,12 @@ async def _work(
             for of in PROVIDER_KINDS
         ),
     ]
-    nodes = filter(None, (machine.view.intent.node_name for machine in manifests.fleet.machines))
+    lenders = (first.view for first, *_ in by_node(manifests.fleet.machines))
+    owners = {it.intent.node_name: owner_from_status(it, clock.now()) for it in lenders}
     async with asyncio.TaskGroup() as group:
         for controller in controllers:
             group.create_task(controller.run(no_election))
-        group.create_task(run_stand_ins(others, clock, delays, nodes))
+        group.create_task(run_stand_ins(others, clock, delays, owners, here.server.real_agents))
 
 
 @contextlib.contextmanager

@@ -2,18 +2,21 @@
 
 from datetime import timedelta
 
+import aiohttp
 import pytest
 
-from fivespot.adapters.kube.client.resources import PODS
+from fivespot.adapters.kube.client.resources import NODES, PODS
+from fivespot.adapters.sandbox.agents import OWNER_PRESENT
 from fivespot.adapters.sandbox.virtual_time import IdleSelector, VirtualClock, run
 from fivespot.cli.sandbox.actions import Actions
 from fivespot.cli.sandbox.controllers import Manifests, sandbox
 from fivespot.cli.sandbox.phases import MACHINES, Phases
-from fivespot.core import Delays, Fleet, explain, simulate
+from fivespot.core import Delays, Fleet, Phase, explain, simulate
 from fivespot.core.api.allowed import DEFAULT_GROUPS
+from fivespot.core.decision.node.agent_readiness import AGENT_PROBLEMS
 from fivespot.core.decision.plain_node.steps import is_closed
 from fivespot.core.decision.reading import read_node
-from fivespot.core.names import AGENT_HEARTBEAT
+from fivespot.core.names import AGENT_HEARTBEAT, NODE_AGENT
 from fivespot.core.tools.simulation.deviations import deviations
 from tests.cli.running import one_line, process, written
 from tests.sandbox.test_random_fleets import play
@@ -86,3 +89,58 @@ def test_machines_with_different_nodes_share_a_line(tmp_path):
     assert done.status == 0, done
     assert one_line(done.out, "Created").endswith("lack: Node pc-1, pc-2")
     assert one_line(done.out, "Active").endswith("default/desk-1, default/desk-2: Node is Ready")
+
+
+@pytest.mark.quick(0)
+def test_owners_evening_is_the_same_in_sandbox_and_simulation():
+    rejoins = {"desk-1": {"awayFor": "3m", "keepAwake": True}, "desk-2": {"rejoinAfter": "2m"}}
+    documents = [SCHEDULE, *(plain_desk(it, killIfCommands=["java"], reclaim=rejoins[it]) for it in rejoins)]
+    fleet, clock = Fleet.from_documents(documents), VirtualClock(MONDAY)
+    phases, seen = Phases(clock.now, lambda _: None), set()
+    visits = [[MONDAY + timedelta(minutes=it) for it in visit] for visit in ((2, 8), (15.5, 20))]
+
+    async def evening():
+        manifests = Manifests(fleet=fleet, documents=documents, allowed=DEFAULT_GROUPS)
+        async with sandbox(clock, manifests, None, Delays()) as here:
+            store = here.cluster.server.world.store
+            phases.follow(store)
+            store.listen(lambda change: seen.add((change.new or {}).get("reason")))
+            for visit in visits:
+                for at, value in zip(visit, ("true", None), strict=True):
+                    await clock.sleep_until(at)
+                    await Actions(here.gateway, clock).start_program(("default", "desk-1"))
+                    patch = {"metadata": {"annotations": {OWNER_PRESENT: value}}}
+                    await here.gateway.merge_patch(NODES, None, "pc-2", patch)
+            await clock.sleep_until(END)
+            assert not here.failed.done()
+
+    run(evening, IdleSelector(clock, None))
+    script = [{"at": at, "until": until, "present": list(rejoins)} for at, until in visits]
+    simulated = simulate(fleet, start=MONDAY, end=END, script=script)
+    assert deviations(simulated, phases.seen, settled=MONDAY, tolerance=TOLERANCE) == ()
+    assert [at.minute for at, it in phases.seen["default/desk-1"] if it is Phase.ACTIVE] == [11, 23]
+    assert not seen & AGENT_PROBLEMS
+
+
+@pytest.mark.quick(0)
+def test_node_with_a_real_agent_gets_no_answer_of_the_stand_in():
+    spec = {"reclaim": {"onUnlock": True, "awayFor": "1m"}}
+    documents = [SCHEDULE, plain_desk("desk-1", **spec), plain_desk("desk-2", **spec)]
+    clock = VirtualClock(MONDAY)
+    phases = Phases(clock.now, lambda _: None)
+
+    async def evening():
+        manifests = Manifests(
+            fleet=Fleet.from_documents(documents), documents=documents, allowed=DEFAULT_GROUPS
+        )
+        async with sandbox(clock, manifests, None, Delays()) as here, aiohttp.ClientSession() as session:
+            phases.follow(here.cluster.server.world.store)
+            headers = {"Authorization": f"Bearer {here.cluster.token}", "User-Agent": NODE_AGENT}
+            url = f"{here.cluster.server.url}/api/v1/nodes/pc-1"
+            async with session.get(url, headers=headers, ssl=False) as response:
+                assert response.headers["Date"].startswith("Mon, 02 Mar 2026 00:00:")
+            await clock.sleep_until(MONDAY + timedelta(minutes=10))
+
+    run(evening, IdleSelector(clock, None))
+    last = {name: seen[-1][1] for name, seen in phases.seen.items()}
+    assert last == {"default/desk-1": Phase.INACTIVE, "default/desk-2": Phase.ACTIVE}
