@@ -88,7 +88,11 @@ class Answers:
         reporter.keeper.ask(until)
         # A Node of Cluster API cannot be kept, but it is given back.
         reporter.submit(KEEP_REASON)
-        return by_hand.answer_to_until(self._loan())
+        loan = self._loan()
+        if loan.node is None and loan.is_settled:
+            reporter.keeper.drop(ended_by=until)
+            loan = attrs.evolve(loan, waiting_until=None)
+        return by_hand.answer_to_until(loan)
 
     def _refusal(self, caller: Caller) -> str:
         group, facts = self._watcher.config.request_group, Procfs().read(caller.pid)

@@ -38,19 +38,25 @@ class Keeper:
         with self._lock:
             self._store(until)
 
-    def deliver(self, client: "ReclaimRequester", node: NodeState | None) -> NodeState | None:
-        """Write the waiting end, and return the Node with it. Without a plain Node, drop it.
+    def deliver(self, client: "ReclaimRequester", node: NodeState) -> NodeState:
+        """Write the waiting end, and return the Node with it. A Node of Cluster API cannot be kept.
 
         Raises:
             FivespotError: the request has failed, and the end still waits.
         """
         if (until := self.waiting) is None:
-            return None
-        changed = client.keep(node, until, datetime.now(UTC)) if node is not None and node.is_plain else None
+            return node
+        node = client.keep(node, until, datetime.now(UTC)) if node.is_plain else node
         with self._lock:
             if self.waiting is until:
                 self._store(None)
-        return changed
+        return node
+
+    def drop(self, *, ended_by: datetime) -> None:
+        """Forget an end that is not later than this, because the host has no Node."""
+        with self._lock:
+            if self.waiting is not None and self.waiting <= ended_by:
+                self._store(None)
 
     def _store(self, until: datetime | None) -> None:
         self.waiting = until

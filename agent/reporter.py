@@ -7,23 +7,21 @@ from datetime import UTC, datetime
 from pathlib import Path
 from random import Random
 from threading import Condition, Event
-from typing import TYPE_CHECKING, Final, Protocol
+from typing import TYPE_CHECKING, Final
 
 from fivespot.adapters.kube.client.backoff import URGENT, Backoff
 from fivespot.adapters.kube.client.errors import ApiError, Conflict, NotFound
 from fivespot.adapters.node.host import host_identity
 from fivespot.adapters.node.waiting import WaitingFile
-from fivespot.adapters.node.weights import in_force
 from fivespot.agent.access import NoAccess, NotJoined
+from fivespot.agent.heartbeats import Heartbeats, NodeDuty
 from fivespot.agent.keeping import Keeper
 from fivespot.agent.presence import uptime as host_uptime
 from fivespot.agent.status import Status
 from fivespot.core.agent.delivery import Match, awaits_kubelet, was_lent
-from fivespot.core.agent.heartbeat import RENEW_AFTER, marked, marked_digest_in
 from fivespot.core.agent.keeping import KEEP_REASON
 from fivespot.core.agent.node import HostIdentity, NodeState, identity_problem
 from fivespot.core.agent.owner import Loan
-from fivespot.core.agent.presence import AWAY
 
 if TYPE_CHECKING:
     from fivespot.core.ports import ReclaimRequester
@@ -35,21 +33,9 @@ _PAUSE: Final = 0.1
 """Seconds after a match that led to no request. A build may start a hundred matching programs a second."""
 _CLOSED_PAUSE: Final = 1.0
 """The same on a closed Node, whose owner works all day. Only a read shows that no loan has begun."""
-_SCAN_COUNTS: Final = 30.0
-"""Seconds for which a scan shows that the watcher works. A read in /proc can hang."""
-_SOON, _EXPECTED = 0.5, 5.0
-"""Seconds between two reads after the answer that the owner is away, and for how long: a loan may begin."""
+_SOON: Final = 0.5
+"""Seconds between two reads while a loan is about to begin."""
 _PART: Final = "node"
-
-
-class NodeDuty(Protocol):
-    """A part of the agent that the Node turns on, and whose state the heartbeat reports."""
-
-    def see(self, node: NodeState | None) -> None:
-        """Take the Node of this host after a read; None if there is none."""
-
-    def words(self) -> tuple[str, ...] | None:
-        """Return the words for a heartbeat; None if the heartbeat has to wait for them."""
 
 
 class Reporter:
@@ -84,10 +70,8 @@ class Reporter:
         self._status = status
         self._uptime = uptime
         self._listed = listed
-        self._duties = duties
+        self._heartbeats = Heartbeats(duties, uptime)
         self.keeper = keeper or Keeper(None, status)
-        self._last_words: tuple[str, ...] | None = ()
-        self._loan_expected_until = 0.0
         self._loan_id: str | None = None
         self._node: NodeState | None = None
         self._armed = False
@@ -99,9 +83,6 @@ class Reporter:
         self._sent: Match | None = None
         """The match of a patch that has had no answer."""
         self._shown: Match | None = None
-        self._scan: tuple[str, float] | None = None
-        """The digest of the list in the last scan, and the time of that scan."""
-        self._renew_at = 0.0
         self._looked_at = 0.0
         self._online_since: float | None = None
         self._changed = Condition()
@@ -125,7 +106,7 @@ class Reporter:
             self._waiting = self._file.read()
             self._shown = next(iter(self._waiting), None)
 
-    def _keep(self, matches: tuple[Match, ...]) -> None:
+    def _set_waiting(self, matches: tuple[Match, ...]) -> None:
         changed, self._waiting = matches != self._waiting, matches
         if self._file is None or not changed:
             return
@@ -148,23 +129,21 @@ class Reporter:
         with self._changed:
             if self._shown is None or not (self._waiting or self.requested):
                 self._shown = match
-            self._keep((*self._waiting[:1], match))
+            self._set_waiting((*self._waiting[:1], match))
         self._wake.set()
         return expected
 
     def scanned(self, digest: str) -> None:
         """Record that all processes were compared with the list of this digest, unless a new scan is due."""
-        scan = (marked(digest, owner_first=in_force()), self._uptime())
         with self._changed:
             if not self.newly_armed.is_set():
-                self._scan = scan
+                self._heartbeats.scanned(digest)
         if self._due_heartbeat():
             self._wake.set()
 
     def ticked(self) -> None:
         """Renew the heartbeat soon if a duty has something new to say."""
-        before, self._last_words = self._last_words, self._words()
-        if before != self._last_words and self._due_heartbeat():
+        if self._heartbeats.has_news() and self._due_heartbeat():
             self._wake.set()
 
     def loan(self, seconds: float) -> Loan:
@@ -197,7 +176,7 @@ class Reporter:
                 time.sleep(_CLOSED_PAUSE if self._node is not None and self._node.closed else _PAUSE)
             if not self._waiting:
                 when_idle()
-            usual = _SOON if self._uptime() < self._loan_expected_until else _REFRESH
+            usual = _SOON if self._heartbeats.expects_loan else _REFRESH
             self._wake.wait(_RETRY.delay(failures, random) if failures else usual)
             self._wake.clear()
 
@@ -219,7 +198,7 @@ class Reporter:
                 self._status.problem(_PART, self._problem)
         with self._changed:
             if done:
-                self._keep(tuple(match for match in self._waiting if match not in matches))
+                self._set_waiting(tuple(match for match in self._waiting if match not in matches))
             self._looked_at = begun
             self._changed.notify_all()
         self._renew_heartbeat()
@@ -233,9 +212,11 @@ class Reporter:
                 node = self._deliver(matches, self._node)
         if node is None:
             node = self._client.read()
-            if not self._identity_problem(node):
-                node = self.keeper.deliver(self._client, node) or node
-            node = self._deliver(matches, node) or node
+            try:
+                node = node if self._identity_problem(node) else self.keeper.deliver(self._client, node)
+            finally:
+                # A refused `--until` must not keep the owner from the host.
+                node = self._deliver(matches, node) or node
         self._remember(node)
         if self._online_since is None:
             self._online_since = self._uptime()
@@ -265,13 +246,12 @@ class Reporter:
         armed = not (self._problem or node.requested or node.closed)
         newly = armed and (new_list or not self._armed or self._loan_id != node.loan_id)
         self._node, self._loan_id, self._armed, self.labelled = node, node.loan_id, armed, node.labelled
-        for duty in self._duties:
-            duty.see(None if self._problem else node)
+        self._heartbeats.see(None if self._problem else node)
         if newly:
             # The lock keeps `scanned` from recording a scan that began before this loan.
             with self._changed:
                 self.newly_armed.set()
-                self._scan = None
+                self._heartbeats.scanned(None)
         self._status.problem(_PART, self._problem)
         sent, self._sent = self._sent, None
         if sent is not None and node.requested and node.reason == sent.reason:
@@ -283,36 +263,26 @@ class Reporter:
     def _forget_node(self, why: str, level: str) -> None:
         self._absence = why
         self._node, self._loan_id, self._armed, self._problem = None, "", False, ""
-        self.keeper.deliver(self._client, None)
-        for duty in self._duties:
-            duty.see(None)
+        self._heartbeats.see(None)
+        self.keeper.drop(ended_by=datetime.now(UTC))
         self._status.problem(_PART, why, level=level)
 
     def _identity_problem(self, node: NodeState) -> str:
         return "" if self._host is None else identity_problem(self._client.name, self._host, node.identity)
 
-    def _words(self) -> tuple[str, ...] | None:
-        said = [duty.words() for duty in self._duties]
-        return None if None in said else tuple(word for words in said for word in words or ())
-
     def _due_heartbeat(self) -> str:
         """Return the digest to write now, or "". A match goes first: a heartbeat lets pods onto the Node."""
-        node, scan, now, words = self._node, self._scan, self._uptime(), self._words()
-        if node is None or scan is None or words is None or not node.labelled:
+        node = self._node
+        if node is None or not node.labelled or self._problem or self._waiting or self.keeper.waiting:
             return ""
         asked = node.closed and node.is_asked(datetime.now(UTC))
-        if not (self._armed or asked) or self._problem or self._waiting or self.keeper.waiting:
-            return ""
-        digest, scanned_at = marked(scan[0], *words), scan[1]
-        due = now >= self._renew_at or marked_digest_in(node.heartbeat) != digest
-        return digest if due and now - scanned_at < _SCAN_COUNTS else ""
+        return self._heartbeats.due(node) if self._armed or asked else ""
 
     def _renew_heartbeat(self) -> None:
-        if self._node is None or not (digest := self._due_heartbeat()):
+        if (node := self._node) is None or not (digest := self._due_heartbeat()):
             return
-        news = self._node.closed and AWAY in digest.split() and AWAY not in self._node.heartbeat.split()
         try:
-            self._remember(self._client.renew_heartbeat(self._node, digest, datetime.now(UTC)))
+            self._remember(self._client.renew_heartbeat(node, digest, datetime.now(UTC)))
         except Conflict:
             # The Node stays closed until it has the heartbeat, so do not wait for the next regular read.
             time.sleep(_PAUSE)
@@ -320,6 +290,5 @@ class Reporter:
         except (ApiError, NoAccess) as error:
             self._status.problem("heartbeat", f"the heartbeat was not written: {error}", level="warning")
         else:
-            self._renew_at = self._uptime() + RENEW_AFTER
-            self._loan_expected_until = self._uptime() + _EXPECTED if news else 0.0
+            self._heartbeats.written(digest, node)
             self._status.problem("heartbeat", "")

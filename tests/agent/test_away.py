@@ -116,15 +116,30 @@ def test_kept_node_that_an_older_controller_lends_is_requested(tmp_path: Path) -
     run(story, tmp_path)
 
 
-@pytest.mark.parametrize("joined", [True, False])
-def test_host_of_cluster_api_is_not_kept(tmp_path: Path, joined: bool) -> None:
+def test_end_waits_for_a_node_but_not_for_one_of_cluster_api(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
-        if not joined:
-            scene.api.faults.add(NO_NODE, times=None)
+        missing = scene.api.faults.add(NO_NODE, times=None)
         with started(scene):
-            scene.reporter.keeper.ask(MORNING)
+            for end, waiting in ((datetime.now(UTC), None), (MORNING, MORNING)):
+                scene.reporter.keeper.ask(end)
+                await scene.look()
+                assert scene.reporter.keeper.waiting == waiting
+            missing.remove()
             await scene.look()
             assert (scene.reporter.keeper.waiting, scene.patches()) == (None, 0)
+
+    run(story, tmp_path)
+
+
+def test_refused_end_does_not_stop_the_request(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        lend(scene, 3600)
+        scene.api.faults.add(Answer(403), verb="patch")
+        with started(scene):
+            scene.reporter.keeper.ask(MORNING)
+            scene.reporter.submit(KEEP_REASON)
+            assert not await scene.look()
+        assert scene.annotations()[names.RECLAIM_REASON] == KEEP_REASON
 
     run(story, tmp_path)
 
