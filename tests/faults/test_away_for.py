@@ -155,7 +155,7 @@ def test_kept_desk_is_lent_only_after_the_owners_time(lent: bool) -> None:
         here.edit(annotations={names.OVERRIDE: "on"})
         await here.rest(3500)
         assert (desk.is_lent, here.condition("AsWanted")["status"]) == (False, "True")
-        assert lent or (state(here)[1], here.status()["nextTransition"]) == ("KeptByOwner", until)
+        assert (state(here)[1] == "KeptByOwner", here.status()["nextTransition"]) == (not lent, until)
         await here.rest(140)
         assert (desk.is_open, names.KEPT_UNTIL in marks(desk.body)) == (True, False)
 

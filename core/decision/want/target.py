@@ -16,6 +16,7 @@ from fivespot.core.decision.observation import Observation
 from fivespot.core.decision.policy import Policy
 from fivespot.core.decision.reclaim import request as reclaim
 from fivespot.core.decision.reclaim.messages import reclaim_held, reclaim_in_progress
+from fivespot.core.decision.reclaim.owner_hold import ends_with_keeping
 from fivespot.core.decision.want import messages
 from fivespot.core.decision.want.override import Override, override_of
 from fivespot.core.decision.want.owner import SILENT, Owner
@@ -233,7 +234,6 @@ def _first_of(links: tuple[_Link, ...], facts: Facts) -> Target:
 
 def _target(facts: Facts, decider: Decider, why: str, *, up: bool) -> Target:
     override = _override(facts) if decider is Decider.OVERRIDE else None
-    kept_until = facts.owner.until if decider is Decider.OWNER else None
     # The kill switch and a reclaim make a removal urgent, whichever step decides.
     machine = facts.obs.machine
     asked = machine.intent.kill_switch or facts.requested is not None
@@ -242,5 +242,13 @@ def _target(facts: Facts, decider: Decider, why: str, *, up: bool) -> Target:
         decider=decider,
         manner=Manner.NOW if not up and must_leave_now(machine.status, asked=asked) else Manner.GRACEFUL,
         why=why,
-        until=override.until if override is not None else kept_until,
+        until=override.until if override is not None else _kept_until(facts, decider),
     )
+
+
+def _kept_until(facts: Facts, decider: Decider) -> datetime | None:
+    """Return the end of the owner's `request --until`, if it or its hold decides."""
+    machine = facts.obs.machine
+    record = machine.status.reclaim if decider is Decider.RECLAIM else None
+    held = record is not None and ends_with_keeping(machine.intent, record.reason)
+    return facts.owner.until if held or decider is Decider.OWNER else None
