@@ -11,7 +11,6 @@ from typing import Any, Final, TypeVar
 
 import attrs
 
-from fivespot.core.agent.heartbeat import confirmation
 from fivespot.core.api.common import OwnerReference
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.cluster_api.manifest import creations
@@ -31,8 +30,8 @@ from fivespot.core.decision.observation import (
 from fivespot.core.decision.reading import read_capi_machine, read_dependent
 from fivespot.core.instant import format_instant
 from fivespot.core.names import (
-    AGENT_HEARTBEAT,
     APPLIED_TAINTS,
+    AWAKE_UNTIL,
     CAPI_MACHINE_KIND,
     CORDONED_BY,
     FINALIZER,
@@ -42,6 +41,7 @@ from fivespot.core.names import (
     NODE_MACHINE,
     RECLAIM_HOLD,
 )
+from fivespot.core.tools.simulation.agents import ALWAYS_AWAY, SimulatedOwner, agent_writes
 
 _FIELDS: Final = {
     act.Role.MACHINE: "capi",
@@ -67,6 +67,7 @@ class FakeCluster:
     agent_config: AgentConfigView | None = None
     cluster: Known[ClusterView] = _CLUSTER
     gone: bool = False
+    owner: SimulatedOwner = ALWAYS_AWAY
     created: int = attrs.field(default=0, eq=False)
 
     def observe(self, provider: Known[ProviderView], same_host: str = "") -> Observation:
@@ -114,6 +115,8 @@ class FakeCluster:
                 self._change_node(self.node, action)
             case _:
                 self._on_node(action)
+        if _concerns_agent(action):
+            self.run_agent(now)
         return _objects(self) != before
 
     def _finalizer(self, *, add: bool) -> None:
@@ -197,10 +200,6 @@ class FakeCluster:
                     text=action.text,
                     owner_first=action.owner_first,
                 )
-                # A healthy agent confirms the list. In a simulation, its heartbeat needs no renewal.
-                digest = confirmation(action.text, owner_first=action.owner_first)
-                confirmed = {**annotations, AGENT_HEARTBEAT: digest}
-                self.node = attrs.evolve(self.node, annotations=confirmed)
             case act.DeleteAgentConfig():
                 self.agent_config = None
             case act.DeleteNode():
@@ -213,17 +212,19 @@ class FakeCluster:
                 pass
 
     def _change_node(self, node: NodeView, action: act.ChangeNode) -> None:
-        annotations, config = _merged(node.annotations, action.annotations), self.agent_config
-        if action.step is act.NodeStep.LEND and config is not None:
-            # A healthy agent scans its host at once.
-            annotations[AGENT_HEARTBEAT] = confirmation(config.text, owner_first=bool(config.owner_first))
         self.node = attrs.evolve(
             node,
             taints=node.taints if action.taints is None else action.taints,
             unschedulable=node.unschedulable if action.cordoned is None else action.cordoned,
             labels=_merged(node.labels, action.labels),
-            annotations=annotations,
+            annotations=_merged(node.annotations, action.annotations),
         )
+
+    def run_agent(self, now: datetime) -> None:
+        """Write what a healthy node agent would."""
+        node, config = self.node, self.agent_config
+        if node and config and (written := agent_writes(config, node, self.owner, now)):
+            self.node = attrs.evolve(node, annotations={**node.annotations, **written})
 
     # What Cluster API and its providers do; `world.py` calls these when they are due
 
@@ -282,6 +283,12 @@ def cluster_from_status(machine: MachineView, cluster: ClusterView | None, now: 
         if status.ready:
             fake.join(uid)
     return fake
+
+
+def _concerns_agent(action: act.Action) -> bool:
+    if isinstance(action, act.SetLabels):
+        return AWAKE_UNTIL in action.labels
+    return isinstance(action, act.ChangeNode | act.WriteAgentConfig)
 
 
 def _with_metadata(view: V, **changes: Any) -> V:
