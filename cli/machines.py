@@ -18,7 +18,7 @@ from fivespot.core.decision.observation import MachineView
 from fivespot.core.errors import FivespotError
 from fivespot.core.text import counted
 from fivespot.core.tools.fleet import Fleet
-from fivespot.core.tools.machine_changes import why_overruled
+from fivespot.core.tools.machine_changes import owner_rule, why_overruled
 from fivespot.core.tools.selection import Selection
 
 if TYPE_CHECKING:
@@ -148,6 +148,11 @@ def subject(machine: MachineView) -> str:
 def worded(machine: MachineView, joining: str, plain: str) -> str:
     """Return the words for a machine that joins and leaves its cluster, or those for one with `spec.node`."""
     return plain if machine.intent.node_name else joining
+
+
+def owner_first(machine: MachineView) -> str:
+    """Return a sentence on how the owner keeps a Node closed although the operator offers it, or ""."""
+    return f". Its owner still comes first: {rule}" if (rule := owner_rule(machine)) else ""
 
 
 def stronger_rule(machine: MachineView) -> str:

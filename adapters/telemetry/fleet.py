@@ -56,6 +56,8 @@ class FleetGauges:
             State("machines_lent", "Number of machines that are ready. Only the leader reports it.",
                   ("namespace",),
                   lambda: self._by_namespace(self._having(_is_ready)) if self.leading else ()),
+            State("machines_waiting_for_owner", "Number of closed Nodes that only their owners keep closed.",
+                  ("namespace",), lambda: self._by_namespace(self._having(_waits_for_owner))),
             State("machines_not_joining", "Number of hosts that are wanted, and fail to join.",
                   ("namespace",), lambda: self._by_namespace(self._troubled_by(_fails_to_join))),
             State("machines_drain_blocked", "Number of machines whose pods do not leave.",
@@ -67,7 +69,7 @@ class FleetGauges:
             State("machines_lent_too_long", "Number of hosts that should be back, and are not.",
                   (), lambda: [Sample((), self._late())]),
             State("machines_agent_not_ready",
-                  "Number of lent hosts whose node agent is missing, silent, or has an old list.",
+                  "Number of lent or waiting hosts whose node agent is missing, silent, or outdated.",
                   (), lambda: [Sample((), len(self._troubled_by(_lacks_agent)))]),
             State("held_verdicts", "Number of machines whose provider cannot be read now.",
                   (), lambda: [Sample((), sum(map(_is_held, self._machines.values())))]),
@@ -147,6 +149,10 @@ def _is_late(machine: _Judged) -> bool:
 
 def _lacks_agent(machine: _Judged) -> bool:
     return any(it.reason in AGENT_PROBLEMS for it in machine.troubles)
+
+
+def _waits_for_owner(status: ScheduledMachineStatus) -> bool:
+    return status.decided_by == Decider.OWNER.value and not is_lent(status)
 
 
 def _is_ready(status: ScheduledMachineStatus) -> bool:

@@ -21,6 +21,7 @@ from fivespot.cli.simulation.verdicts import verdict_text
 from fivespot.cli.terminal import progress
 from fivespot.cli.trees import tree_as_lines
 from fivespot.cli.views.words import warn_unchecked
+from fivespot.core.agent.duties import AWAY_FOR, KEEP_AWAKE, events_of
 from fivespot.core.api.codec import encode
 from fivespot.core.api.machine_status import Decider, ReclaimState, Shutdown
 from fivespot.core.decision.node.notice import Notice
@@ -161,15 +162,11 @@ def _as_lines(explained: Explanation, timezone: str, warnings: Sequence[str]) ->
         ("last answer", _last_answer(explained)),
         ("next", _next(explained, instant(explained.until) if explained.until is not None else None)),
         ("controller", "" if waiting == explained.target.why else waiting or "has nothing to do"),
-        *(("warning", text) for text in warnings),
+        *(("warning", text) for text in (*warnings, explained.agent_report)),
         *_notice(explained.notice, instant),
         *_removal(explained.stored.shutdown, instant),
         *_reclaim(explained, instant),
-        *(
-            ("" if number else "node agent", f'"{program.entry}" {program.reason}')
-            for number, program in enumerate(explained.programs)
-        ),
-        ("" if explained.programs else "node agent", "an unlock or a login" if explained.on_unlock else ""),
+        *(("" if number else "node agent", text) for number, text in enumerate(_agent(explained))),
     ]
     yield from columns([fact for fact in facts if fact[1]], indent="  ")
     yield ""
@@ -180,6 +177,15 @@ def _as_lines(explained: Explanation, timezone: str, warnings: Sequence[str]) ->
     first = next((step for step in explained.steps if step.decides), None)
     rows = [("=>" if step is first else "  ", step.decider.value, step.text) for step in explained.steps]
     yield from columns(rows, indent="  ")
+
+
+def _agent(explained: Explanation) -> Iterator[str]:
+    yield from (f'"{program.entry}" {program.reason}' for program in explained.programs)
+    yield from events_of(explained.triggers)
+    if explained.away_for is not None:
+        yield f"awayFor: the Node opens only when the owner has been away for {explained.away_for.text}"
+    if explained.keep_awake:
+        yield "keepAwake: while the host is lent, it does not sleep, unless it runs on battery"
 
 
 def _provider(explained: Explanation) -> str:
@@ -216,7 +222,9 @@ def _next(explained: Explanation, instant: str | None) -> str:
         case Decider.CLUSTER_DELETING:
             return "nothing: its Cluster is being deleted"
         case Decider.OWNER:
-            return f"{provider} decides again {instant}" if instant else "when the owner has been away"
+            away = "when the node agent reports that the owner is away"
+            away += "" if explained.agent_report else "; that needs no command"
+            return f"the owner's request ends {instant}" if instant else away
         case Decider.OVERRIDE:
             removed = f"when the annotation {OVERRIDE} is removed"
             return f"{provider} decides again {instant}" if instant else removed
@@ -235,8 +243,8 @@ def _next(explained: Explanation, instant: str | None) -> str:
 def _release(explained: Explanation, instant: str | None) -> str:
     namespace, _, name = explained.machine.partition("/")
     when = ", ".join(filter(None, ("at the next window" if explained.rejoin else None, instant)))
-    by_itself = f"released {when}, or " if when else "released "
-    return f"{by_itself}with: {release_command(namespace, name)}"
+    ways = (explained.hold_ends, when, f"with: {release_command(namespace, name)}")
+    return f"released {', or '.join(filter(None, ways))}"
 
 
 def _notice(notice: Notice | None, instant: Callable[[datetime], str]) -> Iterator[tuple[str, str]]:
@@ -315,7 +323,11 @@ def _as_json(explained: Explanation) -> dict[str, object]:
             {"entry": program.entry, "list": program.destination.value, "pattern": program.pattern}
             for program in explained.programs
         ],
-        **({"onUnlock": True} if explained.on_unlock else {}),
+        **{trigger.field: True for trigger in explained.triggers},
+        **({AWAY_FOR.field: explained.away_for.text} if explained.away_for else {}),
+        **({KEEP_AWAKE.field: True} if explained.keep_awake else {}),
+        **({"holdEnds": explained.hold_ends} if explained.hold_ends else {}),
+        **({"agentReport": explained.agent_report} if explained.agent_report else {}),
         **({"node": explained.node} if explained.node else {}),
         **({"nodeReport": explained.node_report} if explained.node_report else {}),
     }

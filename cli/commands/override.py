@@ -16,6 +16,7 @@ from fivespot.cli.machines import (
     chosen_machines,
     echo_notes,
     exit_if_failed,
+    owner_first,
     report,
     require_one_way,
     stronger_rule,
@@ -101,7 +102,8 @@ def command(
 
     With spec.node, on opens the Node and off closes it.
 
-    `killSwitch`, `enabled: false`, a reclaim and a deletion have precedence over the override.
+    `killSwitch`, `enabled: false`, a reclaim and a deletion have precedence over the override. So has the
+    owner, with `awayFor` or `5spot-agent request --until`.
     """  # noqa: D301 - click keeps the lines after a backspace
     if clear and (state is not None or until is not None):
         raise click.UsageError("--clear removes the override; use it without on, off and --until")
@@ -204,4 +206,4 @@ def _told(
     end = format_instant(override.until) if override.until else "the override is removed (--clear)"
     place = ("in the cluster", "open") if override.active else ("out of the cluster", "closed")
     kept = f"{'would be' if dry_run else 'is'} kept {worded(machine, *place)}"
-    return f"{subject(machine)} {kept} until {end}; then {decides}"
+    return f"{subject(machine)} {kept} until {end}; then {decides}{owner_first(machine) * override.active}"

@@ -2,7 +2,7 @@
 
 import asyncio
 import contextlib
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
 import attrs
 import click
@@ -13,6 +13,7 @@ from fivespot.cli.machines import (
     change_options,
     chosen_machines,
     exit_if_failed,
+    owner_first,
     report,
     require_one_way,
     stronger_rule,
@@ -36,13 +37,16 @@ from fivespot.core.instant import format_instant
 from fivespot.core.names import RECLAIM_FIELD_MANAGER, RECLAIM_RELEASE
 from fivespot.core.text import listed, one_line
 from fivespot.core.tools.fleet import Fleet
-from fivespot.core.tools.machine_changes import current_override, needs_request, node_for_request
+from fivespot.core.tools.machine_changes import (
+    current_override,
+    needs_request,
+    node_for_request,
+    opens_by_itself,
+)
 from fivespot.core.tools.selection import Selection
 
 if TYPE_CHECKING:
     from fivespot.adapters.kube.client.gateway import Gateway
-
-_UNTIL: Final = {True: "next window", False: "you release it"}
 
 
 @click.group("reclaim")
@@ -145,7 +149,8 @@ async def _request(
         out = worded(
             machine, "is out of its cluster already, or is leaving it", "is not lent, or is reclaimed"
         )
-        return MachineResult(key, "unchanged", f"{shown} {out}")
+        note = f"{shown} opens when its owner is done; to keep it closed, use `5spot override` with off"
+        return MachineResult(key, "unchanged", f"{shown} {out}", note=note * opens_by_itself(machine))
     name, uid = node_for_request(machine)
     if not dry_run:
         patch = request_patch(uid, reason_by_hand(machine.intent, reason), present())
@@ -197,7 +202,8 @@ async def _release(gateway: "Gateway", machine: MachineView, *, dry_run: bool) -
 
     key, shown, out = machine.metadata.key, subject(machine), reclaimed(machine)
     if out is None:
-        return MachineResult(key, "unchanged", f"{shown} has no reclaim: nothing to release")
+        waits = owner_first(machine) * opens_by_itself(machine)
+        return MachineResult(key, "unchanged", f"{shown} has no reclaim: nothing to release{waits}")
     if dry_run:
         return MachineResult(key, "changed", f"{shown} would be released from its reclaim: {out.reason}")
     patch = {"metadata": {"annotations": {RECLAIM_RELEASE: out.release}}}
@@ -208,6 +214,7 @@ async def _release(gateway: "Gateway", machine: MachineView, *, dry_run: bool) -
     else:
         joins = worded(machine, "it joins its cluster", "its Node opens")
         told = f"is released: {joins} when its schedule is active{stronger_rule(machine)}"
+    told += owner_first(machine)
     return MachineResult(key, "changed", f"{shown} {told}", note=f"{shown} was reclaimed: {out.reason}")
 
 
@@ -250,7 +257,14 @@ def _as_json(out: ReclaimedMachine) -> dict[str, object]:
         "until": instant_or_null(out.until),
         "nextWindow": out.next_window,
         "runningPods": out.running_pods,
+        **({"ends": out.ends} if out.ends else {}),
     }
+
+
+def _until(out: ReclaimedMachine) -> str:
+    of_owner = out.ends.removeprefix("when ").removeprefix("at ")
+    ends = (of_owner, out.until and format_instant(out.until), out.next_window and "next window")
+    return ", or ".join(filter(None, ends)) or "you release it"
 
 
 def _print_table(found: list[ReclaimedMachine]) -> None:
@@ -260,7 +274,7 @@ def _print_table(found: list[ReclaimedMachine]) -> None:
             "leaving" if out.leaving else "out",
             out.reason,
             format_instant(out.since.replace(microsecond=0)),
-            format_instant(out.until) if out.until else _UNTIL[out.next_window],
+            _until(out),
             release_command(out.namespace, out.name),
         )
         for out in found

@@ -7,7 +7,7 @@ from typing import Any, Final
 from rich.text import Text
 
 from fivespot.cli.output import columns
-from fivespot.cli.views.words import amount, day_name, moment, name_ranges
+from fivespot.cli.views.words import amount, day_name, if_away, moment, name_ranges
 from fivespot.core.instant import format_instant
 from fivespot.core.text import counted, one_line
 from fivespot.core.tools.calendar.intervals import Interval
@@ -145,7 +145,7 @@ def _conditional(found: Difference) -> Iterator[tuple[str, Mapping[str, str]]]:
 
 def _range(found: Difference) -> str:
     start, end = (moment(at, found.timezone, year=True) for at in (found.start, found.end))
-    return f"{start} to {end} ({found.timezone})"
+    return f"{start} to {end} ({found.timezone}){if_away(found.awaits_owners)}"
 
 
 def _hours(found: Difference) -> str:

@@ -11,7 +11,7 @@ from rich.text import Text
 
 from fivespot.cli.output import columns, span
 from fivespot.cli.views.symbols import legend
-from fivespot.cli.views.words import amount, finding_as_json, mark_of, moment, name_ranges
+from fivespot.cli.views.words import amount, finding_as_json, if_away, mark_of, moment, name_ranges
 from fivespot.core.instant import format_instant
 from fivespot.core.text import counted, one_line
 from fivespot.core.tools.doctor.checks import Diagnosis
@@ -35,7 +35,8 @@ def as_text(overview: Overview, display_tz: str | None, scope: str, width: int) 
         totals = [(it, f"{count} {it.value}") for it in Activity if (count := overview.totals.get(it))]
         yield legend(totals, width)
         hours = amount(machine_hours(overview.groups))
-        yield Text(f"{hours} machine-hours to be lent in the next {FORECAST.days} days")
+        assumed = if_away(overview.fleet.awaits_owners)
+        yield Text(f"{hours} machine-hours to be lent in the next {FORECAST.days} days{assumed}")
     if overview.fleet.machines or overview.attention:
         yield Text()
         yield from _attention(overview, width)
@@ -78,16 +79,19 @@ def _next_changes(overview: Overview, timezone: str) -> Iterator[Text]:
         for change in islice(overview.next_changes(), _CHANGES)
     ]
     nothing = f"No change is foreseen in the next {FORECAST.days} days."
-    yield Text("Next changes", "bold") if rows else Text(nothing)
+    yield Text(f"Next changes{if_away(overview.fleet.awaits_owners)}", "bold") if rows else Text(nothing)
     yield from map(Text, columns(rows, indent="  "))
 
 
 def as_json(overview: Overview) -> dict[str, Any]:
     """Return the same facts for scripts, with the names of all machines of a change."""
+    # A fleet without `awayFor` keeps the keys of earlier releases.
+    waits = overview.fleet.awaits_owners or Activity.WITH_OWNER in overview.totals
+    activities = [each for each in Activity if waits or each is not Activity.WITH_OWNER]
     return {
         "at": format_instant(overview.start),
         "machines": len(overview.fleet.machines),
-        "totals": {_camel_case(each.value): overview.totals.get(each, 0) for each in Activity},
+        "totals": {_camel_case(each.value): overview.totals.get(each, 0) for each in activities},
         "hoursForecast": round(machine_hours(overview.groups), 4),
         "attention": [*map(finding_as_json, overview.attention)],
         "unchecked": [*map(finding_as_json, overview.unchecked)],

@@ -46,7 +46,10 @@ class StatusScreen:
     def show(self, overview: Overview) -> None:
         """Print an overview, unless only its time differs from the last one in a pipe."""
         self._text = Text("\n").join(as_text(overview, self._display_tz, self._scope, self._console.width))
-        facts = (overview.totals, overview.attention, overview.unchecked, next(overview.next_changes(), None))
+        change = next(overview.next_changes(), None)
+        # The earliest join of a machine that waits for its owner moves with the clock.
+        coming = (change.joins, change.machines) if change and overview.fleet.awaits_owners else change
+        facts = (overview.totals, overview.attention, overview.unchecked, coming)
         if self._live is not None:
             self._live.update(self._text, refresh=True)
         elif facts == self._printed:

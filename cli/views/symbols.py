@@ -14,6 +14,7 @@ SYMBOLS: Final[Mapping[Cell, tuple[str, str]]] = {
     Activity.JOINING: ("+", "cyan"),
     Activity.LEAVING: ("-", "cyan"),
     Activity.NOT_LENT: ("·", "dim"),
+    Activity.WITH_OWNER: ("o", "blue"),
     Activity.RECLAIMED: ("R", "yellow"),
     Activity.DISABLED: ("d", "dim"),
     Activity.KILLED: ("K", "magenta"),

@@ -29,6 +29,11 @@ def amount(hours: float) -> str:
     return f"{hours:,.{2 if hours and not round(hours, 1) else 1}f}"
 
 
+def if_away(assumed: bool) -> str:
+    """Return the words that follow a forecast which assumes that the owners are away."""
+    return ", if the owners are away" if assumed else ""
+
+
 def name_ranges(names: Collection[str], limit: int = 3) -> str:
     """Return at most `limit` names or ranges without a gap: `desk-01..06, desk-08, lab-1..3 and 9 more`."""
     runs: list[tuple[str, list[str]]] = []

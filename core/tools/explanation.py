@@ -9,19 +9,22 @@ from typing import Final
 import attrs
 
 from fivespot.core.agent.commands import EntryPattern, origins
-from fivespot.core.agent.duties import UNLOCK
+from fivespot.core.agent.duties import UNLOCK, Trigger
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
+from fivespot.core.api.duration import Duration
 from fivespot.core.api.machine_spec import Rejoin, ScheduleReference
 from fivespot.core.api.machine_status import Decider, ScheduledMachineStatus
 from fivespot.core.decision.actions import ChangeNode, Create, Decision, NodeStep
 from fivespot.core.decision.decide import decide
 from fivespot.core.decision.knowledge import Present
+from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.node.notice import Notice, notice_of
 from fivespot.core.decision.observation import MachineView, Observation
 from fivespot.core.decision.phase import Phase
-from fivespot.core.decision.plain_node.messages import opening
+from fivespot.core.decision.plain_node.messages import awaits_agent, opening
 from fivespot.core.decision.policy import DEFAULT_POLICY
+from fivespot.core.decision.reclaim.manual import reclaimed
 from fivespot.core.decision.reclaim.request import held, release
 from fivespot.core.decision.want.target import Step, Target, chain
 from fivespot.core.decision.want.verdict import Verdict, verdict_of
@@ -63,7 +66,9 @@ class Explanation:
         waiting: what its controller does or waits for, as `status.message` says it.
         next_transition: when the provider says its answer changes, None when it does not say.
         programs: how the node agent matches each entry of `killIfCommands`.
-        on_unlock: `spec.reclaim.onUnlock`.
+        triggers: what else makes the agent request the machine back.
+        on_unlock, away_for, keep_awake: the fields of `spec.reclaim`.
+        hold_ends: when the owner's side ends the hold, in words; empty if it does not.
         notice: the announced end; None without `spec.notice`, or if the machine is not wanted.
         rejoin: `spec.reclaim.rejoin`.
         rejoins_at: when the window opens that ends the hold; None if none does, or if it is unknown.
@@ -87,7 +92,11 @@ class Explanation:
     waiting: str
     next_transition: datetime | None
     programs: tuple[EntryPattern, ...] = ()
+    triggers: tuple[Trigger, ...] = ()
     on_unlock: bool = False
+    away_for: Duration | None = None
+    keep_awake: bool = False
+    hold_ends: str = ""
     notice: Notice | None = None
     rejoin: Rejoin | None = None
     rejoins_at: datetime | None = None
@@ -110,6 +119,13 @@ class Explanation:
         """What the stored status says about the pods, cordon or taints of a plain Node; empty if nothing."""
         found = condition(self.stored.conditions, reasons.NODE_UNDISTURBED)
         return found.message if found is not None else ""
+
+    @property
+    def agent_report(self) -> str:
+        """What the stored status says against the agent on which `awayFor` or `keepAwake` depends."""
+        found = condition(self.stored.conditions, reasons.AGENT_READY)
+        matters = self.away_for is not None or self.keep_awake
+        return found.message if matters and found is not None and found.status != "True" else ""
 
 
 @attrs.frozen(kw_only=True)
@@ -152,7 +168,8 @@ def explain_observation(obs: Observation, now: datetime) -> Explanation:
     now = require_aware(now)
     context = way_of(obs.machine).context_of(obs, now, DEFAULT_POLICY)
     status, meta, schedule = obs.machine.status, obs.machine.metadata, obs.machine.intent.schedule
-    spot, node = status.spot_schedule, obs.machine.intent.node_name
+    spot, node, spec = status.spot_schedule, obs.machine.intent.node_name, obs.machine.spec
+    triggers = spec.triggers if spec is not None else ()
     return Explanation(
         machine=meta.key,
         at=now,
@@ -171,8 +188,12 @@ def explain_observation(obs: Observation, now: datetime) -> Explanation:
         next_transition=context.verdict.next_transition,
         notice=notice_of(context),
         rejoin=obs.machine.intent.rejoin,
-        programs=origins(obs.machine.spec.kill_if_commands or () if obs.machine.spec is not None else ()),
-        on_unlock=obs.machine.spec is not None and UNLOCK in obs.machine.spec.triggers,
+        programs=origins(spec.kill_if_commands or () if spec is not None else ()),
+        triggers=triggers,
+        on_unlock=UNLOCK in triggers,
+        away_for=obs.machine.intent.away_for,
+        keep_awake=bool(spec and spec.reclaim and spec.reclaim.keep_awake),
+        hold_ends=hold.ends if (hold := reclaimed(obs.machine)) is not None else "",
         node=node,
     )
 
@@ -285,7 +306,7 @@ def _placed(world: World, key: str, killer: str, *, stored: bool) -> Explanation
     place.fake.node = with_answer(place.fake.machine, place.fake.node)
     obs = attrs.evolve(place.fake.observe(world.seen_by(key)), host_killed_by=killer)
     found = explain_observation(obs, world.now)
-    found = attrs.evolve(found, rejoins_at=rejoins_at)
+    found = _without_node(attrs.evolve(found, rejoins_at=rejoins_at))
     said = place.fake.machine.status.message
     if said and (stored or is_left_alone(place.fake.machine)):
         # The documents have no pods or Nodes. The controller saw them when it wrote this message.
@@ -297,6 +318,20 @@ def _placed(world: World, key: str, killer: str, *, stored: bool) -> Explanation
     since = world.providers.since(place.provider, world.now) if computed else found.since
     zone = world.providers.timezone(place.provider)
     return attrs.evolve(found, since=since, computed=computed, timezone=zone)
+
+
+def _without_node(found: Explanation) -> Explanation:
+    """Replace what follows from the simulated agent. Only the status knows what the real one has said."""
+    said = condition(found.stored.conditions, reasons.SCHEDULED)
+    if found.target.decider is Decider.OWNER and said and found.stored.decided_by == Decider.OWNER.value:
+        why = said.message
+        steps = (attrs.evolve(it, text=why) if it.decider is Decider.OWNER else it for it in found.steps)
+        target = attrs.evolve(found.target, why=why)
+        return attrs.evolve(found, target=target, steps=tuple(steps), waiting=why)
+    if found.away_for is not None and found.target.up and not is_lent(found.stored):
+        target = attrs.evolve(found.target, why=f"{found.target.why}, if the owner is away")
+        return attrs.evolve(found, target=target, waiting=awaits_agent(found.node, found.away_for.text))
+    return found
 
 
 def _advance_hold(world: World, key: str, *, stored: bool) -> datetime | None:

@@ -249,6 +249,11 @@ class Fleet:
         """Return the machines with this name: NAME in any namespace, or NAMESPACE/NAME."""
         return tuple(m for m in self.machines if name in (m.key, m.view.metadata.name))
 
+    @property
+    def awaits_owners(self) -> bool:
+        """Whether a machine has `spec.reclaim.awayFor`. A forecast then assumes that its owner is away."""
+        return any(each.view.intent.away_for is not None for each in self.machines)
+
     def sharing_host(self, machine: Machine) -> tuple[Machine, ...]:
         """Return a machine of this fleet, and the others that name its host."""
         host = machine.host_key

@@ -21,6 +21,8 @@ from fivespot.core.decision.plain_node.steps import is_closed
 from fivespot.core.decision.policy import DEFAULT_POLICY
 from fivespot.core.decision.reading.fields import condition_in, part, text_of
 from fivespot.core.decision.reclaim.manual import node_to_ask, reclaimed
+from fivespot.core.decision.reclaim.messages import ends_by_absence
+from fivespot.core.decision.reclaim.owner_hold import ends_with_keeping
 from fivespot.core.decision.want.override import Override, override_of
 from fivespot.core.decision.want.target import Target
 from fivespot.core.decision.ways import way_of
@@ -70,13 +72,14 @@ def node_for_request(machine: MachineView) -> tuple[str, str]:
     ready = condition(machine.status.conditions, reasons.READY)
     if not node:
         return node_to_ask(machine)
+    keep = f"to keep Node {node} closed: 5spot override {meta.key} off"
     if (reclaim := reclaimed(machine)) is not None:
-        problem = f"is reclaimed already: {reclaim.reason}"
+        ends = f"; this ends {reclaim.ends}; {keep}" if reclaim.ends else ""
+        problem = f"is reclaimed already: {reclaim.reason}{ends}"
     elif ready is not None and ready.reason in LEFT_ALONE:
         problem = f"cannot close its Node: {ready.message}"
     elif machine.status.node_ref is None:
-        keep = f"5spot override {meta.key} off"
-        problem = f"is not lent, so there is nothing to take back; to keep Node {node} closed: {keep}"
+        problem = f"is not lent, so there is nothing to take back; {keep}"
     else:
         return node_to_ask(machine)
     raise FivespotError(f"sm/{meta.name} in namespace {meta.namespace} {problem}")
@@ -188,6 +191,23 @@ def what_stays(machine: Mapping[str, Any], *, open_nodes: bool = False) -> str:
     if not capi:
         return "nothing: it is not in a cluster"
     return f"Machine {capi['name']}" + (f" with Node {node['name']}" if node else "")
+
+
+def opens_by_itself(machine: MachineView) -> bool:
+    """Whether only its owner keeps a machine out, so that it is lent when the owner is done."""
+    reclaim = reclaimed(machine)
+    return bool(reclaim.ends) if reclaim else machine.status.decided_by == Decider.OWNER.value
+
+
+def owner_rule(machine: MachineView) -> str:
+    """Return how the owner keeps a Node closed despite an override or a release; empty if nothing does."""
+    intent, reclaim = machine.intent, reclaimed(machine)
+    scheduled = condition(machine.status.conditions, reasons.SCHEDULED)
+    if scheduled is not None and scheduled.reason == reasons.KEPT_BY_OWNER:
+        return scheduled.message
+    if reclaim is not None and ends_with_keeping(intent, reclaim.reason):
+        return f"the Node opens only {reclaim.ends}"
+    return f"the Node opens only {ends_by_absence(intent.away_for.text)}" if intent.away_for else ""
 
 
 def why_overruled(machine: MachineView, now: datetime) -> str | None:

@@ -16,6 +16,7 @@ from fivespot.core.decision.plain_node.consent import is_of_cluster_api
 from fivespot.core.decision.plain_node.steps import OUR_EXCLUSION, has_our_cordon
 from fivespot.core.decision.reading.child_cluster import read_node
 from fivespot.core.decision.reading.fields import entries, part
+from fivespot.core.text import one_line
 from fivespot.core.tools.machine_changes import plain_node, secret_of
 
 
@@ -28,6 +29,7 @@ class Cleanup:
         patch: a merge patch for this version of the Node.
         spared: why the Node stays as it is; then nothing is removed.
         cordoned: whether the Node keeps a cordon that is not ours.
+        kept_until: the end of its owner's `request --until`, as the Node has it; empty without one.
     """
 
     node: str
@@ -35,6 +37,7 @@ class Cleanup:
     patch: Mapping[str, Any] | None = None
     spared: str = ""
     cordoned: bool = False
+    kept_until: str = ""
 
 
 def cleanup_of(
@@ -110,6 +113,7 @@ def _without_ours(document: Mapping[str, Any], node: NodeView) -> Cleanup:
             "spec": spec,
         },
         cordoned=node.unschedulable and not cordon,
+        kept_until=node.annotations.get(names.KEPT_UNTIL, ""),
     )
 
 
@@ -122,6 +126,8 @@ def cleanup_notes(
         if each.removed:
             notes.append(f"{'Removed' if done else '--yes removes'} from Node {each.node}:")
             notes += [f"  {thing}" for thing in each.removed]
+        if each.kept_until:
+            notes.append(f"  That ends its owner's request to keep it until {one_line(each.kept_until)}")
         if each.cordoned:
             notes.append(f"  It keeps a cordon that is not ours; to lift it: kubectl uncordon {each.node}")
     if notes:

@@ -6,7 +6,7 @@ import attrs
 
 from fivespot.core.api.machine_spec import Rejoin
 from fivespot.core.decision.observation import MachineView
-from fivespot.core.decision.reclaim.owner_hold import ending
+from fivespot.core.decision.reclaim.owner_hold import ending, ends_with_keeping
 from fivespot.core.decision.reclaim.request import held, hold_until, in_progress
 from fivespot.core.errors import FivespotError
 from fivespot.core.instant import format_instant
@@ -44,6 +44,9 @@ def reclaimed(machine: MachineView) -> ReclaimedMachine | None:
     stored, meta = machine.status.reclaim, machine.metadata
     if stored is None or stored.observed_at is None or not (in_progress(stored) or held(stored)):
         return None
+    ends, kept_until = ending(machine.intent, stored.reason), machine.status.next_transition
+    if kept_until is not None and ends_with_keeping(machine.intent, stored.reason):
+        ends += f" ({format_instant(kept_until)})"
     return ReclaimedMachine(
         namespace=meta.namespace,
         name=meta.name,
@@ -53,7 +56,7 @@ def reclaimed(machine: MachineView) -> ReclaimedMachine | None:
         until=hold_until(machine),
         running_pods=stored.running_pods or (),
         next_window=machine.intent.rejoin is Rejoin.NEXT_WINDOW,
-        ends=ending(machine.intent, stored.reason),
+        ends=ends,
         release=format_instant(stored.observed_at),
     )
 

@@ -69,7 +69,7 @@ def dry_run_problem(machine: MachineView, result: SpecCheck) -> Diagnosis | None
 def awaiting_release(machine: MachineView) -> ReclaimedMachine | None:
     """Return the reclaim that keeps a machine out, if only a person can end it."""
     hold = reclaimed(machine)
-    return hold if hold and not (hold.leaving or hold.until or hold.next_window) else None
+    return hold if hold and not (hold.leaving or hold.until or hold.next_window or hold.ends) else None
 
 
 def _troubles(placed: Machine, providers: Providers, now: datetime) -> Iterator[Trouble]:
@@ -121,6 +121,8 @@ def _context(placed: Machine, providers: Providers, now: datetime) -> ReconcileC
 def _unhandled_change(context: ReconcileContext) -> str:
     """Return why the status should want the opposite; empty if it agrees with the target."""
     target, since = context.target, context.verdict.last_transition
+    if target.decider is Decider.OWNER and target.until and later(target.until, OVERDUE) <= context.now:
+        return f"{target.why}, which has passed"
     scheduled = condition(context.status.conditions, reasons.SCHEDULED)
     wanted = is_lent(context.status) if scheduled is None else scheduled.status == "True"
     # Without any answer, it depends on the Machine. A large fleet needs minutes for a new answer.

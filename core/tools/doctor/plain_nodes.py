@@ -90,8 +90,10 @@ def agents(machines: Iterable[MachineView]) -> list[Diagnosis]:
     """Say where no fault tells about the agent: on a closed Node, and in the first minutes of a loan."""
     watched = [each for each in machines if each.intent.node_name and each.spec and each.spec.has_agent]
     found = []
-    if names := [each.intent.node_name for each in watched if not is_lent(each.status)]:
-        text = f"not checked on {listed(names)}: it reports only while lent"
+    closed = {each.intent.node_name: _agent_reason(each) for each in watched if not is_lent(each.status)}
+    if names := [name for name, reason in closed.items() if reason in {"", reasons.AGENT_STARTING}]:
+        asked = ", or while awayFor asks it" if any(each.intent.away_for for each in watched) else ""
+        text = f"not checked on {listed(names)}: it reports only while lent{asked}"
         found.append(ok("node agent", f"{text}; on the host, run: 5spot-agent check"))
     if names := [each.intent.node_name for each in watched if _awaits_agent(each)]:
         text = f"has not confirmed the spec on {listed(names)} yet, so the owner may not get the host back"
@@ -101,9 +103,12 @@ def agents(machines: Iterable[MachineView]) -> list[Diagnosis]:
 
 
 def _awaits_agent(machine: MachineView) -> bool:
+    return machine.status.phase == Phase.ACTIVE.value and _agent_reason(machine) == reasons.AGENT_STARTING
+
+
+def _agent_reason(machine: MachineView) -> str:
     ready = condition(machine.status.conditions, reasons.AGENT_READY)
-    is_open = machine.status.phase == Phase.ACTIVE.value
-    return is_open and ready is not None and ready.reason == reasons.AGENT_STARTING
+    return ready.reason if ready is not None else ""
 
 
 def _desk(node: Object, spec: ScheduledMachineSpec | None) -> _Desk:

@@ -236,7 +236,9 @@ def _embedded(fleet: Fleet) -> Iterator[Finding]:
 
 def _timing(fleet: Fleet, providers: Providers, at: datetime | None) -> Iterator[Finding]:
     for machine, field, value, text in timing_pitfalls(fleet, providers, at):
-        yield _advice(machine, field, value, text)
+        # With `awayFor`, the usual holds end without `rejoin`.
+        is_rare = field == "spec.reclaim.rejoin" and machine.view.intent.away_for is not None
+        yield _advice(machine, field, value, text, Level.NOTE if is_rare else Level.WARNING)
 
 
 def _overrides(fleet: Fleet) -> Iterator[Finding]:

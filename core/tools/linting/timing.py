@@ -45,8 +45,9 @@ def timing_pitfalls(
                 )
                 yield machine, "spec.notice", spec.notice.text, text
         if rejoin is not None and too_short(key, LEAST_GAP, active=False) is not None:
+            hold = "the hold of a request by hand" if machine.view.intent.away_for else "the hold"
             text = (
-                f"{name} is never inactive for an hour, so no window ends the hold; "
+                f"{name} is never inactive for an hour, so no window ends {hold}; "
                 "replace rejoin with spec.reclaim.rejoinAfter"
             )
             yield machine, "spec.reclaim.rejoin", rejoin.value, text

@@ -1,5 +1,6 @@
 """The phases in the words of the views. Unlike phases, they tell a reclaimed machine from a disabled one."""
 
+from collections.abc import Mapping
 from enum import Enum
 from typing import Final, assert_never
 
@@ -14,6 +15,7 @@ class Activity(Enum):
     JOINING = "joining"
     LEAVING = "leaving"
     NOT_LENT = "not lent"
+    WITH_OWNER = "waiting for owner"
     RECLAIMED = "reclaimed"
     DISABLED = "disabled"
     KILLED = "kill switch"
@@ -47,9 +49,13 @@ def _activity(phase: Phase) -> Activity:
 
 
 _OF_PHASE: Final = {phase.value: _activity(phase) for phase in Phase}
+_BY_DECIDER: Final[Mapping[tuple[Activity, str | None], Activity]] = {
+    (Activity.DISABLED, Decider.RECLAIM.value): Activity.RECLAIMED,
+    (Activity.NOT_LENT, Decider.OWNER.value): Activity.WITH_OWNER,
+}
 
 
 def activity_of(phase: str | None, decided_by: str | None) -> Activity:
     """Return the activity for `status.phase` and `status.decidedBy`."""
     found = _OF_PHASE.get(phase or "", Activity.UNKNOWN)
-    return Activity.RECLAIMED if found is Activity.DISABLED and decided_by == Decider.RECLAIM.value else found
+    return _BY_DECIDER.get((found, decided_by), found)

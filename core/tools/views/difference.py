@@ -61,6 +61,7 @@ class Difference:
         added, removed: the machines that only one fleet has.
         edited: `Kind namespace/name` of the objects whose specs differ, with or without an effect.
         warnings: about the providers of the new fleet that are missing, or cannot be computed.
+        awaits_owners: whether the hours assume that the owners of machines with `awayFor` are away.
     """
 
     start: datetime
@@ -81,6 +82,7 @@ class Difference:
     relabelled: Mapping[str, str] = attrs.field(factory=dict)
     guesses: tuple[str, ...] = ()
     may_drain: Mapping[str, str] = attrs.field(factory=dict)
+    awaits_owners: bool = False
 
     @property
     def hours_gained(self) -> float:
@@ -105,6 +107,8 @@ def compare(
     """Simulate both fleets. The default zone is that of most machines that change."""
     found = _compare(old, new, start, end, timezone)
     found = attrs.evolve(found, possible=_possible(old, new, found), relabelled=dict(_relabelled(old, new)))
+    if old.awaits_owners or new.awaits_owners:
+        found = _if_owners_are_away(found, new)
     machines = {each.key: each for each in (*old.machines, *new.machines)}
     paused = {key: each.paused_by for key, each in sorted(machines.items()) if each.paused_by}
     # A pause does not keep the kill switch from closing a plain Node.
@@ -145,6 +149,18 @@ def shared_hosts(machines: Iterable[Machine], compared: Collection[str]) -> Iter
                 else "machines of different namespaces do not take turns, so both may install it at once"
             )
         yield f"{listed(sorted(keys))} name the same {shared}: {effect}; correct or delete one"
+
+
+def _if_owners_are_away(found: Difference, new: Fleet) -> Difference:
+    """Return the difference in which a join that needs the owner's absence is only possible."""
+    waiting = {
+        each.key: f"if its owner has been away for {away_for.text}: joins {_NOW}"
+        for each in new.machines
+        if each.key in found.joining and (away_for := each.view.intent.away_for) is not None
+    }
+    joining = {key: why for key, why in found.joining.items() if key not in waiting}
+    possible = dict(sorted({**waiting, **found.possible}.items()))
+    return attrs.evolve(found, joining=joining, possible=possible, awaits_owners=True)
 
 
 def _possible(old: Fleet, new: Fleet, found: Difference) -> dict[str, str]:

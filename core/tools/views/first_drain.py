@@ -35,6 +35,7 @@ def with_first_drains(
         return found
     wanted = _wanted(attrs.evolve(new, machines=tuple(machines)), found.start)
     leaving, joining, may_drain, warnings = dict(found.leaving), dict(found.joining), {}, []
+    possible = dict(found.possible)
     for machine in machines:
         key, node, conditions = machine.key, None, ["if its Node is open and has consented"]
         if nodes is not None and machine.view.intent.in_own_cluster:
@@ -43,10 +44,12 @@ def with_first_drains(
                 warnings.append(f"{key} lends nothing: {refused.message}")
                 if (why := joining.pop(key, None)) and node is None:
                     joining[key] = f"if its Node registers and consents: {why}"
+                if machine.view.intent.away_for is not None and node is not None:
+                    possible.pop(key, None)
                 if refused.reason != reasons.NO_CONSENT:
                     continue
                 conditions = ["as soon as its Node consents"]
-        if not _drains(wanted[key], node):
+        if not _drains(machine, wanted[key], node):
             continue
         if conditions := conditions + _delays(machine, wanted[key]):
             may_drain[key] = f"{', '.join(conditions)}: {_effect(machine, wanted[key])}"
@@ -56,6 +59,7 @@ def with_first_drains(
         found,
         leaving=dict(sorted(leaving.items())),
         joining=joining,
+        possible={key: why for key, why in possible.items() if key not in leaving},
         may_drain=dict(sorted(may_drain.items())),
         warnings=(*found.warnings, *warnings),
     )
@@ -90,14 +94,15 @@ def _left_alone(machine: Machine, nodes: Mapping[str, NodeView]) -> Refusal | No
     return refusal(machine.view.metadata, nodes[name])
 
 
-def _drains(wanted: Explanation, node: NodeView | None) -> bool:
-    if wanted.target.up:
+def _drains(machine: Machine, wanted: Explanation, node: NodeView | None) -> bool:
+    if wanted.target.up and machine.view.intent.away_for is None:
         return False
     if node is None:
         return True
-    # Without any answer, a Node stays open only if 5-Spot has opened it.
+    # Without any answer of the provider or the agent, a Node stays open only if 5-Spot has opened it.
     opened = not has_taint(node) and lent_since(node) is not None
-    return not is_closed(node) and not (opened and wanted.target.decider is Decider.NEVER_RESOLVED)
+    stays = wanted.target.up or wanted.target.decider is Decider.NEVER_RESOLVED
+    return not is_closed(node) and not (opened and stays)
 
 
 def _delays(machine: Machine, wanted: Explanation) -> list[str]:
@@ -112,4 +117,5 @@ def _effect(machine: Machine, wanted: Explanation) -> str:
     # Without the name, the machines of a floor share one line.
     node = "the Node" if intent.node_name == machine.view.metadata.name else f"Node {intent.node_name}"
     effect = f"{node} is drained by deleting its pods at once" if intent.kill_switch else f"{node} is drained"
-    return f"{effect}, because {wanted.target.why}"
+    why = "awayFor opens it only after its agent has reported" if wanted.target.up else wanted.target.why
+    return f"{effect}, because {why}"

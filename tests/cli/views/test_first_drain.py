@@ -88,6 +88,19 @@ def test_each_cause_of_a_first_drain_is_named(
             assert found["new"].startswith(said) if said else not found
 
 
+def test_away_for_drains_an_open_node_in_its_hours(server: FakeApi, tmp_path: Path) -> None:
+    waits = {"killIfCommands": ["steam"], "reclaim": {"awayFor": "10m"}}
+    new = written(tmp_path, nights(), *(plain_desk(name, **waits) for name in NODES))
+    why = "the Node is drained, because awayFor opens it only after its agent has reported"
+    assert effects(new, *NIGHT) == {
+        **dict.fromkeys(("open", "cordoned"), f"leaveNow: {why}"),
+        "silent": f"mayDrain: as soon as its Node consents: {why}",
+    }
+    out = run("diff", new, *NIGHT).out
+    assert one_line(out, "default/closed, default/opened: if its owner has been away for 10m: joins")
+    assert one_line(out, "(Europe/London), if the owners are away")
+
+
 def test_unread_node_may_be_drained(server: FakeApi, tmp_path: Path) -> None:
     server.authorizer = lambda _, asked: asked.resource != "nodes"
     old = written(tmp_path, nights(), plain_desk("before", "same"), name="old.yaml")
