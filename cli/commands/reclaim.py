@@ -263,7 +263,7 @@ def _as_json(out: ReclaimedMachine) -> dict[str, object]:
 
 def _until(out: ReclaimedMachine) -> str:
     of_owner = out.ends.removeprefix("when ").removeprefix("at ")
-    ends = (of_owner, out.until and format_instant(out.until), out.next_window and "next window")
+    ends = (of_owner, format_instant(out.until) if out.until else "", "next window" * out.next_window)
     return ", or ".join(filter(None, ends)) or "you release it"
 
 

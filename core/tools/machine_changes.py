@@ -74,8 +74,9 @@ def node_for_request(machine: MachineView) -> tuple[str, str]:
         return node_to_ask(machine)
     keep = f"to keep Node {node} closed: 5spot override {meta.key} off"
     if (reclaim := reclaimed(machine)) is not None:
-        ends = f"; this ends {reclaim.ends}; {keep}" if reclaim.ends else ""
-        problem = f"is reclaimed already: {reclaim.reason}{ends}"
+        problem = f"is reclaimed already: {reclaim.reason}"
+        if reclaim.ends or reclaim.until or reclaim.next_window:
+            problem += f"; this ends {reclaim.ends or 'by itself'}; {keep}"
     elif ready is not None and ready.reason in LEFT_ALONE:
         problem = f"cannot close its Node: {ready.message}"
     elif machine.status.node_ref is None:

@@ -22,7 +22,7 @@ from fivespot.core.decision.status.judge import Trouble, judge, trouble
 from fivespot.core.decision.status.return_deadline import return_of
 from fivespot.core.decision.want.verdict import OVERDUE
 from fivespot.core.decision.ways import Way, way_of
-from fivespot.core.instant import later
+from fivespot.core.instant import format_instant, later
 from fivespot.core.reconcile.hosts import killed_by
 from fivespot.core.text import listed
 from fivespot.core.tools.doctor.checks import Diagnosis, Grade, Providers, failed, level_of, warning
@@ -34,6 +34,7 @@ HELD: Final = reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE
 OUTDATED: Final = "status"
 _SUBJECTS: Final = {reasons.STATUS_OUTDATED: OUTDATED, reasons.OWNER_NOT_FIRST: "spec.reclaim.ownerFirst"}
 """Released subjects that are no reasons. The conditions say no more about these two."""
+_OF_OWNER: Final = (Decider.OWNER.value, Decider.RECLAIM.value)
 _NOT_READ: Final = Unknown(reasons.PROVIDER_UNREADABLE)
 
 
@@ -121,8 +122,10 @@ def _context(placed: Machine, providers: Providers, now: datetime) -> ReconcileC
 def _unhandled_change(context: ReconcileContext) -> str:
     """Return why the status should want the opposite; empty if it agrees with the target."""
     target, since = context.target, context.verdict.last_transition
-    if target.decider is Decider.OWNER and target.until and later(target.until, OVERDUE) <= context.now:
-        return f"{target.why}, which has passed"
+    # Under these two steps, only `5spot-agent request --until` has an end in status.
+    kept = context.status.next_transition if context.status.decided_by in _OF_OWNER else None
+    if kept is not None and later(kept, OVERDUE) <= context.now:
+        return f"the owner's request has ended at {format_instant(kept)}"
     scheduled = condition(context.status.conditions, reasons.SCHEDULED)
     wanted = is_lent(context.status) if scheduled is None else scheduled.status == "True"
     # Without any answer, it depends on the Machine. A large fleet needs minutes for a new answer.

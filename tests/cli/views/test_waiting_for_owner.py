@@ -109,8 +109,9 @@ def test_only_an_agent_without_an_answer_needs_a_person(subtests: pytest.Subtest
 
 
 def test_keep_that_has_passed_is_no_all_clear() -> None:
-    (found,) = problems([read_machine(fleet()["kept"])], {}, NOW + timedelta(hours=10))
-    assert found.message.endswith(f"until {END}, which has passed")
+    for name in ("kept", "kept-lent"):
+        (found,) = problems([read_machine(fleet()[name])], {}, NOW + timedelta(hours=10))
+        assert found.message.endswith(f"has ended at {END}")
 
 
 @pytest.mark.quick(0)
