@@ -9,9 +9,12 @@ import functools
 import io
 import re
 from collections.abc import Mapping
-from zoneinfo import ZoneInfo
+from typing import TYPE_CHECKING
 
 from fivespot.core.errors import InvalidSpec
+
+if TYPE_CHECKING:
+    from zoneinfo import ZoneInfo
 
 MAX_NAME_LENGTH = 64
 """Characters in a zone name; the CRD schema has the same limit."""
@@ -62,7 +65,7 @@ def names() -> frozenset[str]:
     return frozenset(name for name in _lines("zones") if name not in _UNUSABLE)
 
 
-def zone(name: object) -> ZoneInfo:
+def zone(name: object) -> "ZoneInfo":
     """Return the zone with this name; always the same object for one name.
 
     Raises:
@@ -79,7 +82,9 @@ def zone(name: object) -> ZoneInfo:
 
 
 @functools.cache
-def _load(name: str) -> ZoneInfo:
+def _load(name: str) -> "ZoneInfo":
+    from zoneinfo import ZoneInfo  # noqa: PLC0415 - the static agent lacks it
+
     return ZoneInfo.from_file(io.BytesIO(_file(f"zoneinfo/{name}")), key=name)
 
 

@@ -39,6 +39,12 @@ def test_single_file_names_the_packages_it_lacks(agent_file: Path, tmp_path: Pat
     assert (refused.returncode, "pyroute2 is not installed" in refused.stderr) == (1, True)
 
 
+def test_single_file_reads_times_without_zones(agent_file: Path, tmp_path: Path) -> None:
+    for until, text in (("08:00", "No agent answers"), ("08:00 Europe/London", "write the local time")):
+        command = [agent_file, "request", "--until", until, "--socket", tmp_path / "none"]
+        assert text in subprocess.run(command, capture_output=True, text=True, check=False).stderr
+
+
 def test_single_file_loads_no_code_of_the_host(agent_file: Path, tmp_path: Path) -> None:
     """A library of the host crashes the file only if its libc is another, so look at the opened files."""
     for name, text in _HOST.items():

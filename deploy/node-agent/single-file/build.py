@@ -22,11 +22,12 @@ from tempfile import TemporaryDirectory
 HERE = Path(__file__).resolve().parent
 PYTHON = f"python3.{sys.version_info.minor}"
 
-# The agent works without the first three. The others are named in imports that the static file never runs.
+# The agent works without the first four. The others are named in imports that the static file never runs.
 LEFT_OUT = [
     "psutil",
     "pyroute2",
     "tzdata",
+    "zoneinfo",
     "fivespot.adapters.files",
     "fivespot.agent.archive",
     "fivespot.core.tools.fleet",
