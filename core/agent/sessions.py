@@ -100,7 +100,6 @@ def sign_of(sessions: Iterable[Session]) -> Sign | None:
 
 
 def is_at_desk(uid: int, sessions: Iterable[Session]) -> bool:
-    """Whether a user has the active session of a local seat."""
-    return any(
-        it.uid == uid and it.is_of_person and it.seat and it.active and not it.remote for it in sessions
-    )
+    """Whether a user has the active session of a local seat. After a logout, it can stay active."""
+    own = [it for it in sessions if it.uid == uid and it.is_of_person and it.state != "closing"]
+    return any(it.seat and it.active and not it.remote for it in own)
