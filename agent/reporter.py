@@ -19,7 +19,7 @@ from fivespot.agent.keeping import Keeper
 from fivespot.agent.presence import uptime as host_uptime
 from fivespot.agent.status import Status
 from fivespot.core.agent.delivery import Match, awaits_kubelet, was_lent
-from fivespot.core.agent.keeping import KEEP_REASON
+from fivespot.core.agent.keeping import with_keeping
 from fivespot.core.agent.node import HostIdentity, NodeState, identity_problem
 from fivespot.core.agent.owner import Loan
 
@@ -196,6 +196,8 @@ class Reporter:
             else:
                 done, self._problem, self._online_since = False, str(error), None
                 self._status.problem(_PART, self._problem)
+                if isinstance(error, Conflict):
+                    begun = self._looked_at  # the owner's answer waits for the retry
         with self._changed:
             if done:
                 self._set_waiting(tuple(match for match in self._waiting if match not in matches))
@@ -231,9 +233,7 @@ class Reporter:
             Conflict: the Node has changed since it was read.
         """
         match = next((match for match in matches if was_lent(match, node, self._uptime())), None)
-        if match is None and not node.closed and node.is_kept(now := datetime.now(UTC)):
-            # An older controller does not know the annotation.
-            match = Match(reason=KEEP_REASON, at=now, uptime=self._uptime(), uid=node.loan_id)
+        match = with_keeping(match, node, self.keeper.waiting, datetime.now(UTC), self._uptime())
         if match is None or node.requested or self._identity_problem(node):
             return None
         self._sent = match
@@ -273,10 +273,11 @@ class Reporter:
     def _due_heartbeat(self) -> str:
         """Return the digest to write now, or "". A match goes first: a heartbeat lets pods onto the Node."""
         node = self._node
-        if node is None or not node.labelled or self._problem or self._waiting or self.keeper.waiting:
+        if node is None or not node.labelled or self._problem or self.keeper.waiting:
             return ""
-        asked = node.closed and node.is_asked(datetime.now(UTC))
-        return self._heartbeats.due(node) if self._armed or asked else ""
+        # On a closed Node, the answer has each match already, and a build may never stop matching.
+        wanted = node.is_asked(datetime.now(UTC)) if node.closed else self._armed and not self._waiting
+        return self._heartbeats.due(node) if wanted else ""
 
     def _renew_heartbeat(self) -> None:
         if (node := self._node) is None or not (digest := self._due_heartbeat()):

@@ -8,8 +8,9 @@ from fivespot.core.agent.process import ProcessFacts
 
 _CANNOT_KEEP: Final = (
     "--until has no effect: only a machine that stays in its cluster can be kept. "
-    "This one may be lent again by its schedule; ask your IT department for an override."
+    "Ask your IT department to keep this one out."
 )
+_NOT_KEPT: Final = "The cluster does not show your end; check with `5spot-agent status`."
 
 
 class Answer(NamedTuple):
@@ -45,7 +46,8 @@ def answer_to_request(loan: Loan, zone: tzinfo | None = None) -> Answer:
 
 def answer_to_until(loan: Loan, zone: tzinfo | None = None) -> Answer:
     """Return the answer to `request --until`."""
-    kept = list(keep_lines(loan, zone)) or [_CANNOT_KEEP]
+    plain = loan.node is not None and loan.node.is_plain
+    kept = list(keep_lines(loan, zone)) or [_NOT_KEPT if plain else _CANNOT_KEEP]
     ok = loan.is_settled and loan.is_kept and loan.waiting_until is None
     return Answer(ok, [*_about_the_loan(loan, zone), *kept])
 

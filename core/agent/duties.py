@@ -84,7 +84,10 @@ TRIGGERS: Final = (UNLOCK,)
 # These two have no key. The controller asks for them on the Node, so an agent with its own list obeys, too.
 AWAY_FOR: Final = Duty(field="awayFor", word="away-for")
 KEEP_AWAKE: Final = Duty(
-    field="keepAwake", word="keep-awake", failure="gets no sleep lock from logind", remedy=_LOGIND
+    field="keepAwake",
+    word="keep-awake",
+    failure="gets no sleep lock from logind",
+    remedy=f"the agent of deploy/node-agent-pod is not root, so use deploy/node-agent; else, {_LOGIND}",
 )
 
 AGENT_FIELDS: Final = " or ".join(("killIfCommands", *(f"reclaim.{it.field}" for it in TRIGGERS)))

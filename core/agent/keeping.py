@@ -3,6 +3,9 @@
 from datetime import datetime, timedelta
 from typing import Any, Final
 
+import attrs
+
+from fivespot.core.agent.delivery import Match
 from fivespot.core.agent.node import NodeState
 from fivespot.core.instant import format_instant
 from fivespot.core.names import KEPT_UNTIL
@@ -12,6 +15,8 @@ WAITING_NAME: Final = "kept-until"
 LONGEST: Final = timedelta(days=7)
 KEEP_REASON: Final = "owner-keeps: for a limited time"
 """The reason of the request, if the host is lent. Its hold ends with the annotation."""
+_UNRECORDED: Final = "owner-request: with an end that the Node does not have"
+"""The reason if nothing would keep the Node closed after that hold."""
 
 
 def why_not_until(until: datetime, now: datetime) -> str:
@@ -29,3 +34,19 @@ def keep_patch(node: NodeState, until: datetime, now: datetime) -> dict[str, Any
     value = format_instant((until + node.skew).replace(microsecond=0)) if until > now else None
     metadata = {"uid": node.uid, "resourceVersion": node.resource_version}
     return {"metadata": {**metadata, "annotations": {KEPT_UNTIL: value}}}
+
+
+def with_keeping(
+    match: Match | None, node: NodeState, waiting: datetime | None, now: datetime, uptime: float
+) -> Match | None:
+    """Return the match for a request on this Node. `waiting` is an end that the Node does not have yet.
+
+    A loan during a keep counts as a match: an older controller does not know the annotation.
+    """
+    kept = node.is_kept(now) if waiting is None else now < waiting
+    if match is None and kept and not node.closed:
+        match = Match(reason=KEEP_REASON, at=now, uptime=uptime, uid=node.loan_id)
+    unrecorded = not node.is_plain or (waiting is not None and kept)
+    if match is not None and match.reason == KEEP_REASON and unrecorded:
+        return attrs.evolve(match, reason=_UNRECORDED)
+    return match

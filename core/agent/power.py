@@ -9,7 +9,7 @@ class Sleep(Enum):
     """The state of the sleep lock. The value is what the owner reads."""
 
     ALLOWED = ""
-    BLOCKED = "It does not sleep until the loan has ended."
+    BLOCKED = "It does not go to sleep by itself until the loan has ended."
     ON_BATTERY = "It may sleep, because it runs on battery."
     EXPIRED = "It may sleep, because the cluster has stopped asking to keep it awake."
     REFUSED = "It should stay awake, but may sleep: the agent gets no sleep lock."

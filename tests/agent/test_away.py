@@ -31,12 +31,12 @@ MORNING = (datetime.now(UTC) + timedelta(hours=13)).replace(microsecond=0)
 
 
 @contextmanager
-def started(scene: Scene) -> Iterator[OwnerPresence]:
+def started(scene: Scene, **more: object) -> Iterator[OwnerPresence]:
     """Give the scene a new reporter with its parts, as after a start of the agent."""
     presence, keeper = OwnerPresence(scene.clock.monotonic), Keeper(scene.list_copy, scene.status)
     with closing(NodeClient("desk-7", functools.partial(find_access, str(scene.kubeconfig)))) as client:
         scene.reporter = Reporter(
-            client, HOST, scene.status, scene.clock.monotonic, duties=[presence], keeper=keeper
+            client, HOST, scene.status, scene.clock.monotonic, duties=[presence], keeper=keeper, **more
         )
         yield presence
 
@@ -139,7 +139,18 @@ def test_refused_end_does_not_stop_the_request(tmp_path: Path) -> None:
             scene.reporter.keeper.ask(MORNING)
             scene.reporter.submit(KEEP_REASON)
             assert not await scene.look()
-        assert scene.annotations()[names.RECLAIM_REASON] == KEEP_REASON
+        assert scene.annotations()[names.RECLAIM_REASON].startswith("owner-request"), "its hold has to last"
+
+    run(story, tmp_path)
+
+
+def test_match_during_each_read_stops_no_answer(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        close(scene, **ASKED)
+        with started(scene, listed=lambda _: scene.reporter.submit("process-match: cc") and False):
+            scan(scene)
+            await scene.look()
+        assert words(scene) == ["away-for"]
 
     run(story, tmp_path)
 

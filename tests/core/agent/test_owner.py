@@ -8,7 +8,8 @@ import pytest
 from fivespot.core import names
 from fivespot.core.agent.by_hand import answer_to_cancel, answer_to_request, answer_to_until
 from fivespot.core.agent.config import AgentConfig
-from fivespot.core.agent.keeping import keep_patch, why_not_until
+from fivespot.core.agent.delivery import Match
+from fivespot.core.agent.keeping import KEEP_REASON, keep_patch, why_not_until, with_keeping
 from fivespot.core.agent.node import node_state
 from fivespot.core.agent.owner import LAST_RESORT, Loan, status_lines
 from fivespot.core.agent.power import Sleep
@@ -109,3 +110,20 @@ def test_any_mark_on_the_node_has_a_status(text: str, behind: int) -> None:
     node = node_state(body, NOW + timedelta(seconds=behind), NOW)
     assert list(status_lines(loan(node), AgentConfig()))
     assert node.is_kept(NOW) == text.startswith("9999-")
+
+
+@pytest.mark.parametrize(
+    ("node", "waiting", "asked", "reason"),
+    [
+        (LENT, None, False, None),
+        (KEPT, None, False, None),
+        (attrs.evolve(LENT, kept_until=MORNING), None, False, "owner-keeps"),
+        (attrs.evolve(LENT, kept_until=MORNING), NOW, False, None),
+        (LENT, MORNING, False, "owner-request"),
+        (JOINED, None, True, "owner-request"),
+    ],
+)
+def test_hold_ends_by_itself_only_if_the_node_has_the_end(node, waiting, asked: bool, reason) -> None:
+    match = Match(reason=KEEP_REASON, at=NOW, uptime=0, uid="u") if asked else None
+    found = with_keeping(match, node, waiting, NOW, 0)
+    assert (found and found.reason.partition(":")[0]) == reason

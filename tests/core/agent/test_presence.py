@@ -82,7 +82,15 @@ def test_only_locked_or_ended_desktops_are_no_sign() -> None:
 
 
 @pytest.mark.parametrize(
-    "other", [{"uid": 1001}, {"active": False}, {"remote": True}, {"seat": ""}, {"role": "greeter"}]
+    "other",
+    [
+        {"uid": 1001},
+        {"active": False},
+        {"remote": True},
+        {"seat": ""},
+        {"role": "greeter"},
+        {"state": "closing"},
+    ],
 )
 def test_only_the_active_local_user_is_at_the_desk(other: dict) -> None:
     assert is_at_desk(1000, [attrs.evolve(DESKTOP, **other), attrs.evolve(DESKTOP, type="tty")])
