@@ -282,7 +282,7 @@ def _placed(world: World, key: str, killer: str, *, stored: bool) -> Explanation
     """Explain one machine, with the zone and the start of its provider's answer."""
     place = world.places[key]
     rejoins_at = _advance_hold(world, key, stored=stored)
-    place.fake.node = with_answer(place.fake.machine, place.fake.node)
+    place.fake.node = with_answer(place.fake.machine, place.fake.node, world.now)
     obs = attrs.evolve(place.fake.observe(world.seen_by(key)), host_killed_by=killer)
     found = explain_observation(obs, world.now)
     found = attrs.evolve(found, rejoins_at=rejoins_at)

@@ -1,7 +1,7 @@
 """The Nodes of `spec.node` at the start of a simulation or a sandbox."""
 
 from collections.abc import Collection, Iterable, Mapping
-from datetime import datetime
+from datetime import datetime, timedelta
 from typing import Final
 
 import attrs
@@ -75,14 +75,14 @@ def owner_from_status(machine: MachineView, start: datetime) -> SimulatedOwner:
     return _NEVER_AWAY if unseen else SimulatedOwner(left_at=start)
 
 
-def with_answer(machine: MachineView, node: NodeView | None) -> NodeView | None:
+def with_answer(machine: MachineView, node: NodeView | None, now: datetime) -> NodeView | None:
     """Return the Node with its agent's answer about the owner, for a verdict without a reconcile."""
     if node is None or machine.spec is None or machine.intent.away_for is None:
         return node
     words = answer(away=not awaits_absence(machine))
     marks = {
         names.AWAY_FOR: machine.intent.away_for.text,
-        names.WANTED_UNTIL: names.NO_END,
+        names.WANTED_UNTIL: format_instant(later(now, timedelta(hours=1))),
         names.AGENT_HEARTBEAT: confirmation(agent_file(machine.spec), *words, owner_first=False),
     }
     return attrs.evolve(node, annotations={**node.annotations, **marks})

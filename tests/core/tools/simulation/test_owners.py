@@ -143,6 +143,7 @@ def waiting(machine, reason, *, until=None, agent=reasons.AGENT_WATCHING):
     return machine | {"status": status | ({"nextTransition": until} if until else {})}
 
 
+@pytest.mark.quick(0)
 def test_stored_status_says_when_the_owner_is_done(subtests):
     waits, kept, until = reasons.WAITING_FOR_OWNER, reasons.KEPT_BY_OWNER, "2026-03-06T22:00:00Z"
     rows = {
