@@ -45,14 +45,12 @@ class Agents(Worker):
             return
         node, now = read_node(found), self._clock.now()
         present = OWNER_PRESENT in found["metadata"].get("annotations", {})
-        owner = self._owners[name] = self._owners.get(name, ALWAYS_AWAY).with_presence(
-            0, now, present=present
-        )
+        owner = self._owners.get(name, ALWAYS_AWAY).with_presence(0, now, present=present)
+        self._owners[name] = owner
         if (away_at := owner.away_at(node, now)) is not None:
             self.again(NODES, "", name, (away_at - now).total_seconds())
-        if (
-            config_map := self._seen.get((CONFIG_MAPS, SYSTEM_NAMESPACE, AGENT_CONFIG_PREFIX + name))
-        ) is None:
+        config_map = self._seen.get((CONFIG_MAPS, SYSTEM_NAMESPACE, f"{AGENT_CONFIG_PREFIX}{name}"))
+        if config_map is None:
             return
         with contextlib.suppress(NotFound, InvalidConfig):
             if written := agent_writes(read_agent_config(config_map), node, owner, now):

@@ -18,6 +18,7 @@ from fivespot.core.decision.observation import FoundTaint, MachineView, NodeView
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.plain_node.consent import LEFT_ALONE
 from fivespot.core.decision.plain_node.steps import TAINT
+from fivespot.core.decision.reclaim.manual import reclaimed
 from fivespot.core.decision.reclaim.owner_hold import ends_by_absence, ends_with_keeping
 from fivespot.core.instant import format_instant, later
 from fivespot.core.tools.fleet import Machine
@@ -55,16 +56,12 @@ def _reason(machine: MachineView, of_type: str) -> str:
     return found.reason if found is not None else ""
 
 
-def _hold_reason(machine: MachineView) -> str | None:
-    record = machine.status.reclaim
-    return record.reason if record is not None and record.state is not None else None
-
-
 def awaits_absence(machine: MachineView) -> bool:
     """Whether the stored status says that the owner is there, or was at the last reclaim."""
-    waits = _reason(machine, reasons.SCHEDULED) == reasons.WAITING_FOR_OWNER
-    held = ends_by_absence(machine.intent, _hold_reason(machine))
-    return machine.intent.away_for is not None and (waits or held)
+    if machine.intent.away_for is None:
+        return False
+    held = (hold := reclaimed(machine)) is not None and ends_by_absence(machine.intent, hold.reason)
+    return held or _reason(machine, reasons.SCHEDULED) == reasons.WAITING_FOR_OWNER
 
 
 def owner_from_status(machine: MachineView, start: datetime) -> SimulatedOwner:
@@ -91,12 +88,8 @@ def with_answer(machine: MachineView, node: NodeView | None, now: datetime) -> N
 def _kept_until(machine: MachineView) -> datetime | None:
     """Return the end of `5spot-agent request --until`. If a hold does not say, it is the latest possible."""
     status = machine.status
-    if (
-        status.reclaim
-        and status.reclaim.observed_at
-        and ends_with_keeping(machine.intent, _hold_reason(machine))
-    ):
-        return status.next_transition or later(status.reclaim.observed_at, LONGEST)
+    if (hold := reclaimed(machine)) and ends_with_keeping(machine.intent, hold.reason):
+        return status.next_transition or later(hold.since, LONGEST)
     return status.next_transition if _reason(machine, reasons.SCHEDULED) == reasons.KEPT_BY_OWNER else None
 
 
