@@ -41,7 +41,7 @@ from fivespot.core.tools.machine_changes import (
     current_override,
     needs_request,
     node_for_request,
-    opens_by_itself,
+    returns_by_itself,
 )
 from fivespot.core.tools.selection import Selection
 
@@ -149,8 +149,8 @@ async def _request(
         out = worded(
             machine, "is out of its cluster already, or is leaving it", "is not lent, or is reclaimed"
         )
-        note = f"{shown} opens when its owner is done; to keep it closed, use `5spot override` with off"
-        return MachineResult(key, "unchanged", f"{shown} {out}", note=note * opens_by_itself(machine))
+        note = f"{shown} will be lent again by itself; to keep it out, use `5spot override` with off"
+        return MachineResult(key, "unchanged", f"{shown} {out}", note=note * returns_by_itself(machine))
     name, uid = node_for_request(machine)
     if not dry_run:
         patch = request_patch(uid, reason_by_hand(machine.intent, reason), present())
@@ -202,7 +202,7 @@ async def _release(gateway: "Gateway", machine: MachineView, *, dry_run: bool) -
 
     key, shown, out = machine.metadata.key, subject(machine), reclaimed(machine)
     if out is None:
-        waits = owner_first(machine) * opens_by_itself(machine)
+        waits = owner_first(machine) * returns_by_itself(machine)
         return MachineResult(key, "unchanged", f"{shown} has no reclaim: nothing to release{waits}")
     if dry_run:
         return MachineResult(key, "changed", f"{shown} would be released from its reclaim: {out.reason}")

@@ -75,7 +75,7 @@ def node_for_request(machine: MachineView) -> tuple[str, str]:
     keep = f"to keep Node {node} closed: 5spot override {meta.key} off"
     if (reclaim := reclaimed(machine)) is not None:
         problem = f"is reclaimed already: {reclaim.reason}"
-        if reclaim.ends or reclaim.until or reclaim.next_window:
+        if returns_by_itself(machine):
             problem += f"; this ends {reclaim.ends or 'by itself'}; {keep}"
     elif ready is not None and ready.reason in LEFT_ALONE:
         problem = f"cannot close its Node: {ready.message}"
@@ -194,10 +194,11 @@ def what_stays(machine: Mapping[str, Any], *, open_nodes: bool = False) -> str:
     return f"Machine {capi['name']}" + (f" with Node {node['name']}" if node else "")
 
 
-def opens_by_itself(machine: MachineView) -> bool:
-    """Whether only its owner keeps a machine out, so that it is lent when the owner is done."""
-    reclaim = reclaimed(machine)
-    return bool(reclaim.ends) if reclaim else machine.status.decided_by == Decider.OWNER.value
+def returns_by_itself(machine: MachineView) -> bool:
+    """Whether a machine waits for its owner, or has a hold that ends without a release."""
+    if (reclaim := reclaimed(machine)) is None:
+        return machine.status.decided_by == Decider.OWNER.value
+    return bool(reclaim.ends or reclaim.until or reclaim.next_window)
 
 
 def owner_rule(machine: MachineView) -> str:

@@ -181,7 +181,7 @@ def test_changes_say_that_the_owner_comes_first(server: FakeApi, subtests: pytes
         ("reclaim status kept-lent -o json", 0, f'"ends": "at the time that the owner has named ({END})"'),
         ("reclaim request waiting", 1, "5spot override default/waiting off"),
         ("reclaim request held", 1, "5spot override default/held off"),
-        ("reclaim request waiting held --yes", 0, "held in namespace default opens when its owner is done"),
+        ("reclaim request waiting held --yes", 0, "held in namespace default will be lent again"),
         ("reclaim release waiting", 0, f"nothing to release. {first}Node opens only when"),
         ("reclaim release held", 0, f"{first}Node opens only when the owner has been away for 10m"),
         ("reclaim release kept-lent", 0, f"{first}Node opens only at the time"),
