@@ -128,9 +128,10 @@ class IdleSelector(selectors.DefaultSelector):
             return []
         ready: list[tuple[selectors.SelectorKey, int]] = []
         if (behind := self._behind(self.speed)) < left:
-            real = (left - behind) / self.speed
+            real, begun = (left - behind) / self.speed, time.monotonic()
             ready = super().select(real if timeout is None else min(real, timeout))
-            behind = self._behind(self.speed)
+            # A wait is no work, so all of it counts.
+            behind += (time.monotonic() - begun) * self.speed
         self._clock.advance(max(_GRAIN, min(left, behind)))
         return ready
 

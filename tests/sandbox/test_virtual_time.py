@@ -46,3 +46,19 @@ def test_event_loop_connects_only_to_this_machine() -> None:
                 await session.get("http://192.0.2.1/")
 
     run(story, IdleSelector(VirtualClock(START), 1))
+
+
+@pytest.mark.quick(0)
+def test_clock_loses_no_time_in_a_long_wait() -> None:
+    clock = VirtualClock(START)
+
+    async def wait() -> None:
+        sleeper = asyncio.ensure_future(clock.sleep_until(3600.0))
+        selector.set_speed(1)
+        await asyncio.sleep(0)
+        selector.idle(1.5)
+        sleeper.cancel()
+
+    selector = IdleSelector(clock, 0)
+    run(wait, selector)
+    assert clock.monotonic() > 1.4
