@@ -9,6 +9,7 @@
 | ways through it       | `worlds` for `walk`, which tells states apart by `fingerprint`; `scenarios`      |
 | values for other tests | `model` (all combinations), `observations` (defaults), `situations` (statuses)  |
 
-`plain_node/` adds the states, moves, laws and worlds of `spec.node`.
+`plain_node/` adds the states, moves, laws and worlds of `spec.node`. Its modules `owner*` have those of
+`awayFor`, `request --until` and `keepAwake`.
 The tests that run the model are in `tests/core/decision/`: `test_model*`, `test_crash` and `test_invariants`.
 """

@@ -48,7 +48,7 @@ from fivespot.core.tools.simulation.fake_cluster import FakeCluster
 from fivespot.core.tools.simulation.fake_ports import FakePorts
 from tests.model import effects, laws, model, rules
 from tests.model.laws import LawBroken
-from tests.model.plain_node import states
+from tests.model.plain_node import owner_laws, states
 
 if TYPE_CHECKING:
     from tests.model.life import Life
@@ -332,6 +332,7 @@ class FaultyPorts(FakePorts):
         """Perform an action. Return whether it has changed anything."""
         life, fake = self.life, self.fake
         life.history.note_action(life, action)
+        owner_laws.note_action(life, action)
         if isinstance(action, act.EvictPod) and life.budget:
             self.refused = True
             outcome.blocked.append(BlockedEviction(uid=action.uid, by="web"))
@@ -364,7 +365,7 @@ class FaultyPorts(FakePorts):
         """Perform an action, but without the heartbeat that the simulation adds: the scan is a move."""
         fake, node = self.fake, self.fake.node
         changed = fake.perform(action, self.at)
-        if node is None or not (states.begins_loan(action) or isinstance(action, act.WriteAgentConfig)):
+        if node is None or fake.node is None or fake.node is node:
             return changed
         beat = getattr(action, "annotations", {}).get(AGENT_HEARTBEAT, node.annotations.get(AGENT_HEARTBEAT))
         annotations = {**fake.node.annotations, AGENT_HEARTBEAT: beat}

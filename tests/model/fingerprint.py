@@ -30,7 +30,7 @@ from fivespot.core.names import (
 from fivespot.core.reconcile.memory import Memory
 from tests.model import model
 from tests.model.life import Life
-from tests.model.plain_node import states
+from tests.model.plain_node import owner_laws, states
 
 
 def fingerprint(life: Life) -> Any:
@@ -79,6 +79,7 @@ def _machine_mark(life: Life) -> Any:
         life.wake is not None and life.wake > now,
         *_status_mark(life, status, now),
         life.plain and _plain_node_mark(life),
+        owner_laws.mark(life),
     )
 
 

@@ -145,6 +145,8 @@ class History:
         self.causes = (earlier - {act.Cause.DRAIN_TIMEOUT}) | _causes(life)
         if "disabled" in life.edits:
             self.restored_hold = False  # `enabled: false` releases a hold
+        if (record := life.view.status.reclaim) is not None and record.owner_done_at is not None:
+            self.restored_hold = False  # `owner_laws.py` says when the owner may end one
         if life.plain:
             pods = [pod for pod in life.fake.pods if not pod.daemon]
             arrived = not life.lent and (states.is_open(life.fake.node) or any(map(states.works, pods)))
@@ -211,8 +213,11 @@ def _causes(life: "Life") -> set[act.Cause]:
         capi.failure or capi.unhealthy or life.outdated or (ours and not ours.host)
     )
     unsteady = spot is not None and spot.ignored_answer is not None
+    # With `awayFor`, a Node that no agent has vouched for is drained, and a drain is finished.
+    for_owner = life.kept_until is not None or ("away" in life.edits and not life.view.status.ready)
+    ended = unsteady or not model.RESOLVED.get(life.says, spot is not None and spot.active)
     present = {
-        act.Cause.SCHEDULE: unsteady or not model.RESOLVED.get(life.says, spot is not None and spot.active),
+        act.Cause.SCHEDULE: ended or for_owner,
         act.Cause.OPERATOR: any(taken_out),
         act.Cause.REPLACEMENT: faulty,
         act.Cause.LEFT_OVER: not life.lent or act.Part.NODE in life.cache,

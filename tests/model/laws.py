@@ -33,7 +33,7 @@ from fivespot.core.decision.observation import (
 from fivespot.core.decision.phase import RESTING_VALUES, Phase, may_follow
 from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
 from fivespot.core.decision.reclaim.request import is_released
-from fivespot.core.names import FINALIZER, HOST_IN_USE, HOURS_LEFT, PAUSED
+from fivespot.core.names import AWAKE_UNTIL, FINALIZER, HOST_IN_USE, HOURS_LEFT, PAUSED
 from fivespot.core.reconcile.caps import Stage, begins
 from tests.model.plain_node import decision_laws, states
 
@@ -234,6 +234,7 @@ def a_beginning_is_only_stored(seen: Seen) -> str | None:
         for action in seen.actions
         if not isinstance(action, (*_FIRST, act.AnnotateMachine, act.Cordon, act.ForgetHost))
         and not (isinstance(action, act.SetLabels) and action.labels == {HOURS_LEFT: None})
+        and not (isinstance(action, act.SetLabels) and action.labels.keys() == {AWAKE_UNTIL})
     ]
     return f"begins with {others}" if begins and others and not seen.killed else None
 

@@ -12,7 +12,6 @@ from typing import Any, Final
 
 import attrs
 
-from fivespot.core.agent.heartbeat import digest_in
 from fivespot.core.api.machine_status import ScheduledMachineStatus
 from fivespot.core.decision.actions import Part
 from fivespot.core.decision.cluster_api.manifest import drift
@@ -29,13 +28,14 @@ from fivespot.core.decision.phase import RESTING, Phase
 from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
 from fivespot.core.decision.want.override import Override, override_of
 from fivespot.core.errors import RequestFailed
-from fivespot.core.instant import format_instant
+from fivespot.core.instant import format_instant, instant_or_none
 from fivespot.core.names import (
     AGENT_HEARTBEAT,
     CORDONED_BY,
     EXCLUDE_NODE_DRAINING,
     EXCLUDE_VOLUME_DETACH,
     FINALIZER,
+    KEPT_UNTIL,
     LEAVING_TAINT,
     LENT_SINCE,
     PAUSED,
@@ -50,7 +50,7 @@ from tests.model import effects, model, rules
 from tests.model.faulty_ports import OBJECTS, Crash, FaultyPorts
 from tests.model.history import History
 from tests.model.laws import LawBroken
-from tests.model.plain_node import node_laws, states
+from tests.model.plain_node import node_laws, owner_laws, states
 from tests.model.process import Process
 from tests.support.builders import scheduled_machine
 
@@ -72,6 +72,12 @@ _EDITS: Final[Mapping[str, Mapping[str, Any]]] = {
     "agent required": {"reclaim": {"requireAgent": True}},
     "no agent": {"killIfCommands": [], "reclaim": {}},
 }
+_OF_RECLAIM: Final[Mapping[frozenset[str], Mapping[str, Any]]] = {
+    frozenset({"away"}): {"awayFor": "30s"},
+    frozenset({"away", "longer"}): {"awayFor": "1m"},
+    frozenset({"awake"}): {"keepAwake": True},
+}
+"""Fields of `spec.reclaim` that can be combined, by the edits that they need."""
 
 
 @functools.cache
@@ -80,18 +86,17 @@ def edited(edits: frozenset[str]) -> MachineView:
     host = scheduled_machine("desk-043" if "another host" in edits else model.NAME)["spec"]
     if "misspelt" in edits:
         host["infrastructureSpec"]["spec"][effects.MISSPELT] = "192.0.2.43"
+    fields = {field: value for edit, some in _EDITS.items() if edit in edits for field, value in some.items()}
+    for needed, more in _OF_RECLAIM.items():
+        if needed <= edits:
+            fields["reclaim"] = {**fields.get("reclaim", {}), **more}
     return model.machine(
         enabled="disabled" not in edits,
         killSwitch="killed" in edits,
         nodeDrainTimeout="2m",
         nodeTaints=[{"key": "lent", "value": "yes", "effect": "NoSchedule"}],
         infrastructureSpec=host["infrastructureSpec"],
-        **{
-            field: value
-            for edit, fields in _EDITS.items()
-            if edit in edits
-            for field, value in fields.items()
-        },
+        **fields,
     )
 
 
@@ -143,6 +148,7 @@ class Life:
         theirs: whether a user removed our mark from the Node.
         foreign_cordon: whether an administrator has cordoned the Node of `spec.node`.
         scanned: whether its agent has scanned the host since the loan began.
+        desk: its owner and its agent, in the worlds about them.
         unrecorded: whether status lacks the Node: not yet, or after a restore or a deleted Cluster.
         fault: how a write fails. It begins after `fault_after` writes, and happens `fault_times` times.
         serial: the last number in a uid or a heartbeat.
@@ -177,6 +183,7 @@ class Life:
     theirs: bool = False
     foreign_cordon: bool = False
     scanned: bool = False
+    desk: owner_laws.Desk | None = None
     unrecorded: bool = False
     fault: str | None = None
     fault_after: int = 0
@@ -421,7 +428,7 @@ class Life:
         if node is None or AGENT_HEARTBEAT not in node.annotations:
             return False
         self.serial += 1
-        beat = {AGENT_HEARTBEAT: f"{digest_in(node.annotations[AGENT_HEARTBEAT])} {self.serial}"}
+        beat = {AGENT_HEARTBEAT: " ".join((*owner_laws.words_on(node), str(self.serial)))}
         renewed = attrs.evolve(node, annotations={**node.annotations, **beat})
         self.fake.node, self.stray = (
             (self.fake.node, renewed) if node is self.stray else (renewed, self.stray)
@@ -430,6 +437,8 @@ class Life:
 
     def note_stored(self, status: ScheduledMachineStatus) -> None:
         """Record a status that is about to be stored."""
+        if owner_laws.a_hold_ends_without_its_cause(self, status.reclaim):
+            raise LawBroken(owner_laws.a_hold_ends_without_its_cause.__name__)
         last, node, before = status.last_node, self.fake.node, self.fake.machine.status.phase
         seen = last is not None and node is not None and last.uid == node.uid
         self.unrecorded = self.unrecorded and (isinstance(self.fake.cluster, Absent) or not seen)
@@ -452,10 +461,24 @@ class Life:
         return found if isinstance(found, Override) and found.applies(self.now) else None
 
     @property
+    def kept_until(self) -> datetime | None:
+        """Return the end of the owner's `request --until`; None without one that applies."""
+        until = self.fake.node and instant_or_none(self.fake.node.annotations.get(KEPT_UNTIL))
+        return until if until and self.now < until else None
+
+    @property
     def wanted(self) -> str:
-        """Return where the machine must end once no faults occur any more."""
+        """Return where the machine must end once no faults occur any more, and its owner is away."""
+        offered, reclaim = self.offered, self.fake.machine.status.reclaim
+        if offered not in ("gone", "Terminated") and reclaim is not None and reclaim.state is not None:
+            return "Disabled"
+        return "Inactive" if offered == "Active" and self.kept_until is not None else offered
+
+    @property
+    def offered(self) -> str:
+        """Return where it would end without a hold, and without the owner's `request --until`."""
         status = self.fake.machine.status
-        reclaim, spot = status.reclaim, status.spot_schedule
+        spot = status.spot_schedule
         held = spot.active if spot is not None else None
         # A restored fleet without status keeps running.
         never, node = self.lent, self.fake.node
@@ -467,8 +490,6 @@ class Life:
             return "gone"
         if self.host_is_killed:
             return "Terminated"
-        if reclaim is not None and reclaim.state is not None:
-            return "Disabled"
         if "disabled" in self.edits:
             return "Disabled"
         if isinstance(cluster, Present) and cluster.value.deleting:
@@ -485,7 +506,7 @@ class Life:
         if wanted == "Active" and status.phase == "Pending" and self.answer_has_expired:
             return None  # only its provider can end this wait
         if self.plain:
-            return node_laws.not_arrived(self)
+            return node_laws.not_arrived(self) or owner_laws.not_arrived(self)
         if wanted == "gone" or fake.gone:
             return None if fake.gone and is_empty(fake) else "it was to go"
         if self.stray is not None and not self.stray.unschedulable and isinstance(fake.cluster, Present):

@@ -9,6 +9,7 @@ from tests.model.fingerprint import fingerprint
 from tests.model.laws import LawBroken
 from tests.model.life import PASSES, Life
 from tests.model.plain_node import moves as desk
+from tests.model.plain_node import owner
 
 MOVES: Final = 60
 """After this many events without faults, every machine is where it is wanted."""
@@ -18,7 +19,7 @@ GOES_ON: Final = (*moves.CLUSTER_API, neighbours.second_goes_on, moves.time_pass
 
 def moves_on(life: Life) -> bool:
     """Make the next move that happens without a user. Return whether there was one."""
-    return any(move(life) for move in ((*desk.GOES_ON, *GOES_ON) if life.plain else GOES_ON))
+    return any(move(life) for move in ((*owner.GOES_ON, *desk.GOES_ON, *GOES_ON) if life.plain else GOES_ON))
 
 
 def mend(life: Life) -> None:
@@ -43,6 +44,7 @@ def mend(life: Life) -> None:
             move(life)
     if life.plain:
         desk.mend(life)
+    owner.mend(life)
     neighbours.user_deletes_machine(life)
     neighbours.claimed_node_goes(life)
     mishaps.permanent_worker_leaves(life)

@@ -16,7 +16,7 @@ from fivespot.core.decision.want.override import Override, override_of
 from fivespot.core.names import LENT_SINCE, OVERRIDE
 from tests.model import borrower_laws, model
 from tests.model.history import deletes_machine, should_join, waits_for_host
-from tests.model.plain_node import node_laws, states
+from tests.model.plain_node import node_laws, owner_laws, states
 
 if TYPE_CHECKING:
     from tests.model.life import Life
@@ -332,6 +332,7 @@ OF_ACTIONS: Final = (
     no_work_is_stopped_without_a_drain,
     failed_joins_are_retried_ever_later,
     *borrower_laws.OF_ACTIONS,
+    *owner_laws.OF_ACTIONS,
 )
 AT_REST: Final = (
     a_cluster_out_of_reach_is_reported_before_the_join,
@@ -368,5 +369,5 @@ def broken_after_step(life: "Life", asked_at: datetime | None, *, at_rest: bool)
     if a_reclaim_is_measured_from_the_request(life, asked_at):
         yield f"{a_reclaim_is_measured_from_the_request.__name__}: {life.history.latency}"
     if at_rest and not life.is_let_go:
-        checked = (*AT_REST, *node_laws.at_rest(life)) if life.plain else AT_REST
+        checked = (*AT_REST, *(node_laws.at_rest(life) if life.plain else ()), *owner_laws.at_rest(life))
         yield from (f"{law.__name__}: {sorted(_reported(life))}" for law in checked if law(life))

@@ -13,11 +13,12 @@ import pytest
 
 from tests.model import scenarios
 from tests.model.faulty_ports import ACTION_FAULTS, STATUS_FAULTS
+from tests.model.plain_node import owner_worlds
 from tests.model.plain_node import worlds as plain
 from tests.model.scenarios import Told
 from tests.support.sizes import SEED, sized
 
-SCENARIOS = {**scenarios.SCENARIOS, **plain.SCENARIOS}
+SCENARIOS = {**scenarios.SCENARIOS, **plain.SCENARIOS, **owner_worlds.SCENARIOS}
 
 
 def lived(name: str, at: int | None = None, *, trouble: str = "crash") -> Told:

@@ -17,6 +17,7 @@ from fivespot.core.decision.phase import Phase
 from fivespot.core.deprecated.fields import DeprecatedObservationFields
 from tests.model import worlds
 from tests.model.laws import ALLOWED
+from tests.model.plain_node import owner_worlds
 from tests.model.plain_node import worlds as plain
 from tests.model.walk import Walk, walk
 from tests.model.worlds import PLENTY
@@ -28,6 +29,7 @@ only_full = pytest.mark.skipif(not FULL, reason="needs the full size")
 
 QUICK = 12
 WORLDS = worlds.WORLDS | {f"a Node: {name}": world for name, world in plain.WORLDS.items()}
+WORLDS |= {f"an owner: {name}": world for name, world in owner_worlds.WORLDS.items()}
 CLOSED = [name for name, world in WORLDS.items() if world.limit == PLENTY]
 
 

@@ -185,7 +185,7 @@ def agent_scans(life: Life) -> bool:
     node, config = life.fake.node, life.fake.agent_config
     if node is None or config is None or life.silent or states.is_closed(node):
         return False
-    if not node.reachable or names.AGENT_HEARTBEAT in node.annotations:
+    if not node.reachable or names.AGENT_HEARTBEAT in node.annotations or life.desk is not None:
         return False
     beat = confirmation(config.text, owner_first=False)
     life.fake.node = attrs.evolve(node, annotations={**node.annotations, names.AGENT_HEARTBEAT: beat})

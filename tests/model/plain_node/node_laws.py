@@ -143,7 +143,10 @@ def a_closed_node_is_healthy_also_asleep(life: "Life") -> bool:
     conditions = life.view.status.conditions
     if condition(conditions, "SpotScheduleResolved").reason != "Resolved" or "invalid" in life.edits:
         return False
-    healthy = condition(conditions, "AsWanted").status == "True"
+    # Under a hold that the owner's absence ends, the agent may be in doubt.
+    doubted = names.WANTED_UNTIL in life.fake.node.annotations and life.fake.node.ready
+    doubted = doubted and any(each.type == "AgentReady" and each.status != "True" for each in conditions)
+    healthy = doubted or condition(conditions, "AsWanted").status == "True"
     return not healthy or names.EXCLUDE_DISRUPTION not in life.fake.node.labels
 
 

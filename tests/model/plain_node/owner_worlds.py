@@ -1,0 +1,84 @@
+"""Small closed worlds, and scenarios, about the owner of a desk."""
+
+from collections.abc import Mapping, Sequence
+
+from tests.model import mishaps, moves, worlds
+from tests.model.moves import ACTIVE, INACTIVE, NOT_FOUND, Move
+from tests.model.plain_node import moves as desk
+from tests.model.plain_node import owner
+from tests.model.plain_node.owner import agent_reports, owner_comes, owner_leaves
+from tests.model.plain_node.owner_laws import Desk
+from tests.model.plain_node.worlds import begins
+from tests.model.scenarios import UP, Step, Told, goes_on, happens
+from tests.model.worlds import NEAR, World
+
+
+def _has_an_owner(told: Told) -> None:
+    told.life.desk = Desk()
+
+
+_NEW = (begins("away"), _has_an_owner)
+_WAITING = (*_NEW, happens(owner_comes, ACTIVE, agent_reports))
+_ANSWERED = (*_WAITING, happens(owner_leaves, owner.absence_grows, agent_reports))
+_OPEN = (*_ANSWERED, goes_on)
+_BUSY = (*_OPEN, happens(desk.pod_arrives))
+_HELD = (*_BUSY, happens(owner_comes), goes_on)
+_DRAINING = (*_BUSY, happens(moves.toggle_budget, INACTIVE))
+STARTS: Mapping[str, Sequence[Step]] = {
+    "new": _NEW,
+    "new and open": (begins("away", closed=False), _has_an_owner, lambda told: ACTIVE(told.life)),
+    "waiting": _WAITING,
+    "answered once": _ANSWERED,
+    "open": _OPEN,
+    "busy": _BUSY,
+    "draining": _DRAINING,
+    "held": _HELD,
+    "held by an operator": (*_BUSY, happens(owner.operator_requests), goes_on),
+    "kept": (*_BUSY, happens(owner.owner_keeps, agent_reports)),
+    "kept before its window": (*_NEW, goes_on, happens(owner.owner_keeps, ACTIVE)),
+    "with an end": (*_WAITING, happens(moves.ENDS_SOON)),
+    "awake": (*_BUSY, happens(owner.toggle_keep_awake, agent_reports)),
+    "awake in a drain": (*_DRAINING, happens(desk.HOLD, owner.toggle_keep_awake)),
+    "a Machine": (*UP, happens(moves.pods_appear, owner.toggle_keep_awake)),
+    "a Machine in a drain": (*worlds.STARTS["draining"], happens(owner.toggle_keep_awake)),
+}
+_VISITS = (owner_comes, owner_leaves)
+
+
+def _world(starts: Sequence[str], *some: Move, crashes: bool = False) -> World:
+    return World((*some, *owner.GOES_ON), starts=starts, crashes=crashes, limit=NEAR, steps=STARTS)
+
+
+WORLDS = {
+    "owners who come and go": _world(
+        ("waiting", "answered once", "busy", "held", "new and open"), *_VISITS, ACTIVE, INACTIVE, crashes=True
+    ),
+    "agents that stop, or are old": _world(
+        ("waiting", "answered once", "held"),
+        *(*_VISITS, owner.toggle_agent, owner.agent_restarts, owner.toggle_old_agent),
+        *(moves.controller_restarts, desk.taint_is_removed),
+    ),
+    "awayFor that is edited": _world(
+        ("waiting", "answered once", "draining", "held"),
+        *(owner_comes, owner.toggle_away_for, owner.change_away_for, owner.toggle_agent, ACTIVE, INACTIVE),
+    ),
+    "holds that end by themselves, or not": _world(
+        ("held", "held by an operator", "kept", "kept before its window"),
+        *(owner_leaves, owner.owner_keeps, owner.owner_cancels, moves.restore, moves.toggle_child),
+        *(desk.machine_is_created_again, moves.delete_object),
+    ),
+    "switches while the owner is awaited": _world(
+        ("new", "answered once", "with an end", "held"),
+        *(owner_leaves, moves.toggle_kill, moves.toggle_pause, moves.override_on_for_an_hour),
+        *(moves.override_off, ACTIVE, NOT_FOUND, mishaps.OUTAGE),
+    ),
+    "hosts that stay awake": _world(
+        ("awake", "awake in a drain", "a Machine", "a Machine in a drain"),
+        *(owner.toggle_keep_awake, INACTIVE, moves.toggle_budget, moves.toggle_pause, moves.toggle_kill),
+        mishaps.OUTAGE,
+    ),
+}
+SCENARIOS: Mapping[str, Sequence[Step]] = {
+    "an owner: works late, leaves, plays, and leaves": (*_HELD, happens(owner_leaves), goes_on),
+    "an owner: keeps the desk for an hour": (*STARTS["kept"], goes_on),
+}
