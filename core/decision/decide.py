@@ -15,7 +15,17 @@ from fivespot.core.api.reasons import (
     NODE_LEFT_OPEN,
     PODS_WAIT_FOR_HOST,
 )
-from fivespot.core.decision.actions import UPKEEP, AddFinalizer, Decision, Event, EventType, Group
+from fivespot.core.decision.actions import (
+    UPKEEP,
+    Action,
+    AddFinalizer,
+    ChangeNode,
+    Decision,
+    Event,
+    EventType,
+    Group,
+    NodeStep,
+)
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.lending import is_let_go
 from fivespot.core.decision.node.awake import awake_upkeep
@@ -107,10 +117,16 @@ _BEFORE_THE_PLAN: Final = (_let_go, _take_ownership, _restore_hold, _remove_rele
 
 def _with_host_awake(context: ReconcileContext, plan: Plan) -> Plan:
     """Add the upkeep of the sleep lock. It goes last, because it changes the Node's resourceVersion."""
+    if any(_ends_loan(action) for group in plan.groups for action in group.actions):
+        return plan
     actions, renew_at = awake_upkeep(context)
     if renew_at is not None:
         return attrs.evolve(plan, wakes=(*plan.wakes, renew_at))
     return attrs.evolve(plan, groups=groups_of(*plan.groups, best_effort(*actions))) if actions else plan
+
+
+def _ends_loan(action: Action) -> bool:
+    return isinstance(action, ChangeNode) and action.step is NodeStep.RETURN
 
 
 def _with_hold_copied(context: ReconcileContext, decision: Decision) -> Decision:

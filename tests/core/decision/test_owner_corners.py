@@ -1,0 +1,38 @@
+"""The owner of a desk in corners that the model's walk has found. Each step also keeps all its laws."""
+
+from fivespot.core import names
+from fivespot.core.api.common import condition
+from tests.model import mishaps, moves
+from tests.model.life import Life
+from tests.model.moves import INACTIVE, Move
+from tests.model.plain_node import moves as desk
+from tests.model.plain_node import owner, states
+from tests.model.plain_node.owner_worlds import STARTS
+from tests.model.scenarios import Step, after, happens
+
+
+def lived(start: str, *steps: Step) -> Life:
+    return after(*STARTS[start], *steps).life
+
+
+def unseen(*some: Move) -> Step:
+    """Return a step that makes these moves without a reconcile."""
+
+    def step(told) -> None:
+        for move in some:
+            assert move(told.life), move.__name__
+
+    return step
+
+
+def reason_of(life: Life, of_type: str) -> str:
+    return condition(life.view.status.conditions, of_type).reason
+
+
+def test_late_renewal_labels_no_closed_node():
+    def drains(life: Life) -> bool:
+        return life.step() and life.step() and moves.pods_end(life)
+
+    life = lived("awake", unseen(INACTIVE, drains), happens(mishaps.OUTAGE))
+    assert states.is_closed(life.fake.node)
+    assert names.AWAKE_UNTIL not in life.fake.node.labels
