@@ -51,7 +51,7 @@ def owner_of(
     away = AWAY in answer
     if since is None:
         # The gate reports a Node that is not Ready. Its agent is probably off, too.
-        waits = node.ready and not away
+        waits = node.ready and not (away and tainted)
     elif tainted:
         # A drain is finished. Else the Node is about to open, and `opening.py` waits for a heartbeat.
         goes_on = machine.status.shutdown is None and (away or names.AGENT_HEARTBEAT not in node.annotations)

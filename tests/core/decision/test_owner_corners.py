@@ -36,3 +36,9 @@ def test_late_renewal_labels_no_closed_node():
     life = lived("awake", unseen(INACTIVE, drains), happens(mishaps.OUTAGE))
     assert states.is_closed(life.fake.node)
     assert names.AWAKE_UNTIL not in life.fake.node.labels
+
+
+def test_stripped_node_needs_the_second_answer():
+    leaves = (owner.owner_leaves, owner.absence_grows, owner.agent_reports, owner.toggle_agent)
+    life = lived("waiting", unseen(*leaves), happens(desk.taint_is_removed))
+    assert not states.is_open(life.fake.node)
