@@ -8,6 +8,7 @@ from datetime import datetime, timedelta
 from typing import Final
 
 from fivespot.core import names
+from fivespot.core.agent.duties import AWAY_FOR
 from fivespot.core.agent.presence import AWAY, LOCK_UNREPORTED
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
@@ -69,10 +70,12 @@ def marks_for(context: ReconcileContext, node: NodeView, *, ends_loan: bool) -> 
     marks = {names.AWAY_FOR: away_for.text if away_for else None, names.WANTED_UNTIL: _question(context)}
     if context.facts.owner.until is None:
         marks[names.KEPT_UNTIL] = None
-    was_asked = names.WANTED_UNTIL in node.annotations
-    same = was_asked == (marks[names.WANTED_UNTIL] is not None)
-    same = same and marks[names.AWAY_FOR] == node.annotations.get(names.AWAY_FOR)
-    if (ends_loan and (away_for or was_asked)) or not (same or context.keeps_host):
+    if marks[names.WANTED_UNTIL] is None:
+        answered = AWAY_FOR.confirmed_by(node.annotations.get(names.AGENT_HEARTBEAT, ""))
+        same = not answered and names.WANTED_UNTIL not in node.annotations
+    else:
+        same = is_asked(node, context.now) and marks[names.AWAY_FOR] == node.annotations.get(names.AWAY_FOR)
+    if (ends_loan and away_for) or (not same and (ends_loan or not context.keeps_host)):
         # An answer counts only for its own question, and does not stay on the Node after it.
         marks[names.AGENT_HEARTBEAT] = None
     return marks

@@ -42,3 +42,16 @@ def test_stripped_node_needs_the_second_answer():
     leaves = (owner.owner_leaves, owner.absence_grows, owner.agent_reports, owner.toggle_agent)
     life = lived("waiting", unseen(*leaves), happens(desk.taint_is_removed))
     assert not states.is_open(life.fake.node)
+
+
+def test_answer_goes_if_away_for_went_during_the_loan():
+    life = lived("open", happens(owner.toggle_agent, owner.toggle_away_for, INACTIVE))
+    assert states.is_closed(life.fake.node)
+    assert names.AGENT_HEARTBEAT not in life.fake.node.annotations
+
+
+def test_answer_to_an_expired_question_begins_no_loan():
+    leaves = (owner.owner_leaves, owner.absence_grows, owner.agent_reports, owner.toggle_agent)
+    life = lived("with an end", unseen(*leaves, mishaps.OUTAGE), happens(moves.ENDS_SOON))
+    assert life.view.status.last_scheduled_time is None
+    assert reason_of(life, "Scheduled") == "WaitingForOwner"
