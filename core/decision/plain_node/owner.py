@@ -24,7 +24,7 @@ from fivespot.core.decision.policy import Policy
 from fivespot.core.decision.reclaim.owner_hold import ends_by_absence
 from fivespot.core.decision.want.owner import SILENT, Owner
 from fivespot.core.decision.want.target import offer_of
-from fivespot.core.decision.want.verdict import OVERDUE, announced_end
+from fivespot.core.decision.want.verdict import OVERDUE, announced_end, is_punctual
 from fivespot.core.instant import format_instant, instant_or_none, later
 
 _ANSWER_COUNTS: Final = timedelta(minutes=3)
@@ -91,8 +91,11 @@ def _question(context: ReconcileContext) -> str | None:
         return None
     # The end silences the agent also if no controller runs then.
     end = offer.until if offer.decider is Decider.OVERRIDE else announced_end(context.verdict, context.status)
-    if end is None or context.now >= (until := later(end, OVERDUE)):
+    if end is None:
         return names.NO_END
+    if context.now >= (until := later(end, OVERDUE)):
+        # The gate lends nothing on an expired answer, unless its provider may only estimate.
+        return None if is_punctual(intent.schedule) else names.NO_END
     return format_instant(until.replace(microsecond=0))
 
 

@@ -55,3 +55,9 @@ def test_answer_to_an_expired_question_begins_no_loan():
     life = lived("with an end", unseen(*leaves, mishaps.OUTAGE), happens(moves.ENDS_SOON))
     assert life.view.status.last_scheduled_time is None
     assert reason_of(life, "Scheduled") == "WaitingForOwner"
+
+
+def test_dead_provider_ends_the_question():
+    life = lived("with an end", happens(mishaps.OUTAGE))
+    assert not life.fake.node.annotations.keys() & {names.WANTED_UNTIL, names.AGENT_HEARTBEAT}
+    assert reason_of(life, "AsWanted") == "ProviderStale"
