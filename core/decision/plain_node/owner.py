@@ -51,8 +51,9 @@ def owner_of(
     answer = _answer(machine, node, now)
     away = AWAY in answer
     if since is None:
-        # The gate reports a Node that is not Ready. Its agent is probably off, too.
-        waits = node.ready and not (away and tainted)
+        # The gate reports a Node that is not Ready, and a pause. No agent can be asked then.
+        askable = node.ready and (is_asked(node, now) or names.PAUSED not in machine.metadata.annotations)
+        waits = askable and not (away and tainted)
     elif tainted:
         # A drain is finished. Else the Node is about to open, and `opening.py` waits for a heartbeat.
         goes_on = machine.status.shutdown is None and (away or names.AGENT_HEARTBEAT not in node.annotations)

@@ -61,3 +61,9 @@ def test_dead_provider_ends_the_question():
     life = lived("with an end", happens(mishaps.OUTAGE))
     assert not life.fake.node.annotations.keys() & {names.WANTED_UNTIL, names.AGENT_HEARTBEAT}
     assert reason_of(life, "AsWanted") == "ProviderStale"
+
+
+def test_pause_before_the_question_is_reported():
+    life = lived("new", happens(moves.toggle_pause, moves.ACTIVE))
+    assert reason_of(life, "Ready") == "Paused"
+    assert not life.lent
