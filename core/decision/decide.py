@@ -212,8 +212,10 @@ def _earliest(context: ReconcileContext, plan: Plan, more: tuple[datetime | None
     evictions = [later(entry.evicted_at, context.obs.clock_set_by) for entry in context.obs.returning]
     override = context.facts.override
     ends = override.until if isinstance(override, Override) else None
-    kept = context.facts.owner.until
-    instants = filter(None, (*plan.wakes, *more, *evictions, overdue, steady, hold, ends, kept))
+    owner = context.facts.owner
+    instants = filter(
+        None, (*plan.wakes, *more, *evictions, overdue, steady, hold, ends, owner.until, owner.check_at)
+    )
     return min([at for at in instants if at > context.now], default=None)
 
 

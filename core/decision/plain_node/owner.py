@@ -50,6 +50,7 @@ def owner_of(
         return Owner(is_read=True)
     answer = _answer(machine, node, now)
     away = AWAY in answer
+    check_at = instant_or_none(node.annotations.get(names.WANTED_UNTIL))
     if since is None:
         # The gate reports a Node that is not Ready, and a pause. No agent can be asked then.
         askable = node.ready and (is_asked(node, now) or names.PAUSED not in machine.metadata.annotations)
@@ -57,12 +58,14 @@ def owner_of(
     elif tainted:
         # A drain is finished. Else the Node is about to open, and `opening.py` waits for a heartbeat.
         goes_on = machine.status.shutdown is None and (away or names.AGENT_HEARTBEAT not in node.annotations)
-        waits = not (goes_on and since <= now < later(since, _ANSWER_COUNTS if away else policy.scan_wait))
+        too_late = later(since, _ANSWER_COUNTS if away else policy.scan_wait)
+        waits = not (goes_on and since <= now < too_late)
+        check_at = min(too_late, check_at or too_late)
     else:
         waits = _was_found_open(machine, node)
     if not waits:
-        return Owner(is_read=True, is_away=away)
-    return Owner(reasons.WAITING_FOR_OWNER, _waiting(node, away_for, answer), is_read=True)
+        return Owner(is_read=True, is_away=away, check_at=check_at)
+    return Owner(reasons.WAITING_FOR_OWNER, _waiting(node, away_for, answer), is_read=True, check_at=check_at)
 
 
 def marks_for(context: ReconcileContext, node: NodeView, *, ends_loan: bool) -> dict[str, str | None]:

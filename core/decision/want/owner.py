@@ -12,6 +12,7 @@ class Owner(NamedTuple):
         until: the end of `5spot-agent request --until`; None without such a request.
         is_read: whether the Node was read, so that it would show such a request.
         is_away: whether the agent has confirmed an absence of `spec.reclaim.awayFor`.
+        check_at: when the question or its answer expires.
     """
 
     reason: str = ""
@@ -19,6 +20,7 @@ class Owner(NamedTuple):
     until: datetime | None = None
     is_read: bool = False
     is_away: bool = False
+    check_at: datetime | None = None
 
 
 SILENT: Final = Owner()

@@ -67,3 +67,9 @@ def test_pause_before_the_question_is_reported():
     life = lived("new", happens(moves.toggle_pause, moves.ACTIVE))
     assert reason_of(life, "Ready") == "Paused"
     assert not life.lent
+
+
+def test_obstructed_opening_ends_in_time():
+    life = lived("answered once", unseen(owner.agent_reports), happens(moves.lose_node))
+    assert life.lent
+    life.keeps_still()
