@@ -43,7 +43,7 @@ def owner_of(
     """Return what our Node says. `since` is the beginning of its loan, and None without one."""
     machine, away_for = obs.machine, obs.machine.intent.away_for
     if node is None:
-        return _as_stored(machine) if isinstance(obs.node, Unknown) else SILENT
+        return _as_stored(machine, now) if isinstance(obs.node, Unknown) else SILENT
     if (until := _kept_until(node, now)) is not None:
         return Owner(reasons.KEPT_BY_OWNER, messages.kept(node.name, until), until, is_read=True)
     if away_for is None:
@@ -130,12 +130,14 @@ def _waiting(node: NodeView, away_for: Duration, answer: list[str]) -> str:
     return messages.awaits_owner(node.name, away_for.text, lock_unreported=LOCK_UNREPORTED in answer)
 
 
-def _as_stored(machine: MachineView) -> Owner:
+def _as_stored(machine: MachineView, now: datetime) -> Owner:
     """While the Node cannot be read, its last word counts."""
     stored = condition(machine.status.conditions, reasons.SCHEDULED)
     if stored is None or machine.status.decided_by != Decider.OWNER.value:
         return SILENT
     until = machine.status.next_transition
-    if stored.reason == reasons.KEPT_BY_OWNER and until is not None:
+    if stored.reason == reasons.KEPT_BY_OWNER and until is not None and now < until:
         return Owner(stored.reason, messages.kept(machine.intent.node_name, until), until)
+    if machine.intent.away_for is None:
+        return SILENT
     return Owner(reasons.WAITING_FOR_OWNER, messages.owner_unknown(machine.intent.node_name))

@@ -73,3 +73,13 @@ def test_obstructed_opening_ends_in_time():
     life = lived("answered once", unseen(owner.agent_reports), happens(moves.lose_node))
     assert life.lent
     life.keeps_still()
+
+
+def test_unreadable_node_is_not_kept_past_its_end():
+    life = lived("kept before its window", happens(moves.toggle_child, moves.an_hour_passes))
+    assert reason_of(life, "Scheduled") == "WaitingForOwner"
+
+
+def test_unreadable_node_waits_only_with_away_for():
+    life = lived("waiting", happens(moves.toggle_child, owner.toggle_away_for))
+    assert reason_of(life, "Scheduled") == "ScheduleActive"
