@@ -10,7 +10,7 @@ from fivespot.core.decision.observation import MachineView, Nodes, NodeView, Obs
 from fivespot.core.decision.plain_node.closing import has_begun
 from fivespot.core.decision.plain_node.consent import refusal
 from fivespot.core.decision.plain_node.context import PlainContext
-from fivespot.core.decision.plain_node.owner import owner_of
+from fivespot.core.decision.plain_node.owner import owner_of, unless_expired
 from fivespot.core.decision.plain_node.steps import has_taint, is_closed, lent_since
 from fivespot.core.decision.policy import Policy
 from fivespot.core.decision.reclaim import request as reclaims
@@ -61,6 +61,7 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> PlainContext:
     lent = opened or (is_lent(status) and since is not None and (node is None or untainted))
     owner = owner_of(obs, node, since, now, policy, tainted=not untainted)
     verdict, spot, facts = targets.facts_of(obs, now, policy, requested, begun=begun, lent=lent, owner=owner)
+    facts = unless_expired(facts, verdict) if since is None else facts
     target = targets.target_of(facts)
     removal = None if target.up else status.shutdown
     draining = removal is not None and node is not None and has_begun(removal, node)

@@ -7,6 +7,8 @@ comes after that, so it is no leftover of an agent that has stopped.
 from datetime import datetime, timedelta
 from typing import Final
 
+import attrs
+
 from fivespot.core import names
 from fivespot.core.agent.duties import AWAY_FOR
 from fivespot.core.agent.presence import AWAY, LOCK_UNREPORTED
@@ -23,8 +25,8 @@ from fivespot.core.decision.plain_node import messages
 from fivespot.core.decision.policy import Policy
 from fivespot.core.decision.reclaim.owner_hold import ends_by_absence
 from fivespot.core.decision.want.owner import SILENT, Owner
-from fivespot.core.decision.want.target import offer_of
-from fivespot.core.decision.want.verdict import OVERDUE, announced_end, is_punctual
+from fivespot.core.decision.want.target import Facts, offer_of
+from fivespot.core.decision.want.verdict import OVERDUE, Verdict, announced_end, is_punctual
 from fivespot.core.instant import format_instant, instant_or_none, later
 
 _ANSWER_COUNTS: Final = timedelta(minutes=3)
@@ -68,6 +70,13 @@ def owner_of(
     return Owner(reasons.WAITING_FOR_OWNER, _waiting(node, away_for, answer), is_read=True, check_at=check_at)
 
 
+def unless_expired(facts: Facts, verdict: Verdict) -> Facts:
+    """Return the facts of a closed Node. If its provider has died, the gate reports that, and no owner."""
+    if facts.owner.reason != reasons.WAITING_FOR_OWNER or _end_of_offer(facts, verdict) is not None:
+        return facts
+    return attrs.evolve(facts, owner=facts.owner._replace(reason="", message=""))
+
+
 def marks_for(context: ReconcileContext, node: NodeView, *, ends_loan: bool) -> dict[str, str | None]:
     """Return the annotations about the owner that the Node should have. None removes one."""
     away_for = context.machine.intent.away_for
@@ -88,19 +97,24 @@ def marks_for(context: ReconcileContext, node: NodeView, *, ends_loan: bool) -> 
 def _question(context: ReconcileContext) -> str | None:
     """Return until when the agent has to answer; None unless only its answer can keep the Node closed."""
     intent, facts, record = context.machine.intent, context.facts, context.status.reclaim
-    if intent.away_for is None or facts.owner.until is not None or not (offer := offer_of(facts)).up:
+    if intent.away_for is None or facts.owner.until is not None or not offer_of(facts).up:
         return None
     reason = record.reason if record is not None and context.target.decider is Decider.RECLAIM else None
     if reason is not None and not ends_by_absence(intent, reason):
         return None
-    # The end silences the agent also if no controller runs then.
-    end = offer.until if offer.decider is Decider.OVERRIDE else announced_end(context.verdict, context.status)
+    return _end_of_offer(facts, context.verdict)
+
+
+def _end_of_offer(facts: Facts, verdict: Verdict) -> str | None:
+    """Return an end that silences the agent also if no controller runs then; None if it has passed."""
+    machine, offer = facts.obs.machine, offer_of(facts)
+    end = offer.until if offer.decider is Decider.OVERRIDE else announced_end(verdict, machine.status)
     if end is None:
         return names.NO_END
-    if context.now >= (until := later(end, OVERDUE)):
+    if facts.now >= (until := later(end, OVERDUE).replace(microsecond=0)):
         # The gate lends nothing on an expired answer, unless its provider may only estimate.
-        return None if is_punctual(intent.schedule) else names.NO_END
-    return format_instant(until.replace(microsecond=0))
+        return None if is_punctual(machine.intent.schedule) else names.NO_END
+    return format_instant(until)
 
 
 def _kept_until(node: NodeView, now: datetime) -> datetime | None:

@@ -83,3 +83,9 @@ def test_unreadable_node_is_not_kept_past_its_end():
 def test_unreadable_node_waits_only_with_away_for():
     life = lived("waiting", happens(moves.toggle_child, owner.toggle_away_for))
     assert reason_of(life, "Scheduled") == "ScheduleActive"
+
+
+def test_dead_provider_is_not_blamed_on_the_agent():
+    life = lived("with an end", happens(mishaps.OUTAGE))
+    assert (life.view.status.phase, reason_of(life, "Ready")) == ("Pending", "ProviderStale")
+    assert not life.lent

@@ -191,11 +191,11 @@ def an_agent_that_does_not_answer_is_reported(life: "Life") -> bool:
     return not reported and not (life.wake is not None and life.wake <= life.now + NOTICED)
 
 
-def a_paused_machine_blames_no_agent(life: "Life") -> bool:
-    """The controller asks nothing during a pause."""
+def only_an_agent_that_is_asked_is_awaited(life: "Life") -> bool:
+    """The controller asks nothing during a pause, or after the death of its provider."""
     status = life.view.status
-    blames = "waiting for the node agent" in (status.message or "") and status.phase == "Inactive"
-    return blames and life.paused and not _is_asked(life)
+    reason = condition(status.conditions, "Scheduled").reason
+    return status.phase == "Inactive" and reason == "WaitingForOwner" and not _is_asked(life)
 
 
 def status_names_the_end_of_a_keeping(life: "Life") -> bool:
@@ -206,7 +206,12 @@ def status_names_the_end_of_a_keeping(life: "Life") -> bool:
     if scheduled.reason == "KeptByOwner" and status.next_transition is not None:
         return status.next_transition <= life.now
     decides = life.kept_until is not None and _is_offered(life) and status.decided_by != "Reclaim"
-    return decides and life.sees_everything and format_instant(life.kept_until) not in scheduled.message
+    return (
+        decides
+        and life.sees_everything
+        and states.may_touch(life.fake.node)
+        and format_instant(life.kept_until) not in scheduled.message
+    )
 
 
 def a_lent_host_stays_awake(life: "Life") -> bool:
@@ -248,7 +253,7 @@ IN_CHARGE: Final = (
     only_a_wanted_node_is_asked,
     a_waiting_machine_says_for_whom,
     an_agent_that_does_not_answer_is_reported,
-    a_paused_machine_blames_no_agent,
+    only_an_agent_that_is_asked_is_awaited,
 )
 OF_SLEEP: Final = (a_lent_host_stays_awake, no_other_host_stays_awake)
 """These hold for both ways."""
