@@ -30,12 +30,12 @@ def begin_loan(context: PlainContext, node: NodeView) -> Plan:
     # The scheduler must never find the Node without its other taints. With an agent, they have time.
     waits = _has_agent(context) or any(isinstance(action, SetTaints) for action in upkeep.actions)
     plan = keep(context, node, Presence.JOINING, reasons.PROVISIONING, messages.opening(node.name), upkeep)
-    stored = (context.status.last_node, context.status.reclaim)
+    stored = (context.status.last_node, context.status.reclaim, context.status.shutdown)
     return attrs.evolve(
         plan,
         groups=(required(*steps.lend(context, node, and_open=not waits)),),
         # The Node records the loan, and the next reconcile reports it.
-        write_status=context.obs.failure is not None or stored != (plan.last_node, plan.reclaim),
+        write_status=context.obs.failure is not None or stored != (plan.last_node, plan.reclaim, None),
     )
 
 

@@ -3,7 +3,7 @@
 from fivespot.core import names
 from fivespot.core.api.common import condition
 from tests.model import mishaps, moves
-from tests.model.life import Life
+from tests.model.life import PASSES, Life
 from tests.model.moves import INACTIVE, Move
 from tests.model.plain_node import moves as desk
 from tests.model.plain_node import owner, states
@@ -89,3 +89,19 @@ def test_dead_provider_is_not_blamed_on_the_agent():
     life = lived("with an end", happens(mishaps.OUTAGE))
     assert (life.view.status.phase, reason_of(life, "Ready")) == ("Pending", "ProviderStale")
     assert not life.lent
+
+
+def test_answer_before_the_last_status_begins_one_loan():
+    def ends_loan(life: Life) -> bool:
+        return any(not life.step() or not life.lent for _ in range(PASSES))
+
+    life = lived("open", unseen(INACTIVE, ends_loan, moves.override_on_for_an_hour))
+    life.step(crash_after=0)
+    stored = life.fake.machine
+    life.step()
+    life.fake.machine = stored  # only the question was written
+    assert owner.agent_reports(life)
+    life.step()
+    life.step()
+    assert life.lent
+    assert life.view.status.shutdown is None
