@@ -66,7 +66,7 @@ def owner_of(
     else:
         waits = _was_found_open(machine, node)
     if not waits:
-        return Owner(is_read=True, is_away=away, check_at=check_at)
+        return Owner(is_read=True, is_away=away and since is None, check_at=check_at)
     return Owner(reasons.WAITING_FOR_OWNER, _waiting(node, away_for, answer), is_read=True, check_at=check_at)
 
 

@@ -11,7 +11,7 @@ class Owner(NamedTuple):
         reason, message: why the owner needs the host; empty if the owner does not, or nothing says so.
         until: the end of `5spot-agent request --until`; None without such a request.
         is_read: whether the Node was read, so that it would show such a request.
-        is_away: whether the agent has confirmed an absence of `spec.reclaim.awayFor`.
+        is_away: whether the agent has confirmed an absence of `spec.reclaim.awayFor` since the last loan.
         check_at: when the question or its answer expires.
     """
 

@@ -105,3 +105,13 @@ def test_answer_before_the_last_status_begins_one_loan():
     life.step()
     assert life.lent
     assert life.view.status.shutdown is None
+
+
+def test_answer_of_a_restored_loan_ends_no_hold():
+    lent = lived("open").fake.node
+    life = lived("held")
+    life.fake.node = lent
+    while life.step():
+        pass
+    assert life.view.status.decided_by == "Reclaim"
+    assert states.is_closed(life.fake.node)
