@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Awaitable, Callable
 from typing import Any
 
@@ -19,8 +20,10 @@ from fivespot.core.names import (
     RECLAIM_REQUESTED_AT,
     SYSTEM_NAMESPACE,
 )
+from tests.faults.seeded.desk import Desk
 from tests.support import builders
 from tests.support.site.lab import Lab
+from tests.support.site.plain_node import PROGRAM
 from tests.support.site.plain_way import PlainNodeWay
 from tests.support.site.scenario import DESK, NAMESPACE, our_crds
 from tests.support.site.site import CAPI, CLUSTER, MACHINES, SCHEDULES
@@ -484,6 +487,21 @@ async def it_is_created_again_under_a_hold(here: Lab) -> None:
     assert here.way.loans() == 1
 
 
+async def it_waits_for_its_owner(here: Lab) -> None:
+    """The owner leaves, plays a game, and leaves again."""
+    here.add_machine(killIfCommands=[PROGRAM], reclaim={"awayFor": "10s"})
+    desk = Desk(here.way.nodes[DESK])
+    agent = asyncio.ensure_future(desk.run())
+    for reason in ("WaitingForOwner", "EmergencyReclaimDisabledSchedule"):
+        desk.owner_comes()
+        await here.until(lambda reason=reason: here.condition("Scheduled").get("reason") == reason)
+        await here.rest(20)
+        desk.owner_leaves()
+        await here.until(lambda: here.phase() == "Active")
+    agent.cancel()
+    assert here.way.loans() == 2
+
+
 def going(item: Object | None) -> bool:
     return item is not None and bool(item["metadata"].get("deletionTimestamp"))
 
@@ -525,6 +543,7 @@ STORIES: dict[str, Callable[[Lab], Awaitable[None]]] = {
     "a pod on a closed Node": a_pod_arrives_on_its_closed_node,
     "a taint that is stripped": its_closed_taint_is_stripped,
     "a machine that is created again under a hold": it_is_created_again_under_a_hold,
+    "an owner who leaves, plays and leaves": it_waits_for_its_owner,
 }
 ONLY_MACHINES = {
     "a change of mind after the deletion": "the drain of a plain Node can be undone until its end",
@@ -543,6 +562,7 @@ ONLY_PLAIN_NODES = {
     "a pod on a closed Node": "no Node outlasts its Machine",
     "a taint that is stripped": "no Node outlasts its Machine",
     "a machine that is created again under a hold": "the hold is on the Node, which goes with its Machine",
+    "an owner who leaves, plays and leaves": "awayFor needs spec.node",
 }
 _MARKS = {
     name: pytest.mark.one_way(why, way=way)

@@ -81,6 +81,8 @@ def no_pod_of_a_wanted_and_lent_node_is_ended(life: "Life", action: act.Action) 
     if not isinstance(action, act.EvictPod | act.DeletePod) or life.cache or not life.lent:
         return False
     spot, asked = life.view.status.spot_schedule, states.is_asked_back(life.fake.node)
+    if "away" in life.edits and not life.view.status.ready:
+        return False  # a drain that has begun is finished, and so is that of a Node that was found open
     return life.wanted == "Active" and not asked and (spot is None or spot.ignored_answer is None)
 
 

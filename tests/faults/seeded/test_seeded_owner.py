@@ -1,0 +1,268 @@
+"""Evenings at a desk with `awayFor`, in which a seed chooses what its owner, its agent and its users do.
+
+Half of the evenings have random faults. Each ends in the same way: the owner works, leaves, and the desk is
+lent. `owner_laws.py` has the laws. FIVESPOT_SEEDS=100-299 runs these seeds instead of the usual ones.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import math
+from collections.abc import Callable
+from contextlib import aclosing, closing, suppress
+from dataclasses import replace
+from random import Random
+
+import pytest
+
+from fivespot.adapters.kube.client.backoff import JITTER
+from fivespot.core import names
+from tests.faults.seeded.desk import Desk
+from tests.faults.seeded.night import PLAIN, Night
+from tests.faults.seeded.office import annotations_of, random_fault
+from tests.faults.seeded.owner_laws import BY_HAND, OwnerLaws, is_steady
+from tests.faults.seeded.replicas import SingleReplica
+from tests.faults.seeded.test_seeded_laws import _seeds
+from tests.support.site.lab import lab
+from tests.support.site.plain_node import PROGRAM
+from tests.support.site.scenario import NAMESPACE
+from tests.support.site.site import MACHINES
+from tests.support.site.virtual_time import VirtualClock, run_virtually
+from tests.support.sizes import seeds
+
+DESK, SERVER = f"{PLAIN}desk", "server"
+"""The desk, and a machine of Cluster API with `keepAwake`."""
+_AWAY_FOR = ("20s", "45s", "2m")
+_RESTS = 250.0
+"""Seconds, more than two heartbeats."""
+
+
+class Evening:
+    """What can happen at the desk. `told` has each event with its time."""
+
+    def __init__(self, night: Night) -> None:
+        self.night, self.here, self.chance = night, night.here, night.chance
+        if self.chance.random() < 0.3:
+            night.protected.add(DESK)
+        self.desk = Desk(night.register(DESK))
+        self.laws = OwnerLaws(night, self.desk)
+        self.told: list[str] = []
+        self.reclaim = {"awayFor": self.chance.choice(_AWAY_FOR), "keepAwake": self.chance.random() < 0.5}
+        self.reclaim["requireAgent"] = self.chance.random() < 0.2
+        night.add(DESK, killIfCommands=[PROGRAM], reclaim=self.reclaim)
+
+    async def happens(self, *events: Callable[[Evening], object]) -> None:
+        """Let each event happen after a pause, or just when the Node changes."""
+        for event in events:
+            if self.chance.random() < 0.4:
+                await self._next_change()
+            else:
+                await self.night.pause(0, self.chance.choice((10, 60, 60, 400)))
+            self.told.append(f"{self.laws.now():.1f} {event.__name__}")
+            if (waits := event(self)) is not None:
+                await waits
+
+    async def _next_change(self) -> None:
+        def state() -> object:
+            node = self.desk.node
+            return node.is_lent, node.is_open, "owner-away" in self.desk.read().heartbeat
+
+        before = state()
+        with suppress(TimeoutError):
+            async with asyncio.timeout(150):
+                await self.here.until(lambda: state() != before)
+
+    def edit_reclaim(self, **fields: object) -> None:
+        self.reclaim = {key: value for key, value in (self.reclaim | fields).items() if value is not None}
+        self.night.edit(DESK, reclaim=self.reclaim)
+
+    def drop_annotations(self, *keys: str) -> None:
+        found = annotations_of(self.here.machine(DESK))
+        self.here.edit(DESK, annotations={key: text for key, text in found.items() if key not in keys})
+
+
+def owner_comes(it: Evening) -> None:
+    it.desk.owner_comes()
+
+
+def owner_leaves(it: Evening) -> None:
+    it.desk.owner_leaves()
+
+
+def owner_keeps(it: Evening) -> None:
+    it.desk.keep(it.chance.uniform(5, 300))
+
+
+def owner_cancels(it: Evening) -> None:
+    it.desk.keep(0)
+
+
+def agent_stops(it: Evening) -> None:
+    it.desk.runs = False
+
+
+def agent_starts(it: Evening) -> None:
+    it.desk.start_agent()
+
+
+def old_agent_starts(it: Evening) -> None:
+    it.desk.start_agent(old=True)
+
+
+def away_for_is_edited(it: Evening) -> None:
+    it.edit_reclaim(awayFor=it.chance.choice((*_AWAY_FOR, None)))
+
+
+def keep_awake_is_edited(it: Evening) -> None:
+    it.edit_reclaim(keepAwake=not it.reclaim["keepAwake"])
+
+
+def operator_requests(it: Evening) -> None:
+    if it.desk.node.is_lent and not it.desk.node.is_requested:
+        it.desk.node.change(annotations={names.RECLAIM_REQUESTED: "true", names.RECLAIM_REASON: BY_HAND})
+
+
+def operator_releases(it: Evening) -> None:
+    if it.here.status(DESK).get("reclaim", {}).get("state") == "Held":
+        it.laws.held_by_hand = False
+        it.night.release(DESK)
+
+
+async def window_ends(it: Evening) -> None:
+    it.night.answer(DESK, active=False)
+    await it.night.pause(0, 100)
+    it.night.answer(DESK, active=True, lasts=it.chance.choice((0, 86400)))
+
+
+def override_is_set(it: Evening) -> None:
+    until = it.here.management.world.later(it.chance.randint(5, 200))
+    it.night.override(DESK, f"on until {until}")
+
+
+async def override_is_off(it: Evening) -> None:
+    it.night.override(DESK, "off")
+    await it.night.pause(0, 100)
+    it.drop_annotations(names.OVERRIDE)
+
+
+async def kill_switch_is_on(it: Evening) -> None:
+    it.night.edit(DESK, killSwitch=True)
+    await it.night.pause(0, 60)
+    it.night.edit(DESK, killSwitch=False)
+
+
+def pause_begins(it: Evening) -> None:
+    it.night.annotate(DESK, {names.PAUSED: ""})
+
+
+def pause_ends(it: Evening) -> None:
+    it.drop_annotations(names.PAUSED)
+
+
+async def controller_is_down(it: Evening) -> None:
+    await it.night.outage(it.chance.uniform(0, it.chance.choice((2, 60, 400))))
+
+
+def status_is_lost(it: Evening) -> None:
+    found = {part: value for part, value in it.here.machine(DESK).items() if part != "status"}
+    it.here.management.world.store.put(MACHINES, (NAMESPACE, DESK), found)
+
+
+async def machine_is_created_again(it: Evening) -> None:
+    pause_ends(it)
+    it.here.delete_machine(DESK)
+    await it.night.until("the machine is deleted", lambda: DESK not in it.night.machines())
+    it.night.add(DESK, killIfCommands=[PROGRAM], reclaim=it.reclaim)
+
+
+async def etcd_is_restored(it: Evening) -> None:
+    """The cluster of the Node goes back some seconds, and nothing is written again."""
+    server = it.desk.node.server
+    await it.night.until_calm()
+    snapshot, vouched, held = server.snapshot(), it.desk.vouched, it.laws.held_by_hand
+    await asyncio.sleep(it.chance.uniform(1, 20))
+
+    def restore() -> None:
+        server.restore(snapshot)
+        it.desk.vouched, it.laws.held_by_hand = vouched, held and it.laws.held_by_hand
+        it.laws.forget_visit()
+        it.night.installer.restart()
+
+    # The laws give the controller time after this outage, as after a random one.
+    fault = replace(random_fault(it.chance), kind="etcd is restored")
+    it.night.weather.ends[fault] = math.inf
+    await it.night.weather.outage(server, 2, restore)
+    it.night.weather.ends[fault] = it.laws.now()
+
+
+_VISITS = (owner_comes, owner_leaves, owner_leaves)
+_THEMES = (
+    (agent_stops, agent_starts, agent_starts, old_agent_starts),
+    (away_for_is_edited, keep_awake_is_edited),
+    (owner_keeps, owner_keeps, owner_cancels),
+    (operator_requests, operator_releases),
+    (window_ends, override_is_set, override_is_off),
+    (kill_switch_is_on, pause_begins, pause_ends),
+    (controller_is_down, status_is_lost, machine_is_created_again),
+    (etcd_is_restored,),
+)
+
+
+async def _ends_well(it: Evening) -> None:
+    """The owner works, and the machine rests. The owner leaves, and the desk is lent."""
+    night, here, node = it.night, it.here, it.desk.node
+    for event in (pause_ends, agent_starts, owner_comes):
+        event(it)
+    it.edit_reclaim(awayFor=it.reclaim.get("awayFor", _AWAY_FOR[0]))
+    await night.until_calm()
+    await night.until("the owner gets the desk", lambda: node.is_at(wanted=False))
+    await night.until("the provider is steady", lambda: is_steady(here.machine(DESK)))
+    await asyncio.sleep(_RESTS / 2)
+    operator_releases(it)
+    await asyncio.sleep(_RESTS / 2)
+    servers = (here.management, here.child)
+    before = [len(server.audit) for server in servers]
+    await asyncio.sleep(_RESTS)
+    for server, count in zip(servers, before, strict=True):
+        for entry in server.audit[count:]:
+            if entry.asked.verb != "watch" and not entry.probe:
+                it.laws.report(f"truth: a request at rest: {entry.asked.verb} {entry.asked.resource}")
+    owner_leaves(it)
+    await night.until("the desk is lent", lambda: node.is_at(wanted=True) and here.phase(DESK) == "Active")
+
+
+async def evening(clock: VirtualClock, seed: int) -> Evening:
+    chance = Random(f"owner {seed}")
+    JITTER.seed(seed)
+    possible = (*_VISITS, *_THEMES[seed % len(_THEMES)], *chance.choice(_THEMES))
+    async with lab(clock) as here, aclosing(SingleReplica(here)) as controller:
+        it = Evening(Night(here, controller, chance))
+        with closing(it.night.installer):
+            async with asyncio.TaskGroup() as group:
+                tasks = [group.create_task(each.run()) for each in (it.laws, it.desk)]
+                with suppress(TimeoutError):
+                    await it.happens(*chance.choices(possible, k=10))
+                    await _ends_well(it)
+                    if seed % 24 == 3:
+                        await _stays_awake(it)
+                for task in tasks:
+                    task.cancel()
+            it.told.append(str(here.condition("AsWanted", DESK)) if DESK in it.night.machines() else "gone")
+    return it
+
+
+async def _stays_awake(it: Evening) -> None:
+    """The labels of both ways are renewed, and go with the field."""
+    it.edit_reclaim(keepAwake=True)
+    it.night.add(SERVER, killIfCommands=[PROGRAM], reclaim={"keepAwake": True})
+    await asyncio.sleep(4100)
+    it.night.edit(SERVER, reclaim={})
+    it.night.answer(DESK, active=False)
+    await asyncio.sleep(_RESTS / 2)
+
+
+@pytest.mark.parametrize("seed", _seeds(seeds(1, len(_THEMES))))
+def test_desk_is_lent_only_while_its_owner_is_away(seed: int) -> None:
+    it = run_virtually(lambda clock: evening(clock, seed))
+    story = (*it.night.weather.ends.items(), it.reclaim, *it.told)
+    assert not [*it.laws.broken.items(), *it.night.given_up], "\n".join(map(str, story))
