@@ -18,7 +18,6 @@ from fivespot.core.api.duration import Duration
 from fivespot.core.api.machine_status import Decider
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Unknown
-from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.node.agent_duties import is_asked, is_confirmed
 from fivespot.core.decision.observation import MachineView, NodeView, Observation
 from fivespot.core.decision.plain_node import messages
@@ -132,10 +131,9 @@ def _answer(machine: MachineView, node: NodeView, now: datetime) -> list[str]:
 
 
 def _was_found_open(machine: MachineView, node: NodeView) -> bool:
-    """Whether a Node was open before its machine, so that no agent has vouched for it."""
-    if (shutdown := machine.status.shutdown) is not None:
-        return shutdown.cause == Decider.OWNER.value
-    return names.LENT_SINCE not in node.annotations and not is_lent(machine.status)
+    """Whether no agent has vouched for an open Node: we have not opened it, or it is in a drain."""
+    draining = machine.status.shutdown is not None and names.CORDONED_BY in node.annotations
+    return draining or names.LENT_SINCE not in node.annotations
 
 
 def _waiting(node: NodeView, away_for: Duration, answer: list[str]) -> str:

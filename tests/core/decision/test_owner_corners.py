@@ -115,3 +115,19 @@ def test_answer_of_a_restored_loan_ends_no_hold():
         pass
     assert life.view.status.decided_by == "Reclaim"
     assert states.is_closed(life.fake.node)
+
+
+def test_node_found_open_closes_also_if_wanted_by_then():
+    life = lived("open, and not wanted", happens(moves.ACTIVE))
+    assert not states.is_open(life.fake.node)
+
+
+def test_drain_is_finished_also_without_its_taint():
+    life = lived("draining", unseen(desk.taint_is_removed), happens(moves.ACTIVE))
+    assert not states.is_open(life.fake.node)
+
+
+def test_drain_that_has_not_begun_is_called_off():
+    called_off = happens(moves.toggle_pause, INACTIVE, moves.override_on_for_an_hour, moves.toggle_pause)
+    life = lived("busy", called_off)
+    assert states.is_open(life.fake.node)

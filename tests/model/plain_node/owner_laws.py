@@ -106,8 +106,12 @@ def a_node_opens_only_if_a_living_agent_says_away(life: "Life", action: act.Acti
     return loan_of(life) is None or life.desk.vouched != (loan_of(life), life.view.intent.away_for.text)
 
 
-def a_stripped_node_is_not_lent_on_one_answer(life: "Life", action: act.Action) -> bool:
-    return "away" in life.edits and states.begins_loan(action) and states.is_open(life.fake.node)
+def a_node_that_is_found_open_does_not_stay_so(life: "Life", action: act.Action) -> bool:
+    """No agent has vouched for it. Nor for a closed Node that has lost its taint."""
+    node = life.fake.node
+    if "away" not in life.edits or not states.is_open(node) or names.LENT_SINCE in node.annotations:
+        return False
+    return states.records_loan(action) and states.CLOSED not in (getattr(action, "taints", None) or ())
 
 
 def a_kept_node_is_not_lent(life: "Life", action: act.Action) -> bool:
@@ -239,7 +243,7 @@ def no_other_host_stays_awake(life: "Life") -> bool:
 
 OF_ACTIONS: Final = (
     a_node_opens_only_if_a_living_agent_says_away,
-    a_stripped_node_is_not_lent_on_one_answer,
+    a_node_that_is_found_open_does_not_stay_so,
     a_kept_node_is_not_lent,
     a_keeping_is_not_cut_short,
     only_a_lent_host_is_kept_awake,

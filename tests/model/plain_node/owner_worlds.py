@@ -17,6 +17,12 @@ def _has_an_owner(told: Told) -> None:
     told.life.desk = Desk()
 
 
+def _cannot_close(told: Told) -> None:
+    """The removal is stored, and the controller crashes before its patch."""
+    while told.life.view.status.shutdown is None:
+        told.life.step(crash_after=1)
+
+
 _NEW = (begins("away"), _has_an_owner)
 _WAITING = (*_NEW, happens(owner_comes, ACTIVE, agent_reports))
 _ANSWERED = (*_WAITING, happens(owner_leaves, owner.absence_grows, agent_reports))
@@ -27,6 +33,7 @@ _DRAINING = (*_BUSY, happens(moves.toggle_budget, INACTIVE))
 STARTS: Mapping[str, Sequence[Step]] = {
     "new": _NEW,
     "new and open": (begins("away", closed=False), _has_an_owner, lambda told: ACTIVE(told.life)),
+    "open, and not wanted": (begins("away", closed=False), _has_an_owner, _cannot_close),
     "waiting": _WAITING,
     "answered once": _ANSWERED,
     "open": _OPEN,
@@ -51,7 +58,11 @@ def _world(starts: Sequence[str], *some: Move, crashes: bool = False) -> World:
 
 WORLDS = {
     "owners who come and go": _world(
-        ("waiting", "answered once", "busy", "held", "new and open"), *_VISITS, ACTIVE, INACTIVE, crashes=True
+        ("waiting", "answered once", "busy", "held", "new and open", "open, and not wanted"),
+        *_VISITS,
+        ACTIVE,
+        INACTIVE,
+        crashes=True,
     ),
     "agents that stop, or are old": _world(
         ("waiting", "answered once", "held"),
