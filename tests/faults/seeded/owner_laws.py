@@ -22,6 +22,7 @@ from fivespot.core import names
 from fivespot.core.agent.node import awake_until
 from fivespot.core.agent.presence import AWAY
 from fivespot.core.api.duration import Duration
+from fivespot.core.decision.want.override import Override, override_of
 from tests.faults.seeded.desk import ON_ITS_WAY, READS, Desk
 from tests.faults.seeded.night import SHUTDOWN, Night
 from tests.faults.seeded.office import annotations_of
@@ -77,7 +78,7 @@ class OwnerLaws(Referee):
         self.lasts("the Node is kept", holds=kept)
         hold = machine.get("status", {}).get("reclaim", {})
         held = "state" in hold and (away_for is None or hold.get("reason") == BY_HAND)
-        wanted = self._night.is_wanted(machine) and not kept and not held
+        wanted = self._is_offered(machine) and not kept and not held
         said = names.WANTED_UNTIL in annotations_of(desk.node.body) or AWAY in node.heartbeat
         asked_in_vain = node.closed and said and not (wanted and away_for is not None)
         self.limit("privacy: a Node that is not wanted is asked", SOON, wrong=asked_in_vain and not paused)
@@ -101,6 +102,12 @@ class OwnerLaws(Referee):
             self.limit("truth: a waiting machine is not as wanted", _NOTICED / 2, wrong=not healthy)
         told = as_wanted.get("status") == "False" and agent.get("reason") in _AGENT_FAULTS
         self.limit("truth: no condition names the agent", _NOTICED, wrong=not (answers or told))
+
+    def _is_offered(self, machine: Object) -> bool:
+        override = override_of(annotations_of(machine))
+        if isinstance(override, Override) and override.active and override.applies(self._here.clock.now()):
+            return not machine["spec"].get("killSwitch") and "deletionTimestamp" not in machine["metadata"]
+        return self._night.is_wanted(machine)
 
     def _check_sleep(self, name: str, machine: Object) -> None:
         night, now = self._night, self._here.clock.now()

@@ -211,7 +211,7 @@ _THEMES = (
 async def _ends_well(it: Evening) -> None:
     """The owner works, and the machine rests. The owner leaves, and the desk is lent."""
     night, here, node = it.night, it.here, it.desk.node
-    for event in (pause_ends, agent_starts, owner_comes):
+    for event in (pause_ends, agent_starts, owner_cancels, owner_comes):
         event(it)
     it.edit_reclaim(awayFor=it.reclaim.get("awayFor", _AWAY_FOR[0]))
     await night.until_calm()

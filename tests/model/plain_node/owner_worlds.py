@@ -10,7 +10,9 @@ from tests.model.plain_node.owner import agent_reports, owner_comes, owner_leave
 from tests.model.plain_node.owner_laws import Desk
 from tests.model.plain_node.worlds import begins
 from tests.model.scenarios import UP, Step, Told, goes_on, happens
-from tests.model.worlds import NEAR, World
+from tests.model.worlds import World
+
+LIMIT = 200
 
 
 def _has_an_owner(told: Told) -> None:
@@ -35,6 +37,7 @@ STARTS: Mapping[str, Sequence[Step]] = {
     "new and open": (begins("away", closed=False), _has_an_owner, lambda told: ACTIVE(told.life)),
     "open, and not wanted": (begins("away", closed=False), _has_an_owner, _cannot_close),
     "waiting": _WAITING,
+    "without an agent": (*_NEW, happens(owner.toggle_agent, ACTIVE)),
     "answered once": _ANSWERED,
     "open": _OPEN,
     "busy": _BUSY,
@@ -53,7 +56,7 @@ _VISITS = (owner_comes, owner_leaves)
 
 
 def _world(starts: Sequence[str], *some: Move, crashes: bool = False) -> World:
-    return World((*some, *owner.GOES_ON), starts=starts, crashes=crashes, limit=NEAR, steps=STARTS)
+    return World((*some, *owner.GOES_ON), starts=starts, crashes=crashes, limit=LIMIT, steps=STARTS)
 
 
 WORLDS = {
@@ -65,7 +68,7 @@ WORLDS = {
         crashes=True,
     ),
     "agents that stop, or are old": _world(
-        ("waiting", "answered once", "held"),
+        ("waiting", "without an agent", "answered once", "held"),
         *(*_VISITS, owner.toggle_agent, owner.agent_restarts, owner.toggle_old_agent),
         *(moves.controller_restarts, desk.taint_is_removed),
     ),
