@@ -254,6 +254,8 @@ async def evening(clock: VirtualClock, seed: int) -> Evening:
 async def _stays_awake(it: Evening) -> None:
     """The labels of both ways are renewed, and go with the field."""
     it.edit_reclaim(keepAwake=True)
+    if it.here.child.world.namespace(names.SYSTEM_NAMESPACE) is None:
+        it.here.child.create("v1", "namespaces", {"metadata": {"name": names.SYSTEM_NAMESPACE}})
     it.night.add(SERVER, killIfCommands=[PROGRAM], reclaim={"keepAwake": True})
     await asyncio.sleep(4100)
     it.night.edit(SERVER, reclaim={})

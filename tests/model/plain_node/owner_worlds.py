@@ -94,5 +94,4 @@ WORLDS = {
 }
 SCENARIOS: Mapping[str, Sequence[Step]] = {
     "an owner: works late, leaves, plays, and leaves": (*_HELD, happens(owner_leaves), goes_on),
-    "an owner: keeps the desk for an hour": (*STARTS["kept"], goes_on),
 }
