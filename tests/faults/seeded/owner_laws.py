@@ -19,7 +19,9 @@ from datetime import timedelta
 from fivespot.adapters.apiserver.store import Revision
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.core import names
-from fivespot.core.agent.node import awake_until
+from fivespot.core.agent.duties import PROGRAM_REASON
+from fivespot.core.agent.keeping import KEEP_REASON
+from fivespot.core.agent.node import awake_until, node_state
 from fivespot.core.agent.presence import AWAY
 from fivespot.core.api.duration import Duration
 from fivespot.core.decision.want.override import Override, override_of
@@ -35,6 +37,7 @@ BY_HAND = "maintenance"
 _NOTICED = 300.0
 """Seconds after which a condition names an agent that does not answer."""
 _AGENT_FAULTS = ("AgentNotSeen", "AgentSilent", "AgentOutdated")
+_OF_THE_OWNER = (PROGRAM_REASON, "the owner was there")
 _LOOP, _LOOP_SECONDS = 40, 60.0
 
 
@@ -76,9 +79,7 @@ class OwnerLaws(Referee):
         kept, paused = node.is_kept(self._here.clock.now()), names.PAUSED in annotations_of(machine)
         self.lasts("awayFor is set", holds=away_for is not None)
         self.lasts("the Node is kept", holds=kept)
-        hold = machine.get("status", {}).get("reclaim", {})
-        held = "state" in hold and (away_for is None or hold.get("reason") == BY_HAND)
-        wanted = self._is_offered(machine) and not kept and not held
+        wanted = self._is_offered(machine) and not kept and not needs_release(machine)
         said = names.WANTED_UNTIL in annotations_of(desk.node.body) or AWAY in node.heartbeat
         asked_in_vain = node.closed and said and not (wanted and away_for is not None)
         self.limit("privacy: a Node that is not wanted is asked", SOON, wrong=asked_in_vain and not paused)
@@ -141,6 +142,8 @@ class OwnerLaws(Referee):
         self._writes.append(self.now())
         if len(self._writes) > _LOOP and self.now() - self._writes[-_LOOP] < _LOOP_SECONDS:
             self.report("return: the Node is written in a loop")
+        if node_state(old).is_kept(self._here.clock.now()) and names.KEPT_UNTIL not in annotations_of(new):
+            self.report("kept: the end of a keeping is removed")
         opens = CLOSED in (old["spec"].get("taints") or ()) and node.is_open
         if opens or begins_a_loan(change):
             self._check_loan(opens=opens)
@@ -174,10 +177,18 @@ class OwnerLaws(Referee):
         if not begins:
             return
         self._last_reclaim = new
-        if visit is not None and new["reason"].startswith("process-match"):
+        if visit is not None and new["reason"].startswith(PROGRAM_REASON):
             if visit == self._reclaimed_visit:
                 self.report("visit: one visit causes a second reclaim")
             self._reclaimed_visit = visit
+
+
+def needs_release(machine: Object) -> bool:
+    """Whether a machine has a reclaim that neither the owner's absence nor the end of a keeping ends."""
+    record = machine.get("status", {}).get("reclaim", {})
+    if "state" not in record or record["reason"] == KEEP_REASON:
+        return False
+    return _away_for(machine) is None or not record["reason"].startswith(_OF_THE_OWNER)
 
 
 def is_steady(machine: Object) -> bool:

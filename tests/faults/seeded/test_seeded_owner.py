@@ -20,7 +20,7 @@ from fivespot.core import names
 from tests.faults.seeded.desk import Desk
 from tests.faults.seeded.night import PLAIN, Night
 from tests.faults.seeded.office import annotations_of, random_fault
-from tests.faults.seeded.owner_laws import BY_HAND, OwnerLaws, is_steady
+from tests.faults.seeded.owner_laws import BY_HAND, OwnerLaws, is_steady, needs_release
 from tests.faults.seeded.replicas import SingleReplica
 from tests.faults.seeded.test_seeded_laws import _seeds
 from tests.support.site.lab import lab
@@ -217,8 +217,14 @@ async def _ends_well(it: Evening) -> None:
     await night.until_calm()
     await night.until("the owner gets the desk", lambda: node.is_at(wanted=False))
     await night.until("the provider is steady", lambda: is_steady(here.machine(DESK)))
+    if it.chance.random() < 0.3:
+        agent_stops(it)
+        await asyncio.sleep(_RESTS)
     await asyncio.sleep(_RESTS / 2)
-    operator_releases(it)
+    if not it.desk.runs:
+        agent_starts(it)
+    if needs_release(here.machine(DESK)):
+        operator_releases(it)
     await asyncio.sleep(_RESTS / 2)
     servers = (here.management, here.child)
     before = [len(server.audit) for server in servers]
@@ -229,6 +235,18 @@ async def _ends_well(it: Evening) -> None:
                 it.laws.report(f"truth: a request at rest: {entry.asked.verb} {entry.asked.resource}")
     owner_leaves(it)
     await night.until("the desk is lent", lambda: node.is_at(wanted=True) and here.phase(DESK) == "Active")
+
+
+async def _morning_comes(it: Evening) -> None:
+    """The owner keeps the desk for a while, or the window ends."""
+    if it.chance.random() < 0.5:
+        it.desk.keep(60)
+        await asyncio.sleep(60)
+        await it.night.until("the desk is lent after its keeping", lambda: it.desk.node.is_open)
+    else:
+        it.drop_annotations(names.OVERRIDE)
+        it.night.answer(DESK, active=False)
+        await asyncio.sleep(_RESTS / 2)
 
 
 async def evening(clock: VirtualClock, seed: int) -> Evening:
@@ -245,6 +263,7 @@ async def evening(clock: VirtualClock, seed: int) -> Evening:
                     await _ends_well(it)
                     if seed % 24 == 3:
                         await _stays_awake(it)
+                    await _morning_comes(it)
                 for task in tasks:
                     task.cancel()
             it.told.append(str(here.condition("AsWanted", DESK)) if DESK in it.night.machines() else "gone")
@@ -252,15 +271,13 @@ async def evening(clock: VirtualClock, seed: int) -> Evening:
 
 
 async def _stays_awake(it: Evening) -> None:
-    """The labels of both ways are renewed, and go with the field."""
+    """The labels of both ways are renewed. That of the Machine goes with the field."""
     it.edit_reclaim(keepAwake=True)
     if it.here.child.world.namespace(names.SYSTEM_NAMESPACE) is None:
         it.here.child.create("v1", "namespaces", {"metadata": {"name": names.SYSTEM_NAMESPACE}})
     it.night.add(SERVER, killIfCommands=[PROGRAM], reclaim={"keepAwake": True})
     await asyncio.sleep(4100)
     it.night.edit(SERVER, reclaim={})
-    it.night.answer(DESK, active=False)
-    await asyncio.sleep(_RESTS / 2)
 
 
 @pytest.mark.parametrize("seed", _seeds(seeds(1, len(_THEMES))))
