@@ -15,6 +15,7 @@ from fivespot.core.names import (
     AGENT_CONFIG,
     AGENT_HEARTBEAT,
     CONTROLLER_ACCOUNT,
+    KEPT_UNTIL,
     MACHINE_API_VERSION,
     MACHINE_KIND,
     RECLAIM_REASON,
@@ -35,7 +36,6 @@ pytestmark = pytest.mark.oldest
 AGENT = "5spot-reclaim-agent"
 AGENTS = "5spot-node-agent"
 REQUEST = {"metadata": {"annotations": {RECLAIM_REQUESTED: "true", RECLAIM_REASON: "java"}}}
-CLEAR = {"metadata": {"annotations": {RECLAIM_REQUESTED: None, RECLAIM_REASON: None}}}
 
 
 @pytest.fixture(scope="module")
@@ -111,7 +111,13 @@ def agent_on(plane: ControlPlane, node: str, folder: Path) -> Path:
     return path
 
 
-def test_only_owners_and_reclaimers_may_request_a_node_back(plane: ControlPlane, tmp_path: Path) -> None:
+@pytest.mark.parametrize(
+    "wish", [REQUEST["metadata"]["annotations"], {KEPT_UNTIL: "2030-01-01T08:00:00Z"}], ids=["now", "until"]
+)
+def test_only_owners_and_reclaimers_may_request_a_node_back(
+    plane: ControlPlane, tmp_path: Path, wish: dict[str, str]
+) -> None:
+    request, clear = ({"metadata": {"annotations": it}} for it in (wish, dict.fromkeys(wish)))
     tenant = plane.kubeconfig("tenant", ["tenants"])
     allowed = {
         "its kubelet": plane.kubeconfig("system:node:desk-7", ["system:nodes"]),
@@ -126,15 +132,15 @@ def test_only_owners_and_reclaimers_may_request_a_node_back(plane: ControlPlane,
     }
     for who, user in forbidden.items():
         for part in ((), ("--subresource=status",)):
-            said = refused(plane, "desk-7", REQUEST, user, *part)
+            said = refused(plane, "desk-7", request, user, *part)
             assert said, f"{who} {part}"
             assert who == "another agent" or "members of the group 5spot:reclaimers" in said
     for who, user in allowed.items():
-        assert refused(plane, "desk-7", REQUEST, user) == "", who
+        assert refused(plane, "desk-7", request, user) == "", who
         assert refused(plane, "desk-7", {"metadata": {"labels": {"team": str(len(who))}}}, tenant) == "", (
             "it may stay"
         )
-        assert refused(plane, "desk-7", CLEAR, tenant) == "", "it may be removed"
+        assert refused(plane, "desk-7", clear, tenant) == "", "it may be removed"
 
 
 def test_only_the_host_of_a_node_may_write_its_heartbeat(plane: ControlPlane, tmp_path: Path) -> None:

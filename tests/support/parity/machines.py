@@ -332,7 +332,7 @@ _refuses(
     at="spec.reclaim.rejoin",
 )
 
-for _field in ("spec.reclaim.ownerFirst", "spec.reclaim.requireAgent"):
+for _field in ("spec.reclaim.ownerFirst", "spec.reclaim.requireAgent", "spec.reclaim.keepAwake"):
     _accepts(_field, _field, True, also={"spec.killIfCommands": ["java"]})
     _accepts(f"{_field} turned off", _field, False)
     _refuses(f"{_field} without programs", _field, True)
@@ -602,6 +602,21 @@ for _field, _value in (
     _others = {name: value for name, value in WITH_NODE.items() if name != _field}
     _refuses(f"{_field} beside a Node", _field, _value, also=_others)
     _accepts(f"{_field} is null beside a Node", _field, None, also=_others)
+
+_AWAY = "spec.reclaim.awayFor"
+_WITH_GAME = {**WITH_NODE, "spec.killIfCommands": ["steam"]}
+_accepts("awayFor", _AWAY, "0s", "10m", "24h", None, also=_WITH_GAME)
+_accepts("awayFor with onUnlock", _AWAY, "10m", also={**WITH_NODE, "spec.reclaim.onUnlock": True})
+_accepts("awayFor is null with Cluster API", _AWAY, None)
+_accepts("keepAwake with a Node", "spec.reclaim.keepAwake", True, also=_WITH_GAME)
+_refuses("awayFor that is none", _AWAY, "", "10", "25h", "1h30m", 600, True, also=_WITH_GAME)
+_refuses("awayFor with Cluster API", _AWAY, "10m", "0s", also={"spec.killIfCommands": ["steam"]})
+for _what, _agent in (
+    ("without programs", {}),
+    ("with an empty list", {"spec.killIfCommands": []}),
+    ("with onUnlock turned off", {"spec.reclaim.onUnlock": False}),
+):
+    _refuses(f"awayFor {_what}", _AWAY, "10m", "0s", also=WITH_NODE | _agent)
 
 _REMOTE = {**WITH_NODE, "spec.kubeconfigSecretRef": _SECRET}
 for _what, _field, _before, _after in (
