@@ -6,7 +6,10 @@ import json
 from tests.support.controlplane.waiting import wait_until
 from tests.support.nodeagent.systemd_host import SystemdHost
 
+SLEEP_LOCK = ("sleep", "5-Spot", "block")
+"""The agent's entry in `Desktop.inhibitors`."""
 _LOGIND = "org.freedesktop.login1"
+_MANAGER = ("/org/freedesktop/login1", f"{_LOGIND}.Manager")
 _PAM = "account required pam_permit.so\nauth required pam_permit.so\nsession required pam_systemd.so\n"
 
 
@@ -16,9 +19,11 @@ class Desktop:
     def __init__(self, host: SystemdHost) -> None:
         self.host = host
         self._numbers = itertools.count()
-        (host.root / "etc/pam.d").mkdir(exist_ok=True)
+        # Without a distribution's PAM files, the manager of a user cannot start.
+        if not (host.root / "etc/pam.d").exists():
+            (host.root / "etc/pam.d").mkdir()
+            host.run("systemctl", "mask", "user@.service", "user-runtime-dir@.service")
         (host.root / "etc/pam.d/desk").write_text(_PAM)
-        host.run("systemctl", "mask", "user@.service", "user-runtime-dir@.service")
         host.run("systemctl", "start", "dbus", "systemd-logind")
 
     @property
@@ -31,19 +36,39 @@ class Desktop:
         """A prefix that lets a command of this machine use the host's bus."""
         return ("env", f"DBUS_SYSTEM_BUS_ADDRESS={self.address}")
 
-    def log_in(self, kind: str = "wayland", role: str = "user") -> str:
-        """Start a session of this type and class, and return its path on the bus."""
+    def log_in(self, kind: str = "wayland", role: str = "user", user: str = "daemon", seat: str = "") -> str:
+        """Start a session of this type and class, and return its path on the bus. SSH has no seat."""
         name = f"desk{next(self._numbers)}"
-        settings = (f"--setenv=XDG_SESSION_TYPE={kind}", f"--setenv=XDG_SESSION_CLASS={role}")
-        script = f"echo $$XDG_SESSION_ID > /tmp/{name}; exec sleep infinity"
-        self.host.run("systemd-run", "--property=PAMName=desk", "--uid=daemon", *settings, "sh", "-c", script)
+        variables = {"XDG_SESSION_TYPE": kind, "XDG_SESSION_CLASS": role, "XDG_SEAT": seat}
+        settings = (f"--uid={user}", *(f"--setenv={key}={it}" for key, it in variables.items() if it))
+        script = f"sleep infinity & echo $$XDG_SESSION_ID > /tmp/{name}; exec sleep infinity"
+        self.host.run("systemd-run", "--property=PAMName=desk", *settings, "sh", "-c", script)
         file = self.host.root / "tmp" / name
         wait_until(lambda: file.exists() and file.read_text(), seconds=120, what="the session starts")
-        manager = ("/org/freedesktop/login1", f"{_LOGIND}.Manager")
         found = self.host.run(
-            "busctl", "-j", "call", _LOGIND, *manager, "GetSession", "s", file.read_text().strip()
+            "busctl", "-j", "call", _LOGIND, *_MANAGER, "GetSession", "s", file.read_text().strip()
         )
         return str(json.loads(found)["data"][0])
+
+    def log_out(self, session: str) -> None:
+        """End the first process of a session. Another one remains, as after many a real logout."""
+        self.host.run("kill", self.property_of(session, "Leader"))
+        wait_until(lambda: self.property_of(session, "State") == "closing", seconds=120, what="the logout")
+
+    def switch_to(self, session: str) -> None:
+        """Give a session the screen of its seat."""
+        self.host.run("busctl", "call", _LOGIND, session, f"{_LOGIND}.Session", "Activate")
+
+    def property_of(self, session: str, name: str) -> str:
+        found = self.host.run("busctl", "-j", "get-property", _LOGIND, session, f"{_LOGIND}.Session", name)
+        return str(json.loads(found)["data"])
+
+    def inhibitors(self) -> list[tuple[str, str, str]]:
+        """Return what, who and mode of each lock that `systemd-inhibit --list` shows."""
+        (found,) = json.loads(self.host.run("busctl", "-j", "call", _LOGIND, *_MANAGER, "ListInhibitors"))[
+            "data"
+        ]
+        return [(what, who, mode) for what, who, _why, mode, _uid, _pid in found]
 
     def set_hint(self, session: str, *, to: bool, hint: str = "Locked") -> None:
         """Report to logind as GNOME and KDE do."""

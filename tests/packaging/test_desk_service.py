@@ -1,0 +1,189 @@
+"""The sleep lock and `request` of the installed static file, with a real logind. The test is the controller.
+
+tests/live/test_plain_node.py has the archive as the service, and a real controller.
+"""
+
+import asyncio
+import shutil
+import subprocess
+import time
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+import attrs
+
+from fivespot.adapters.node import local_socket
+from fivespot.adapters.node.host import host_identity
+from fivespot.adapters.node.power import SUPPLIES
+from fivespot.adapters.node.service import PROGRAM, UNIT_NAME
+from fivespot.agent.answers import STATUS
+from fivespot.core import names
+from fivespot.core.agent.power import Sleep
+from fivespot.core.agent.presence import Sign
+from tests.agent.nodes import Scene, node, run
+from tests.agent.running import AGENT
+from tests.support.controlplane.waiting import wait_until
+from tests.support.desktop import SLEEP_LOCK, Desktop
+from tests.support.nodeagent.systemd_host import SystemdHost
+
+_ARCHIVE = "/usr/local/5spot-agent.pyz"
+
+
+@attrs.frozen
+class Desk:
+    """A host with the agent's service, and the API server of its Node."""
+
+    desktop: Desktop
+    scene: Scene
+    loop: asyncio.AbstractEventLoop
+
+    @property
+    def host(self) -> SystemdHost:
+        return self.desktop.host
+
+    def install(self, agent_file: Path) -> None:
+        self.scene.stored()["status"].update(node(host=host_identity())["status"])
+        self.scene.change(labels={names.AGENT_LABEL: "enabled"})
+        (self.host.root / "etc/kubeconfig").write_text(self.scene.kubeconfig.read_text())
+        (self.host.root / "run/supplies/BAT0").mkdir(parents=True)
+        (self.host.root / "run/supplies/BAT0/type").write_text("Battery\n")
+        self.host.run("mount", "--bind", "/run/supplies", SUPPLIES)
+        options = ("--on-unlock", "--kubeconfig=/etc/kubeconfig", "--node-name=desk-7")
+        command = (*self.host.beside, agent_file, "install", "--host-root", self.host.root, *options)
+        subprocess.run(command, check=True)
+
+    def ask(self, *command: str | Path, user: str = "root") -> tuple[int, str]:
+        """Return the exit status and the output of a command. The agent reads its Node for each answer."""
+        entered = ("nsenter", f"--target={self.host.pid}", "--all", "--")
+        as_user = ("setpriv", f"--reuid={user}", "--regid=65534", "--clear-groups")
+        done = subprocess.run([*entered, *as_user, *command], capture_output=True, text=True, check=False)
+        return done.returncode, done.stdout + done.stderr
+
+    def says(self, text: str) -> None:
+        """Ask as `status` does, without the start of a program."""
+        socket = self.host.root / "run/5spot/agent.sock"
+        until(text, lambda: text.encode() in local_socket.ask(socket, STATUS))
+
+    def close(self, **metadata: Any) -> None:
+        stored = self.scene.api.world.store.get("nodes", ("", "desk-7"))
+        assert stored is not None
+        stored["spec"] = {"taints": [{"key": names.CLOSED_TAINT, "effect": "NoSchedule"}]}
+        self.scene.change(**metadata)
+
+    def awake_for(self, seconds: int) -> None:
+        until = str(int(time.time()) + seconds)
+        self.scene.change(labels={names.AGENT_LABEL: "enabled", names.AWAKE_UNTIL: until})
+
+    def set_network(self, *, up: bool) -> None:
+        api = self.scene.api
+        asyncio.run_coroutine_threadsafe(api.start() if up else api.stop(), self.loop).result()
+
+    def await_locks(self, *locks: Any) -> None:
+        until(f"logind has the locks {locks}", lambda: self.desktop.inhibitors() == list(locks))
+
+
+def until(what: str, done: Callable[[], object]) -> None:
+    wait_until(done, seconds=120, what=what, every=0.2)
+
+
+def stays_awake(desk: Desk) -> None:
+    """The Node is one of Cluster API. A new label spares the five seconds until the agent's next check."""
+    desk.says("is lent")
+    assert desk.desktop.inhibitors() == []
+    desk.awake_for(3600)
+    desk.says(Sleep.BLOCKED.value)
+    assert desk.desktop.inhibitors() == [SLEEP_LOCK]
+    assert Sleep.BLOCKED.value in desk.ask(PROGRAM, "status", user="daemon")[1]
+
+    desk.host.run("systemctl", "restart", UNIT_NAME)
+    desk.says(Sleep.BLOCKED.value)
+    desk.await_locks(SLEEP_LOCK)
+
+    desk.host.run("systemctl", "stop", "systemd-logind")
+    desk.awake_for(4000)
+    desk.says(Sleep.REFUSED.value)
+    desk.host.run("systemctl", "start", "systemd-logind")
+    desk.awake_for(4500)
+    desk.says(Sleep.BLOCKED.value)
+    desk.await_locks(SLEEP_LOCK)
+
+    battery = desk.host.root / "run/supplies/BAT0/status"
+    battery.write_text("Discharging\n")
+    desk.awake_for(5000)
+    desk.says(Sleep.ON_BATTERY.value)
+    desk.await_locks()
+    battery.write_text("Charging\n")
+
+    desk.awake_for(2)
+    desk.says("is lent")
+    desk.set_network(up=False)
+    until("the end", lambda: "sleep lock: expired" in desk.host.run("journalctl", f"--unit={UNIT_NAME}"))
+    desk.await_locks()
+    desk.set_network(up=True)
+
+
+def only_the_user_at_the_screen_asks(desk: Desk) -> None:
+    desktop, kept = desk.desktop, lambda: desk.scene.annotations().get(names.KEPT_UNTIL)
+    desk.close(annotations={names.AWAY_FOR: "10m", names.WANTED_UNTIL: names.NO_END})
+    greeter = desktop.log_in(role="greeter", user="bin", seat="seat0")
+    owner = desktop.log_in(seat="seat0")
+    desktop.log_in("tty", user="sys")
+    for active, refused in ((greeter, ("bin", "daemon")), (owner, ("bin", "sys"))):
+        desktop.switch_to(active)
+        for user in refused:
+            status, text = desk.ask(PROGRAM, "request", "--until", "08:00", user=user)
+            assert (status, text.startswith("Only root")) == (1, True), user
+    assert not kept()
+    for program in (PROGRAM, _ARCHIVE):
+        for options, text in (
+            ((), "So this request has no effect."),
+            (("--until", "08:00"), " at 08:00. To take that back"),
+            (("--cancel",), "You no longer keep this machine."),
+        ):
+            status, answer = desk.ask(program, "request", *options, user="daemon")
+            assert (status, text in answer, bool(kept())) == (0, True, "--until" in options), answer
+
+    desk.says(Sign.LOCK_UNREPORTED.value)
+    desktop.log_out(owner)
+    desk.says("have been away for 10m: that is in")
+    assert desk.ask(PROGRAM, "request", user="daemon")[0] == 1
+
+
+def keeps_without_a_network(desk: Desk) -> None:
+    """A reboot empties /run."""
+    desk.set_network(up=False)
+    status, answer = desk.ask(PROGRAM, "request", "--until", "3h")
+    assert (status, "has not reached the cluster" in answer) == (1, True), answer
+    desk.host.run("systemctl", "stop", UNIT_NAME)
+    desk.host.run("rm", "-r", "/run/5spot")
+    desk.set_network(up=True)
+    desk.host.run("systemctl", "start", UNIT_NAME)
+    desk.says("You keep it until")
+    assert names.KEPT_UNTIL in desk.scene.annotations()
+    desk.host.run("systemctl", "restart", UNIT_NAME)
+    desk.says("You keep it until")
+
+
+def test_service_stays_awake_and_obeys_the_owner(
+    agent_file: Path, start_systemd: type[SystemdHost], tmp_path: Path
+) -> None:
+    def steps(desk: Desk) -> None:
+        subprocess.run([AGENT, "pack", tmp_path / "archive"], check=True)
+        shutil.copy(tmp_path / "archive", f"{desk.host.root}{_ARCHIVE}")
+        desk.install(agent_file)
+        stays_awake(desk)
+        only_the_user_at_the_screen_asks(desk)
+        keeps_without_a_network(desk)
+        desk.host.run(PROGRAM, "uninstall")
+        assert desk.host.left_of_agent() == []
+
+    async def story(scene: Scene) -> None:
+        await asyncio.to_thread(steps, Desk(Desktop(host), scene, asyncio.get_running_loop()))
+
+    with start_systemd() as host:
+        try:
+            run(story, tmp_path)
+        finally:
+            # pytest shows this after a failure.
+            print(host.run("journalctl", f"--unit={UNIT_NAME}", check=False))
