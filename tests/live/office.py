@@ -6,6 +6,7 @@ user has them:
 * The desk is a container of systemd-nspawn. The kernel announces no programs there, so the agent polls.
 * The kubelet is no service, and has its own mounts. The desk gets a copy of its kubeconfig, where kubeadm
   puts it.
+* The desktop is a session of the real logind without a screen. The test reports its lock, as GNOME does.
 * `ssh` and `scp` are scripts that enter the container, as a user with `sudo`.
 """
 
@@ -28,6 +29,7 @@ from tests.live import product
 from tests.live.product import Process
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.waiting import wait_until
+from tests.support.desktop import Desktop
 from tests.support.node.node import Node
 from tests.support.nodeagent.systemd_host import SystemdHost
 
@@ -41,11 +43,15 @@ class Office:
     """`folder` has the folders `clone`, in which commands are typed, and `work`, that of the claim `work`."""
 
     plane: ControlPlane
-    host: SystemdHost
+    desktop: Desktop
     node: Node
     folder: Path
     environment: dict[str, str]
     watch: Process
+
+    @property
+    def host(self) -> SystemdHost:
+        return self.desktop.host
 
     @property
     def work(self) -> Path:
@@ -85,6 +91,10 @@ class Office:
 
     def create(self, manifest: Object) -> None:
         self.plane.kubectl("create", "-f", "-", input=json.dumps(manifest))
+
+    def change(self, **spec: object) -> None:
+        """Patch the spec of the machine."""
+        self.plane.kubectl("patch", "sm", NAME, "--type=merge", "-p", json.dumps({"spec": spec}))
 
     def status(self) -> Object:
         """Return the status of the machine."""

@@ -3,7 +3,7 @@
 There is no Cluster API. `office.py` says how the desk differs from a user's. Besides:
 
 * Evenings and mornings are edits of the schedule. The first precedes the controller, so any hour will do.
-* A day has to last an hour to end a hold, so the test moves its recorded beginning back.
+* The owner has to be away for ten seconds instead of ten minutes. The machine also gets `keepAwake`.
 * The Job has two short indexes, and a folder as its volume. The machine gets the `notice` that it needs.
 """
 
@@ -14,15 +14,14 @@ import json
 import signal
 import time
 from collections.abc import Iterator
-from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
 
 from fivespot._version import VERSION
+from fivespot.core.agent.power import Sleep
+from fivespot.core.agent.presence import AWAY
 from fivespot.core.api import reasons
-from fivespot.core.decision.policy import DEFAULT_POLICY
-from fivespot.core.instant import format_instant
 from fivespot.core.names import AGENT_HEARTBEAT, CLOSED_TAINT, CORDONED_BY, RECLAIM_REQUESTED
 from tests.docs import pages, sections
 from tests.live import product
@@ -42,6 +41,7 @@ from tests.live.test_jobs import STEP, STEPS, from_page
 from tests.support.controlplane.commands import DEFAULT_CONTROLLERS
 from tests.support.controlplane.errors import KubectlFailed
 from tests.support.controlplane.pytest_plugin import StartControlPlane
+from tests.support.desktop import SLEEP_LOCK, Desktop
 from tests.support.gobuild.programs import skip_or_fail
 from tests.support.node.binaries import NodePrograms
 from tests.support.node.node import Node
@@ -86,7 +86,7 @@ def office(
         environment = prepare_terminal(tmp_path, plane, control_plane_programs, host)
         watching = ("kubectl", "get", "--raw", "/api/v1/nodes?watch=true&timeoutSeconds=3600")
         watch = Process(watching, tmp_path / "nodes.log", environment)
-        found = Office(plane, host, node, tmp_path, environment, watch)
+        found = Office(plane, Desktop(host), node, tmp_path, environment, watch)
         try:
             found.watch_nodes()
             found.work.mkdir()
@@ -109,6 +109,7 @@ def trial(office: Office) -> Iterator[None]:
         office.plane.kubectl(*consent.split()[1:], kubeconfig=office.node.kubeconfig)
     for command in (consent, *agent):
         office.type(command)
+    office.change(reclaim={"awayFor": "10s", "keepAwake": True})
     office.set_schedule(night=False)
     controller = office.keep_running(run)
     assert controller.popen is not None
@@ -124,7 +125,7 @@ def trial(office: Office) -> Iterator[None]:
 
 def submit_job(office: Office) -> None:
     """Create the Job of docs/borrowers.md, and what that page says it needs: a claim, and notice."""
-    office.plane.kubectl("patch", "sm", NAME, "--type=merge", "-p", '{"spec": {"notice": "10m"}}')
+    office.change(notice="10m")
     size, shared = {"storage": "1Mi"}, {"accessModes": ["ReadWriteMany"]}
     for kind, spec in (
         ("PersistentVolume", {"capacity": size, "hostPath": {"path": str(office.work)}}),
@@ -164,20 +165,55 @@ def owners_day(office: Office) -> None:
     assert (office.status()["phase"], office.status().get("reclaim")) == ("Inactive", None)
 
 
-def scan_may_be_overdue(since: float) -> bool:
-    """Return whether the controller may have stopped waiting for the agent. It rounds down to a second."""
-    return time.monotonic() - since >= DEFAULT_POLICY.scan_wait.total_seconds() - 1
+def await_wait_for_owner(office: Office, why: str) -> None:
+    """The agent has answered that the owner is there. Such a machine is healthy."""
+    office.agent_says(f"waits until you have been away for 10s: {why}")
+    until(
+        "the agent's answer", lambda: "until the owner" in _condition(office.status(), "Scheduled")["message"]
+    )
+    office.reach("Inactive")
+    status = office.status()
+    assert _condition(status, "Scheduled")["reason"] == reasons.WAITING_FOR_OWNER
+    assert _has(status, "AsWanted")
+    assert _has(status, "AgentReady")
+
+
+def owner_works_late(office: Office) -> None:
+    """The owner says "not tonight" without sudo, takes that back, and is still at the desk."""
+    begun = len(office.versions()) - 1
+    assert "You keep it until" in office.type(f"ssh {NAME} 5spot-agent request --until 08:00").stdout
+    office.set_schedule(night=True)
+    until(
+        "the wish counts", lambda: _condition(office.status(), "Scheduled")["reason"] == reasons.KEPT_BY_OWNER
+    )
+    office.type(f"ssh {NAME} 5spot-agent request --cancel")
+    await_wait_for_owner(office, "your desktop has not reported a lock yet")
+    assert_nothing_has_started(office, begun)
+    assert office.status().get("reclaim") is None
+
+
+def assert_nothing_has_started(office: Office, begun: int) -> None:
+    assert all(map(is_closed, office.versions()[begun:]))
+    assert not any(it["spec"].get("nodeName") for it in _unfinished_pods(office))
+    assert not office.job_process()
+    assert office.desktop.inhibitors() == []
 
 
 @contextlib.contextmanager
 def opens(office: Office) -> Iterator[None]:
-    """Wait until the Node opens because of the block. The agent has scanned the host before."""
-    begun, since = len(office.versions()), time.monotonic()
+    """Wait until the Node opens because of the block. The agent has said before that the owner is away."""
+    begun = len(office.versions())
     yield
     office.reach("Active")
     opened = next(filter(is_open, office.versions()[begun:]))
-    assert AGENT_HEARTBEAT in annotations(opened) or scan_may_be_overdue(since)
+    assert AWAY in annotations(opened)[AGENT_HEARTBEAT].split()
     office.agent_says(f"is lent to a cluster, as {NAME}")
+    assert_stays_awake(office)
+
+
+def assert_stays_awake(office: Office) -> None:
+    office.agent_says(Sleep.BLOCKED.value)
+    assert office.desktop.inhibitors() == [SLEEP_LOCK]
 
 
 def await_half_done(office: Office, index: int) -> None:
@@ -193,27 +229,22 @@ def restart_at_night(office: Office) -> None:
     assert office.job_process() == process != ""
 
 
-def release(office: Office) -> None:
-    shown = office.type("5spot reclaim status").stdout
-    office.type(shown[shown.index("5spot reclaim release") :])
-
-
-def reclaim(office: Office) -> None:
-    """A release while the program still runs lets no pod in."""
-    with office.steam():
+def game(office: Office) -> None:
+    """A game takes the desk back, and outlasts an outage. After its end, the desk is lent again."""
+    with contextlib.ExitStack() as playing:
+        playing.enter_context(office.steam())
         office.reach("Disabled")
         until("no container runs", lambda: not office.job_process())
         office.event("PodsDisrupted", "its owner has reclaimed it")
-
-        begun, since, first = len(office.versions()), time.monotonic(), _last_reclaim(office)
-        release(office)
-        until("the next reclaim", lambda: _last_reclaim(office) not in {None, first})
-        office.reach("Disabled")
-        assert not any(map(is_open, office.versions()[begun:])) or scan_may_be_overdue(since)
-    office.agent_says("is not lent")
-    held = office.status()["reclaim"]
-    assert (held["state"], held["reason"]) == ("Held", "process-match: steam")
-    (office.work / "sums-0.go").touch()
+        held = office.status()["reclaim"]
+        assert (held["state"], held["reason"]) == ("Held", "process-match: steam")
+        (office.work / "sums-0.go").touch()
+        outage(office)
+        office.agent_says("one of your programs runs")
+        assert_nothing_has_started(office, 0)
+        with opens(office):
+            playing.close()
+    assert len(office.status()["reclaim"]["history"]) == 1
 
 
 def outage(office: Office) -> None:
@@ -222,19 +253,6 @@ def outage(office: Office) -> None:
     time.sleep(_OUTAGE)
     office.plane.restart("kube-apiserver")
     office.watch_nodes()
-
-
-def next_evening(office: Office) -> None:
-    """The hold lasts through the day, and ends without a person."""
-    office.set_schedule(night=False)
-    until("the controller has seen the morning", lambda: "inactiveSince" in office.status()["reclaim"])
-    began = {"reclaim": {"inactiveSince": format_instant(datetime.now(UTC) - timedelta(hours=12))}}
-    office.plane.kubectl(
-        "patch", "sm", NAME, "--subresource=status", "--type=merge", "-p", json.dumps({"status": began})
-    )
-    assert is_closed(office.get("node", NAME))
-    with opens(office):
-        office.set_schedule(night=True)
 
 
 def upgrade_agent(office: Office) -> None:
@@ -248,22 +266,40 @@ def upgrade_agent(office: Office) -> None:
     assert office.host.agent_pid() not in {0, agent}
     office.agent_says(f"is lent to a cluster, as {NAME}")
     assert office.job_process() == job != ""
+    assert_stays_awake(office)
+    assert "sleep lock     logind grants it" in office.type(f"ssh {NAME} sudo 5spot-agent check").stdout
 
 
 def reclaim_by_a_new_program(office: Office) -> None:
     """An edit of the spec reaches the new agent, and finds a program that runs already."""
     office.host.run("install", "/usr/bin/sleep", "/usr/games/chess")
     office.host.run("systemd-run", "--service-type=exec", "--uid=owner", "/usr/games/chess", "infinity")
-    office.plane.kubectl("patch", "sm", NAME, "--type=merge", "-p", '{"spec": {"killIfCommands": ["chess"]}}')
+    office.change(killIfCommands=["chess"])
     office.reach("Disabled")
     assert office.status()["reclaim"]["reason"] == "process-match: chess"
 
 
+def release_too_early(office: Office) -> None:
+    """A release while the program still runs lets no pod in, and causes no further reclaim."""
+    begun = len(office.versions()) - 1
+    shown = office.type("5spot reclaim status").stdout
+    office.type(shown[shown.index("5spot reclaim release") :])
+    await_wait_for_owner(office, "one of your programs runs")
+    assert_nothing_has_started(office, begun)
+
+
 def morning(office: Office) -> None:
     """The pod is evicted, and has saved its checkpoint and ended when the owner has the desk."""
-    (running,) = office.get("pods", "--field-selector=status.phase!=Succeeded,status.phase!=Failed")
+    (running,) = _unfinished_pods(office)
+    budget = ("poddisruptionbudget", "sums")
+    office.plane.kubectl("create", *budget, "--selector=job-name=sums", "--min-available=1")
     office.set_schedule(night=False)
+    until("the drain has begun", lambda: office.status()["phase"] == "ShuttingDown")
+    assert_stays_awake(office)
+    office.plane.kubectl("delete", *budget)
     office.reach("Inactive")
+    office.agent_says("is not lent")
+    until("the desk may sleep", lambda: not office.desktop.inhibitors())
     assert not office.job_process()
     assert (office.work / "sums-1").read_text().split()[0] == "2"
     office.event("PodsDisrupted", "its time in the cluster has ended")
@@ -296,8 +332,12 @@ def assert_nothing_is_left(office: Office) -> None:
     assert office.host.run("find", "/", "-xdev", "-iname", "*5spot*", "-o", "-iname", "*fivespot*") == ""
 
 
-def _last_reclaim(office: Office) -> str | None:
-    return office.status().get("reclaim", {}).get("observedAt")
+def _unfinished_pods(office: Office) -> list[Object]:
+    return office.get("pods", "--field-selector=status.phase!=Succeeded,status.phase!=Failed")
+
+
+def _condition(status: Object, name: str) -> Object:
+    return next(it for it in status["conditions"] if it["type"] == name)
 
 
 def _has(status: Object, condition: str) -> bool:
@@ -308,15 +348,15 @@ def _has(status: Object, condition: str) -> bool:
 def test_readme_lends_a_desk_night_after_night(office: Office) -> None:
     assert len(README) <= 8
     *leave, delete = pages.commands(sections.section("trial.md", "Remove it"))
+    session = office.desktop.log_in(user="owner", seat="seat0")
     with trial(office):
         owners_day(office)
+        owner_works_late(office)
         with opens(office):
-            office.set_schedule(night=True)
+            office.desktop.set_hint(session, to=True)
         await_half_done(office, 0)
         restart_at_night(office)
-        reclaim(office)
-        outage(office)
-        next_evening(office)
+        game(office)
         # The Job controller doubles its delay of 10 s, unless an index has succeeded since the last failure.
         await_half_done(office, 1)
         upgrade_agent(office)
@@ -325,6 +365,7 @@ def test_readme_lends_a_desk_night_after_night(office: Office) -> None:
             office.set_schedule(night=True)
         await_results(office)
         reclaim_by_a_new_program(office)
+        release_too_early(office)
         for command in leave:
             office.type(command)
     office.type(delete)

@@ -2,17 +2,18 @@
 
 import shutil
 import subprocess
+import zlib
 from pathlib import Path
 
 from tests.support.gobuild.build import Report, cache, only_one
 from tests.support.gobuild.errors import ProgramsUnavailable
 
-_PACKAGES = "systemd,systemd-sysv,dbus,python3,sudo,procps"
+_PACKAGES = "systemd,systemd-sysv,dbus,libpam-systemd,python3,sudo,procps"
 
 
 def find_or_build(report: Report) -> Path:
     """Return the folder. It is made once per machine, from the mirror that apt uses. Do not change it."""
-    root = cache() / "debian-13"
+    root = cache() / f"debian-13-{zlib.crc32(_PACKAGES.encode()):08x}"
     root.parent.mkdir(parents=True, exist_ok=True)
     with only_one(root.with_suffix(".lock"), report):
         if not root.is_dir():
