@@ -9,7 +9,7 @@ import sys
 import time
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, closing, contextmanager
-from datetime import datetime
+from datetime import UTC, datetime
 from pathlib import Path
 
 import psutil
@@ -18,8 +18,10 @@ import pytest
 from fivespot.adapters.node.proc_connector import ProcConnector
 from fivespot.agent.access import find_access
 from fivespot.agent.client import NodeClient
+from fivespot.core import names
 from fivespot.core.agent.proc_events import Event, Exec, decode
 from fivespot.core.agent.process import UNIT
+from fivespot.core.instant import format_instant
 from fivespot.core.names import AGENT_HEARTBEAT, AGENT_LABEL
 from tests.adapters.node.started import program, running, unique
 from tests.agent import running as agents
@@ -27,6 +29,9 @@ from tests.agent.nodes import ANNOTATIONS
 from tests.live.test_agent_detection import busy_machine, reported, run
 from tests.live.test_agent_request import SCRIPT, kubelet, register, script_environment
 from tests.support.controlplane.controlplane import ControlPlane
+from tests.support.controlplane.waiting import wait_until
+from tests.support.desktop import Desktop
+from tests.support.nodeagent.systemd_host import SystemdHost
 
 pytestmark = pytest.mark.skipif(os.getuid() != 0, reason="the process connector needs root")
 
@@ -188,18 +193,42 @@ def test_programs_of_a_millisecond(service: Sequence[str], tmp_path: Path) -> No
     print(f"\n{len(set(pids) - found)} of {count} programs of a millisecond missed")
 
 
-@pytest.fixture(params=["static", "archive"])
-def installed(request: pytest.FixtureRequest, tmp_path: Path) -> Path:
-    """The file that `install` copies: the static one, or the archive, which chooses the host's Python."""
+@pytest.fixture(params=["static", "archive", "archive on Debian 13"])
+def installed(request: pytest.FixtureRequest, tmp_path: Path) -> Sequence[str | Path]:
+    """The command of the file that `install` copies. The archive chooses the Python in /usr."""
+    print(f"\n{request.param}, load {os.getloadavg()[0]:.1f}")
     if request.param == "static":
-        return request.getfixturevalue("agent_file")
+        return (request.getfixturevalue("agent_file"),)
     subprocess.run([agents.AGENT, "pack", tmp_path / "archive"], check=True, capture_output=True)
-    return tmp_path / "archive"
+    if request.param == "archive":
+        return (tmp_path / "archive",)
+    script = f'mount --bind -o ro {request.getfixturevalue("debian_13")}/usr /usr && exec "$0" "$@"'
+    return ("unshare", "--mount", "sh", "-c", script, tmp_path / "archive")
+
+
+def at_rest(pid: int) -> str:
+    """Return the memory of a process, and the processor time that it uses in the next minute."""
+    process = psutil.Process(pid)
+    before = sum(process.cpu_times()[:2])
+    time.sleep(60)
+    busy, memory = sum(process.cpu_times()[:2]) - before, process.memory_info().rss / 1e6
+    return f"{memory:.1f} MB resident, {busy / 60:.2%} of a core at rest (load {os.getloadavg()[0]:.1f})"
+
+
+def requests_of(watching: agents.RunningAgent, admin: NodeClient, path: Path, exec_times: ExecTimes) -> str:
+    """Time the slow case: the agent does not know that the last request is gone, so it reads the Node."""
+    stored = []
+    for _ in range(100):
+        begun = exec_times.of(run(path, b"0.05"))
+        stored.append(at(watching.expect("requested the machine back")) - begun)
+        admin.patch({"metadata": {"annotations": dict.fromkeys(ANNOTATIONS)}})
+        time.sleep(0.15)
+    return f"{len(stored)} programs of 50 ms, none lost; exec to stored  {shown(stored)}"
 
 
 def test_budget(
     control_plane: ControlPlane,
-    installed: Path,
+    installed: Sequence[str | Path],
     service: Sequence[str],
     exec_times: ExecTimes,
     tmp_path: Path,
@@ -213,24 +242,52 @@ def test_budget(
     config.write_text(f'match_commands = ["{name}"]\n')
     admin = NodeClient(name, functools.partial(find_access, str(control_plane.admin_kubeconfig)))
     options = ("--kubeconfig", kubelet(control_plane, name), "--node-name", name)
-    stored, begun = [], time.time()
-    agent = agents.agent(config, *options, inside=service, program=(installed,), dry=False)
+    begun = time.time()
+    agent = agents.agent(config, *options, inside=service, program=installed, dry=False)
     with closing(admin), agent as watching:
         start = at(watching.expect("detector")) - begun
         watching.expect("node: ok")
-        # The slow case: the agent does not know that the last request is gone, so it reads the Node first.
-        for _ in range(100):
-            begun = exec_times.of(run(path, b"0.05"))
-            stored.append(at(watching.expect("requested the machine back")) - begun)
-            admin.patch({"metadata": {"annotations": dict.fromkeys(ANNOTATIONS)}})
-            time.sleep(0.15)
-        process = psutil.Process(watching.process.pid)
+        print(requests_of(watching, admin, path, exec_times))
         # The minute includes a heartbeat.
         admin.patch({"metadata": {"annotations": {AGENT_HEARTBEAT: None}}})
-        before = sum(process.cpu_times()[:2])
-        time.sleep(60)
-        busy, memory = sum(process.cpu_times()[:2]) - before, process.memory_info().rss / 1e6
+        print(f"start {start * 1000:.0f} ms, {at_rest(watching.process.pid)}")
         assert admin.read().heartbeat
-        print(f"\n{installed.name} on {process.exe()}")
-    print(f"start {start * 1000:.0f} ms, {memory:.1f} MB resident, {busy / 60:.2%} of a core at rest")
-    print(f"{len(stored)} programs of 50 ms, none lost; exec to stored  {shown(stored)}")
+
+
+@pytest.mark.timeout(900)
+def test_budget_of_a_desk(
+    control_plane: ControlPlane,
+    installed: Sequence[str | Path],
+    service: Sequence[str],
+    start_systemd: type[SystemdHost],
+    tmp_path: Path,
+) -> None:
+    """The same targets with `onUnlock`, `awayFor` and `keepAwake`. The test is the controller."""
+    name = unique()
+    register(control_plane, name)
+    path = program(tmp_path, name)
+    admin = NodeClient(name, functools.partial(find_access, str(control_plane.admin_kubeconfig)))
+    listed = f'match_commands = ["{name}"]\non_unlock = true\n'
+    asked = {names.AGENT_CONFIG: listed, names.AWAY_FOR: "10m", names.WANTED_UNTIL: names.NO_END}
+    closed = {"taints": [{"key": names.CLOSED_TAINT, "effect": "NoSchedule"}]}
+    options = ("--kubeconfig", kubelet(control_plane, name), "--node-name", name)
+    options += ("--list-copy", tmp_path / "list.toml")
+    with start_systemd() as host, closing(admin):
+        admin.patch({"metadata": {"labels": {AGENT_LABEL: "enabled"}, "annotations": asked}, "spec": closed})
+        desktop = Desktop(host)
+        session, inside = desktop.log_in(), (*service, *desktop.bus)
+        with agents.agent(None, *options, inside=inside, program=installed, dry=False) as watching:
+            with running([path, "600"]):
+                wait_until(lambda: admin.read().heartbeat, seconds=120, what="the answer", every=0.5)
+                print(f"closed, and the owner works: {at_rest(watching.process.pid)}")
+            desktop.set_hint(session, to=True)
+            time.sleep(3)  # a match of the last seconds would count for the loan
+            now = datetime.now(UTC)
+            awake = {names.AWAKE_UNTIL: str(int(now.timestamp()) + 7200)}
+            lent = {"labels": awake, "annotations": {names.LENT_SINCE: format_instant(now)}}
+            admin.patch({"metadata": lent, "spec": {"taints": None}})
+            watching.expect("sleep lock: blocked")
+            print(f"lent, with the sleep lock:   {at_rest(watching.process.pid)}")
+            assert not admin.read().requested
+            with closing(ExecTimes()) as exec_times:
+                print(requests_of(watching, admin, path, exec_times))

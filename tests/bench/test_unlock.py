@@ -5,7 +5,6 @@ import time
 from contextlib import closing
 from pathlib import Path
 
-import psutil
 from jeepney import DBusAddress, new_method_call
 from jeepney.io.blocking import open_dbus_connection
 
@@ -15,7 +14,7 @@ from fivespot.core.names import AGENT_LABEL
 from tests.adapters.node.started import unique
 from tests.agent.nodes import ANNOTATIONS
 from tests.agent.running import agent
-from tests.bench.test_agent import at, shown
+from tests.bench.test_agent import at, at_rest, shown
 from tests.live.test_agent_request import kubelet, register
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.desktop import Desktop
@@ -48,8 +47,5 @@ def test_unlock_to_stored_request(
                 bus.send_and_get_reply(new_method_call(session, "SetLockedHint", "b", (False,)))
                 stored.append(at(watching.expect("requested the machine back")) - begun)
                 admin.patch({"metadata": {"annotations": dict.fromkeys(ANNOTATIONS)}})
-            process = psutil.Process(watching.process.pid)
-            before = sum(process.cpu_times()[:2])
-            time.sleep(60)
-            busy, memory = sum(process.cpu_times()[:2]) - before, process.memory_info().rss / 1e6
-    print(f"\n{memory:.1f} MB resident, {busy / 60:.2%} of a core at rest; unlock to stored  {shown(stored)}")
+            rest = at_rest(watching.process.pid)
+    print(f"\n{rest}; unlock to stored  {shown(stored)}")
