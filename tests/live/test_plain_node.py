@@ -54,7 +54,7 @@ pytestmark = pytest.mark.xdist_group("node")
 
 _SECTION = (product.ROOT / "README.md").read_text().partition("## Lend a Node of your cluster\n")[2]
 README = pages.commands(_SECTION.partition("\n## ")[0])
-_OUTAGE = 60
+_OUTAGE = 30
 
 
 @pytest.fixture
@@ -248,7 +248,7 @@ def game(office: Office) -> None:
 
 
 def outage(office: Office) -> None:
-    """The API server is gone for a minute, which is longer than the controller's Lease."""
+    """The API server is gone for twice as long as the controller's Lease lasts."""
     office.plane.kill("kube-apiserver")
     time.sleep(_OUTAGE)
     office.plane.restart("kube-apiserver")
