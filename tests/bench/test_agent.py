@@ -26,6 +26,7 @@ from fivespot.core.names import AGENT_HEARTBEAT, AGENT_LABEL
 from tests.adapters.node.started import program, running, unique
 from tests.agent import running as agents
 from tests.agent.nodes import ANNOTATIONS
+from tests.bench.bus_relay import relayed
 from tests.live.test_agent_detection import busy_machine, reported, run
 from tests.live.test_agent_request import SCRIPT, kubelet, register, script_environment
 from tests.support.controlplane.controlplane import ControlPlane
@@ -272,10 +273,10 @@ def test_budget_of_a_desk(
     closed = {"taints": [{"key": names.CLOSED_TAINT, "effect": "NoSchedule"}]}
     options = ("--kubeconfig", kubelet(control_plane, name), "--node-name", name)
     options += ("--list-copy", tmp_path / "list.toml")
-    with start_systemd() as host, closing(admin):
+    with start_systemd() as host, relayed(host.beside, host.root, tmp_path / "bus") as bus, closing(admin):
         admin.patch({"metadata": {"labels": {AGENT_LABEL: "enabled"}, "annotations": asked}, "spec": closed})
         desktop = Desktop(host)
-        session, inside = desktop.log_in(), (*service, *desktop.bus)
+        session, inside = desktop.log_in(), (*service, *bus)
         with agents.agent(None, *options, inside=inside, program=installed, dry=False) as watching:
             with running([path, "600"]):
                 wait_until(lambda: admin.read().heartbeat, seconds=120, what="the answer", every=0.5)

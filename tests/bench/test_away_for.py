@@ -19,13 +19,14 @@ from fivespot.core.names import CLOSED_TAINT
 from tests.adapters.node.started import program, running, unique
 from tests.agent.running import agent
 from tests.bench import fleets
+from tests.bench.bus_relay import relayed
 from tests.bench.test_plain_nodes import add_desk
 from tests.live import product
 from tests.live.test_agent_request import kubelet
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.controlplane.waiting import wait_until
-from tests.support.desktop import Desktop
+from tests.support.desktop import SLEEP_LOCK, Desktop
 from tests.support.nodeagent.systemd_host import SystemdHost
 
 NAME = "desk-7"
@@ -69,6 +70,7 @@ def test_absence_to_open_node(
             plane.kubectl("wait", "--for=jsonpath={.status.phase}=Active", "sm", NAME, "--timeout=300s")
             took[after].append(time.monotonic() - begun - wait)
             assert CLOSED_TAINT not in plane.kubectl("get", "node", NAME, "-o=jsonpath={.spec.taints}")
+            assert desktop.inhibitors() == [SLEEP_LOCK]
 
         def closes(turn: int) -> None:
             wait_until(lambda: admin.read().closed, seconds=120, what="the Node is closed", every=0.2)
@@ -78,7 +80,8 @@ def test_absence_to_open_node(
         with (
             closing(admin),
             fleets.controller(plane, tmp_path, "--no-leader-elect"),
-            agent(None, *options, inside=desktop.bus, program=(agent_file,), dry=False),
+            relayed(host.beside, host.root, tmp_path / "bus") as bus,
+            agent(None, *options, inside=bus, program=(agent_file,), dry=False),
         ):
             set_schedule(plane, active=True)
             wait_until(lambda: admin.read().heartbeat, seconds=120, what="the answer", every=0.2)
