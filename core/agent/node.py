@@ -1,7 +1,7 @@
 """What the agent reads from its Node, and the request that it writes there."""
 
 from collections.abc import Iterable, Mapping
-from datetime import UTC, datetime, timedelta
+from datetime import datetime, timedelta
 from typing import Any, Final
 
 import attrs
@@ -19,7 +19,6 @@ from fivespot.core.names import (
     CLOSED_TAINT,
     KEPT_UNTIL,
     LENT_SINCE,
-    NO_END,
     RECLAIM_HOLD,
     RECLAIM_REASON,
     RECLAIM_REQUESTED,
@@ -29,7 +28,6 @@ from fivespot.core.names import (
 
 _SAME_TIME: Final = timedelta(seconds=5)
 """The API server's time has whole seconds, and its answer takes time. A smaller difference may be none."""
-_NEVER: Final = datetime.max.replace(tzinfo=UTC)
 
 
 @attrs.frozen(kw_only=True)
@@ -124,8 +122,7 @@ def is_closed(taints: Iterable[tuple[str, str]], annotations: Mapping[str, str])
 
 def wanted_until(annotations: Mapping[str, str]) -> datetime | None:
     """Return until when the agent of a Node reports whether the owner is away; None if it is not asked."""
-    value = annotations.get(WANTED_UNTIL)
-    return _NEVER if value == NO_END else instant_or_none(value)
+    return instant_or_none(annotations.get(WANTED_UNTIL))
 
 
 def awake_until(labels: Mapping[str, str]) -> datetime | None:

@@ -27,7 +27,7 @@ class Policy(DeprecatedPolicyFields):
         unsteady_window: if a provider changes its answer for the third time within this time, no machine
             joins until it has been the same for as long.
         agent_silent_after: how long the heartbeat of a node agent is valid; None for no limit.
-        label_hours: whether Nodes get the labels that change each hour. A simulation saves these steps.
+        label_hours: whether the marks of Nodes change each hour. A simulation saves these steps.
         scan_wait: how long the Node of `spec.node` stays closed until its agent has scanned the host.
         force_finalizer_on_timeout: whether to remove the finalizer if a removal cannot finish.
     """

@@ -26,7 +26,7 @@ from tests.agent.test_closed_node import close, lend, scan, until
 from tests.agent.test_owner_commands import ask
 from tests.support.faultyapi.faults import Answer
 
-ASKED = {names.AWAY_FOR: "10s", names.WANTED_UNTIL: names.NO_END}
+ASKED = {names.AWAY_FOR: "10s", names.WANTED_UNTIL: "2999-01-01T00:00:00Z"}
 MORNING = (datetime.now(UTC) + timedelta(hours=13)).replace(microsecond=0)
 
 

@@ -269,7 +269,7 @@ def test_budget_of_a_desk(
     path = program(tmp_path, name)
     admin = NodeClient(name, functools.partial(find_access, str(control_plane.admin_kubeconfig)))
     listed = f'match_commands = ["{name}"]\non_unlock = true\n'
-    asked = {names.AGENT_CONFIG: listed, names.AWAY_FOR: "10m", names.WANTED_UNTIL: names.NO_END}
+    asked = {names.AGENT_CONFIG: listed, names.AWAY_FOR: "10m", names.WANTED_UNTIL: "2999-01-01T00:00:00Z"}
     closed = {"taints": [{"key": names.CLOSED_TAINT, "effect": "NoSchedule"}]}
     options = ("--kubeconfig", kubelet(control_plane, name), "--node-name", name)
     options += ("--list-copy", tmp_path / "list.toml")

@@ -10,7 +10,7 @@ from fivespot.core import names
 from fivespot.core.agent.duties import KEEP_AWAKE, UNLOCK
 from fivespot.core.agent.heartbeat import heartbeat, list_digest, marked
 from fivespot.core.agent.keeping import KEEP_REASON
-from fivespot.core.agent.node import awake_until
+from fivespot.core.agent.node import awake_until, wanted_until
 from fivespot.core.agent.node_list import listed_in
 from fivespot.core.agent.presence import answer
 from fivespot.core.decision.reading import read_machine
@@ -115,6 +115,22 @@ def test_desktop_that_never_locks_gets_a_warning() -> None:
             assert here.condition("AgentReady")["reason"] == reason
 
     run(story, onUnlock=True)
+
+
+@plain_only
+@pytest.mark.quick(0)
+def test_question_without_an_end_expires_unless_it_is_renewed() -> None:
+    async def story(here: Lab, desk: PlainNode) -> None:
+        def is_asked() -> bool:
+            return here.clock.now() < wanted_until(marks(desk.body))
+
+        await here.rest(7300)
+        assert is_asked()
+        here.edit(annotations={names.PAUSED: ""})
+        await here.rest(7300)
+        assert not is_asked()
+
+    run(story)
 
 
 @plain_only

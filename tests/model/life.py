@@ -12,10 +12,12 @@ from typing import Any, Final
 
 import attrs
 
+from fivespot.core.agent.node import wanted_until
 from fivespot.core.api.machine_status import ScheduledMachineStatus
 from fivespot.core.decision.actions import Part
 from fivespot.core.decision.cluster_api.manifest import drift
 from fivespot.core.decision.knowledge import Absent, Present, value_of
+from fivespot.core.decision.node.lease import renewal_of
 from fivespot.core.decision.observation import (
     CapiMachineView,
     DependentView,
@@ -38,6 +40,7 @@ from fivespot.core.names import (
     KEPT_UNTIL,
     LEAVING_TAINT,
     LENT_SINCE,
+    OVERRIDE,
     PAUSED,
     SKIP_REMEDIATION,
 )
@@ -421,6 +424,13 @@ class Life:
         obs = ports.seen.obs
         unheard = not self.silent and not obs.heartbeat.renewed and value_of(obs.node) is not None
         return unheard and self.renew_heartbeat(obs.node.value.name)
+
+    @property
+    def only_renews_question(self) -> bool:
+        """Whether the next requeue moves the end of a question that has no announced one. That never ends."""
+        until = self.fake.node and wanted_until(self.fake.node.annotations)
+        announced = self.ends_at or " until " in self.fake.machine.metadata.annotations.get(OVERRIDE, "")
+        return bool(until) and not announced and self.wake == renewal_of(until)
 
     def renew_heartbeat(self, name: str) -> bool:
         """Return whether this Node has an agent."""

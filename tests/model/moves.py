@@ -503,7 +503,7 @@ def lags(part: act.Part) -> Move:
 
 def time_passes(life: Life) -> bool:
     """Advance the clock to the instant at which the last decision asked to be requeued."""
-    if life.wake is None or life.wake <= life.now:
+    if life.wake is None or life.wake <= life.now or life.only_renews_question:
         return False
     life.wait_until(life.wake)
     return True

@@ -125,7 +125,7 @@ def stays_awake(desk: Desk) -> None:
 
 def only_the_user_at_the_screen_asks(desk: Desk) -> None:
     desktop, kept = desk.desktop, lambda: desk.scene.annotations().get(names.KEPT_UNTIL)
-    desk.close(annotations={names.AWAY_FOR: "10m", names.WANTED_UNTIL: names.NO_END})
+    desk.close(annotations={names.AWAY_FOR: "10m", names.WANTED_UNTIL: "2999-01-01T00:00:00Z"})
     greeter = desktop.log_in(role="greeter", user="bin", seat="seat0")
     owner = desktop.log_in(seat="seat0")
     desktop.log_in("tty", user="sys")

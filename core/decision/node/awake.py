@@ -3,18 +3,15 @@
 The controller moves that end while the host is lent. So the lock ends by itself if no controller runs.
 """
 
-from datetime import datetime, timedelta
-from typing import Final
+from datetime import datetime
 
 from fivespot.core.agent.node import awake_until
 from fivespot.core.api.machine_status import Manner
 from fivespot.core.decision.actions import SetLabels
 from fivespot.core.decision.context import ReconcileContext
-from fivespot.core.instant import later, seconds
+from fivespot.core.decision.node.lease import lease_end, renewal_of
+from fivespot.core.instant import seconds
 from fivespot.core.names import AWAKE_UNTIL
-
-_AHEAD: Final = timedelta(hours=2)
-_RENEWED_BEFORE: Final = timedelta(hours=1)
 
 
 def awake_upkeep(context: ReconcileContext) -> tuple[tuple[SetLabels, ...], datetime | None]:
@@ -26,10 +23,10 @@ def awake_upkeep(context: ReconcileContext) -> tuple[tuple[SetLabels, ...], date
         return (), None  # the owner waits for the other requests
     value: str | None = None
     if spec.reclaim is not None and spec.reclaim.keep_awake and context.policy.label_hours:
-        until = awake_until(node.labels)
-        if until is not None and later(now, _RENEWED_BEFORE) < until <= later(now, _AHEAD):
-            return (), later(until, -_RENEWED_BEFORE)
-        value = str(seconds(later(now, _AHEAD)))
+        present = awake_until(node.labels)
+        if (until := lease_end(present, now)) == present:
+            return (), renewal_of(until)
+        value = str(seconds(until))
     elif AWAKE_UNTIL not in node.labels:
         return (), None
     return (SetLabels(node=node.name, uid=node.uid, labels={AWAKE_UNTIL: value}),), None

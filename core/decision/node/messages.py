@@ -67,7 +67,7 @@ def agent_starting(node: str, spec: ScheduledMachineSpec) -> str:
 
 def agent_not_seen(node: str, spec: ScheduledMachineSpec) -> str:
     return (
-        f"no node agent has reported from Node {node}, so {_triggers(spec)} may not give the host back: "
+        f"no node agent has reported from Node {node}, so {_without_agent(spec)}: "
         "it is not installed, does not reach its Node, or is too old to report; on the host, run: "
         f"sudo {PROGRAM} check, or install it as in docs/agent.md; {_pods_of(spec)}"
     )
@@ -75,8 +75,8 @@ def agent_not_seen(node: str, spec: ScheduledMachineSpec) -> str:
 
 def agent_silent(node: str, spec: ScheduledMachineSpec) -> str:
     return (
-        f"the node agent on Node {node} has stopped reporting, so {_triggers(spec)} may not give the "
-        f"host back; on the host, run: systemctl status 5spot-reclaim-agent; {_pods_of(spec)}"
+        f"the node agent on Node {node} has stopped reporting, so {_without_agent(spec)}; "
+        f"on the host, run: systemctl status 5spot-reclaim-agent; {_pods_of(spec)}"
     )
 
 
@@ -113,8 +113,11 @@ def _asked(spec: ScheduledMachineSpec, programs: str, triggers: Sequence[str]) -
     return " and ".join((programs, *triggers) if spec.kill_if_commands else triggers)
 
 
-def _triggers(spec: ScheduledMachineSpec) -> str:
-    return _asked(spec, "the owner's programs", events_of(spec.triggers))
+def _without_agent(spec: ScheduledMachineSpec) -> str:
+    """Return what follows from an agent that does not report."""
+    triggers = _asked(spec, "the owner's programs", events_of(spec.triggers))
+    waits = spec.reclaim is not None and spec.reclaim.away_for is not None
+    return f"{'the Node does not open, and ' * waits}{triggers} may not give the host back"
 
 
 def _pods_of(spec: ScheduledMachineSpec) -> str:

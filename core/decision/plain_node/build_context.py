@@ -10,7 +10,8 @@ from fivespot.core.decision.observation import MachineView, Nodes, NodeView, Obs
 from fivespot.core.decision.plain_node.closing import has_begun
 from fivespot.core.decision.plain_node.consent import refusal
 from fivespot.core.decision.plain_node.context import PlainContext
-from fivespot.core.decision.plain_node.owner import owner_of, unless_expired
+from fivespot.core.decision.plain_node.owner import owner_of
+from fivespot.core.decision.plain_node.question import unless_expired
 from fivespot.core.decision.plain_node.steps import has_taint, is_closed, lent_since
 from fivespot.core.decision.policy import Policy
 from fivespot.core.decision.reclaim import request as reclaims

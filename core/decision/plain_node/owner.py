@@ -1,4 +1,4 @@
-"""Whether the owner needs the host of a plain Node, and when the controller asks its agent (ADR/0065).
+"""Whether the owner needs the host of a plain Node, by its marks and its agent's answer (ADR/0065).
 
 With `spec.reclaim.awayFor`, a Node opens after two answers. The first one begins the loan. The second one
 comes after that, so it is no leftover of an agent that has stopped.
@@ -7,26 +7,21 @@ comes after that, so it is no leftover of an agent that has stopped.
 from datetime import datetime, timedelta
 from typing import Final
 
-import attrs
-
 from fivespot.core import names
-from fivespot.core.agent.duties import AWAY_FOR
+from fivespot.core.agent.node import wanted_until
 from fivespot.core.agent.presence import AWAY, LOCK_UNREPORTED
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.api.duration import Duration
 from fivespot.core.api.machine_status import Decider
-from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Unknown
 from fivespot.core.decision.node.agent_duties import is_asked, is_confirmed
+from fivespot.core.decision.node.lease import renewal_of
 from fivespot.core.decision.observation import MachineView, NodeView, Observation
 from fivespot.core.decision.plain_node import messages
 from fivespot.core.decision.policy import Policy
-from fivespot.core.decision.reclaim.owner_hold import ends_by_absence
 from fivespot.core.decision.want.owner import SILENT, Owner
-from fivespot.core.decision.want.target import Facts, offer_of
-from fivespot.core.decision.want.verdict import OVERDUE, Verdict, announced_end, is_punctual
-from fivespot.core.instant import format_instant, instant_or_none, later
+from fivespot.core.instant import instant_or_none, later
 
 _ANSWER_COUNTS: Final = timedelta(minutes=3)
 """For how long after the beginning of a loan the second answer opens the Node."""
@@ -51,7 +46,9 @@ def owner_of(
         return Owner(is_read=True)
     answer = _answer(machine, node, now)
     away = AWAY in answer
-    check_at = instant_or_none(node.annotations.get(names.WANTED_UNTIL))
+    check_at = wanted_until(node.annotations)
+    if check_at is not None and policy.label_hours and now < renewal_of(check_at):
+        check_at = renewal_of(check_at)
     if since is None:
         # The gate reports a Node that is not Ready, and a pause. No agent can be asked then.
         askable = node.ready and (is_asked(node, now) or names.PAUSED not in machine.metadata.annotations)
@@ -67,53 +64,6 @@ def owner_of(
     if not waits:
         return Owner(is_read=True, is_away=away and since is None, check_at=check_at)
     return Owner(reasons.WAITING_FOR_OWNER, _waiting(node, away_for, answer), is_read=True, check_at=check_at)
-
-
-def unless_expired(facts: Facts, verdict: Verdict) -> Facts:
-    """Return the facts of a closed Node. If its provider has died, the gate reports that, and no owner."""
-    if facts.owner.reason != reasons.WAITING_FOR_OWNER or _end_of_offer(facts, verdict) is not None:
-        return facts
-    return attrs.evolve(facts, owner=facts.owner._replace(reason="", message=""))
-
-
-def marks_for(context: ReconcileContext, node: NodeView, *, ends_loan: bool) -> dict[str, str | None]:
-    """Return the annotations about the owner that the Node should have. None removes one."""
-    away_for = context.machine.intent.away_for
-    marks = {names.AWAY_FOR: away_for.text if away_for else None, names.WANTED_UNTIL: _question(context)}
-    if context.facts.owner.until is None:
-        marks[names.KEPT_UNTIL] = None
-    if marks[names.WANTED_UNTIL] is None:
-        answered = AWAY_FOR.confirmed_by(node.annotations.get(names.AGENT_HEARTBEAT, ""))
-        same = not answered and names.WANTED_UNTIL not in node.annotations
-    else:
-        same = is_asked(node, context.now) and marks[names.AWAY_FOR] == node.annotations.get(names.AWAY_FOR)
-    if (ends_loan and away_for) or (not same and (ends_loan or not context.keeps_host)):
-        # An answer counts only for its own question, and does not stay on the Node after it.
-        marks[names.AGENT_HEARTBEAT] = None
-    return marks
-
-
-def _question(context: ReconcileContext) -> str | None:
-    """Return until when the agent has to answer; None unless only its answer can keep the Node closed."""
-    intent, facts, record = context.machine.intent, context.facts, context.status.reclaim
-    if intent.away_for is None or facts.owner.until is not None or not offer_of(facts).up:
-        return None
-    reason = record.reason if record is not None and context.target.decider is Decider.RECLAIM else None
-    if reason is not None and not ends_by_absence(intent, reason):
-        return None
-    return _end_of_offer(facts, context.verdict)
-
-
-def _end_of_offer(facts: Facts, verdict: Verdict) -> str | None:
-    """Return an end that silences the agent also if no controller runs then; None if it has passed."""
-    machine, offer = facts.obs.machine, offer_of(facts)
-    end = offer.until if offer.decider is Decider.OVERRIDE else announced_end(verdict, machine.status)
-    if end is None:
-        return names.NO_END
-    if facts.now >= (until := later(end, OVERDUE).replace(microsecond=0)):
-        # The gate lends nothing on an expired answer, unless its provider may only estimate.
-        return None if is_punctual(machine.intent.schedule) else names.NO_END
-    return format_instant(until)
 
 
 def _kept_until(node: NodeView, now: datetime) -> datetime | None:

@@ -12,7 +12,7 @@ from fivespot.core.decision.node.labels import NOT_LENT
 from fivespot.core.decision.node.taints import applied_taints, plan_taints
 from fivespot.core.decision.observation import FoundTaint, NodeView
 from fivespot.core.decision.plain_node.context import PlainContext
-from fivespot.core.decision.plain_node.owner import marks_for
+from fivespot.core.decision.plain_node.question import marks_for
 from fivespot.core.decision.reclaim.hold_copy import copy_for_host
 from fivespot.core.decision.records import reclaim_record
 from fivespot.core.instant import format_instant, parse_instant

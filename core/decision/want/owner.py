@@ -12,7 +12,7 @@ class Owner(NamedTuple):
         until: the end of `5spot-agent request --until`; None without such a request.
         is_read: whether the Node was read, so that it would show such a request.
         is_away: whether the agent has confirmed an absence of `spec.reclaim.awayFor` since the last loan.
-        check_at: when the question or its answer expires.
+        check_at: when the question may need its renewal, or when it or its answer expires.
     """
 
     reason: str = ""

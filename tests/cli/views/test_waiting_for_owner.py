@@ -57,7 +57,7 @@ def settled(
     fake, spec = place.fake, place.fake.machine.spec
     world.providers.state(place.provider, NOW)
     beat = "" if words is None else confirmation(agent_file(spec), *words, owner_first=False)
-    for now in [NOW - timedelta(hours=5)] * 8 + [NOW] * 2:
+    for now in [NOW - timedelta(hours=hours) for hours in (*[5] * 8, 4, 3, 2, 1, 0, 0)]:
         annotations = {**fake.node.annotations, **marks, names.AGENT_HEARTBEAT: beat}
         fake.node = attrs.evolve(fake.node, annotations={k: v for k, v in annotations.items() if v})
         seen = fake.observe(world.seen_by(key))
