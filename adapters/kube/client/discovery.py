@@ -41,8 +41,12 @@ class Resolver:
         # At the start, many machines need the same kind at once. With a lock, only one asks the server.
         self._asking: dict[_Wanted, asyncio.Lock] = {}
 
-    async def resolve(self, group: str, kind: str, version: str | None = None) -> Resource:
+    async def resolve(
+        self, group: str, kind: str, version: str | None = None, *, urgent: bool = False
+    ) -> Resource:
         """Return the resource of `kind`, in `version` if that is served, else in the group's preferred one.
+
+        An `urgent` call looks up a missing kind again at once: during an outage, proxies answer 404.
 
         Raises:
             KindNotServed: no version of the group has the kind.
@@ -51,7 +55,7 @@ class Resolver:
         wanted = (group, kind, version)
         async with self._asking.setdefault(wanted, asyncio.Lock()):
             entry = self._known.get(wanted)
-            if entry is None or self._monotonic() >= entry.until:
+            if entry is None or self._monotonic() >= entry.until or (urgent and entry.resource is None):
                 entry = self._remember(wanted, await self._look(group, kind, version))
         if entry.resource is None:
             raise KindNotServed(group, kind)
@@ -59,11 +63,7 @@ class Resolver:
 
     def forget(self, resource: Resource) -> None:
         """Remove a kind from the cache, in all versions, because the server has answered 404 for its path."""
-        self.forget_kind(resource.group, resource.kind)
-
-    def forget_kind(self, group: str, kind: str) -> None:
-        """Let the next `resolve` of a kind ask the server, even if the kind was missing a moment ago."""
-        for wanted in [key for key in self._known if key[:2] == (group, kind)]:
+        for wanted in [key for key in self._known if key[:2] == (resource.group, resource.kind)]:
             del self._known[wanted]
 
     def _remember(self, wanted: _Wanted, resource: Resource | None) -> _Found:

@@ -133,7 +133,7 @@ class Transport:
     _heard: Callable[[], None] = lambda: None
     _turn: Callable[[], Awaitable[None]] = no_wait
     _fence: Fence = unfenced
-    _urgent: bool = False
+    urgent: bool = False
 
     async def read(self, asked: ApiRequest, path: str, params: Params | None = None) -> bytes:
         """Return a GET's answer. Retry a few times in seconds if the server is unavailable or throttles.
@@ -148,7 +148,7 @@ class Transport:
             try:
                 return await self.once(asked, "GET", path, params=params)
             except ApiError as error:
-                delay = before_retry(error, tries, now() - begun, JITTER, urgent=self._urgent)
+                delay = before_retry(error, tries, now() - begun, JITTER, urgent=self.urgent)
                 if delay is None:
                     raise
             await asyncio.sleep(delay)
@@ -255,7 +255,7 @@ class Transport:
         send: Callable[[], AbstractAsyncContextManager[aiohttp.ClientResponse]],
     ) -> aiohttp.ClientResponse:
         """Return the response as soon as its headers have arrived. `stack` closes it."""
-        if not self._urgent or asked.verb == "create":
+        if not self.urgent or asked.verb == "create":
             return await stack.enter_async_context(send())
 
         async def attempt() -> aiohttp.ClientResponse:

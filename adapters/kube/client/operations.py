@@ -158,7 +158,7 @@ class Operations:
             KindNotServed: no version of the group has the kind.
             ApiError: the request failed. The kind may or may not exist.
         """
-        return await self.resolver.resolve(group, kind, version)
+        return await self.resolver.resolve(group, kind, version, urgent=self._transport.urgent)
 
     async def version(self) -> Object:
         """Return the server's version information: `gitVersion` and more."""

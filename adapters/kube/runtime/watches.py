@@ -315,9 +315,10 @@ class Watches:
 
     async def _resolve(self, stream: WatchSpec[Any], running: _Running) -> Resource:
         fault: FivespotError
+        client = self._gateway.operations(urgent=stream.urgent)
         while True:
             try:
-                resource = await self._gateway.resolve(stream.group, stream.kind, stream.version)
+                resource = await client.resolve(stream.group, stream.kind, stream.version)
             except KindNotServed as error:
                 wait, served, fault = _LOOK_AGAIN, False, error
             except ApiError as error:
@@ -340,8 +341,6 @@ class Watches:
     async def _pause(self, stream: WatchSpec[Any], seconds: float) -> None:
         """Wait to resolve a kind again. An urgent stream hardly waits: in an outage, proxies say 404."""
         await self._clock.sleep_until(self._clock.monotonic() + (URGENT.most if stream.urgent else seconds))
-        if stream.urgent:
-            self._gateway.resolver.forget_kind(stream.group, stream.kind)
 
     def _report(self, stream: WatchSpec[Any], running: _Running) -> None:
         self._on_state(stream, frozenset(running.users))

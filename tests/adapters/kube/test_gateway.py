@@ -480,6 +480,9 @@ def test_kind_is_looked_up_again_after_not_found() -> None:
             with pytest.raises(KindNotServed):
                 await gateway.resolve("g.example.com", "Odd", "v1")
             assert len(server.requests) == asked
+            # The 404 may have come from a proxy, and a reclaim must not wait for the cache to expire.
+            served = True
+            assert await gateway.operations(urgent=True).resolve("g.example.com", "Odd", "v1") == found[0]
 
     run(scenario())
 
