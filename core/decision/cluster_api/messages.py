@@ -60,6 +60,10 @@ def replacing_machine(machine: str, fields: Sequence[str]) -> str:
     return f"replacing Machine {machine}: {_spec(fields)} changed before its host joined"
 
 
+def replacing_incomplete(machine: str, role: str) -> str:
+    return f"replacing Machine {machine}: its {role} object was deleted before its host joined"
+
+
 def replacing_displaced(machine: str, user: str) -> str:
     return f"deleting Machine {machine} without a reset: its host belongs to RemoteMachine {user}"
 

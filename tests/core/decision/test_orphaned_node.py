@@ -21,6 +21,7 @@ from tests.model.observations import (
     UNREADABLE,
     actions,
     at_rest,
+    bootstrap,
     capi,
     cluster,
     cordoned,
@@ -192,6 +193,7 @@ def test_unreachable_child_does_not_prevent_creation() -> None:
         obs = at_rest(before)
         assert "Create machine" in kinds(look(obs))
         young = young_capi(created_at=None)
+        obs = attrs.evolve(obs, bootstrap=bootstrap(), infrastructure=infrastructure())
         made = look(attrs.evolve(obs, capi_machine=young, node=UNREACHABLE))
         assert (made.status.phase, reason(made)) == ("Pending", "ChildClusterUnreachable")
         assert made.status.last_node == _LAST

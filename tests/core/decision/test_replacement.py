@@ -6,10 +6,11 @@ import attrs
 import pytest
 
 from fivespot.core.api.machine_status import LastNode, Provisioning
-from fivespot.core.decision.knowledge import Present
+from fivespot.core.decision.actions import Part
+from fivespot.core.decision.knowledge import Present, Unknown
 from fivespot.core.decision.observation import BlockedEviction
 from fivespot.core.decision.status.judge import judge
-from fivespot.core.names import FIELD_MANAGER, SKIP_REMEDIATION
+from fivespot.core.names import FIELD_MANAGER, PAUSED, SKIP_REMEDIATION
 from tests.model.observations import (
     CACHED,
     GONE,
@@ -54,6 +55,31 @@ def test_replacement_evicts_until_the_drain_times_out(replaced):
     assert (kinds(look(obs))[-1], look(obs).wake_at) == ("EvictPod", NOW + FIVE)
     assert kinds(look(obs, NOW + FIVE))[-2:] == ["Delete machine", "DeletePod"]
     assert "Delete machine" not in kinds(look(replaced(onDrainTimeout="Hold"), NOW + HOUR))
+
+
+def _joining():
+    return at_rest(standing(capi_machine=young_capi(created_at=NOW), node=GONE))
+
+
+@pytest.mark.parametrize("part", [Part.BOOTSTRAP, Part.INFRASTRUCTURE])
+def test_machine_that_cannot_join_without_a_part_is_replaced(part):
+    assert look(attrs.evolve(_joining(), **{part.value: CACHED})).confirm == (part,)
+    made = look(at_rest(attrs.evolve(_joining(), **{part.value: GONE})))
+    assert kinds(made) == ["Delete machine"]
+    assert f"its {part.value} object was deleted" in made.status.message
+
+
+def test_missing_part_spares_what_may_still_work(subtests):
+    lacking = attrs.evolve(_joining(), bootstrap=GONE)
+    spared = {
+        "joined": up(bootstrap=GONE, infrastructure=GONE),
+        "paused": attrs.evolve(lacking, capi_machine=young_capi(created_at=NOW, annotations={PAUSED: ""})),
+        "unreadable": attrs.evolve(lacking, bootstrap=Unknown("Unavailable")),
+        "invalid spec": attrs.evolve(lacking, machine=attrs.evolve(lacking.machine, spec=None)),
+    }
+    for name, obs in spared.items():
+        with subtests.test(name):
+            assert at_rest(obs).machine.status.provisioning == obs.machine.status.provisioning
 
 
 def test_recovery_ends_the_drain():

@@ -87,6 +87,7 @@ def _node_not_found(context: CapiContext, capi: CapiMachineView, state: Presence
 _WITH_MACHINE: Final = (
     replacement.replace_displaced,
     replacement.replace_outdated,
+    replacement.replace_incomplete,
     replacement.replace_unhealthy,
     _active,
     replacement.replace_failed,

@@ -1,4 +1,4 @@
-"""Replace a wanted Machine: its host is another's, its spec was corrected, a health check asks, or it fails.
+"""Replace a wanted Machine: its host is another's, or it is outdated, incomplete, unhealthy or failing.
 
 A Node is drained as in the morning: even that of a failed installation may have work.
 """
@@ -19,7 +19,7 @@ from fivespot.core.decision.knowledge import Absent, Present, Unknown, gone, val
 from fivespot.core.decision.messages import RUN_DOCTOR
 from fivespot.core.decision.observation import CapiMachineView
 from fivespot.core.decision.phase import Presence
-from fivespot.core.decision.plan import Plan, required
+from fivespot.core.decision.plan import Plan, ask, required
 from fivespot.core.instant import later
 from fivespot.core.names import FIELD_MANAGER, SKIP_REMEDIATION
 
@@ -41,6 +41,22 @@ def replace_outdated(context: CapiContext, capi: CapiMachineView) -> Plan | None
     if not fields or _may_have_joined(context, capi) or context.paused_by is not None:
         return None
     text = messages.replacing_machine(capi.metadata.name, fields)
+    return _replace(context, capi, _keep(context, capi, reasons.PROVISIONING, text), at_once=True)
+
+
+def replace_incomplete(context: CapiContext, capi: CapiMachineView) -> Plan | None:
+    """Replace a Machine that lacks its bootstrap or infrastructure object, unless its host has joined.
+
+    Cluster API would wait for the object for ever. A create skips an object that a stale cache still has.
+    """
+    missing = {part: seen for part, seen in context.parts if isinstance(seen, Absent)}
+    if not missing or _may_have_joined(context, capi) or context.paused_by is not None:
+        return None
+    if context.foreign or context.machine.spec is None:
+        return None  # no new Machine could be created
+    if (deleted := next((part for part, seen in missing.items() if seen.live), None)) is None:
+        return ask(*missing)
+    text = messages.replacing_incomplete(capi.metadata.name, Role[deleted.name].value)
     return _replace(context, capi, _keep(context, capi, reasons.PROVISIONING, text), at_once=True)
 
 
