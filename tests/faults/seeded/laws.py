@@ -65,7 +65,7 @@ class Laws:
 
     def _check_urgent(self, desk: Desk, *, due: bool) -> None:
         name, calm = desk.name, not self._lasts(_of_server)
-        due = due and (desk.fate != RECLAIMED or desk.held or self._requested(desk))
+        due = due and (desk.fate != RECLAIMED or desk.held or self._office.is_requested(desk))
         works = due and self._works(name) and not self._is_being_reset(name)
         self._limit(f"law 1: work goes on on {name}", _ANYWAY, wrong=works and not self._excused(desk))
         self._limit(f"law 2: work goes on on {name}", _PROMPTLY, wrong=works and calm)
@@ -152,11 +152,6 @@ class Laws:
         )
         of_its_cluster = _of_own_nodes if desk.plain and desk.plain.own else _of_child
         return self._lasts(of_its_cluster) or (unseen and self._lasts(_blinds))
-
-    def _requested(self, desk: Desk) -> bool:
-        if node := desk.plain:
-            return node.is_requested and node.is_lent
-        return RECLAIM_REQUESTED in annotations_of(self._here.node(desk.name))
 
     def _is_lent(self, name: str) -> bool:
         node = self._office.desks[name].plain

@@ -244,6 +244,12 @@ class Office:
                 found = annotations_of(here.machine(desk.name))
                 here.edit(desk.name, annotations={**found, RECLAIM_RELEASE: observed})
 
+    def is_requested(self, desk: Desk) -> bool:
+        """Whether the Node of a desk is lent, and has its owner's request."""
+        if node := desk.plain:
+            return node.is_requested and node.is_lent
+        return RECLAIM_REQUESTED in annotations_of(self.here.node(desk.name))
+
     def _with_fate(self, fate: str) -> list[Desk]:
         return [desk for desk in self.desks.values() if desk.fate == fate]
 
@@ -307,9 +313,11 @@ class Office:
         self._after_loss()
 
     def _after_loss(self) -> None:
-        """No controller can keep a hold of which every copy is lost."""
+        """No controller can keep a hold whose copies are all lost. On a restored loan, a request counts."""
         for desk in self._with_fate(RECLAIMED):
             desk.held = has_hold(self.here.machine(desk.name))
+            if desk.wanted_back is None and self.is_requested(desk):
+                desk.wanted_back = self.here.clock.monotonic()
 
     async def _lag(self, fault: Fault) -> None:
         self.here.child.stale = self._without_pods

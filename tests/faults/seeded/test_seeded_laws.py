@@ -36,8 +36,9 @@ _STAYS = 70.0
 """Seconds, more than the back-off after a random fault."""
 _RESTS = 660.0
 """Seconds, more than the longest wait before a fault is checked again."""
-_FOUND_DEFECTS = (20095, 20189, 21241, 22431)
-"""Mornings with a pause after a restore, a version given out twice, a lost status, and a silent watch."""
+_FOUND_DEFECTS = (20095, 20189, 21241, 22431, 23412, 23451)
+"""Mornings with a pause after a restore, a version given out twice, a lost status, a silent watch, a deleted
+bootstrap object in a stale cache, and a 404 of discovery."""
 
 
 def _seeds(usual: Iterable[int], *, one_in: int = 1) -> list[int]:
@@ -52,7 +53,9 @@ async def _settle(office: Office, laws: Laws) -> None:
     here = office.here
 
     def has_arrived(desk: Desk) -> bool:
-        reclaimed = "Disabled" if desk.held else "Active"
+        # While no replica leads, a request waits on its Node.
+        asked = desk.wanted_back is not None and office.is_requested(desk)
+        reclaimed = "Disabled" if desk.held or asked else "Active"
         phase = {RECLAIMED: reclaimed, KILLED: "Terminated", CLOSED: "Inactive"}[desk.fate]
         if here.phase(desk.name) != phase:
             return False
