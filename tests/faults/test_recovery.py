@@ -7,7 +7,7 @@ import pytest
 
 from tests.crashes.stories import ask_for_the_host, runs, up
 from tests.faults.seeded.replicas import Deployment
-from tests.support.faultyapi.faults import Answer, EndStream, RequestEffect, Silence
+from tests.support.faultyapi.faults import Answer, EndStream, MuteStream, RequestEffect, Silence
 from tests.support.faultyapi.server import DRY_RUN
 from tests.support.site.lab import Lab, lab, story_of_a_lab
 from tests.support.site.virtual_time import VirtualClock, run_virtually
@@ -149,3 +149,28 @@ async def test_second_replica_goes_on_from_each_state(here: Lab, state: str) -> 
             assert {"lentSince", "nodeRef", "shutdown"}.isdisjoint(here.status())
         if state in ("back", "lent", "held"):
             assert (here.node(), here.there("pods")) == before
+
+
+@pytest.mark.quick(0)
+def test_refused_status_of_a_stale_machine_is_a_conflict() -> None:
+    """After a restore of etcd, the cache is ahead of the server. The refusal says nothing about the CRD."""
+
+    async def story(clock: VirtualClock) -> None:
+        async with lab(clock) as here:
+            await here.live()
+            await up(here)
+            server, snapshot = here.management, here.management.snapshot()
+            here.edit(annotations={"example.com/lost": "by the restore"})
+            await here.rest(1)
+            server.faults.on_streams(MuteStream(asyncio.Event()), resource="scheduledmachines")
+            snapshot.revision = server.world.store.revision
+            server.restore(snapshot)
+            server.faults.add(Answer(422), times=None, subresource="status")
+            here.schedule(active=False)
+            await here.rest(5)
+            await here.end()
+            assert any(entry.code == 422 for entry in server.audit)
+            events = server.world.store.items("events.events.k8s.io")
+            assert "CRDOutdated" not in {event["reason"] for _, event in events}
+
+    run_virtually(story)

@@ -36,9 +36,9 @@ _STAYS = 70.0
 """Seconds, more than the back-off after a random fault."""
 _RESTS = 660.0
 """Seconds, more than the longest wait before a fault is checked again."""
-_FOUND_DEFECTS = (20095, 20189, 21241, 22431, 23412, 23451)
+_FOUND_DEFECTS = (20095, 20189, 21241, 22431, 23412, 23451, 24352)
 """Mornings with a pause after a restore, a version given out twice, a lost status, a silent watch, a deleted
-bootstrap object in a stale cache, and a 404 of discovery."""
+bootstrap object in a stale cache, a 404 of discovery, and a refused status after a restore."""
 
 
 def _seeds(usual: Iterable[int], *, one_in: int = 1) -> list[int]:

@@ -12,6 +12,7 @@ from fivespot.adapters.kube.client.resources import Resource
 from fivespot.adapters.kube.control.machine.triggers import Triggers
 from fivespot.adapters.kube.control.streams import MACHINES
 from fivespot.adapters.kube.runtime.recorder import EventRecorder
+from fivespot.adapters.kube.runtime.watch_state import version_of
 from fivespot.adapters.telemetry.metrics import Metrics
 from fivespot.core.api.codec import encode
 from fivespot.core.api.kinds import SCHEDULED_MACHINE
@@ -76,6 +77,10 @@ class KubeStatusWriter:
             try:
                 body = await gateway.get(resource, meta.namespace, meta.name)
             except NotFound:
+                return False
+            if version_of(body) != meta.resource_version:
+                # The refusal has hidden a conflict. What we remember would not fit the cached status.
+                self._triggers.watches.feed(MACHINES, body)
                 return False
             _LOG.warning("%s", error, extra={"machine": meta.key})
             memory.pruned = Pruned(fields=(), sent=decision.status, stored=read_status(body.get("status")))
