@@ -16,6 +16,7 @@ from random import Random
 import pytest
 
 from fivespot.adapters.apiserver.requests import RequestInfo
+from fivespot.adapters.kube.client.backoff import JITTER
 from fivespot.core.names import SYSTEM_NAMESPACE
 from tests.faults.seeded.random_faults import Weather, forecast
 from tests.faults.seeded.replicas import Deployment
@@ -160,6 +161,7 @@ class _Anybody(dict[str, str]):
 
 
 async def _lived(clock: VirtualClock, seed: int) -> None:
+    JITTER.seed(seed)
     async with _two_clusters(clock, seed) as day, aclosing(Deployment(day.here, 2)) as deployment:
         here = day.here
         _watch_the_leader(here)
@@ -183,14 +185,11 @@ async def _lived(clock: VirtualClock, seed: int) -> None:
 async def _rests(here: Lab) -> None:
     await here.rest(330)
     servers = (here.management, *here.children.values())
-    before = sum(_asked(server) for server in servers)
+    before = [len(server.audit) for server in servers]
     await here.rest(120)
-    assert sum(_asked(server) for server in servers) == before
-
-
-def _asked(server: FakeApi) -> int:
-    """Count all requests except watches and those for Leases."""
-    return sum(entry.asked.verb != "watch" and entry.asked.resource != "leases" for entry in server.audit)
+    later = (entry for server, count in zip(servers, before, strict=True) for entry in server.audit[count:])
+    needless = [entry for entry in later if entry.asked.verb != "watch" and entry.asked.resource != "leases"]
+    assert not needless, "\n".join(map(str, needless))
 
 
 def _look_back(day: Day) -> None:
