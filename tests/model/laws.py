@@ -397,7 +397,7 @@ def a_machine_is_deleted_only_for_a_reason(seen: Seen) -> str | None:
         not hold and bound is not None and seen.now - obs.clock_set_by >= bound,
         seen.killed or seen.reclaiming or seen.now_stored,
         capi is not None
-        and (bool(capi.failure or capi.unhealthy) or _is_outdated(seen, capi) or _has_no_host(seen))
+        and (bool(capi.failure or capi.unhealthy) or _cannot_join(seen, capi) or _has_no_host(seen))
         and stored is not None
         and stored.replacing == capi.metadata.uid,
         gone(obs.cluster) or (cluster is not None and cluster.deleting),
@@ -406,9 +406,11 @@ def a_machine_is_deleted_only_for_a_reason(seen: Seen) -> str | None:
     return None if any(reasons) else "without a reason"
 
 
-def _is_outdated(seen: Seen, capi: CapiMachineView) -> bool:
-    """Whether the spec was edited before the host of this Machine joined."""
-    return not capi.provider_id and bool(drift(seen.obs.machine.made_of, capi.metadata.annotations))
+def _cannot_join(seen: Seen, capi: CapiMachineView) -> bool:
+    """Whether the spec was edited, or an object was deleted, before the host of this Machine joined."""
+    obs = seen.obs
+    outdated = bool(drift(obs.machine.made_of, capi.metadata.annotations))
+    return not capi.provider_id and (outdated or gone(obs.bootstrap) or gone(obs.infrastructure))
 
 
 def _has_no_host(seen: Seen) -> bool:
