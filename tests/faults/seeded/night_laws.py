@@ -47,7 +47,7 @@ class NightLaws(Referee):
         super().__init__(night)
         self._here = night.here
         self._plain = PlainNodeLaws(night, self)
-        self._node_changes: defaultdict[str, list[float]] = defaultdict(list)
+        self._node_changes: defaultdict[tuple[str, object], list[float]] = defaultdict(list)
         self._joining: set[str] = set()
         self._due_since: dict[str, float] = {}
         self._failed_joins: defaultdict[str, list[float]] = defaultdict(list)
@@ -152,7 +152,8 @@ class NightLaws(Referee):
             self._note_causes()
 
     def _check_node(self, name: str, change: Revision) -> None:
-        times = self._node_changes[name]
+        # The waits between repeats are in memory, so each process begins without them.
+        times = self._node_changes[name, self._night.controller.metrics]
         times.append(self.now())
         if len(times) > _LOOP and self.now() - times[-_LOOP] < _LOOP_SECONDS:
             self.report(f"peace: Node {name} is written in a loop")
