@@ -268,8 +268,16 @@ class Office:
             server.restore(snapshot)
             self._repeat_changes(before, store)
             self._after_loss()
+            if server is self.here.management and not self.here.node(RECLAIMED):
+                self._delete_revived_machine()
 
         await self.weather.outage(server, fault.seconds / 4, restore)
+
+    def _delete_revived_machine(self) -> None:
+        """Do as docs/reclaim.md says if a restore has lost a whole reclaim, but the host has left."""
+        capi = self.here.get(CAPI, RECLAIMED) or {}
+        if capi.get("status", {}).get("nodeRef") and not self.desks[RECLAIMED].held:
+            self.here.others.delete(CAPI, (NAMESPACE, RECLAIMED))
 
     def _repeat_changes(self, before: Store, store: Store) -> None:
         """Let providers, kubelets, agents and owners write again what a restore has lost."""
