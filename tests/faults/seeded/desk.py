@@ -28,6 +28,7 @@ class Desk:
     Attributes:
         there_since: when the owner has come; None while the owner is away.
         left_at: when the owner has last left.
+        started_at: when the agent has last started, and begun to count again.
         runs, old: whether the agent runs, and whether it is too old for `awayFor`.
         vouched: `lent-since` of the Node at the agent's last heartbeat, if that said "away".
     """
@@ -35,7 +36,7 @@ class Desk:
     def __init__(self, node: PlainNode) -> None:
         self.node, self._clock = node, node.here.clock
         self.there_since: float | None = None
-        self.left_at = self._renew_at = self._clock.monotonic()
+        self.left_at = self.started_at = self._renew_at = self._clock.monotonic()
         self.runs, self.old = True, False
         self.vouched: str | None = None
         self._presence = Presence()
@@ -65,6 +66,7 @@ class Desk:
 
     def start_agent(self, *, old: bool = False) -> None:
         self.runs, self.old, self._presence, self._renew_at = True, old, Presence(), 0.0
+        self.started_at = self._clock.monotonic()
 
     # The agent
 

@@ -89,8 +89,8 @@ class OwnerLaws(Referee):
         self.limit("away: a pod runs beside the owner's program", SOON, wrong=works and node.config != "")
         due = wanted and not paused and is_steady(machine)
         if due and not there and (answers or away_for is None) and not desk.node.is_open:
-            limit = (away_for or 0) + SHUTDOWN + 2 * SOON
-            self.limit("return: the Node stays closed although its owner is away", limit, wrong=True)
+            limit, since = (away_for or 0) + SHUTDOWN + 2 * SOON, max(desk.left_at, desk.started_at)
+            self.limit(f"return: the Node stays closed in the absence since {since:.0f}", limit, wrong=True)
         if not due or away_for is None or not node.closed:
             return
         as_wanted, agent = (self._here.condition(name, self._name) for name in ("AsWanted", "AgentReady"))
