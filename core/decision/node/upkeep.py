@@ -63,7 +63,7 @@ def node_upkeep(context: ReconcileContext, *, stray: bool = False) -> NodeUpkeep
     return NodeUpkeep(
         actions=tuple(actions),
         taints=_taints_status(context, recorded, plan),
-        events=notice_events(context, notice, node, recorded),
+        events=notice_events(context, notice, node, recorded) if context.keeps_host else (),
         wakes=(*wakes, notice.taint_at) if notice is not None and notice.taint_at is not None else wakes,
     )
 
