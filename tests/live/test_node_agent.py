@@ -1,5 +1,6 @@
 """The DaemonSets of deploy/ with a newly built image, on a real kubelet whose host runs systemd."""
 
+import functools
 import json
 import urllib.request
 from collections.abc import Iterator
@@ -117,7 +118,9 @@ def test_service_of_the_host_lives_as_long_as_the_label(site: Site) -> None:
     assert site.host.agent_pid() == started, "a new list needs no restart"
     units = (UNIT_NAME, OWNER_FIRST_UNIT.name)
     for damage in (("systemctl", "stop", UNIT_NAME), (PROGRAM, "uninstall")):
-        site.host.run(*damage)
+        # The pod's last `install` may still run, and its start of the service cancels a stop.
+        done = functools.partial(site.host.run, "sh", "-c", '"$@" && echo done', "-", *damage, check=False)
+        wait_until(lambda done=done: done().endswith("done\n"), seconds=60, what=damage[1])
         # Any change of the ConfigMap spares the minute until the installer's next check.
         site.plane.kubectl(
             "annotate",
