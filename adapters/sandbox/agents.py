@@ -27,7 +27,7 @@ class Agents(Worker):
 
     Args:
         owners: of the plain Nodes at the start, by the name of the Node.
-        real_agents: the Nodes that have one. The stand-in would report that a person who is there is away.
+        real_agents: the Nodes with a real agent. The stand-in skips them: its answers would be false.
     """
 
     def __init__(

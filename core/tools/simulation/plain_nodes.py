@@ -65,7 +65,7 @@ def awaits_absence(machine: MachineView) -> bool:
 
 
 def owner_from_status(machine: MachineView, start: datetime) -> SimulatedOwner:
-    """Return the owner of a machine's Node. One who is there leaves at `start`, if the agent can tell."""
+    """Return the owner of a machine's Node. A present owner leaves at `start`, if the agent reports."""
     if not awaits_absence(machine):
         return ALWAYS_AWAY
     unseen = _reason(machine, reasons.AGENT_READY) in _NO_ANSWER

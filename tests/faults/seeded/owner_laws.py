@@ -116,7 +116,7 @@ class OwnerLaws(Referee):
         if name in night.plain:
             lent = night.plain[name].is_lent
         elif not (lent := night.has_joined(name)):
-            return  # the Node goes with its Machine
+            return  # the Node is deleted with its Machine
         if names.PAUSED in annotations_of(machine):
             return
         awake = lent and machine["spec"].get("reclaim", {}).get("keepAwake", False)

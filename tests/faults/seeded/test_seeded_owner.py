@@ -271,7 +271,7 @@ async def evening(clock: VirtualClock, seed: int) -> Evening:
 
 
 async def _stays_awake(it: Evening) -> None:
-    """The labels of both ways are renewed. That of the Machine goes with the field."""
+    """The labels of both ways are renewed. Removing the field removes the Machine's label."""
     it.edit_reclaim(keepAwake=True)
     if it.here.child.world.namespace(names.SYSTEM_NAMESPACE) is None:
         it.here.child.create("v1", "namespaces", {"metadata": {"name": names.SYSTEM_NAMESPACE}})

@@ -231,7 +231,7 @@ def a_lent_host_stays_awake(life: "Life") -> bool:
 
 
 def no_other_host_stays_awake(life: "Life") -> bool:
-    """The Node of a Machine goes with it."""
+    """The Node of a Machine is deleted with it, so its label may stay."""
     node, capi, shutdown = life.fake.node, life.fake.capi, life.view.status.shutdown
     if node is None or names.AWAKE_UNTIL not in node.labels:
         return False
