@@ -55,6 +55,11 @@ build/guest/vmlinuz:
 	cd $(@D) && apt-get download $$(apt-cache depends linux-image-cloud-amd64 | awk '/Depends/ { print $$2 }')
 	dpkg-deb --fsys-tarfile $(@D)/*.deb | tar --extract --to-stdout --wildcards './boot/vmlinuz-*' > $@
 
+build/guest/modules: build/guest/vmlinuz
+	mkdir -p $@
+	dpkg-deb --fsys-tarfile $(@D)/*.deb | tar --extract --touch --directory $@ --transform 's,.*/,,' \
+	  --wildcards '*/virtio/*.ko' '*/virtio_net.ko' '*failover.ko'
+
 # Installs conda packages in the folder of the target.
 define from-conda-forge
 @command -v micromamba >/dev/null || { echo "install micromamba: $(1) come from conda-forge" >&2; exit 1; }

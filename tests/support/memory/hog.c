@@ -1,8 +1,10 @@
 /* hog MIB FILE          fills that much memory as fast as it can, creates the file, and waits.
+ * hog map DATA FILE     maps DATA and reads it once, creates the file, and waits.
  * hog -- PROGRAM ...    runs a program without capabilities, as the unit does. */
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <unistd.h>
 
@@ -12,6 +14,15 @@ int main(int count, char **words) {
         for (int capability = 0; prctl(PR_CAPBSET_DROP, capability) == 0; capability++) {}
         execv(words[2], words + 2);
         return 1;
+    }
+    if (strcmp(words[1], "map") == 0) {
+        int data = open(words[2], O_RDONLY);
+        size_t length = lseek(data, 0, SEEK_END);
+        volatile char *mapped = mmap(0, length, PROT_READ, MAP_SHARED, data, 0);
+        if (count < 4 || mapped == MAP_FAILED) return 1;
+        for (size_t at = 0; at < length; at += 4096) (void)mapped[at];
+        close(creat(words[3], 0644));
+        pause();
     }
     size_t size = (size_t)atol(words[1]) << 20;
     volatile char *memory = malloc(size);

@@ -37,6 +37,7 @@ class Node(StoppedAtTheEnd):
         static_pods: manifests of static pods.
         taints: with which the kubelet registers, as `key:effect`.
         inside: a command prefix such as `nsenter ...`, with which all processes are started.
+        configuration: fields of the KubeletConfiguration that replace ours.
 
     Raises:
         ControlPlaneFailed: a program died or did not become ready. The message ends with the tail of its log.
@@ -52,9 +53,11 @@ class Node(StoppedAtTheEnd):
         static_pods: Sequence[Mapping[str, Any]] = (),
         taints: Sequence[str] = (),
         inside: Sequence[str] = (),
+        configuration: Mapping[str, Any] | None = None,
     ) -> None:
         self.name = name
         self._taints = taints
+        self._configuration = configuration or {}
         self._plane = plane
         self._programs = programs
         self.kubeconfig = plane.kubeconfig(f"system:node:{name}", ["system:nodes"])
@@ -103,6 +106,10 @@ class Node(StoppedAtTheEnd):
 
         self._await("kubelet", reported)
 
+    def start(self, name: str, command: Sequence[str]) -> None:
+        """Start a further process, with the mounts of the node. It ends with the node, as do its children."""
+        self._processes.start(name, command)
+
     def log(self, name: str) -> str:
         """Return the end of the log of kubelet or containerd."""
         return self._processes.log(name)
@@ -138,7 +145,7 @@ class Node(StoppedAtTheEnd):
             (folder / "static-pods" / f"{number}.json").write_text(json.dumps(pod))
         (port,) = free_ports(1)
         (folder / "kubelet.json").write_text(
-            settings.kubelet(folder, port=port, authority=self._plane.ca_file)
+            settings.kubelet(folder, port=port, authority=self._plane.ca_file, **self._configuration)
         )
         self._kubelet = [
             str(self._programs.kubernetes / "kubelet"),

@@ -78,8 +78,8 @@ def network(folder: Path) -> str:
     return json.dumps({"cniVersion": "1.0.0", "name": "test", "plugins": plugins})
 
 
-def kubelet(folder: Path, *, port: int, authority: Path) -> str:
-    """Return a KubeletConfiguration as JSON, which is valid YAML."""
+def kubelet(folder: Path, *, port: int, authority: Path, **changes: Any) -> str:
+    """Return a KubeletConfiguration as JSON, which is valid YAML. `changes` replace its fields."""
     settings: dict[str, Any] = {
         "apiVersion": "kubelet.config.k8s.io/v1beta1",
         "kind": "KubeletConfiguration",
@@ -115,4 +115,4 @@ def kubelet(folder: Path, *, port: int, authority: Path) -> str:
         # Update the Node often without real changes. In a cluster these updates are minutes apart.
         "nodeStatusUpdateFrequency": "5s",
     }
-    return json.dumps(settings)
+    return json.dumps(settings | changes)
