@@ -18,6 +18,7 @@ from fivespot.agent.connecting import first_connection
 from fivespot.core.agent.heartbeat import heartbeat_patch
 from fivespot.core.agent.keeping import keep_patch
 from fivespot.core.agent.node import NodeState, node_state, request_patch
+from fivespot.core.agent.own_pods import own_uids
 from fivespot.core.names import NODE_AGENT
 
 T = TypeVar("T")
@@ -139,6 +140,12 @@ class NodeClient(ApiClient):
         """Return the Node as it is now. Raise ApiError if that fails, NoAccess without credentials."""
         path = self._path()
         return self._node_request("get", path)
+
+    def own_pods(self) -> frozenset[str]:
+        """Return the uids of the Node's own pods, from the server's cache. It fails like `read`."""
+        selector = quote(f"spec.nodeName={self.current_name()}", safe="")
+        path = f"/api/v1/pods?resourceVersion=0&fieldSelector={selector}"
+        return self.request(ApiRequest("list", "pods"), path, lambda answer: own_uids(json.load(answer)))
 
     def request_reclaim(self, node: NodeState, reason: str, at: datetime) -> NodeState:
         """Write the request, and return the Node with it. Raise Conflict if the Node has changed."""

@@ -1,6 +1,7 @@
 """When the agent owes its Node a heartbeat, and what that says."""
 
 from collections.abc import Callable, Sequence
+from pathlib import Path
 from typing import Final, Protocol
 
 from fivespot.adapters.node.weights import in_force
@@ -25,10 +26,13 @@ class NodeDuty(Protocol):
 
 
 class Heartbeats:
-    """The last scan and the last heartbeat. `uptime` returns the seconds since the boot."""
+    """The last scan and the last heartbeat.
 
-    def __init__(self, duties: Sequence[NodeDuty], uptime: Callable[[], float]) -> None:
-        self._duties, self._uptime = duties, uptime
+    `uptime` returns the seconds since the boot, and `unit` is the folder of `owner-first`.
+    """
+
+    def __init__(self, duties: Sequence[NodeDuty], uptime: Callable[[], float], unit: Path) -> None:
+        self._duties, self._uptime, self._unit = duties, uptime, unit
         self._scan: tuple[str, float] | None = None
         """The digest of the list in the last scan, and the time of that scan."""
         self._last_words: tuple[str, ...] | None = ()
@@ -46,7 +50,8 @@ class Heartbeats:
 
     def scanned(self, digest: str | None) -> None:
         """Record a scan for the list with this digest. None: the last scan no longer counts."""
-        self._scan = None if digest is None else (marked(digest, owner_first=in_force()), self._uptime())
+        first = digest is not None and in_force(self._unit)
+        self._scan = None if digest is None else (marked(digest, owner_first=first), self._uptime())
 
     def has_news(self) -> bool:
         """Return whether a duty says something else than at the last call."""

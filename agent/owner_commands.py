@@ -5,6 +5,7 @@ import math
 import sys
 from datetime import UTC, datetime
 from pathlib import Path
+from typing import Final
 
 import click
 
@@ -17,10 +18,12 @@ from fivespot.core.agent.keeping import why_not_until
 from fivespot.core.agent.owner import LAST_RESORT
 from fivespot.core.errors import InvalidSpec
 
+SOCKET: Final = Path("/run/5spot/agent.sock")
+
 socket_option = setting(
     "--socket",
     type=click.Path(path_type=Path),
-    default="/run/5spot/agent.sock",
+    default=SOCKET,
     envvar="FIVESPOT_AGENT_SOCKET",
     metavar="FILE",
     help="Socket on which the running agent answers `status` and `request`.",

@@ -14,7 +14,9 @@ from fivespot.adapters.node.sysctls import Sysctls
 from fivespot.adapters.node.systemd import notify_ready
 from fivespot.adapters.node.weights import NO_LIMIT, STATE, Weights, in_force
 from fivespot.adapters.options import setting
+from fivespot.agent.owner_commands import SOCKET
 from fivespot.agent.status import Status
+from fivespot.core.agent.own_pods import OWN_PODS_NAME
 from fivespot.core.agent.weights import OWNER_GROUP, PODS_GROUPS, Party, Values
 from fivespot.core.errors import FivespotError
 
@@ -47,6 +49,13 @@ _STOP: Final = frozenset({signal.SIGTERM, signal.SIGINT, signal.SIGHUP})
     help="Folder in which the original values are kept.",
 )
 @setting(
+    "--own-pods",
+    type=click.Path(dir_okay=False, readable=False, path_type=Path),
+    default=SOCKET.with_name(OWN_PODS_NAME),
+    metavar="FILE",
+    help="File beside the agent's socket, in which it names the pods of DaemonSets.",
+)
+@setting(
     "--sysctl-root",
     type=click.Path(exists=True, file_okay=False, path_type=Path),
     default="/",
@@ -55,14 +64,20 @@ _STOP: Final = frozenset({signal.SIGTERM, signal.SIGINT, signal.SIGHUP})
 )
 @click.option("--restore", is_flag=True, help="Only restore the values that a killed run has left, and exit.")
 def command(
-    pods_cgroup: Sequence[str], owner_cgroup: str, state_dir: Path, sysctl_root: Path, *, restore: bool
+    pods_cgroup: Sequence[str],
+    owner_cgroup: str,
+    state_dir: Path,
+    own_pods: Path,
+    sysctl_root: Path,
+    *,
+    restore: bool,
 ) -> None:
     """Give the owner's processes precedence over pods.
 
-    The command keeps the weights of their control groups set, and limits the pods to the memory that the
-    rest of the host leaves. It restores both when it ends. When the kubelet has gone, it restores the
-    sysctls that the kubelet has changed. It pauses nothing, and needs no network. `install --owner-first`
-    runs it as a service.
+    The command keeps the weights of their control groups set, limits the pods to the memory that the
+    rest of the host leaves, and lowers the swappiness. It restores all three when it ends. When the kubelet
+    has gone, it restores the sysctls that the kubelet has changed. It pauses nothing, and needs no network.
+    `install --owner-first` runs it as a service.
     """
     pods = [group.strip("/") for group in pods_cgroup]
     groups = dict.fromkeys(pods, Party.PODS) | {owner_cgroup.strip("/"): Party.OWNER}
@@ -71,14 +86,17 @@ def command(
     signal.pthread_sigmask(signal.SIG_BLOCK, _STOP)
     try:
         state_dir.mkdir(exist_ok=True)
-        weights, limits = Weights(groups, state_dir), MemoryLimits(pods, state_dir)
+        weights, limits = Weights(groups, state_dir), MemoryLimits(pods, state_dir, own_pods)
         sysctls = Sysctls(state_dir, sysctl_root)
         notify_ready()
         due = 0.0
         while not restore:
             is_due = time.monotonic() >= due
             if is_due or limits.is_outdated():
+                said = limits.words
                 _hold("memory", limits.hold, status)
+                if limits.words != said:
+                    status.log("info", f"memory: {' '.join(limits.words) or 'enough for the pods'}")
             if is_due:
                 due = time.monotonic() + _INTERVAL
                 if _hold("weights", weights.hold, status):

@@ -13,6 +13,7 @@ from fivespot.adapters.kube.client.backoff import URGENT, Backoff
 from fivespot.adapters.kube.client.errors import ApiError, Conflict, NotFound
 from fivespot.adapters.node.host import host_identity
 from fivespot.adapters.node.waiting import WaitingFile
+from fivespot.adapters.node.weights import STATE
 from fivespot.agent.access import NoAccess, NotJoined
 from fivespot.agent.heartbeats import Heartbeats, NodeDuty
 from fivespot.agent.keeping import Keeper
@@ -52,6 +53,7 @@ class Reporter:
         listed: takes the list on the Node of this host after each read, and returns whether it is a new one.
         duties: see the Node after each read.
         keeper: has a waiting `request --until`.
+        unit: the folder of `owner-first`.
     """
 
     def __init__(
@@ -64,13 +66,14 @@ class Reporter:
         *,
         duties: Sequence[NodeDuty] = (),
         keeper: Keeper | None = None,
+        unit: Path = STATE,
     ) -> None:
         self._client = client
         self._host = host
         self._status = status
         self._uptime = uptime
         self._listed = listed
-        self._heartbeats = Heartbeats(duties, uptime)
+        self._heartbeats = Heartbeats(duties, uptime, unit)
         self.keeper = keeper or Keeper(None, status)
         self._loan_id: str | None = None
         self._node: NodeState | None = None

@@ -15,11 +15,13 @@ import click
 from fivespot.adapters.node.files import read_file, replace_file
 from fivespot.adapters.node.service import own_unit
 from fivespot.adapters.node.systemd import notify_ready
+from fivespot.adapters.node.weights import STATE
 from fivespot.adapters.options import setting
 from fivespot.agent.answers import Answers
 from fivespot.agent.cluster_config import configurations
 from fivespot.agent.keeping import Keeper
 from fivespot.agent.lists import FileList, NodeList
+from fivespot.agent.memory_duty import MemoryDuty
 from fivespot.agent.options import Options, shared_options, while_labelled
 from fivespot.agent.owner_commands import socket_option
 from fivespot.agent.presence import OwnerPresence
@@ -31,6 +33,7 @@ from fivespot.agent.status import Status
 from fivespot.agent.watcher import Watcher
 from fivespot.core.agent.keeping import WAITING_NAME
 from fivespot.core.agent.node_list import COPY_PATH, FLAG
+from fivespot.core.agent.own_pods import OWN_PODS_NAME
 from fivespot.core.agent.units import REMOVED, is_old_by_hand
 
 _HUNG: Final = 30
@@ -82,6 +85,13 @@ _HUNG: Final = 30
     help=f"File in which {FLAG} keeps the last list, for a start without a network. "
     "A waiting `request --until` is kept beside it.",
 )
+@setting(
+    "--owner-first-dir",
+    type=click.Path(file_okay=False, readable=False, path_type=Path),
+    default=STATE,
+    metavar="DIR",
+    help="The --state-dir of `owner-first`.",
+)
 @click.option(
     "--while-exists",
     type=click.Path(readable=False),
@@ -101,6 +111,7 @@ def command(
     log_format: str,
     from_cluster: bool,
     list_copy: Path,
+    owner_first_dir: Path,
     while_exists: str | None,
     while_labelled: bool,
     socket: Path,
@@ -125,10 +136,17 @@ def command(
     listed = source.take if isinstance(source, NodeList) else lambda _: False
     presence, sleep_lock, reporter = OwnerPresence(), SleepLock(status), None
     if not dry_run:
-        duties, keeper = (presence, sleep_lock), Keeper(list_copy.with_name(WAITING_NAME), status)
+        memory = MemoryDuty(options.client(), owner_first_dir, socket.with_name(OWN_PODS_NAME), status)
         reporter = Reporter(
-            options.client(), options.host(), status, listed=listed, duties=duties, keeper=keeper
+            options.client(),
+            options.host(),
+            status,
+            listed=listed,
+            duties=(presence, sleep_lock, memory),
+            keeper=Keeper(list_copy.with_name(WAITING_NAME), status),
+            unit=owner_first_dir,
         )
+        memory.on_news = reporter.ticked
     watcher = Watcher(
         source,
         options.procfs,

@@ -1,162 +1,182 @@
-"""Reads this host's memory, and writes the limit of the pods. `core.agent.memory` has the rules."""
+"""Follows this host's memory, and keeps the limits of the pods. `core.agent.memory` has the rules."""
 
-import contextlib
-import errno
-import os
-import signal
 import time
 from collections.abc import Iterable
 from pathlib import Path
 from typing import Final
 
+import attrs
+
+from fivespot.adapters.node.files import remove_file, replace_file
+from fivespot.adapters.node.memory_groups import MemoryGroups
 from fivespot.adapters.node.originals import Originals, kernel_text
-from fivespot.adapters.node.weights import NO_LIMIT, has_processes
+from fivespot.adapters.node.swappiness import Swappiness
+from fivespot.adapters.node.weights import NO_LIMIT, SHORTAGE
 from fivespot.core.agent import memory
-from fivespot.core.agent.memory import MIB, Room, Usage
+from fivespot.core.agent.heartbeat import memory_words
+from fivespot.core.agent.memory import Room, Usage
+from fivespot.core.agent.own_pods import OwnPods, own_pods_in
+from fivespot.core.agent.shortage import Shortage, give_way, is_tight
 from fivespot.core.agent.weights import Party, Setting, Values, parse_weight
 from fivespot.core.errors import FivespotError
 
-_PROBE: Final = 24 * MIB
-"""More than `limit_above` leaves free."""
-_TURN: Final = 0.06
-"""Seconds of processor time for the child that allocates `_PROBE`, and then for the pod that ends."""
+_ARCSTATS: Final = "spl/kstat/zfs/arcstats"
 
 
 class MemoryLimits:
-    """The memory limits of the groups that have all pods.
+    """The memory limits of the groups that have all pods, and of single pods.
 
     Args:
         groups: paths from the top of the hierarchy, such as `kubepods.slice`. They need not exist.
-        state: the folder for the original values.
+        state: the folder for the original values, and for what the agent reports.
+        own_pods: the file in which the agent names the Node's own pods.
         mount: where the control groups are mounted.
-        meminfo: the file with the host's memory.
+        proc: where the proc file system is mounted.
     """
 
     def __init__(
         self,
         groups: Iterable[str],
         state: Path,
+        own_pods: Path,
         mount: Path = Path("/sys/fs/cgroup"),
-        meminfo: Path = Path("/proc/meminfo"),
+        proc: Path = Path("/proc"),
     ) -> None:
-        is_v2 = (mount / "cgroup.controllers").exists()
-        self._top, cpu = (mount, mount) if is_v2 else (mount / "memory", mount / "cpu")
-        self._limit, self._used = (
-            ("memory.max", "memory.current") if is_v2 else ("memory.limit_in_bytes", "memory.usage_in_bytes")
-        )
-        self._meminfo = meminfo
-        self._no_limit = state / NO_LIMIT
+        self._groups = MemoryGroups(mount)
+        self._cpu = mount if self._groups.is_v2 else mount / "cpu"
+        self._state, self._own_pods, self._proc = state, own_pods, proc
         self._originals = Originals(state / "memory.json")
-        settings = [*self._originals.values, *(Setting(Party.PODS, group, self._limit) for group in groups)]
-        self._cpu_folders = {setting: cpu / setting.group for setting in settings}
+        self._shortages = dict.fromkeys(groups, Shortage())
+        self._swappiness = Swappiness(self._groups, self._shortages, state, proc)
         self._rooms: dict[str, Room] = {}
+        self._exceeded: dict[Setting, int] = {}
+        self.words: tuple[str, ...] = ()
+        """What the heartbeat should say."""
         self.pause = float("inf")
         """The seconds after which `is_outdated` must be called again."""
 
     def is_outdated(self) -> bool:
-        """Whether the use of memory has changed since `hold`. This costs a fraction of that call."""
-        return any(
+        """Whether `hold` has something to do. This costs a fraction of that call."""
+        return bool(self._exceeded) or any(
             memory.has_moved(room, self._room(group, room.size)) for group, room in self._rooms.items()
         )
 
     def hold(self) -> Values:
-        """Set the limits to what the rest of the host leaves now, and return those that have changed.
+        """Set the limits for what the rest of the host leaves now, and return the values that have changed.
 
         Raises:
-            FivespotError: a group of pods has no such limit.
+            FivespotError: a value is refused, or a group of pods has no limit.
         """
-        current, wanted = self._read_limits(), {}
+        own, tops = own_pods_in(kernel_text(self._own_pods)), self._limits(self._shortages)
+        wanted: dict[Setting, int] = {}
         self._rooms, self.pause = {}, float("inf")
-        for setting, value in current.items():
-            rooms, pods = self._measure(setting.group)
-            wanted[setting] = memory.pods_limit(rooms.values(), pods, value)
-            self.pause = min(self.pause, memory.pause(rooms.values(), pods))
-            self._rooms |= rooms
+        swapping = {}
+        for group in self._shortages:
+            if self._setting(group) not in tops or (own.closed and not self._has_borrower(group, own)):
+                self._shortages[group] = Shortage()
+                continue
+            limits, room = self._follow(group, own, tops[self._setting(group)])
+            wanted |= limits
+            if self._rooms[""].has_swap and self._groups.runs(group):
+                swapping[group] = room
+        # The agent comes first: the controller has to mark a pod before its Job counts it as failed.
+        self._report()
         try:
-            written = self._apply(current, wanted)
-            self._require_controller(current)
+            written = {**self._apply(wanted), **self._swappiness.hold(swapping)}
+            self._require_controller(tops)
         except FivespotError:
-            self._no_limit.touch()
+            (self._state / NO_LIMIT).touch()
             raise
-        self._no_limit.unlink(missing_ok=True)
+        (self._state / NO_LIMIT).unlink(missing_ok=True)
         return written
 
     def restore(self) -> Values:
-        """Restore the kubelet's last limits, and return them. Raise FivespotError if one is refused."""
-        self._no_limit.unlink(missing_ok=True)
-        return self._apply(self._read_limits(), {})
+        """Restore the last values of others, and return them. Raise FivespotError if one is refused."""
+        (self._state / NO_LIMIT).unlink(missing_ok=True)
+        remove_file(self._state / SHORTAGE)
+        try:
+            written = self._swappiness.hold({})
+        finally:
+            limits = self._apply({})
+        return {**written, **limits}
 
-    def _apply(self, current: Values, wanted: Values) -> Values:
+    def _follow(self, group: str, own: OwnPods, current: int | None) -> tuple[dict[Setting, int], str]:
+        """Return the limits for a group of pods and in it, and the group of its room."""
+        before, sizes, pods_in = self._shortages[group], {}, {}
+        name, room, pods = self._measure(group)
+        if is_tight(room, pods, before):
+            pods_in = self._groups.pods_in(group)
+            sizes = {uid: self._groups.usage(each).held for uid, each in pods_in.items()}
+            # If a pod has ended since the first reading, another one would end for its memory.
+            name, room, pods = self._measure(group)
+        cuts, self._shortages[group] = give_way(room, pods, sizes, own.uids, before, time.monotonic())
+        self.pause = min(self.pause, memory.pause(room, pods))
+        limits = {self._setting(pods_in[uid]): limit for uid, limit in cuts.items()}
+        return limits | {self._setting(group): memory.pods_limit(room, pods, current)}, name
+
+    def _measure(self, group: str) -> tuple[str, Room, Usage]:
+        """Return the tightest room of a group of pods: its group, or "" for the host; and the pods' usage."""
+        before = self._groups.usage(group)
+        rooms, parent = {"": self._room("")}, group
+        while parent := parent.rpartition("/")[0]:
+            size = parse_weight(self._groups.read(parent, self._groups.limit_file))
+            if size is not None and size < rooms[""].size:
+                rooms[parent] = self._room(parent, size)
+        self._rooms |= rooms
+        # Pods may grow or end between the readings. Their memory must not count as the owner's.
+        pods = max(before, self._groups.usage(group), key=lambda usage: usage.held)
+        name = min(rooms, key=lambda each: rooms[each].spare(pods))
+        return name, rooms[name], pods
+
+    def _room(self, group: str, size: int = 0) -> Room:
+        if group:
+            return Room(size, self._groups.usage(group))
+        return memory.host_room(
+            kernel_text(f"{self._proc}/meminfo"), kernel_text(f"{self._proc}/{_ARCSTATS}")
+        )
+
+    def _has_borrower(self, group: str, own: OwnPods) -> bool:
+        pods = self._groups.pods_in(group)
+        return any(uid not in own.uids and self._groups.runs(each) for uid, each in pods.items())
+
+    def _report(self) -> None:
+        every = self._shortages.values()
+        words = memory_words([uid for it in every for uid in it.named], short=any(it.needed for it in every))
+        if not words:
+            remove_file(self._state / SHORTAGE)
+        elif words != self.words:
+            replace_file(self._state / SHORTAGE, " ".join(words).encode())
+        self.words = words
+
+    def _apply(self, wanted: dict[Setting, int]) -> Values:
+        current = self._limits(setting.group for setting in (*wanted, *self._originals.values))
         planned = memory.limit_changes(current, self._originals.values, wanted)
-        return self._originals.apply(planned, self._write)
+        # A group of cgroup v2 has its limit at once, but needs further writes until it fits.
+        again = {it: wanted[it] for it in self._exceeded if it in wanted and it in planned.originals}
+        before, self._exceeded = self._exceeded, {}
+        written = self._originals.apply(
+            attrs.evolve(planned, writes={**again, **planned.writes}), self._write
+        )
+        if self._exceeded:
+            self.pause = memory.SHORTEST_PAUSE
+        return {setting: limit for setting, limit in written.items() if before.get(setting, -1) != limit}
 
-    def _require_controller(self, current: Values) -> None:
-        for setting, folder in self._cpu_folders.items():
-            if setting not in current and folder.is_dir():
+    def _write(self, setting: Setting, limit: int | None) -> None:
+        self._groups.set_limit(setting.group, limit)
+        if limit is not None and self._groups.exceeds(setting.group, limit):
+            self._exceeded[setting] = limit
+
+    def _require_controller(self, tops: Values) -> None:
+        for setting in map(self._setting, self._shortages):
+            if setting not in tops and (self._cpu / setting.group).is_dir():
                 raise FivespotError(
                     f"the control group {setting.group} has no {setting.name}, so the memory of the pods is "
                     "not limited; enable the memory controller for it"
                 )
 
-    def _read(self, group: str, name: str) -> str:
-        return kernel_text(f"{self._top}/{group}/{name}")
+    def _setting(self, group: str) -> Setting:
+        return Setting(Party.PODS, group, self._groups.limit_file)
 
-    def _read_limits(self) -> Values:
-        texts = {setting: self._read(setting.group, setting.name) for setting in self._cpu_folders}
-        return {setting: parse_weight(text) for setting, text in texts.items() if text}
-
-    def _charged(self, group: str) -> int:
-        return int(self._read(group, self._used) or 0)
-
-    def _usage(self, group: str) -> Usage:
-        return memory.group_usage(self._charged(group), self._read(group, "memory.stat"))
-
-    def _room(self, group: str, size: int = 0) -> Room:
-        return Room(size, self._usage(group)) if group else memory.host_room(kernel_text(self._meminfo))
-
-    def _measure(self, group: str) -> tuple[dict[str, Room], Usage]:
-        """Return the rooms of a group of pods by their groups, of which "" is the host, and its usage."""
-        before = self._usage(group)
-        rooms, parent = {"": self._room("")}, group
-        while parent := parent.rpartition("/")[0]:
-            size = parse_weight(self._read(parent, self._limit))
-            if size is not None and size < rooms[""].size:
-                rooms[parent] = self._room(parent, size)
-        # Pods may grow or end between the readings. Their memory must not count as the owner's.
-        return rooms, max(before, self._usage(group), key=lambda usage: usage.held)
-
-    def _write(self, setting: Setting, limit: int | None) -> None:
-        file = self._top / setting.group / setting.name
-        try:
-            file.write_text("max" if limit is None else str(limit))
-        except OSError as error:
-            if error.errno != errno.EBUSY or limit is None:
-                raise
-            # cgroup v2 ends pods until the rest fits. cgroup v1 refuses the limit, and ends a pod only when
-            # the group needs memory at its limit. So lower the limit as far as possible, and need some.
-            lowest = memory.limit_above(self._charged(setting.group))
-            if lowest < int(kernel_text(file)):
-                file.write_text(str(lowest))
-            if self._usage(setting.group).held > limit and has_processes(file.parent):
-                _allocate_in(file.parent)
-            file.write_text(str(limit))
-
-
-def _allocate_in(group: Path) -> None:
-    """Use some memory in a group of cgroup v1, in a child process. The unit makes the kernel spare it."""
-    if child := os.fork():
-        if os.waitpid(child, 0)[1]:
-            time.sleep(_TURN)
-        return
-    try:
-        # The allocation keeps a core busy until a pod has freed memory, and that pod needs the core for it.
-        # If the kernel can end no pod, the allocation would wait forever.
-        for number in (signal.SIGPROF, signal.SIGALRM):
-            signal.signal(number, signal.SIG_DFL)
-        signal.setitimer(signal.ITIMER_PROF, _TURN)
-        signal.alarm(2)
-        with contextlib.suppress(OSError, MemoryError):
-            (group / "tasks").write_text("0")
-            _ = b"\1" * _PROBE
-    finally:
-        os._exit(0)
+    def _limits(self, groups: Iterable[str]) -> Values:
+        texts = {group: self._groups.read(group, self._groups.limit_file) for group in dict.fromkeys(groups)}
+        return {self._setting(group): parse_weight(text) for group, text in texts.items() if text}

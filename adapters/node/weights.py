@@ -24,6 +24,8 @@ STATE: Final = Path("/run/5spot-owner-first")
 _IN_FORCE: Final = "in-force"
 NO_LIMIT: Final = "no-memory-limit"
 """This file exists while a group of pods lacks its memory limit."""
+SHORTAGE: Final = "memory-shortage"
+"""This file has words for the agent's heartbeat."""
 
 
 def in_force(state: Path = STATE) -> bool:

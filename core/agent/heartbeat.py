@@ -7,6 +7,7 @@ The time only makes each value a new one. No program compares it with another cl
 import functools
 import json
 import zlib
+from collections.abc import Iterable
 from datetime import datetime
 from typing import Any, Final
 
@@ -17,6 +18,8 @@ from fivespot.core.names import AGENT_HEARTBEAT
 RENEW_AFTER: Final = 120.0
 """Seconds between two heartbeats."""
 _OWNER_FIRST: Final = "owner-first"
+_MEMORY_SHORT: Final = "memory-short"
+_END: Final = "end="
 
 
 def list_digest(config: AgentConfig) -> str:
@@ -67,6 +70,22 @@ def marked_digest_in(value: str) -> str:
 def is_owner_first(value: str) -> bool:
     """Whether a value of the annotation says that the owner has precedence over the pods."""
     return _OWNER_FIRST in value.split()
+
+
+def memory_words(named: Iterable[str], *, short: bool) -> tuple[str, ...]:
+    """Return the words for a shortage of memory, and for the uids of the pods that have to end."""
+    return (*[_MEMORY_SHORT] * short, *(f"{_END}{uid}" for uid in sorted(named)))
+
+
+def is_memory_short(value: str) -> bool:
+    """Whether a value of the annotation says that the owner leaves too little memory for new pods."""
+    return _MEMORY_SHORT in value
+
+
+def named_pods(value: str) -> frozenset[str]:
+    """Return the uids of the pods that a value of the annotation asks to end."""
+    words = value.split() if _END in value else ()
+    return frozenset(word.removeprefix(_END) for word in words if word.startswith(_END))
 
 
 def heartbeat_patch(uid: str, digest: str, at: datetime, resource_version: str = "") -> dict[str, Any]:

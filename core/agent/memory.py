@@ -1,9 +1,9 @@
-"""The memory limit that leaves the pods only what the rest of the host does not use (ADR/0056).
+"""How much memory the rest of a host leaves to its pods, and the limits that follow (ADR/0056).
 
-All sizes are in bytes.
+All sizes are in bytes. `shortage.py` says which pods give way.
 """
 
-from collections.abc import Iterable
+from collections.abc import Callable
 from typing import Final
 
 import attrs
@@ -11,13 +11,17 @@ import attrs
 from fivespot.core.agent.weights import Changes, Setting, Values
 
 MIB: Final = 2**20
+SWAPPINESS: Final = 1
+"""The kernel then drops page cache before it swaps. With 0, it may end a program although swap is free."""
 _GRID: Final = 16 * MIB
 _MARK: Final = 320 * 1024
 """Our limits are this much above a multiple of `_GRID`, so that a later process tells them from the
 kubelet's. It is a multiple of each page size, because the kernel rounds a limit to pages."""
+_FOR_KUBELET: Final = 160 * MIB
+"""The kubelet takes the limit of all pods as their capacity. With less than 100 MiB left, it evicts any."""
 _FASTEST_GROWTH: Final = 8192 * MIB
 """Bytes a second. One thread that fills new memory reaches about a quarter of this."""
-_SHORTEST_PAUSE: Final = 0.02
+SHORTEST_PAUSE: Final = 0.02
 
 
 @attrs.frozen
@@ -25,9 +29,10 @@ class Usage:
     """The memory of the host, or of a control group."""
 
     held: int
-    """What the kernel cannot drop: the data of programs, tmpfs, and the kernel's own memory."""
-    mapped: int
-    """The page cache that programs have mapped, such as their code."""
+    """What the kernel cannot drop: the data of programs, tmpfs, and the kernel's own memory. No file."""
+    swapped: int = 0
+    active: int = 0
+    """The page cache that the kubelet counts as used."""
 
 
 @attrs.frozen
@@ -36,55 +41,70 @@ class Room:
 
     size: int
     usage: Usage
+    has_swap: bool = False
 
     @property
     def reserve(self) -> int:
-        """What stays free, so that the owner's programs can grow until the limit is lowered."""
+        """What stays free, so that the owner's programs can grow until a pod has ended."""
         return min(max(self.size // 10, 256 * MIB), 4096 * MIB)
 
     @property
+    def margin(self) -> int:
+        """The distance between two steps: a pod is named, it is limited, and all pods reach their limit."""
+        return self.reserve // 3
+
+    @property
     def floor(self) -> int:
-        """The lowest limit. It spares small pods, such as the load balancer that a reclaim needs."""
+        """What the borrowers may keep in any case. To end them would not help the owner."""
         return self.reserve // 4
 
-    def left_for(self, pods: Usage) -> int:
-        """Return what the others and the reserve leave to the pods. It may be negative."""
-        others = self.usage.held - pods.held + max(self.usage.mapped - pods.mapped, 0)
-        return self.size - others - self.reserve
+    def spare(self, pods: Usage) -> int:
+        """Return what is available, less the reserve and what the others have in swap; maybe negative."""
+        return self.size - self.usage.held - max(self.usage.swapped - pods.swapped, 0) - self.reserve
 
 
-def pods_limit(rooms: Iterable[Room], pods: Usage, current: int | None) -> int:
-    """Return the limit for the group of the pods. After a small change, this is still the current limit."""
-    wanted, room = min(((max(each.left_for(pods), each.floor), each) for each in rooms), key=lambda x: x[0])
-    if current is not None and _is_marked(current) and abs(current - wanted) <= room.reserve // 8:
-        return current
-    return wanted - (wanted - _MARK) % _GRID
+def pods_limit(room: Room, pods: Usage, current: int | None) -> int:
+    """Return the limit for the group of all pods. After a small change, this is still the current limit.
+
+    It only stops pods that grow faster than they are read. At this limit, the kernel would end the pods of
+    DaemonSets first, so it is always above the present use.
+    """
+    lowest = pods.held + pods.active + max(room.floor, _FOR_KUBELET)
+    wanted = max(pods.held + room.spare(pods) + room.margin, lowest)
+    is_near = current is not None and current >= lowest - _GRID and abs(current - wanted) <= room.reserve // 8
+    return current if current is not None and is_near and _is_marked(current) else limit_below(wanted)
 
 
-def pause(rooms: Iterable[Room], pods: Usage) -> float:
-    """Return the seconds in which the memory cannot run out; infinite if the limit is at its floor."""
-    seconds = float("inf")
-    for room in rooms:
-        if max(room.left_for(pods), pods.held) > room.floor:
-            seconds = min(seconds, (room.size - room.usage.held) / _FASTEST_GROWTH)
-    return max(seconds, _SHORTEST_PAUSE)
+def pause(room: Room, pods: Usage) -> float:
+    """Return the seconds in which the memory cannot run out; infinite if the pods have nothing to give."""
+    if pods.held + max(room.spare(pods), 0) <= room.floor:
+        return float("inf")
+    return max((room.size - room.usage.held) / _FASTEST_GROWTH, SHORTEST_PAUSE)
 
 
 def has_moved(before: Room, now: Room) -> bool:
-    """Whether so much memory was taken or freed that the limit must be computed again."""
-    return abs(now.usage.held - before.usage.held) > before.reserve // 16
+    """Whether so much memory was taken or freed that the limits must be computed again."""
+    change = now.usage.held + now.usage.swapped - before.usage.held - before.usage.swapped
+    return abs(change) > before.reserve // 16
 
 
 def limit_changes(current: Values, originals: Values, wanted: Values) -> Changes:
-    """Return the changes that set the `wanted` limits, and restore the others. None is no limit.
+    """Return the changes that set the `wanted` limits, and restore the others. None is no limit."""
+    return _lowered(current, originals, wanted, _is_marked)
 
-    A limit that another program has written is the new original. No limit is set above the original.
-    """
+
+def swappiness_changes(current: Values, originals: Values, wanted: Values) -> Changes:
+    """Return the changes that set the `wanted` values of swappiness, and restore the others."""
+    return _lowered(current, originals, wanted, lambda value: value <= SWAPPINESS)
+
+
+def _lowered(current: Values, originals: Values, wanted: Values, is_ours: Callable[[int], bool]) -> Changes:
+    """A value that another program has written is the new original. No value is set above the original."""
     writes: dict[Setting, int | None] = {}
     kept: dict[Setting, int | None] = {}
     for setting, value in current.items():
-        is_ours = setting in originals and value is not None and _is_marked(value)
-        original = originals[setting] if is_ours else value
+        stays = setting in originals and value is not None and is_ours(value)
+        original = originals[setting] if stays else value
         limit = wanted.get(setting)
         if limit is not None and (original is None or limit < original):
             kept[setting] = original
@@ -95,32 +115,41 @@ def limit_changes(current: Values, originals: Values, wanted: Values) -> Changes
     return Changes(writes, kept)
 
 
+def limit_below(size: int) -> int:
+    """Return our highest limit that is not above this, or our lowest."""
+    return max(size - (size - _MARK) % _GRID, _MARK)
+
+
 def limit_above(used: int) -> int:
     """Return our lowest limit that cgroup v1 accepts from a group that uses this much."""
     return used + (_MARK - used) % _GRID
 
 
-def host_room(meminfo: str) -> Room:
-    """Return the host's memory, from the text of /proc/meminfo."""
-    total, available, mapped, shared = (
-        _number(meminfo, f"{name}:") * 1024 for name in ("MemTotal", "MemAvailable", "Mapped", "Shmem")
+def host_room(meminfo: str, arcstats: str = "") -> Room:
+    """Return the host's memory, from the texts of /proc/meminfo and of ZFS's `arcstats`."""
+    total, available, swap, free, cached = (
+        number(meminfo, f"{name}:") * 1024
+        for name in ("MemTotal", "MemAvailable", "SwapTotal", "SwapFree", "SwapCached")
     )
-    return Room(total, Usage(total - available, max(mapped - shared, 0)))
+    # MemAvailable leaves out the cache of ZFS, which shrinks to `c_min`.
+    arc = max(number(arcstats, "size ", 1) - number(arcstats, "c_min ", 1), 0)
+    return Room(total, Usage(max(total - available - arc, 0), max(swap - free - cached, 0)), swap > 0)
 
 
-def group_usage(used: int, stat: str) -> Usage:
-    """Return the usage of a group, from its charged bytes and its memory.stat of cgroup v1 or v2."""
-    prefix, mapped = ("total_", "mapped_file") if "\ntotal_" in stat else ("", "file_mapped")
-    cache = sum(_number(stat, f"{prefix}{name} ") for name in ("active_file", "inactive_file"))
-    # The kernel counts shared memory as mapped, too. It is already part of `held`.
-    code = _number(stat, f"{prefix}{mapped} ") - _number(stat, f"{prefix}shmem ")
-    return Usage(max(used - cache - _number(stat, "slab_reclaimable "), 0), max(code, 0))
+def group_usage(used: int, stat: str, in_swap: int = 0) -> Usage:
+    """Return the usage of a group, from its charged bytes, its memory.stat, and v2's memory.swap.current."""
+    prefix = "total_" if "\ntotal_" in stat else ""
+    active, inactive, swap, cached = (
+        number(stat, f"{prefix}{name} ") for name in ("active_file", "inactive_file", "swap", "swapcached")
+    )
+    held = used - active - inactive - number(stat, "slab_reclaimable ")
+    return Usage(max(held, 0), swap or max(in_swap - cached, 0), active)
 
 
-def _number(text: str, label: str) -> int:
-    """Return the number in the line that begins with a label; 0 if there is no such line."""
-    words = f"\n{text}".partition(f"\n{label}")[2].split(maxsplit=1)
-    return int(words[0]) if words else 0
+def number(text: str, label: str, column: int = 0) -> int:
+    """Return a number in the line of a kernel's file that begins with a label; 0 without such a line."""
+    words = f"\n{text}".partition(f"\n{label}")[2].split(maxsplit=column + 1)
+    return int(words[column]) if words else 0
 
 
 def _is_marked(limit: int) -> bool:

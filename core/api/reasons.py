@@ -107,6 +107,8 @@ RETURNED_ON_TIME: Final = _type("ReturnedOnTime",
     "False while the host is still lent after `status.returnDeadline`")
 STATUS_STORED: Final = _type("StatusStored", "False while the API server drops fields of this status")
 OWNER_FIRST: Final = _type("OwnerFirst", "False while `spec.reclaim.ownerFirst` is not in force on the host")
+MEMORY_AVAILABLE: Final = _type("MemoryAvailable",
+    "False while a lent Node with `ownerFirst` has too little memory for new pods")
 OVERRIDE_VALID: Final = _type("OverrideValid",
     "True while an override has not ended, False while its annotation has an invalid value")
 NODE_REMOVED: Final = _type("NodeRemoved",
@@ -239,6 +241,9 @@ LOCK_NOT_REPORTED: Final = _reason("LockNotReported", _WARNING,
 OWNER_NOT_FIRST: Final = _reason("OwnerNotFirst", _WARNING,
     "`spec.reclaim.ownerFirst` is set, but the pods on the host lack the low weight or the memory limit",
     "if the agent was installed by hand, run `5spot-agent install --owner-first`; see docs/owner-first.md")
+MEMORY_SHORT: Final = _reason("MemoryShort", _WARNING,
+    "the owner leaves so little memory that pods were ended, or that none fit",
+    "it ends by itself; if it recurs, reserve the owner's usual memory: see docs/owner-first.md")
 
 # Most fleets have a host that is switched off on most days, so `doctor` does not fail for these.
 PROVISIONING_TIMED_OUT: Final = _reason("ProvisioningTimedOut", _FAULT,

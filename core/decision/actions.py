@@ -247,6 +247,7 @@ class Cause(Enum):
     DRAIN_TIMEOUT = "drain_timeout"
     RECLAIM = "reclaim"
     KILL_SWITCH = "kill_switch"
+    MEMORY = "memory"
 
 
 @attrs.frozen(kw_only=True)

@@ -261,6 +261,7 @@ class PodView:
     claims: tuple[str, ...] = ()
     controller: OwnerReference | None = None
     placed: bool = False
+    succeeded: bool = False
 
 
 @attrs.frozen(kw_only=True)

@@ -212,7 +212,7 @@ def run_job(floor: Floor, parallelism: int, *leavings: Leaving) -> None:
     """Run the page's Job through these ends of a desk, and check its results and Events."""
     count = parallelism * len(leavings)
     job = from_page("A Job", ("-lt 600", f"-lt {STEPS}"), ("sleep 1", STEP))
-    assert (job["spec"]["completionMode"], job["spec"]["backoffLimit"]) == ("Indexed", 0)
+    assert (job["spec"]["completionMode"], job["spec"]["backoffLimit"]) == ("Indexed", 3)
     job["spec"] |= {"completions": count, "parallelism": parallelism}
     floor.kubectl("create", "-f", "-", manifest=job)
     floor.open(hours=6)

@@ -55,6 +55,20 @@ def owner_not_first(node: str, spec: ScheduledMachineSpec) -> str:
     )
 
 
+def memory_short(node: str) -> str:
+    return (
+        f"the owner of Node {node} leaves too little memory for pods, so the Node takes no new ones; "
+        "if this recurs, reserve the owner's usual memory in the kubelet"
+    )
+
+
+def memory_pressure(node: str) -> str:
+    return (
+        f"the kubelet of Node {node} reports MemoryPressure, and evicts pods; it counts the limit of "
+        "spec.reclaim.ownerFirst as their capacity, so compare its evictionHard with the host's free memory"
+    )
+
+
 def agent_watching(node: str, spec: ScheduledMachineSpec) -> str:
     watched = _asked(spec, "the programs of spec.killIfCommands", events_of(spec.triggers))
     return f"the node agent on Node {node} watches for {watched}"
@@ -202,6 +216,7 @@ _WHY: Final = {
     Cause.DRAIN_TIMEOUT: "it leaves the cluster, and its drain has timed out",
     Cause.RECLAIM: "its owner has reclaimed it",
     Cause.KILL_SWITCH: "an operator has used its kill switch",
+    Cause.MEMORY: "they did not fit into the memory that its owner leaves",
 }
 
 

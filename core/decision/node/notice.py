@@ -19,10 +19,10 @@ from fivespot.core.decision.node.taints import applied_taints
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.want.verdict import announced_end
 from fivespot.core.instant import format_instant, later
-from fivespot.core.names import AGENT_TAINT, LEAVING_TAINT
+from fivespot.core.names import AGENT_TAINT, LEAVING_TAINT, MEMORY_TAINT
 
 _TAINT: Final = NodeTaint(key=LEAVING_TAINT, effect=TaintEffect.NO_SCHEDULE)
-_TEMPORARY: Final = (LEAVING_TAINT, AGENT_TAINT)
+_TEMPORARY: Final = (LEAVING_TAINT, AGENT_TAINT, MEMORY_TAINT)
 
 
 @attrs.frozen(kw_only=True)
@@ -83,7 +83,8 @@ def notice_events(
 def withdraw_notice(node: NodeView) -> tuple[Action, ...]:
     """Return the action that removes the temporary taints from a Node that 5-Spot leaves."""
     recorded = applied_taints(node.annotations)
-    if not _has_taint(recorded) and all(taint.key != AGENT_TAINT for taint in node.taints):
+    is_recorded = any(taint.key in _TEMPORARY for taint in recorded)
+    if not is_recorded and all(taint.key != AGENT_TAINT for taint in node.taints):
         return ()
     untaint = SetTaints(
         node=node.name,

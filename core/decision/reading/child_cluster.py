@@ -100,6 +100,7 @@ def read_pod(document: Mapping[str, Any]) -> PodView:
         may_complete=drain.replace("-", "", 1) == "waitcompleted",
         mirror=names.MIRROR_POD in metadata.annotations,
         finished=part(document, "status").get("phase") in _FINISHED,
+        succeeded=part(document, "status").get("phase") == "Succeeded",
         deleting=metadata.deleting,
         grace_seconds=grace if isinstance(grace, int) else _DEFAULT_GRACE,
         claims=tuple([claim for claim in claims if claim]),

@@ -14,6 +14,7 @@ from fivespot.core.decision.context import ReconcileContext, decided_by_override
 from fivespot.core.decision.knowledge import CHILD_OUT_OF_REACH, Absent, Present, Unknown
 from fivespot.core.decision.node.agent_readiness import AGENT_PROBLEMS, Readiness
 from fivespot.core.decision.node.agent_setup import agent_condition
+from fivespot.core.decision.node.memory import memory_condition
 from fivespot.core.decision.phase import Presence
 from fivespot.core.decision.plan import ConditionState, Findings, Plan
 from fivespot.core.decision.reclaim import request as reclaims
@@ -270,5 +271,6 @@ _TABLE: Final = (
         attrgetter("agent.owner_first"),
         lambda it: it.agent.condition is None or _node_is_read(it),
     ),
+    _Row(reasons.MEMORY_AVAILABLE, lambda it: memory_condition(it.context), _node_is_read, warns=True),
     _Row(reasons.PROGRESSING, lambda it: progress_condition(it.context, it.plan), warns=True),
 )

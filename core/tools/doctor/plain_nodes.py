@@ -12,7 +12,15 @@ from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.node.taints import applied_taints
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.phase import Phase
-from fivespot.core.names import AGENT_LABEL, AGENT_TAINT, CLOSED_TAINT, CONSENT, LEAVING_TAINT, LENT
+from fivespot.core.names import (
+    AGENT_LABEL,
+    AGENT_TAINT,
+    CLOSED_TAINT,
+    CONSENT,
+    LEAVING_TAINT,
+    LENT,
+    MEMORY_TAINT,
+)
 from fivespot.core.text import counted, listed
 from fivespot.core.tools.doctor.checks import Diagnosis, ok, warning
 from fivespot.core.tools.doctor.deployments import APPS
@@ -26,7 +34,7 @@ from fivespot.core.tools.doctor.scheduling import (
     tolerates,
 )
 
-_PASSING: Final = frozenset({CLOSED_TAINT, LEAVING_TAINT, AGENT_TAINT})
+_PASSING: Final = frozenset({CLOSED_TAINT, LEAVING_TAINT, AGENT_TAINT, MEMORY_TAINT})
 """The keys of our taints that come and go. The others stay all day."""
 _NAMED: Final = 10
 

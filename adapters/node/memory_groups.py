@@ -1,0 +1,127 @@
+"""Reads and writes the files of the memory controller, in cgroup v1 and v2."""
+
+import contextlib
+import errno
+import os
+import signal
+import time
+from pathlib import Path
+from typing import Final
+
+from fivespot.adapters.node.originals import kernel_text
+from fivespot.adapters.node.weights import has_processes
+from fivespot.core.agent import memory
+from fivespot.core.agent.memory import MIB, Usage
+from fivespot.core.agent.own_pods import has_pod_groups, uid_of_group
+
+_PROBE: Final = 24 * MIB
+"""More than `limit_above` leaves free."""
+_TURN: Final = 0.06
+"""Seconds of processor time for the child that allocates `_PROBE`, and then for the pod that ends."""
+_FIRST_SLICE: Final = 0.01
+_LAST_SLICE: Final = 0.32
+"""Seconds of processor time for one write of memory.max."""
+
+
+class MemoryGroups:
+    """The control groups below a mount, by their paths from the top of the hierarchy."""
+
+    def __init__(self, mount: Path) -> None:
+        self.is_v2 = (mount / "cgroup.controllers").exists()
+        self.top = mount if self.is_v2 else mount / "memory"
+        self.limit_file = "memory.max" if self.is_v2 else "memory.limit_in_bytes"
+        self._slice = _FIRST_SLICE
+
+    def read(self, group: str, name: str) -> str:
+        """Return the text of a file; empty if there is none."""
+        return kernel_text(f"{self.top}/{group}/{name}")
+
+    def usage(self, group: str) -> Usage:
+        """Return the memory of a group, and of those in it."""
+        in_swap = int(self.read(group, "memory.swap.current") or 0) if self.is_v2 else 0
+        return memory.group_usage(self._charged(group), self.read(group, "memory.stat"), in_swap)
+
+    def pods_in(self, group: str) -> dict[str, str]:
+        """Return the group of each pod, by its uid."""
+        found: dict[str, str] = {}
+        with contextlib.suppress(FileNotFoundError), os.scandir(self.top / group) as entries:
+            for name in (entry.name for entry in entries if entry.is_dir()):
+                inner = f"{group}/{name}"
+                found |= self.pods_in(inner) if has_pod_groups(name) else {uid_of_group(name): inner}
+        return found
+
+    def runs(self, group: str) -> bool:
+        """Whether a process runs in a group, or below it."""
+        return has_processes(self.top / group)
+
+    def exceeds(self, group: str, limit: int) -> bool:
+        """Whether a group has more than a limit, and a process that could end."""
+        return self._charged(group) > limit and self.runs(group)
+
+    def set_limit(self, group: str, limit: int | None) -> None:
+        """Write a limit. If the group still `exceeds` it afterwards, call this again."""
+        file = self.top / group / self.limit_file
+        try:
+            if limit is None or self._charged(group) <= limit:
+                file.write_text("max" if limit is None else str(limit))
+            elif self.is_v2:
+                self._press_v2(group, file, limit)
+            else:
+                self._press_v1(group, file, limit)
+        except OSError as error:
+            # The group is still too large for cgroup v1, or its pod has gone.
+            if error.errno not in {errno.EBUSY, errno.ENOENT, errno.ENODEV}:
+                raise
+
+    def _charged(self, group: str) -> int:
+        return int(self.read(group, "memory.current" if self.is_v2 else "memory.usage_in_bytes") or 0)
+
+    def _press_v2(self, group: str, file: Path, limit: int) -> None:
+        """The write drops cache, ends a process, and then spins on the core that this needs to exit.
+
+        A signal ends the write, and the limit stays. If the time was too short for a kill, it doubles.
+        """
+        tries = memory.number(self.read(group, "memory.events"), "oom ")
+        signal.signal(signal.SIGPROF, lambda *_: None)
+        signal.setitimer(signal.ITIMER_PROF, self._slice)
+        try:
+            file.write_text(str(limit))
+        finally:
+            signal.setitimer(signal.ITIMER_PROF, 0)
+        ends = memory.number(self.read(group, "memory.events"), "oom ") > tries
+        done = ends or self._charged(group) <= limit
+        self._slice = _FIRST_SLICE if done else min(2 * self._slice, _LAST_SLICE)
+
+    def _press_v1(self, group: str, file: Path, limit: int) -> None:
+        """The write only drops cache. A process ends when its group needs memory at its limit: need some."""
+        try:
+            file.write_text(str(limit))
+        except OSError as error:
+            if error.errno != errno.EBUSY:
+                raise
+            lowest = memory.limit_above(self._charged(group))
+            if lowest < int(kernel_text(file) or 0):
+                file.write_text(str(lowest))
+            if self.usage(group).held > limit and self.runs(group):
+                _allocate_in(file.parent)
+            file.write_text(str(limit))
+
+
+def _allocate_in(group: Path) -> None:
+    """Use some memory in a group of cgroup v1, in a child process. The unit makes the kernel spare it."""
+    if child := os.fork():
+        if os.waitpid(child, 0)[1]:
+            time.sleep(_TURN)
+        return
+    try:
+        # The allocation keeps a core busy until a pod has freed memory, and that pod needs the core for it.
+        # If the kernel can end no pod, the allocation would wait forever.
+        for number in (signal.SIGPROF, signal.SIGALRM):
+            signal.signal(number, signal.SIG_DFL)
+        signal.setitimer(signal.ITIMER_PROF, _TURN)
+        signal.alarm(2)
+        with contextlib.suppress(OSError, MemoryError):
+            (group / "tasks").write_text("0")
+            _ = b"\1" * _PROBE
+    finally:
+        os._exit(0)

@@ -1,0 +1,89 @@
+"""The agent's part of `ownerFirst`: the unit has no network, so the two share files (ADR/0056)."""
+
+import time
+from collections.abc import Callable
+from pathlib import Path
+from threading import Event, Thread
+from typing import Final
+
+import attrs
+
+from fivespot.adapters.kube.client.errors import ApiError
+from fivespot.adapters.node.files import replace_file
+from fivespot.adapters.node.originals import kernel_text
+from fivespot.adapters.node.weights import SHORTAGE
+from fivespot.agent.access import NoAccess
+from fivespot.agent.client import NodeClient
+from fivespot.agent.status import Status
+from fivespot.core.agent.node import NodeState
+from fivespot.core.agent.own_pods import OwnPods, own_pods_in
+
+_CHECK: Final = 0.2
+"""Seconds between two reads of the unit's words. A Job counts a pod a second or two after its end."""
+_FIRST_LIST: Final = 2.0
+_LAST_LIST: Final = 300.0
+"""Seconds between two lists of the pods. They double, because DaemonSets start soon after a join."""
+_PART: Final = "own pods"
+
+
+class MemoryDuty:
+    """Tells the unit which pods are the Node's own, and gives the heartbeat the unit's words.
+
+    Args:
+        client: lists the pods. It has a connection of its own, so that no request waits for a list.
+        state: the unit's folder. While it is missing, nothing is done.
+        file: for the own pods.
+        status: gets the problem.
+    """
+
+    def __init__(self, client: NodeClient, state: Path, file: Path, status: Status) -> None:
+        self._client, self._state, self._file, self._status = client, state, file, status
+        self._loan: str | None = None
+        """The Node's `loan_id`; None without a Node, or without the unit."""
+        self._changed = Event()
+        self._started = False
+        self.on_news: Callable[[], None] = lambda: None
+
+    def see(self, node: NodeState | None) -> None:
+        """Take the Node of this host after a read."""
+        before, self._loan = self._loan, node.loan_id if node is not None and self._state.is_dir() else None
+        if before != self._loan:
+            self._changed.set()
+        if self._loan is not None and not self._started:
+            self._started = True
+            Thread(target=self._run, name="memory", daemon=True).start()
+
+    def words(self) -> tuple[str, ...]:
+        """Return the words for a heartbeat."""
+        return tuple(kernel_text(f"{self._state}/{SHORTAGE}").split()) if self._loan else ()
+
+    def _run(self) -> None:
+        said, wait, list_at = self.words(), _FIRST_LIST, 0.0
+        while True:
+            if self._changed.wait(_CHECK if self._loan else max(list_at - time.monotonic(), _CHECK)):
+                self._changed.clear()
+                wait, list_at = _FIRST_LIST, 0.0
+            if (words := self.words()) != said:
+                self.on_news()
+                # The unit may have named the new pod of a DaemonSet.
+                said, list_at = words, min(list_at, time.monotonic() + _FIRST_LIST)
+            if time.monotonic() >= list_at:
+                self._list()
+                list_at, wait = time.monotonic() + wait, min(2 * wait, _LAST_LIST)
+
+    def _list(self) -> None:
+        before, problem = own_pods_in(kernel_text(self._file)), ""
+        own = attrs.evolve(before, closed=self._loan == "")
+        try:
+            self._write(before, own)
+            if self._loan is not None:
+                self._write(own, attrs.evolve(own, uids=self._client.own_pods()))
+        except (ApiError, NoAccess, OSError) as error:
+            problem = f"`ownerFirst` may take the pod of a DaemonSet for a borrower's: {error}"
+        finally:
+            self._client.close()
+        self._status.problem(_PART, problem, level="warning")
+
+    def _write(self, before: OwnPods, own: OwnPods) -> None:
+        if own != before:
+            replace_file(self._file, own.encoded())

@@ -1,0 +1,58 @@
+"""The pods that belong to a Node and not to a borrower. The agent lists them for `owner-first`."""
+
+import json
+import re
+from collections.abc import Mapping
+from typing import Any, Final
+
+import attrs
+
+from fivespot.core.names import MIRROR_POD
+
+OWN_PODS_NAME: Final = "own-pods.json"
+"""Of the file, which is beside the agent's socket."""
+_QOS_GROUP: Final = re.compile(r"(.*-)?(burstable|besteffort)(\.slice)?")
+
+
+@attrs.frozen
+class OwnPods:
+    """What `owner-first` knows of the Node. Without an agent, it takes every pod for a borrower's."""
+
+    uids: frozenset[str] = frozenset()
+    closed: bool = False
+
+    def encoded(self) -> bytes:
+        """Return the content of the file."""
+        return json.dumps({"uids": sorted(self.uids), "closed": self.closed}).encode()
+
+
+def own_pods_in(text: str) -> OwnPods:
+    """Return what a file says; nothing if it is missing or broken."""
+    try:
+        found = json.loads(text)
+        return OwnPods(frozenset(found["uids"]), found["closed"] is True)
+    except (ValueError, TypeError, KeyError):
+        return OwnPods()
+
+
+def own_uids(pod_list: Mapping[str, Any]) -> frozenset[str]:
+    """Return the uids of the pods that no removal ends: static pods, and those of DaemonSets."""
+    uids = set()
+    for meta in (pod["metadata"] for pod in pod_list["items"] or ()):
+        owners = meta.get("ownerReferences") or ()
+        # The annotation has the uid by which the kubelet knows the static pod.
+        if static := (meta.get("annotations") or {}).get(MIRROR_POD):
+            uids.add(static)
+        elif any(owner.get("controller") and owner.get("kind") == "DaemonSet" for owner in owners):
+            uids.add(meta["uid"])
+    return frozenset(uids)
+
+
+def has_pod_groups(name: str) -> bool:
+    """Whether a control group in that of all pods is for a class of pods. Each other one is for one pod."""
+    return _QOS_GROUP.fullmatch(name) is not None
+
+
+def uid_of_group(name: str) -> str:
+    """Return the uid in the name of a pod's group: `podUID`, or `kubepods-podUID.slice` with underscores."""
+    return name.removesuffix(".slice").rpartition("pod")[2].replace("_", "-") or name

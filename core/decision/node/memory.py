@@ -1,0 +1,65 @@
+"""When the owner needs the memory: end the pods that the agent names, and keep new ones away (ADR/0056)."""
+
+from typing import Final
+
+from fivespot.core.agent.heartbeat import is_memory_short, is_owner_first, named_pods
+from fivespot.core.api import reasons
+from fivespot.core.api.machine_spec import NodeTaint, TaintEffect
+from fivespot.core.decision.actions import Cause, DeletePod
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.knowledge import value_of
+from fivespot.core.decision.node import messages
+from fivespot.core.decision.node.agent_readiness import agent_readiness
+from fivespot.core.decision.node.disruption import explained
+from fivespot.core.decision.node.drain import confirmed_deletion
+from fivespot.core.decision.observation import NodeView
+from fivespot.core.decision.plan import ConditionState
+from fivespot.core.names import AGENT_HEARTBEAT, MEMORY_PRESSURE, MEMORY_TAINT
+
+_TAINT: Final = NodeTaint(key=MEMORY_TAINT, effect=TaintEffect.NO_SCHEDULE)
+
+
+def names_pods(node: NodeView) -> bool:
+    """Whether the agent of a Node asks to end pods."""
+    return bool(named_pods(_heartbeat(node)))
+
+
+def memory_deletions(context: ReconcileContext, node: NodeView) -> list[DeletePod]:
+    """Return the deletions of the named pods. One that the kernel has ended still needs mark and Event."""
+    if not context.keeps_host or not (named := named_pods(_heartbeat(node))):
+        return []
+    pods = [
+        pod
+        for pod in value_of(context.obs.pods) or ()
+        if pod.uid in named and not (pod.daemon or pod.mirror or pod.succeeded or pod.deleting)
+    ]
+    return explained(map(confirmed_deletion, pods), Cause.MEMORY, node, pods)
+
+
+def memory_taints(context: ReconcileContext) -> tuple[NodeTaint, ...]:
+    """Return the taint for a shortage. The scheduler does not see the owner's memory."""
+    return (_TAINT,) if _is_short(context) else ()
+
+
+def memory_condition(context: ReconcileContext) -> ConditionState | None:
+    """Return MemoryAvailable; None while the Node can take pods."""
+    if (node := context.joined) is None:
+        return None
+    if _is_short(context):
+        return ConditionState("False", reasons.MEMORY_SHORT, messages.memory_short(node.name))
+    pressed = any(taint.key == MEMORY_PRESSURE for taint in node.taints)
+    if pressed and context.keeps_host and is_owner_first(_heartbeat(node)):
+        return ConditionState("False", reasons.MEMORY_SHORT, messages.memory_pressure(node.name))
+    return None
+
+
+def _is_short(context: ReconcileContext) -> bool:
+    if context.joined is None or not is_memory_short(_heartbeat(context.joined)) or not context.keeps_host:
+        return False
+    # An agent that has gone would never take its word back.
+    agent = agent_readiness(context).condition
+    return agent is not None and agent.reason != reasons.AGENT_SILENT
+
+
+def _heartbeat(node: NodeView) -> str:
+    return node.annotations.get(AGENT_HEARTBEAT, "")
