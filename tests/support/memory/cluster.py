@@ -10,6 +10,7 @@ from typing import Any, Final
 
 import attrs
 
+from fivespot.core.names import CONSENT
 from tests.live import product
 from tests.live.product import Process
 from tests.support import builders
@@ -83,8 +84,8 @@ def until(what: str, done: Callable[[], object]) -> None:
     wait_until(done, seconds=100, what=what, every=0.2)
 
 
-def is_true(status: Object, condition: str) -> bool:
-    return any((it["type"], it["status"]) == (condition, "True") for it in status.get("conditions") or ())
+def has(status: Object, condition: str, value: str = "True") -> bool:
+    return any((it["type"], it["status"]) == (condition, value) for it in status.get("conditions") or ())
 
 
 @contextmanager
@@ -121,9 +122,8 @@ def running(
 
 
 def _prepare(cluster: Cluster) -> None:
-    cluster.desk.run("start_services")
-    until("the Node is Ready", lambda: is_true(cluster.status("nodes"), "Ready"))
-    cluster.plane.kubectl("label", "node", NAME, "node-restriction.kubernetes.io/5spot-namespace=default")
+    until("the Node is Ready", lambda: has(cluster.status("nodes"), "Ready"))
+    cluster.plane.kubectl("label", "node", NAME, f"{CONSENT}=default")
     machine = {
         "node": {"name": NAME},
         "schedule": builders.reference(),
@@ -155,6 +155,7 @@ def _prepare(cluster: Cluster) -> None:
             "spec": {"selector": {"matchLabels": labels}, "template": template},
         },
     )
+    cluster.desk.run("start_services")
     cluster.lend(lent=True)
-    until("the agent is ready", lambda: is_true(cluster.status("scheduledmachines"), "AgentReady"))
-    until("the DaemonSet runs", lambda: is_true(cluster.status("pods", NETWORK), "Ready"))
+    until("the agent is ready", lambda: has(cluster.status("scheduledmachines"), "AgentReady"))
+    until("the DaemonSet runs", lambda: has(cluster.status("pods", NETWORK), "Ready"))

@@ -13,7 +13,7 @@ fi
 
 # The two services talk through their usual folders in /run.
 start_services() {
-  mkdir -p /run/5spot /var/lib/5spot
+  mkdir -p /run/5spot /run/5spot-owner-first /var/lib/5spot
   start unit $OF_UNIT "$HOG" -- "$AGENT" owner-first --sysctl-root "$WORK" \
     --pods-cgroup "$TOP/kubepods" --owner-cgroup "$TOP/owner" >unit.log 2>&1
   start agent 0 "$AGENT" run --from-node --kubeconfig kubeconfig --log-format text >agent.log 2>&1

@@ -1,6 +1,6 @@
 """A desk with a real kubelet and little memory: in a limited group of this machine, or in a guest.
 
-Both have about 1,280 MiB for pods and owner, and a shell with the functions of desk.sh.
+Both have about 1,100 MiB for pods and owner, and a shell with the functions of desk.sh.
 """
 
 import os
@@ -33,6 +33,7 @@ _KUBELET: Final = {
     "enforceNodeAllocatable": ["pods"],
     # The default threshold, but only for the group of the pods. So only our limit can cause MemoryPressure.
     "evictionHard": {"allocatableMemory.available": "100Mi"},
+    "cpuCFSQuota": False,
     "evictionPressureTransitionPeriod": "20s",
     # Without this, the kubelet has no figures of its disk, and then does not look at the memory either.
     "localStorageCapacityIsolation": True,
@@ -72,7 +73,7 @@ def in_group(plane: ControlPlane, programs: NodePrograms, agent: Path) -> Iterat
     assert V1.is_dir(), "the place v1 needs a machine with cgroup v1"
     with Node(plane, programs, name=NAME, provider_id="", configuration=_KUBELET) as node:
         top, work = V1 / node.folder.name, node.folder / "work"
-        (top / "memory.limit_in_bytes").write_text(str(1280 * MIB))
+        (top / "memory.limit_in_bytes").write_text(str(1152 * MIB))
         (top / "memory.swappiness").write_text("0")
         _fill(work, agent, node.kubeconfig.read_text())
         # The services get their own folders, which vanish with the shell.
@@ -119,8 +120,8 @@ def in_guest(plane: ControlPlane, programs: NodePrograms, agent: Path, kernel: P
             "-drive file=disk,format=raw,if=none,id=disk,cache=unsafe -device nvme,drive=disk,serial=disk "
             f"-nic 'user,model=virtio-net-pci,restrict=on,ipv6=off,net={subnet}.0/24,"
             f"guestfwd=tcp:{server}:{port}-cmd:{programs.busybox} nc 127.0.0.1 {port}' "
-            "-append 'console=ttyS0 loglevel=3 panic=-1 mitigations=off root=/dev/nvme0n1 rootwait rw "
-            f"init=/init NODE={NAME} ADDRESS={subnet}.15'"
+            "-append 'console=ttyS0 loglevel=3 panic=-1 mitigations=off norandmaps "
+            f"root=/dev/nvme0n1 rootwait rw init=/init NODE={NAME} ADDRESS={subnet}.15'"
         )
         with _shell(processes.folder, Path("/work"), lambda: processes.log("qemu")) as desk:
             processes.start("qemu", [*command, "-kernel", str(kernel)])

@@ -9,20 +9,19 @@ import sys
 import tempfile
 import time
 from collections import Counter
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
 from typing import Final, NamedTuple
 
+from fivespot.core.api.reasons import MEMORY_AVAILABLE, MEMORY_SHORT, PODS_DISRUPTED
 from tests.cli.running import run
 from tests.live.test_jobs import from_page
 from tests.support.controlplane import binaries as control_plane
 from tests.support.memory import desks
-from tests.support.memory.cluster import NETWORK, Cluster, Object, is_true, running, until
+from tests.support.memory.cluster import NETWORK, Cluster, Object, has, running, until
 from tests.support.node import binaries as node
 
-SHORT: Final = "MemoryShort"
-"""The machine's condition."""
 _KUBELET_LOOKS: Final = 11
 """Seconds in which the kubelet checks for MemoryPressure at least once."""
 _NUMBERS: Final = itertools.count(1)
@@ -45,8 +44,8 @@ class Bystanders:
 
     def __init__(self, cluster: Cluster) -> None:
         def are_healthy() -> bool:
-            runs = is_true(cluster.status("pods", NETWORK), "Ready")
-            return runs and not is_true(cluster.status("nodes"), "MemoryPressure") and not _is_short(cluster)
+            runs = has(cluster.status("pods", NETWORK), "Ready")
+            return runs and not has(cluster.status("nodes"), "MemoryPressure") and not _is_short(cluster)
 
         until("the Node is healthy", are_healthy)
         self._cluster = cluster
@@ -55,9 +54,9 @@ class Bystanders:
             for watched in (("pods", NETWORK), ("nodes", ""), ("scheduledmachines", ""))
         }
 
-    def had(self, resource: str, condition: str) -> bool:
+    def had(self, resource: str, condition: str, value: str) -> bool:
         """Return whether the Node or the machine had a condition at any time of the run."""
-        return any(is_true(found["status"], condition) for found in self._since(resource, ""))
+        return any(has(found["status"], condition, value) for found in self._since(resource, ""))
 
     def harms(self) -> list[str]:
         lives = {
@@ -67,7 +66,7 @@ class Bystanders:
         return _failed(
             {
                 "the DaemonSet's pod was ended": len(lives) > 1,
-                "the Node had MemoryPressure": self.had("nodes", "MemoryPressure"),
+                "the Node had MemoryPressure": self.had("nodes", "MemoryPressure", "True"),
             }
         )
 
@@ -78,23 +77,22 @@ class Bystanders:
 def job(cluster: Cluster) -> Outcome:
     """A Job holds memory within its limit. An unlisted program takes 600 MiB for ten seconds."""
     desk, bystanders = cluster.desk, Bystanders(cluster)
-    name = _submit(cluster, takes=800, limit=900)
+    name = _submit(cluster, takes=520, limit=600)
     until("the pod has its memory", lambda: desk.run(f"[ ! -e {name}0.held ] || echo yes"))
-    until("the pod is Running", lambda: is_true(cluster.status("pods", name), "Ready"))
+    until("the pod is Running", lambda: has(cluster.status("pods", name), "Ready"))
     first = cluster.versions("pods", name)[0]["metadata"]["name"]
     desk.run("start_owner 600")
     time.sleep(10)
-    # On a busy machine, ten seconds may not be enough for the pod's status.
-    until("the pod has ended", lambda: cluster.status("pods", first).get("phase") == "Failed")
     owner = _stop_owner(cluster)
+    until("the pod has ended", lambda: cluster.status("pods", first).get("phase") == "Failed")
     desk.run(f"touch {name}0.go")
     status, pod = _await_end(cluster, name), cluster.status("pods", first)
     assert pod["qosClass"] == "Guaranteed"
     harms = {
-        "the Job has failed": not is_true(status, "Complete"),
+        "the Job has failed": not has(status, "Complete"),
         "the Job has no Event about memory": not any("memory" in it for it in _our_events(cluster, name)),
     }
-    by_kernel = "OOMKilled" in str(pod["containerStatuses"]) or not is_true(pod, "DisruptionTarget")
+    by_kernel = "OOMKilled" in str(pod["containerStatuses"]) or not has(pod, "DisruptionTarget")
     notes = [
         f"ended by the {'kernel' if by_kernel else 'controller'}",
         f"{status.get('failed', 0)} tries used",
@@ -103,16 +101,18 @@ def job(cluster: Cluster) -> Outcome:
 
 
 def mapped(cluster: Cluster) -> Outcome:
-    """The owner maps and reads a clean file of 1,100 MiB while the Node is closed. Then the Node is lent."""
+    """The owner maps and reads a clean file of 900 MiB while the Node is closed. Then the Node is lent."""
     cluster.lend(lent=False)
     bystanders = Bystanders(cluster)
-    cluster.desk.run("truncate -s 1100M data && start_owner map data")
+    cluster.desk.run("truncate -s 900M data && start_owner map data")
     time.sleep(_KUBELET_LOOKS)
     cluster.lend(lent=True)
     time.sleep(_KUBELET_LOOKS)
     owner = _stop_owner(cluster)
     cluster.desk.run("rm data")
-    harms = {f"the machine had {SHORT}": bystanders.had("scheduledmachines", SHORT)}
+    harms = {
+        f"the machine had {MEMORY_SHORT}": bystanders.had("scheduledmachines", MEMORY_AVAILABLE, "False")
+    }
     return Outcome([*owner, *_failed(harms), *bystanders.harms()])
 
 
@@ -120,15 +120,18 @@ def short(cluster: Cluster) -> Outcome:
     """The owner takes all memory but half of the reserve. The Node is lent, and has no borrower."""
 
     def is_shown() -> bool:
-        return "memory" in run("status", "--kubeconfig", cluster.plane.admin_kubeconfig).out.lower()
+        return MEMORY_SHORT in run("status", "--kubeconfig", cluster.plane.admin_kubeconfig).out
 
     bystanders = Bystanders(cluster)
     cluster.desk.run("start_owner $(($(available) - 128))")
-    until(f"the machine has {SHORT}", lambda: _is_short(cluster))
+    until(f"the machine has {MEMORY_SHORT}", lambda: _is_short(cluster))
     time.sleep(_KUBELET_LOOKS)
-    harms = {f"{SHORT} has ended early": not _is_short(cluster), "`5spot status` is silent": not is_shown()}
+    harms = {
+        f"{MEMORY_SHORT} has ended early": not _is_short(cluster),
+        "`5spot status` is silent": not is_shown(),
+    }
     owner = _stop_owner(cluster)
-    until(f"{SHORT} has ended", lambda: not _is_short(cluster))
+    until(f"{MEMORY_SHORT} has ended", lambda: not _is_short(cluster))
     harms["`5spot status` still warns"] = is_shown()
     return Outcome([*owner, *_failed(harms), *bystanders.harms()])
 
@@ -140,7 +143,7 @@ def own_limit(cluster: Cluster) -> Callable[[], Outcome]:
     def outcome() -> Outcome:
         status = _await_end(cluster, name)
         harms = {
-            "the Job has not failed": not is_true(status, "Failed"),
+            "the Job has not failed": not has(status, "Failed"),
             "the Job has an Event of ours": bool(_our_events(cluster, name)),
         }
         return Outcome(_failed(harms), [f"{status.get('failed', 0)} tries used"])
@@ -165,7 +168,7 @@ def _submit(cluster: Cluster, *, takes: int, limit: int) -> str:
 
 def _await_end(cluster: Cluster, prefix: str) -> Object:
     status = partial(cluster.status, "jobs", prefix.removesuffix("-"))
-    until("the Job has ended", lambda: is_true(status(), "Complete") or is_true(status(), "Failed"))
+    until("the Job has ended", lambda: has(status(), "Complete") or has(status(), "Failed"))
     return status()
 
 
@@ -173,12 +176,12 @@ def _our_events(cluster: Cluster, prefix: str) -> list[str]:
     return [
         event["message"]
         for event in cluster.versions("events")
-        if event["reason"] == "PodsDisrupted" and f"{event['involvedObject']['name']}-" == prefix
+        if event["reason"] == PODS_DISRUPTED and f"{event['involvedObject']['name']}-" == prefix
     ]
 
 
 def _is_short(cluster: Cluster) -> bool:
-    return is_true(cluster.status("scheduledmachines"), SHORT)
+    return has(cluster.status("scheduledmachines"), MEMORY_AVAILABLE, "False")
 
 
 def _stop_owner(cluster: Cluster) -> list[str]:
@@ -189,23 +192,31 @@ def _failed(checks: dict[str, bool]) -> list[str]:
     return [harm for harm, has_happened in checks.items() if has_happened]
 
 
-def _outcomes(cluster: Cluster, cases: Sequence[str], runs: int) -> Iterator[tuple[str, Outcome]]:
+def _play(cluster: Cluster, place: str, cases: Sequence[str], runs: int) -> bool:
+    """Run the cases, print a line for each, and return whether all were right."""
     # The Job of `own-limit` is a borrower, so it may run only beside `job`.
-    beside = own_limit(cluster) if "own-limit" in cases else None
-    for case, play, times in (
-        ("job", partial(job, cluster), runs),
-        ("own-limit", beside, 1),
-        ("mapped", partial(mapped, cluster), runs),
-        ("short", partial(short, cluster), 1),
-    ):
-        for _ in range(times if case in cases else 0):
-            assert play is not None
-            begun, outcome = time.monotonic(), play()
-            seen = ", ".join([*outcome.harms, *outcome.notes])
-            print(f"run {case}, {time.monotonic() - begun:.0f} s: {seen or 'right'}", file=sys.stderr)
-            if outcome.harms:
+    plays = {
+        "job": [partial(job, cluster)] * runs,
+        "own-limit": [own_limit(cluster)] if "own-limit" in cases else [],
+        "mapped": [partial(mapped, cluster)] * runs,
+        "short": [partial(short, cluster)],
+    }
+    harmed = False
+    for case in (case for case in plays if case in cases):
+        seen, right = Counter[str](), 0
+        for play in plays[case]:
+            begun, (harms, notes) = time.monotonic(), play()
+            print(
+                f"run {case}", f"{time.monotonic() - begun:.0f} s", *harms, *notes, sep=", ", file=sys.stderr
+            )
+            if harms:
+                harmed = True
                 print(cluster.logs(), file=sys.stderr)
-            yield case, outcome
+            seen.update([*harms, *notes])
+            right += not harms
+        details = "".join(f"; {text}: {count}" for text, count in seen.items())
+        print(f"kubelet {place}, {case}: right in {right} of {len(plays[case])}{details}", flush=True)
+    return not harmed
 
 
 def main() -> None:
@@ -228,14 +239,7 @@ def main() -> None:
             tempfile.TemporaryDirectory() as folder,
             running(plane_programs, programs, Path(folder), start_desk) as cluster,
         ):
-            outcomes = _outcomes(cluster, given.case or cases, given.runs)
-            for case, group in itertools.groupby(outcomes, lambda pair: pair[0]):
-                same = [outcome for _, outcome in group]
-                right = sum(not outcome.harms for outcome in same)
-                seen = Counter(text for outcome in same for text in (*outcome.harms, *outcome.notes))
-                details = "".join(f"; {text}: {count}" for text, count in seen.items())
-                print(f"kubelet {place}, {case}: right in {right} of {len(same)}{details}", flush=True)
-                harmed |= right < len(same)
+            harmed |= not _play(cluster, place, given.case or cases, given.runs)
     sys.exit("ownerFirst has harmed the owner, the Node or a Job" if harmed else 0)
 
 
