@@ -74,9 +74,9 @@ def command(
 ) -> None:
     """Give the owner's processes precedence over pods.
 
-    The command keeps the weights of their control groups set, limits the pods to the memory that the
-    rest of the host leaves, and lowers the swappiness. It restores all three when it ends. When the kubelet
-    has gone, it restores the sysctls that the kubelet has changed. It pauses nothing, and needs no network.
+    The command keeps the weights of their control groups set, limits the pods to the memory that the rest of
+    the host leaves, and keeps the owner out of swap. It restores all three when it ends. When the kubelet has
+    gone, it restores the sysctls that the kubelet has changed. It pauses nothing, and needs no network.
     `install --owner-first` runs it as a service.
     """
     pods = [group.strip("/") for group in pods_cgroup]
@@ -86,7 +86,7 @@ def command(
     signal.pthread_sigmask(signal.SIG_BLOCK, _STOP)
     try:
         state_dir.mkdir(exist_ok=True)
-        weights, limits = Weights(groups, state_dir), MemoryLimits(pods, state_dir, own_pods)
+        weights, limits = Weights(groups, state_dir), MemoryLimits(groups, state_dir, own_pods)
         sysctls = Sysctls(state_dir, sysctl_root)
         notify_ready()
         due = 0.0

@@ -1,7 +1,7 @@
 """Follows this host's memory, and keeps the limits of the pods. `core.agent.memory` has the rules."""
 
 import time
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Final
 
@@ -10,7 +10,7 @@ import attrs
 from fivespot.adapters.node.files import remove_file, replace_file
 from fivespot.adapters.node.memory_groups import MemoryGroups
 from fivespot.adapters.node.originals import Originals, kernel_text
-from fivespot.adapters.node.swappiness import Swappiness
+from fivespot.adapters.node.swap import SwapBans
 from fivespot.adapters.node.weights import NO_LIMIT, SHORTAGE
 from fivespot.core.agent import memory
 from fivespot.core.agent.heartbeat import memory_words
@@ -24,7 +24,7 @@ _ARCSTATS: Final = "spl/kstat/zfs/arcstats"
 
 
 class MemoryLimits:
-    """The memory limits of the groups that have all pods, and of single pods.
+    """The memory limits of the groups that have all pods, and of single pods, and the ban on swap.
 
     Args:
         groups: paths from the top of the hierarchy, such as `kubepods.slice`. They need not exist.
@@ -36,7 +36,7 @@ class MemoryLimits:
 
     def __init__(
         self,
-        groups: Iterable[str],
+        groups: Mapping[str, Party],
         state: Path,
         own_pods: Path,
         mount: Path = Path("/sys/fs/cgroup"),
@@ -46,9 +46,11 @@ class MemoryLimits:
         self._cpu = mount if self._groups.is_v2 else mount / "cpu"
         self._state, self._own_pods, self._proc = state, own_pods, proc
         self._originals = Originals(state / "memory.json")
-        self._shortages = dict.fromkeys(groups, Shortage())
-        self._swappiness = Swappiness(self._groups, self._shortages, state, proc)
+        self._shortages = {group: Shortage() for group, party in groups.items() if party is Party.PODS}
+        self._owners = {group: party for group, party in groups.items() if party is Party.OWNER}
+        self._bans = SwapBans(self._groups, state)
         self._rooms: dict[str, Room] = {}
+        """By their groups, of which "" is the host."""
         self._exceeded: dict[Setting, int] = {}
         self.words: tuple[str, ...] = ()
         """What the heartbeat should say."""
@@ -70,19 +72,19 @@ class MemoryLimits:
         own, tops = own_pods_in(kernel_text(self._own_pods)), self._limits(self._shortages)
         wanted: dict[Setting, int] = {}
         self._rooms, self.pause = {}, float("inf")
-        swapping = {}
+        banned: dict[str, Party] = {}
         for group in self._shortages:
             if self._setting(group) not in tops or (own.closed and not self._has_borrower(group, own)):
                 self._shortages[group] = Shortage()
                 continue
-            limits, room = self._follow(group, own, tops[self._setting(group)])
+            limits, bans = self._follow(group, own, tops[self._setting(group)])
             wanted |= limits
             if self._rooms[""].has_swap and self._groups.runs(group):
-                swapping[group] = room
+                banned |= {group: Party.PODS, **(self._owners if bans else {})}
         # The agent comes first: the controller has to mark a pod before its Job counts it as failed.
         self._report()
         try:
-            written = {**self._apply(wanted), **self._swappiness.hold(swapping)}
+            written = self._change(banned, wanted)
             self._require_controller(tops)
         except FivespotError:
             (self._state / NO_LIMIT).touch()
@@ -94,28 +96,34 @@ class MemoryLimits:
         """Restore the last values of others, and return them. Raise FivespotError if one is refused."""
         (self._state / NO_LIMIT).unlink(missing_ok=True)
         remove_file(self._state / SHORTAGE)
-        try:
-            written = self._swappiness.hold({})
-        finally:
-            limits = self._apply({})
-        return {**written, **limits}
+        return self._change({}, {})
 
-    def _follow(self, group: str, own: OwnPods, current: int | None) -> tuple[dict[Setting, int], str]:
-        """Return the limits for a group of pods and in it, and the group of its room."""
+    def _change(self, banned: Mapping[str, Party], wanted: dict[Setting, int]) -> Values:
+        """A limit takes time, and the end of a ban must not wait for it."""
+        try:
+            bans = self._bans.hold(banned)
+        finally:
+            limits = self._apply(wanted)
+        return {**bans, **limits}
+
+    def _follow(self, group: str, own: OwnPods, current: int | None) -> tuple[dict[Setting, int], bool]:
+        """Return the limits for a group of pods and in it, and whether the owner stays out of swap."""
         before, sizes, pods_in = self._shortages[group], {}, {}
-        name, room, pods = self._measure(group)
+        room, pods = self._measure(group)
         if is_tight(room, pods, before):
             pods_in = self._groups.pods_in(group)
             sizes = {uid: self._groups.usage(each).held for uid, each in pods_in.items()}
             # If a pod has ended since the first reading, another one would end for its memory.
-            name, room, pods = self._measure(group)
+            room, pods = self._measure(group)
         cuts, self._shortages[group] = give_way(room, pods, sizes, own.uids, before, time.monotonic())
         self.pause = min(self.pause, memory.pause(room, pods))
         limits = {self._setting(pods_in[uid]): limit for uid, limit in cuts.items()}
-        return limits | {self._setting(group): memory.pods_limit(room, pods, current)}, name
+        return limits | {self._setting(group): memory.pods_limit(room, pods, current)}, memory.bans_swap(
+            room, pods
+        )
 
-    def _measure(self, group: str) -> tuple[str, Room, Usage]:
-        """Return the tightest room of a group of pods: its group, or "" for the host; and the pods' usage."""
+    def _measure(self, group: str) -> tuple[Room, Usage]:
+        """Return the tightest room of a group of pods, and the usage of the pods."""
         before = self._groups.usage(group)
         rooms, parent = {"": self._room("")}, group
         while parent := parent.rpartition("/")[0]:
@@ -125,8 +133,7 @@ class MemoryLimits:
         self._rooms |= rooms
         # Pods may grow or end between the readings. Their memory must not count as the owner's.
         pods = max(before, self._groups.usage(group), key=lambda usage: usage.held)
-        name = min(rooms, key=lambda each: rooms[each].spare(pods))
-        return name, rooms[name], pods
+        return min(rooms.values(), key=lambda room: room.spare(pods)), pods
 
     def _room(self, group: str, size: int = 0) -> Room:
         if group:

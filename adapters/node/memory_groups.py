@@ -15,7 +15,7 @@ from fivespot.core.agent.memory import MIB, Usage
 from fivespot.core.agent.own_pods import has_pod_groups, uid_of_group
 
 _PROBE: Final = 24 * MIB
-"""More than `limit_above` leaves free."""
+"""More than `limit_above` leaves free, also if the group shrinks meanwhile."""
 _TURN: Final = 0.06
 """Seconds of processor time for the child that allocates `_PROBE`, and then for the pod that ends."""
 _FIRST_SLICE: Final = 0.01

@@ -11,11 +11,10 @@ import attrs
 from fivespot.core.agent.weights import Changes, Setting, Values
 
 MIB: Final = 2**20
-SWAPPINESS: Final = 1
-"""The kernel then drops page cache before it swaps. With 0, it may end a program although swap is free."""
 _GRID: Final = 16 * MIB
+"""A limit moves in these steps, to save writes."""
 _MARK: Final = 320 * 1024
-"""Our limits are this much above a multiple of `_GRID`, so that a later process tells them from the
+"""Our limits are this much above a whole MiB, so that a later process tells them from the
 kubelet's. It is a multiple of each page size, because the kernel rounds a limit to pages."""
 _FOR_KUBELET: Final = 160 * MIB
 """The kubelet takes the limit of all pods as their capacity. With less than 100 MiB left, it evicts any."""
@@ -42,6 +41,8 @@ class Room:
     size: int
     usage: Usage
     has_swap: bool = False
+    zfs_cache: int = 0
+    """It is not held, but it shrinks more slowly than page cache."""
 
     @property
     def reserve(self) -> int:
@@ -82,6 +83,15 @@ def pause(room: Room, pods: Usage) -> float:
     return max((room.size - room.usage.held) / _FASTEST_GROWTH, SHORTEST_PAUSE)
 
 
+def bans_swap(room: Room, pods: Usage) -> bool:
+    """Whether to keep the owner's programs out of swap. The kernel would rather swap them than drop cache.
+
+    The ban ends before the memory does, and if nobody watches it closely: swap must save a program then.
+    """
+    available = room.size - room.usage.held - room.zfs_cache
+    return available > room.reserve // 2 and pause(room, pods) < float("inf")
+
+
 def has_moved(before: Room, now: Room) -> bool:
     """Whether so much memory was taken or freed that the limits must be computed again."""
     change = now.usage.held + now.usage.swapped - before.usage.held - before.usage.swapped
@@ -93,9 +103,9 @@ def limit_changes(current: Values, originals: Values, wanted: Values) -> Changes
     return _lowered(current, originals, wanted, _is_marked)
 
 
-def swappiness_changes(current: Values, originals: Values, wanted: Values) -> Changes:
-    """Return the changes that set the `wanted` values of swappiness, and restore the others."""
-    return _lowered(current, originals, wanted, lambda value: value <= SWAPPINESS)
+def swap_changes(current: Values, originals: Values, wanted: Values) -> Changes:
+    """Return the changes that set the `wanted` settings of swap to 0, and restore the others."""
+    return _lowered(current, originals, wanted, lambda value: value == 0)
 
 
 def _lowered(current: Values, originals: Values, wanted: Values, is_ours: Callable[[int], bool]) -> Changes:
@@ -122,7 +132,7 @@ def limit_below(size: int) -> int:
 
 def limit_above(used: int) -> int:
     """Return our lowest limit that cgroup v1 accepts from a group that uses this much."""
-    return used + (_MARK - used) % _GRID
+    return used + (_MARK - used) % MIB
 
 
 def host_room(meminfo: str, arcstats: str = "") -> Room:
@@ -133,7 +143,7 @@ def host_room(meminfo: str, arcstats: str = "") -> Room:
     )
     # MemAvailable leaves out the cache of ZFS, which shrinks to `c_min`.
     arc = max(number(arcstats, "size ", 1) - number(arcstats, "c_min ", 1), 0)
-    return Room(total, Usage(max(total - available - arc, 0), max(swap - free - cached, 0)), swap > 0)
+    return Room(total, Usage(max(total - available - arc, 0), max(swap - free - cached, 0)), swap > 0, arc)
 
 
 def group_usage(used: int, stat: str, in_swap: int = 0) -> Usage:
@@ -153,4 +163,4 @@ def number(text: str, label: str, column: int = 0) -> int:
 
 
 def _is_marked(limit: int) -> bool:
-    return limit % _GRID == _MARK
+    return limit % MIB == _MARK

@@ -23,16 +23,17 @@ _MOST_SWAPPED = 5
 
 
 class Run(NamedTuple):
-    """The result of one run for the owner's program."""
+    """The result of one run for the owner's program, and for the pods that fit."""
 
     case: str
     protected: bool
     survived: bool
     swapped: int
+    pods_live: bool
 
     @property
     def is_unharmed(self) -> bool:
-        return self.survived and self.swapped < _MOST_SWAPPED
+        return self.survived and self.swapped < _MOST_SWAPPED and self.pods_live
 
 
 def in_group(agent: Path, folder: Path, runs: int, cases: str) -> list[Run]:
@@ -50,6 +51,8 @@ def in_group(agent: Path, folder: Path, runs: int, cases: str) -> list[Run]:
         for file in files:
             file.write_text(str(limits[file.name]))
         settings = {"AGENT": str(agent), "HOG": str(build_hog(folder)), "WORK": str(folder), "TOP": name}
+        if "mapped" in cases:
+            settings["DATA"] = str(_sparse(folder / "data", 600))
         script = f". ./experiment.sh; experiment {runs} {cases}; echo done"
         with (folder / "output").open("w") as output:
             # After a failure, `kill 0` ends the processes that the script has started.
@@ -75,11 +78,13 @@ def in_guest(agent: Path, folder: Path, runs: int, version: str, kernel: Path) -
     shutil.copy(_HERE / "experiment.sh", root)
     Path(shutil.copy(_HERE / "init.sh", root / "init")).chmod(0o755)
     subprocess.run("find . | cpio --quiet -o -H newc >../initrd", shell=True, cwd=root, check=True)
-    with (folder / "swap").open("wb") as swap:
-        swap.truncate(2**30)
+    _sparse(folder / "swap", 1024)
+    _sparse(folder / "data", 600)
     command = shlex.split(
         "qemu-system-x86_64 -m 1100 -smp 2 -nodefaults -display none -serial stdio -no-reboot -initrd initrd "
-        "-drive file=swap,format=raw,if=none,id=swap,cache=unsafe -device nvme,drive=swap,serial=swap "
+        "-device nvme,serial=disks "
+        "-drive file=swap,format=raw,if=none,id=swap,cache=unsafe -device nvme-ns,drive=swap,nsid=1 "
+        "-drive file=data,format=raw,if=none,id=data,cache=unsafe -device nvme-ns,drive=data,nsid=2 "
         f"-append 'console=ttyS0 loglevel=1 panic=-1 CGROUP={version} RUNS={runs}'"
     )
     output = ""
@@ -97,20 +102,26 @@ def build_hog(folder: Path) -> Path:
     return folder / "hog"
 
 
+def _sparse(file: Path, mib: int) -> Path:
+    with file.open("wb") as opened:
+        opened.truncate(mib << 20)
+    return file
+
+
 def _parse(output: str) -> Iterator[Run]:
     assert "failed:" not in output, output
     assert "done" in output.split(), output
-    swap = ""
+    host = ""
     for line in output.splitlines():
         match line.split():
-            case ["swap", "yes"]:
-                swap = ", with swap"
-            case ["run", case, protected, survived, swapped]:
-                yield Run(case + swap, protected == "yes", survived == "yes", int(swapped))
+            case ["host", *words]:
+                host = f", {' '.join(words)}"
+            case ["run", case, protected, survived, swapped, pods]:
+                yield Run(case + host, protected == "yes", survived == "yes", int(swapped), pods == "yes")
 
 
 def main() -> None:
-    """Print a line for each case. Fail if the owner's program is harmed in spite of the protection."""
+    """Print a line for each case. Fail if the protection lets the owner or a pod that fits come to harm."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("places", nargs="+", choices=["group", "v1", "v2"])
     parser.add_argument("--agent", type=Path, required=True)
@@ -121,7 +132,7 @@ def main() -> None:
     for place in given.places:
         with tempfile.TemporaryDirectory() as folder:
             if place == "group":
-                runs = in_group(agent, Path(folder), given.runs, "open grows")
+                runs = in_group(agent, Path(folder), given.runs, "open grows mapped")
             else:
                 runs = in_guest(agent, Path(folder), given.runs, place, given.kernel.resolve())
         for (case, protected), group in groupby(runs, lambda run: run[:2]):
@@ -129,11 +140,12 @@ def main() -> None:
             print(
                 f"{place}, {case}, {'ownerFirst' if protected else 'control'}: "
                 f"survived {sum(run.survived for run in same)} of {len(same)}, "
-                f"at most {max(run.swapped for run in same)} % swapped",
+                f"at most {max(run.swapped for run in same)} % swapped, "
+                f"the pods that fit survived {sum(run.pods_live for run in same)}",
                 flush=True,
             )
         harmed |= any(run.protected and not run.is_unharmed for run in runs)
-    sys.exit("the owner's program was harmed with ownerFirst" if harmed else 0)
+    sys.exit("the owner's program, or a pod that fits, was harmed with ownerFirst" if harmed else 0)
 
 
 if __name__ == "__main__":

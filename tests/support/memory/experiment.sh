@@ -1,5 +1,5 @@
 # Functions for sh. A pod and the owner's program compete for 1 GiB: a whole guest, or the limited group $TOP.
-# $AGENT and $HOG are the programs, and $WORK is an empty folder.
+# $AGENT and $HOG are the programs, $WORK is an empty folder, and $DATA is a file or disk of 600 MiB.
 
 if [ -e /sys/fs/cgroup/cgroup.controllers ]; then
   MEMORY=/sys/fs/cgroup/$TOP CPU=/sys/fs/cgroup/$TOP LIMIT=memory.max
@@ -7,11 +7,12 @@ else
   MEMORY=/sys/fs/cgroup/memory/$TOP CPU=/sys/fs/cgroup/cpu/$TOP LIMIT=memory.limit_in_bytes
 fi
 KUBELETS=$((950 << 20))
-# The adjustments of the unit, a Guaranteed pod and a desktop program. A negative one needs CAP_SYS_RESOURCE.
+# The adjustments of the unit, a Guaranteed pod, a Burstable one and a desktop program.
+# A negative one needs CAP_SYS_RESOURCE.
 if (echo -1000 >/proc/self/oom_score_adj) 2>/dev/null; then
-  OF_UNIT=-1000 OF_POD=-997 OF_OWNER=200
+  OF_UNIT=-1000 OF_POD=-997 OF_PLUGIN=999 OF_OWNER=200
 else
-  OF_UNIT=0 OF_POD=0 OF_OWNER=1000
+  OF_UNIT=0 OF_POD=0 OF_PLUGIN=999 OF_OWNER=1000
 fi
 
 await() {
@@ -36,57 +37,86 @@ start() {
 }
 pod() { start kubepods/pod $OF_POD "$HOG" "$1" "$WORK/pod"; pod=$!; await settled pod $pod; }
 owner() { start owner $OF_OWNER "$HOG" "$1" "$WORK/$1"; owners="$owners $!"; await settled "$1" $!; }
+# A pod of the Node's own, such as its network plugin.
+plugin() { rm -f "$WORK/plugin"; start kubepods/burstable/podplugin $OF_PLUGIN "$HOG" 40 "$WORK/plugin"; plugin=$!; await settled plugin $plugin; }
+# The unit has read the memory since this call: it takes a new limit for the kubelet's, and lowers it.
+followed() { ! protected || { echo $KUBELETS >"$MEMORY/kubepods/$LIMIT"; await limit_below 949; }; }
 
 # The owner's program is open, and a pod wants all memory that its limit allows.
-open() { owner 300; ! protected || await limit_below 500; pod 850; }
+open() { owner 300; ! protected || await limit_below 600; pod 850; }
 # A pod holds its memory and rests. The owner's program grows as fast as it can.
-grows() { pod 550; owner 600; }
+grows() { pod 520; owner 600; }
 # The same in two steps. The first fits into the reserve, so the result does not depend on speed.
-steps() { ! protected || await limit_above 600; pod 580; owner 240; ! protected || { await ended $pod; wait $pod; }; owner 360; }
+steps() { ! protected || await limit_above 600; pod 560; owner 220; ! protected || { await ended $pod; wait $pod; }; owner 360; }
+# The owner's program rests, and the files of the owner's day fill the page cache. Then a pod takes what fits.
+cache() {
+  owner 300
+  for _ in 1 2; do start owner $OF_OWNER dd if="$DATA" of=/dev/null bs=1M 2>/dev/null; wait $!; done
+  pod 220
+  spared=$pod
+}
+# The owner maps a clean file, which takes nothing from a pod.
+mapped() {
+  pod 120
+  start owner $OF_OWNER "$HOG" map "$DATA" "$WORK/0"
+  owners=$! spared=$pod
+  await settled 0 $owners
+  followed
+}
 
 start_unit() {
-  start unit $OF_UNIT "$HOG" -- "$AGENT" owner-first --state-dir "$WORK/state" \
+  start unit $OF_UNIT "$HOG" -- "$AGENT" owner-first --state-dir "$WORK/state" --own-pods "$WORK/own-pods.json" \
     --pods-cgroup "$TOP/kubepods" --owner-cgroup "$TOP/owner" --sysctl-root "$1" 2>>"$WORK/log"
   unit=$!
   await test -e "$WORK/state/in-force"
 }
 stop_unit() { kill $unit; wait $unit || echo "failed: the unit ended with $?"; unit=; }
 
-# measure CASE RUNS prints a line for each run: the case, whether protected, survived, percent swapped.
+# measure CASE RUNS prints a line for each run: the case, whether protected, whether the owner's programs survived,
+# their percent in swap, and whether the pods that fit survived.
 measure() {
   for _ in $(seq "$2"); do
     ! protected || await limit_above 560
-    owners=
+    ! ended $plugin || plugin
+    owners= spared=
     $1
-    survived=yes swapped=0
+    survived=yes swapped=0 pods=yes
+    for pid in $plugin $spared; do ! ended $pid || pods=no; done
     for pid in $owners; do
       ! ended $pid || survived=no
       share=$(awk '/^VmRSS/ {r=$2} /^VmSwap/ {print int(100*$2/($2+r))}' "/proc/$pid/status" 2>/dev/null)
       [ "${share:-0}" -le $swapped ] || swapped=$share
     done
-    echo "run $1 $(protected && echo yes || echo no) $survived $swapped"
+    echo "run $1 $(protected && echo yes || echo no) $survived $swapped $pods"
     for pid in $owners $pod; do ended $pid || kill $pid; wait $pid; done 2>/dev/null
     rm -f "$WORK/pod" "$WORK"/[0-9]*
   done
 }
 
+settings() { cat $(find "$MEMORY" -name memory.swappiness -o -name memory.swap.max -o -name $LIMIT); }
+
 # experiment RUNS CASE... runs each case once without the protection, and then RUNS times with it.
 experiment() {
   runs=$1 unit=
   shift
-  for group in kubepods/pod owner unit; do mkdir -p "$MEMORY/$group" "$CPU/$group"; done
+  for group in kubepods/pod kubepods/burstable/podplugin owner unit; do mkdir -p "$MEMORY/$group" "$CPU/$group"; done
   if [ $LIMIT = memory.max ]; then
-    for group in . kubepods; do echo +memory +cpu >"$MEMORY/$group/cgroup.subtree_control"; done
+    for group in . kubepods kubepods/burstable; do echo +memory +cpu >"$MEMORY/$group/cgroup.subtree_control"; done
     echo 10000 >"$CPU/unit/cpu.weight"
     # The kubelet's default: pods do not swap.
-    echo 0 >"$MEMORY/kubepods/pod/memory.swap.max"
+    for group in pod burstable; do echo 0 >"$MEMORY/kubepods/$group/memory.swap.max"; done
   else
     echo 102400 >"$CPU/unit/cpu.shares"
   fi
   echo $KUBELETS >"$MEMORY/kubepods/$LIMIT"
+  echo '{"uids": ["plugin"], "closed": false}' >"$WORK/own-pods.json"
+  before=$(settings)
+  plugin
   for case in "$@"; do measure $case 1; done
   start_unit "$WORK"
   for case in "$@"; do measure $case "$runs"; done
   stop_unit
-  [ "$(cat "$MEMORY/kubepods/$LIMIT")" = $KUBELETS ] || echo "failed: the kubelet's limit is not restored"
+  ended $plugin || kill $plugin
+  wait $plugin 2>/dev/null
+  [ "$(settings)" = "$before" ] || echo "failed: a limit or a swappiness is not restored"
 }

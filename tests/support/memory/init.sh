@@ -12,7 +12,7 @@ else
   mount -t tmpfs cgroup /sys/fs/cgroup
   for name in memory cpu; do mkdir /sys/fs/cgroup/$name; mount -t cgroup -o $name cgroup /sys/fs/cgroup/$name; done
 fi
-AGENT=/5spot-agent HOG=/hog WORK=/work TOP=
+AGENT=/5spot-agent HOG=/hog WORK=/work DATA=/dev/nvme0n2 TOP=
 . /experiment.sh
 
 sysctls_are() { [ "$(sysctl -n kernel.panic kernel.panic_on_oops vm.overcommit_memory | xargs)" = "$1" ]; }
@@ -20,12 +20,17 @@ sysctls_are() { [ "$(sysctl -n kernel.panic kernel.panic_on_oops vm.overcommit_m
 (
   echo
   sysctl -qw kernel.panic=10 kernel.panic_on_oops=1 vm.overcommit_memory=1
-  echo "swap no"
-  experiment "$RUNS" open grows
-  await test -e /dev/nvme0n1
+  await test -e /dev/nvme0n1 -a -e $DATA
+  # A disk keeps its page cache only while it is open.
+  exec 9<$DATA
+  echo "host without swap"
+  experiment "$RUNS" open grows mapped
   mkswap /dev/nvme0n1 >/dev/null && swapon /dev/nvme0n1 || echo "failed: no swap"
-  echo "swap yes"
-  experiment "$RUNS" open grows
+  echo "host with swap"
+  experiment "$RUNS" open grows cache
+  echo y >/sys/kernel/mm/lru_gen/enabled || echo "failed: no MGLRU"
+  echo "host with swap and MGLRU"
+  experiment "$RUNS" cache
 
   echo "kernel.panic = 30" >/etc/sysctl.d/50-site.conf
   cp /hog /kubelet
