@@ -120,7 +120,7 @@ def in_guest(plane: ControlPlane, programs: NodePrograms, agent: Path, kernel: P
             "-drive file=disk,format=raw,if=none,id=disk,cache=unsafe -device nvme,drive=disk,serial=disk "
             f"-nic 'user,model=virtio-net-pci,restrict=on,ipv6=off,net={subnet}.0/24,"
             f"guestfwd=tcp:{server}:{port}-cmd:{programs.busybox} nc 127.0.0.1 {port}' "
-            "-append 'console=ttyS0 loglevel=3 panic=-1 mitigations=off norandmaps "
+            "-append 'console=ttyS0 loglevel=3 panic=-1 mitigations=off norandmaps tsc=reliable "
             f"root=/dev/nvme0n1 rootwait rw init=/init NODE={NAME} ADDRESS={subnet}.15'"
         )
         with _shell(processes.folder, Path("/work"), lambda: processes.log("qemu")) as desk:
