@@ -20,12 +20,14 @@ V1 = Path("/sys/fs/cgroup/memory")
 
 
 def test_owners_program_survives_only_with_the_limit(agent_file: Path, tmp_path: Path) -> None:
-    runs = in_group(agent_file, tmp_path, 1, "open steps")
+    runs = in_group(agent_file, tmp_path, 1, "open steps mapped")
     assert [(run.case, run.protected, run.is_unharmed) for run in runs] == [
         ("open", False, False),
         ("steps", False, False),
+        ("mapped", False, True),
         ("open", True, True),
         ("steps", True, True),
+        ("mapped", True, True),
     ]
 
 

@@ -1,20 +1,48 @@
-"""The memory limit in imitations of cgroup v1 and v2. `tests/live/test_memory_limit.py` uses real groups."""
+"""The memory limits in imitations of cgroup v1 and v2. `tests/live/test_memory_limit.py` uses real groups."""
 
+import shutil
 from pathlib import Path
 
 import pytest
 
 from fivespot.adapters.node.memory import MemoryLimits
-from fivespot.adapters.node.weights import Weights, in_force
+from fivespot.adapters.node.weights import SHORTAGE, Weights, in_force
+from fivespot.core.agent.own_pods import OwnPods
 from fivespot.core.errors import FivespotError
 from tests.adapters.node.test_weights import GROUPS, V1, V2, mounted
 
 GIB = 2**30
+JOB, PLUGIN = "kubepods/podjob", "kubepods/burstable/podplugin"
+BUSY_V2 = V2 | {
+    name: (str(text), "")
+    for name, text in {
+        "kubepods/memory.max": "max",
+        "kubepods/memory.current": 5 * GIB,
+        "owner/memory.swap.max": "max",
+        **{f"{pod}/memory.max": "max" for pod in (JOB, PLUGIN)},
+        **{f"{pod}/cgroup.procs": 7 for pod in (JOB, PLUGIN)},
+        f"{JOB}/memory.current": 2 * GIB,
+        f"{PLUGIN}/memory.current": 3 * GIB,
+    }.items()
+}
 
 
-def meminfo(folder: Path, available: int) -> Path:
-    (folder / "meminfo").write_text(f"MemTotal: {20 * 2**20} kB\nMemAvailable: {available * 2**20} kB\n")
-    return folder / "meminfo"
+def host(folder: Path, available: float, *, closed: bool = False) -> MemoryLimits:
+    """Return the limits of a host of 20 GiB with swap, as after a start of the unit."""
+    leave(folder, available)
+    (folder / "own").write_bytes(OwnPods(frozenset({"plugin"}), closed).encoded())
+    return MemoryLimits(GROUPS, folder, folder / "own", folder / "cgroup", folder)
+
+
+def leave(folder: Path, available: float) -> None:
+    sizes = {"MemTotal": 20, "MemAvailable": available, "SwapTotal": 1, "SwapFree": 1}
+    (folder / "meminfo").write_text(
+        "".join(f"{name}: {int(gib * 2**20)} kB\n" for name, gib in sizes.items())
+    )
+
+
+def changed(mount: Path, files: dict[str, tuple[str, str]]) -> list[str]:
+    return sorted(name for name, (before, _) in files.items() if (mount / name).read_text() != before)
 
 
 @pytest.mark.parametrize(
@@ -25,24 +53,69 @@ def meminfo(folder: Path, available: int) -> Path:
 def test_limit_follows_the_owner_and_is_restored(
     tmp_path: Path, files: dict[str, tuple[str, str]], name: str, kubelets: str
 ) -> None:
-    mount = mounted(tmp_path, files | {name: (str(18 * GIB), "")})
-    limit = mount / name
-    limits = MemoryLimits(["kubepods", "kubepods.slice"], tmp_path, mount, meminfo(tmp_path, 16))
+    limit = mounted(tmp_path, files | {name: (str(18 * GIB), "")}) / name
+    limits = host(tmp_path, 16)
     limits.hold()
-    assert (round(int(limit.read_text()) / GIB), limits.hold()) == (14, {})
+    assert (int(limit.read_text()) // GIB, limits.hold()) == (14, {})
     limit.write_text(kubelets)
     for available in (10, 6, 12):
-        meminfo(tmp_path, available)
+        leave(tmp_path, available)
         assert limits.is_outdated()
         limits.hold()
-        assert (round(int(limit.read_text()) / GIB), limits.is_outdated()) == (available - 2, False)
-    MemoryLimits([], tmp_path, mount).restore()
+        assert (int(limit.read_text()) // GIB, limits.is_outdated()) == (available - 2, False)
+    MemoryLimits({}, tmp_path, tmp_path / "own", tmp_path / "cgroup").restore()
     assert (limit.read_text(), list(tmp_path.glob("*.json"))) == (kubelets, [])
+
+
+def test_borrower_is_limited_until_the_next_process_restores(tmp_path: Path) -> None:
+    mount = mounted(tmp_path, BUSY_V2)
+    limits = host(tmp_path, 1.5)
+    limits.hold()
+    assert changed(mount, BUSY_V2) == ["kubepods/memory.max", f"{JOB}/memory.max", "owner/memory.swap.max"]
+    assert (tmp_path / SHORTAGE).read_text() == "memory-short end=job"
+    assert (limits.is_outdated(), limits.hold()) == (True, {}), "it is written again, but logged once"
+    host(tmp_path, 1.5).restore()
+    assert (changed(mount, BUSY_V2), (tmp_path / SHORTAGE).exists()) == ([], False)
+
+
+def test_pod_that_has_gone_is_forgotten(tmp_path: Path) -> None:
+    mount = mounted(tmp_path, BUSY_V2)
+    limits = host(tmp_path, 1.5)
+    limits.hold()
+    shutil.rmtree(mount / JOB)
+    leave(tmp_path, 3.5)
+    limits.hold()
+    assert (limits.is_outdated(), JOB in (tmp_path / "memory.json").read_text()) == (False, False)
+
+
+def test_closed_node_is_limited_only_while_a_borrower_runs(tmp_path: Path) -> None:
+    mount = mounted(tmp_path, BUSY_V2)
+    limits = host(tmp_path, 1.5, closed=True)
+    limits.hold()
+    assert len(changed(mount, BUSY_V2)) == 3
+    (mount / JOB / "cgroup.procs").write_text("")
+    limits.hold()
+    assert (changed(mount, BUSY_V2), (tmp_path / SHORTAGE).exists()) == ([f"{JOB}/cgroup.procs"], False)
+
+
+def test_swappiness_of_v1_is_restored_also_in_new_groups(tmp_path: Path) -> None:
+    values = {"owner": 60, "owner/session": 60, "owner/chosen": 10, "kubepods": 60, "services": 60}
+    files = {f"memory/{group}/memory.swappiness": (str(value), "") for group, value in values.items()}
+    pods = {
+        "memory/kubepods/memory.limit_in_bytes": (str(19 * GIB), ""),
+        "memory/kubepods/cgroup.procs": ("7", ""),
+    }
+    mount = mounted(tmp_path, V1 | files | pods)
+    host(tmp_path, 16).hold()
+    assert [(mount / name).read_text() for name in files] == ["0", "0", "10", "0", "60"]
+    later = shutil.copytree(mount / "memory/owner/session", mount / "memory/owner/later")
+    host(tmp_path, 16).restore()
+    assert (changed(mount, files), (later / "memory.swappiness").read_text()) == ([], "60")
 
 
 def test_weights_without_a_limit_are_not_in_force(tmp_path: Path) -> None:
     mount = mounted(tmp_path, V2)
-    limits = MemoryLimits(["kubepods"], tmp_path, mount, meminfo(tmp_path, 16))
+    limits = host(tmp_path, 16)
     Weights(GROUPS, tmp_path, mount).hold()
     with pytest.raises(FivespotError, match=r"kubepods has no memory\.max"):
         limits.hold()

@@ -132,7 +132,7 @@ def main() -> None:
     for place in given.places:
         with tempfile.TemporaryDirectory() as folder:
             if place == "group":
-                runs = in_group(agent, Path(folder), given.runs, "open grows mapped")
+                runs = in_group(agent, Path(folder), given.runs, "open grows crowded mapped")
             else:
                 runs = in_guest(agent, Path(folder), given.runs, place, given.kernel.resolve())
         for (case, protected), group in groupby(runs, lambda run: run[:2]):

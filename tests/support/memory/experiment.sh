@@ -46,7 +46,16 @@ followed() { ! protected || { echo $KUBELETS >"$MEMORY/kubepods/$LIMIT"; await l
 open() { owner 300; ! protected || await limit_below 600; pod 850; }
 # A pod holds its memory and rests. The owner's program grows as fast as it can.
 grows() { pod 520; owner 600; }
-# The same in two steps. The first fits into the reserve, so the result does not depend on speed.
+# The same while the owner keeps two cores busy. A pod that ends needs a core, too.
+crowded() {
+  pod 520
+  loops=
+  for _ in 1 2; do start owner $OF_OWNER sh -c 'while :; do :; done'; loops="$loops $!"; done
+  owner 600
+  kill $loops
+  wait $loops 2>/dev/null
+}
+# The owner's program grows in two steps. The first fits into the reserve, so the result does not depend on speed.
 steps() { ! protected || await limit_above 600; pod 560; owner 220; ! protected || { await ended $pod; wait $pod; }; owner 360; }
 # The owner's program rests, and the files of the owner's day fill the page cache. Then a pod takes what fits.
 cache() {

@@ -27,7 +27,7 @@ sysctls_are() { [ "$(sysctl -n kernel.panic kernel.panic_on_oops vm.overcommit_m
   experiment "$RUNS" open grows mapped
   mkswap /dev/nvme0n1 >/dev/null && swapon /dev/nvme0n1 || echo "failed: no swap"
   echo "host with swap"
-  experiment "$RUNS" open grows cache
+  experiment "$RUNS" open grows crowded cache
   echo y >/sys/kernel/mm/lru_gen/enabled || echo "failed: no MGLRU"
   echo "host with swap and MGLRU"
   experiment "$RUNS" cache

@@ -1,0 +1,42 @@
+"""The agent passes on what `owner-first` says, and tells it which pods are the Node's own."""
+
+from pathlib import Path
+
+import pytest
+
+from fivespot.adapters.node.originals import kernel_text
+from fivespot.adapters.node.weights import SHORTAGE
+from fivespot.core.agent.own_pods import OWN_PODS_NAME, OwnPods, own_pods_in
+from tests.agent.nodes import Scene, run
+from tests.agent.test_away import words
+from tests.agent.test_closed_node import close, lend, until
+from tests.agent.test_owner_commands import ask
+
+
+def add_pod(scene: Scene, node: str, kind: str) -> str:
+    owner = {"apiVersion": "apps/v1", "kind": kind, "name": "o", "uid": "o", "controller": True}
+    meta = {"name": f"{kind.lower()}-{node}", "ownerReferences": [owner]}
+    spec = {"nodeName": node, "containers": [{"name": "c", "image": "i"}]}
+    return scene.api.create("v1", "pods", {"metadata": meta, "spec": spec}, "default")["metadata"]["uid"]
+
+
+@pytest.mark.quick(0)
+def test_agent_and_unit_share_pods_and_shortage(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        own = frozenset({add_pod(scene, "desk-7", "DaemonSet")})
+        add_pod(scene, "desk-7", "ReplicaSet")
+        add_pod(scene, "desk-8", "DaemonSet")
+        lend(scene)
+        with scene.agent('match_commands = ["exact:none"]', f"--owner-first-dir={tmp_path}") as agent:
+            file = agent.socket.with_name(OWN_PODS_NAME)
+            await until(lambda: own_pods_in(kernel_text(file)) == OwnPods(own))
+            (tmp_path / SHORTAGE).write_text("memory-short end=u")
+            await until(lambda: words(scene) == ["memory-short", "end=u"])
+            (tmp_path / SHORTAGE).unlink()
+            await until(lambda: words(scene) == [])
+            close(scene)
+            # The question makes the agent read its Node.
+            await until(lambda: ask("status", agent.socket) and own_pods_in(kernel_text(file)).closed)
+            assert own_pods_in(kernel_text(file)).uids == own
+
+    run(story, tmp_path)
