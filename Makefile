@@ -44,11 +44,18 @@ test-oldest: $(VENV)/.installed build/kubernetes-$(OLDEST)/.ready ## installatio
 	FIVESPOT_CONTROL_PLANE=build/kubernetes-$(OLDEST)/bin \
 	  $(PYTEST) -n 2 --dist loadgroup --timeout 1200 -m oldest tests/live
 
-# `group` is a limited control group of this machine, and needs root. `v1` and `v2` are guests in qemu.
-PLACES ?= group v2
+# `group` is a limited control group of this machine. `v1` and `v2` are guests in qemu.
+PLACES ?= group v1 v2
+# With a real kubelet, `v1` is a limited group, and `v2` is a guest. A limited group needs root.
+KUBELETS ?= v1 v2
+RUNS ?= 10
+# The number of busy loops beside the experiments.
+BUSY ?= 0
+experiment = $(if $(2),$(BIN)/python -m tests.support.memory.$(1) --agent $< --kernel build/guest/vmlinuz --runs $(RUNS) $(2),true)
 
-test-memory: build/5spot-agent build/guest/vmlinuz ## a pod wants all memory, and the owner's program survives; not in CI
-	$(BIN)/python -m tests.support.memory.experiment --agent $< --kernel build/guest/vmlinuz $(PLACES)
+test-memory: build/5spot-agent build/guest/modules $(VENV)/.installed ## pods and the owner compete for memory; not in CI
+	@for _ in $$(seq $(BUSY)); do while kill -0 $$$$ 2>/dev/null; do :; done & done; \
+	$(call experiment,experiment,$(PLACES)) && $(call experiment,with_kubelet,$(KUBELETS))
 
 build/guest/vmlinuz:
 	rm -rf $(@D) && mkdir -p $(@D)

@@ -66,7 +66,7 @@ cache() {
 }
 # The owner maps a clean file, which takes nothing from a pod.
 mapped() {
-  pod 120
+  pod 200
   start owner $OF_OWNER "$HOG" map "$DATA" "$WORK/0"
   owners=$! spared=$pod
   await settled 0 $owners
