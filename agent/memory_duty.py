@@ -23,6 +23,7 @@ _CHECK: Final = 0.2
 _FIRST_LIST: Final = 2.0
 _LAST_LIST: Final = 300.0
 """Seconds between two lists of the pods. They double, because DaemonSets start soon after a join."""
+_RETRY: Final = 30.0
 _PART: Final = "own pods"
 
 
@@ -55,23 +56,27 @@ class MemoryDuty:
 
     def words(self) -> tuple[str, ...]:
         """Return the words for a heartbeat."""
-        return tuple(kernel_text(f"{self._state}/{SHORTAGE}").split()) if self._loan else ()
+        return tuple(self._shortage().split()) if self._loan else ()
+
+    def _shortage(self) -> str:
+        return kernel_text(f"{self._state}/{SHORTAGE}")
 
     def _run(self) -> None:
-        said, wait, list_at = self.words(), _FIRST_LIST, 0.0
+        said, wait, list_at = self._shortage(), _FIRST_LIST, 0.0
         while True:
-            if self._changed.wait(_CHECK if self._loan else max(list_at - time.monotonic(), _CHECK)):
+            if self._changed.wait(_CHECK if self._loan else _FIRST_LIST):
                 self._changed.clear()
                 wait, list_at = _FIRST_LIST, 0.0
-            if (words := self.words()) != said:
+            if (words := self._shortage()) != said:
                 self.on_news()
                 # The unit may have named the new pod of a DaemonSet.
                 said, list_at = words, min(list_at, time.monotonic() + _FIRST_LIST)
             if time.monotonic() >= list_at:
-                self._list()
+                wait = wait if self._list() else min(wait, _RETRY)
                 list_at, wait = time.monotonic() + wait, min(2 * wait, _LAST_LIST)
 
-    def _list(self) -> None:
+    def _list(self) -> bool:
+        """Bring the file up to date, and return whether that has worked."""
         before, problem = own_pods_in(kernel_text(self._file)), ""
         own = attrs.evolve(before, closed=self._loan == "")
         try:
@@ -83,6 +88,7 @@ class MemoryDuty:
         finally:
             self._client.close()
         self._status.problem(_PART, problem, level="warning")
+        return not problem
 
     def _write(self, before: OwnPods, own: OwnPods) -> None:
         if own != before:

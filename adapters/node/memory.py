@@ -79,8 +79,9 @@ class MemoryLimits:
                 continue
             limits, bans = self._follow(group, own, tops[self._setting(group)])
             wanted |= limits
-            if self._rooms[""].has_swap and self._groups.runs(group):
-                banned |= {group: Party.PODS, **(self._owners if bans else {})}
+            if self._rooms[""].has_swap:
+                banned |= {it.group: Party.PODS for it in limits if it.group != group}
+                banned |= self._owners if bans and self._groups.runs(group) else {}
         # The agent comes first: the controller has to mark a pod before its Job counts it as failed.
         self._report()
         try:
@@ -112,7 +113,7 @@ class MemoryLimits:
         room, pods = self._measure(group)
         if is_tight(room, pods, before):
             pods_in = self._groups.pods_in(group)
-            sizes = {uid: self._groups.usage(each).held for uid, each in pods_in.items()}
+            sizes = {uid: self._groups.freed_by_end(each) for uid, each in pods_in.items()}
             # If a pod has ended since the first reading, another one would end for its memory.
             room, pods = self._measure(group)
         cuts, self._shortages[group] = give_way(room, pods, sizes, own.uids, before, time.monotonic())

@@ -13,7 +13,10 @@ from fivespot.adapters.node.weights import has_processes
 from fivespot.core.agent import memory
 from fivespot.core.agent.memory import MIB, Usage
 from fivespot.core.agent.own_pods import has_pod_groups, uid_of_group
+from fivespot.core.agent.weights import parse_weight
 
+_UNLIMITED: Final = 2**62
+"""cgroup v1 shows no limit as a number above this."""
 _PROBE: Final = 24 * MIB
 """More than `limit_above` leaves free, also if the group shrinks meanwhile."""
 _TURN: Final = 0.06
@@ -41,13 +44,30 @@ class MemoryGroups:
         in_swap = int(self.read(group, "memory.swap.current") or 0) if self.is_v2 else 0
         return memory.group_usage(self._charged(group), self.read(group, "memory.stat"), in_swap)
 
+    def freed_by_end(self, group: str) -> int:
+        """Return what a pod holds. After its last process, only its deletion frees its tmpfs."""
+        usage = self.usage(group)
+        return usage.held if not usage.shared or self.runs(group) else max(usage.held - usage.shared, 0)
+
+    def has_limit(self, group: str) -> bool:
+        """Whether the kernel reclaims the memory of a group at some size."""
+        limits = (parse_weight(self.read(group, name)) for name in (self.limit_file, "memory.high"))
+        return any(limit is not None and limit < _UNLIMITED for limit in limits)
+
+    def groups_in(self, group: str) -> list[str]:
+        """Return the groups that are directly in a group."""
+        try:
+            with os.scandir(f"{self.top}/{group}") as entries:
+                return [f"{group}/{entry.name}" for entry in entries if entry.is_dir()]
+        except OSError:
+            return []
+
     def pods_in(self, group: str) -> dict[str, str]:
         """Return the group of each pod, by its uid."""
         found: dict[str, str] = {}
-        with contextlib.suppress(FileNotFoundError), os.scandir(self.top / group) as entries:
-            for name in (entry.name for entry in entries if entry.is_dir()):
-                inner = f"{group}/{name}"
-                found |= self.pods_in(inner) if has_pod_groups(name) else {uid_of_group(name): inner}
+        for inner in self.groups_in(group):
+            name = inner.rpartition("/")[2]
+            found |= self.pods_in(inner) if has_pod_groups(name) else {uid_of_group(name): inner}
         return found
 
     def runs(self, group: str) -> bool:

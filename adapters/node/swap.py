@@ -1,18 +1,22 @@
 """Keeps the programs of some control groups out of swap, so that the kernel drops page cache instead."""
 
 import contextlib
-import os
-from collections.abc import Mapping
+import time
+from collections.abc import Iterator, Mapping
 from pathlib import Path
+from typing import Final
 
 from fivespot.adapters.node.memory_groups import MemoryGroups
-from fivespot.adapters.node.originals import Originals, kernel_text
+from fivespot.adapters.node.originals import Originals
 from fivespot.core.agent.memory import swap_changes
 from fivespot.core.agent.weights import Party, Setting, Values, parse_weight
 
+_INTERVAL: Final = 30.0
+"""Seconds between two searches for new groups. A desktop has a hundred."""
+
 
 class SwapBans:
-    """In cgroup v2, a limit of 0 for swap. In v1, a swappiness of 0, which each group has for itself.
+    """In cgroup v2, a limit of 0 for swap. In v1, a swappiness of 0.
 
     Args:
         groups: the control groups.
@@ -22,6 +26,8 @@ class SwapBans:
     def __init__(self, groups: MemoryGroups, state: Path) -> None:
         self._groups = groups
         self._originals = Originals(state / "swap.json")
+        self._banned: Mapping[str, Party] | None = None
+        self._due = 0.0
 
     def hold(self, banned: Mapping[str, Party]) -> Values:
         """Keep these groups out of swap, restore the others, and return the changes.
@@ -29,25 +35,34 @@ class SwapBans:
         Raises:
             FivespotError: a value is refused.
         """
-        is_v2 = self._groups.is_v2
-        # In v2, the kubelet gives a pod no swap. In v1, a pod at its limit would be swapped for seconds.
+        if banned == self._banned and time.monotonic() < self._due:
+            return {}
+        self._banned, name = None, "memory.swap.max" if self._groups.is_v2 else "memory.swappiness"
         wanted = {
-            Setting(party, group, "memory.swap.max" if is_v2 else "memory.swappiness"): 0
-            for group, party in banned.items()
-            if party is Party.OWNER or not is_v2
+            Setting(party, group, name): 0
+            for top, party in banned.items()
+            for group in (self._of_owner(top) if party is Party.OWNER else self._of_pod(top))
         }
         texts = {it: self._groups.read(it.group, it.name) for it in (*self._originals.values, *wanted)}
         current = {setting: parse_weight(text) for setting, text in texts.items() if text}
-        return self._originals.apply(swap_changes(current, self._originals.values, wanted), self._write)
+        written = self._originals.apply(swap_changes(current, self._originals.values, wanted), self._write)
+        self._banned, self._due = banned, time.monotonic() + _INTERVAL
+        return written
+
+    def _of_owner(self, group: str) -> Iterator[str]:
+        """Without swap, a group with a limit would end its program. No new group may inherit the ban."""
+        if not self._groups.has_limit(group):
+            inner = [
+                it for it in self._groups.groups_in(group) if self._groups.read(it, self._groups.limit_file)
+            ]
+            yield from (leaf for each in inner for leaf in self._of_owner(each)) if inner else (group,)
+
+    def _of_pod(self, group: str) -> list[str]:
+        """In v1, a pod at its limit would be swapped for seconds. In v2, the kubelet gives it no swap."""
+        return [] if self._groups.is_v2 else [group, *self._groups.groups_in(group)]
 
     def _write(self, setting: Setting, value: int | None) -> None:
-        top = self._groups.top / setting.group / setting.name
-        before = kernel_text(top)
-        top.write_text("max" if value is None else str(value))
-        # A new group of v1 takes the value of its parent. One with another value has chosen it.
-        for folder, inner, _ in () if self._groups.is_v2 else os.walk(top.parent):
-            for file in (Path(folder, name, setting.name) for name in inner):
-                # The group may end at any time, or belong to a user.
-                with contextlib.suppress(OSError):
-                    if kernel_text(file) == before:
-                        file.write_text(str(value))
+        with contextlib.suppress(FileNotFoundError):
+            (self._groups.top / setting.group / setting.name).write_text(
+                "max" if value is None else str(value)
+            )

@@ -31,7 +31,9 @@ class Usage:
     """What the kernel cannot drop: the data of programs, tmpfs, and the kernel's own memory. No file."""
     swapped: int = 0
     active: int = 0
-    """The page cache that the kubelet counts as used."""
+    """What the kernel can drop, but the kubelet counts as used."""
+    shared: int = 0
+    """The part of `held` that is in a tmpfs."""
 
 
 @attrs.frozen
@@ -59,6 +61,11 @@ class Room:
         """What the borrowers may keep in any case. To end them would not help the owner."""
         return self.reserve // 4
 
+    @property
+    def available(self) -> int:
+        """What programs can get at once, without swap."""
+        return self.size - self.usage.held - self.zfs_cache
+
     def spare(self, pods: Usage) -> int:
         """Return what is available, less the reserve and what the others have in swap; maybe negative."""
         return self.size - self.usage.held - max(self.usage.swapped - pods.swapped, 0) - self.reserve
@@ -78,9 +85,10 @@ def pods_limit(room: Room, pods: Usage, current: int | None) -> int:
 
 def pause(room: Room, pods: Usage) -> float:
     """Return the seconds in which the memory cannot run out; infinite if the pods have nothing to give."""
-    if pods.held + max(room.spare(pods), 0) <= room.floor:
+    spare = max(room.spare(pods), 0)
+    if pods.held + spare <= room.floor:
         return float("inf")
-    return max((room.size - room.usage.held) / _FASTEST_GROWTH, SHORTEST_PAUSE)
+    return max(min(room.available, spare + room.reserve) / _FASTEST_GROWTH, SHORTEST_PAUSE)
 
 
 def bans_swap(room: Room, pods: Usage) -> bool:
@@ -88,8 +96,7 @@ def bans_swap(room: Room, pods: Usage) -> bool:
 
     The ban ends before the memory does, and if nobody watches it closely: swap must save a program then.
     """
-    available = room.size - room.usage.held - room.zfs_cache
-    return available > room.reserve // 2 and pause(room, pods) < float("inf")
+    return room.available > room.reserve // 2 and pause(room, pods) < float("inf")
 
 
 def has_moved(before: Room, now: Room) -> bool:
@@ -149,11 +156,10 @@ def host_room(meminfo: str, arcstats: str = "") -> Room:
 def group_usage(used: int, stat: str, in_swap: int = 0) -> Usage:
     """Return the usage of a group, from its charged bytes, its memory.stat, and v2's memory.swap.current."""
     prefix = "total_" if "\ntotal_" in stat else ""
-    active, inactive, swap, cached = (
-        number(stat, f"{prefix}{name} ") for name in ("active_file", "inactive_file", "swap", "swapcached")
-    )
-    held = used - active - inactive - number(stat, "slab_reclaimable ")
-    return Usage(max(held, 0), swap or max(in_swap - cached, 0), active)
+    names = ("active_file", "inactive_file", "swap", "swapcached", "shmem")
+    active, inactive, swap, cached, shared = (number(stat, f"{prefix}{name} ") for name in names)
+    active += number(stat, "slab_reclaimable ")
+    return Usage(max(used - active - inactive, 0), swap or max(in_swap - cached, 0), active, shared)
 
 
 def number(text: str, label: str, column: int = 0) -> int:

@@ -12,7 +12,9 @@ import attrs
 from fivespot.core.agent.memory import Room, Usage, limit_below
 
 _LASTS: Final = 300.0
-"""For how long a pod stays named, and its successor is kept away. The kubelet's pressure lasts as long."""
+"""For how long a limited pod stays named, and its successor is kept away, as by the kubelet's pressure."""
+_CALM: Final = 30.0
+"""For how long a shortage, and the name of a pod that may live on, outlast the need. It may come back."""
 
 
 @attrs.frozen
@@ -22,7 +24,7 @@ class Shortage:
     named: Mapping[str, float] = attrs.field(factory=dict)
     """The uids of the pods that have to end, and until when they are reported."""
     needed: int = 0
-    """The memory for borrowers at which the shortage ends; 0 if there is none."""
+    """The memory for borrowers that ends the shortage; 0 if there is none."""
     until: float = 0.0
     """When it ends in any case."""
 
@@ -50,17 +52,21 @@ def give_way(
     named = {uid: until for uid, until in before.named.items() if now < until and uid not in own}
     leaving = _cuts(borrowed, room.margin - spare, room.floor, first=named)
     cuts = _cuts(borrowed, -spare, room.floor, first=named)
-    rest = -spare - sum(borrowed[uid] for uid in cuts)
+    for uid in leaving | cuts:
+        named[uid] = max(named.get(uid, 0), now + (_LASTS if uid in cuts else _CALM))
+    # The owner's swap does not count against these: they live while the host has memory.
+    rest = room.reserve - (room.size - room.usage.held) - sum(borrowed[uid] for uid in cuts)
     cuts |= _cuts({uid: size for uid, size in sizes.items() if uid in own}, rest, room.reserve, first=())
 
     held = sum(borrowed.values())
     left, needed, until = held + spare - room.margin, before.needed, before.until
     if leaving or left < room.floor:
         needed, until = max(needed, max(held, room.floor) + room.margin // 2), now + _LASTS
-    elif left >= needed or now >= until:
+    elif now >= until:
         needed, until = 0, 0.0
-    limits = {uid: limit_below(size) for uid, size in cuts.items()}
-    return limits, Shortage(named | dict.fromkeys(leaving, now + _LASTS), needed, until)
+    elif left >= needed:
+        until = min(until, now + _CALM)
+    return {uid: limit_below(size) for uid, size in cuts.items()}, Shortage(named, needed, until)
 
 
 def _cuts(sizes: Mapping[str, int], missing: int, keep: int, first: Collection[str]) -> dict[str, int]:

@@ -97,7 +97,8 @@ OOMScoreAdjust=-1000
 Slice=-.slice
 CPUWeight=10000
 
-CapabilityBoundingSet=
+# The control groups of a desktop's programs belong to its user.
+CapabilityBoundingSet=CAP_DAC_OVERRIDE
 NoNewPrivileges=yes
 ProtectSystem=strict
 ProtectHome=yes

@@ -243,7 +243,7 @@ OWNER_NOT_FIRST: Final = _reason("OwnerNotFirst", _WARNING,
     "if the agent was installed by hand, run `5spot-agent install --owner-first`; see docs/owner-first.md")
 MEMORY_SHORT: Final = _reason("MemoryShort", _WARNING,
     "the owner leaves so little memory that pods were ended, or that none fit",
-    "it ends by itself; if it recurs, reserve the owner's usual memory: see docs/owner-first.md")
+    "wait for the owner to free memory; if it recurs, reserve the owner's memory: see docs/owner-first.md")
 
 # Most fleets have a host that is switched off on most days, so `doctor` does not fail for these.
 PROVISIONING_TIMED_OUT: Final = _reason("ProvisioningTimedOut", _FAULT,

@@ -29,6 +29,7 @@ from fivespot.core.decision.actions import (
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.lending import is_let_go
 from fivespot.core.decision.node.awake import awake_upkeep
+from fivespot.core.decision.node.memory import memory_deletions
 from fivespot.core.decision.observation import NodeView, Observation
 from fivespot.core.decision.plan import Plan, best_effort, groups_of, required
 from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
@@ -78,7 +79,8 @@ def decide(observation: Observation, now: datetime, policy: Policy = DEFAULT_POL
         return plan
     if plan.confirm:
         return Decision(status=context.status, confirm=plan.confirm)
-    return _with_hold_copied(context, _to_decision(way, context, _with_host_awake(context, plan)))
+    plan = _with_host_awake(context, _with_named_pods_ended(context, plan))
+    return _with_hold_copied(context, _to_decision(way, context, plan))
 
 
 def node_to_stop(context: ReconcileContext) -> NodeView | None:
@@ -113,6 +115,12 @@ def _remove_released_copy(context: ReconcileContext) -> Decision | None:
 
 _BEFORE_THE_PLAN: Final = (_let_go, _take_ownership, _restore_hold, _remove_released_copy)
 """The first step that returns a decision ends the reconcile. If none does, the plan decides."""
+
+
+def _with_named_pods_ended(context: ReconcileContext, plan: Plan) -> Plan:
+    """Add the end of the pods whose memory the owner needs, also during a drain."""
+    deletions = memory_deletions(context)
+    return attrs.evolve(plan, groups=(*plan.groups, best_effort(*deletions))) if deletions else plan
 
 
 def _with_host_awake(context: ReconcileContext, plan: Plan) -> Plan:

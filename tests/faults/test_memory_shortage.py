@@ -8,7 +8,7 @@ from fivespot.core.agent.config import AgentConfig
 from fivespot.core.agent.heartbeat import heartbeat, list_digest, marked, memory_words
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.decision.status.judge import judge
-from fivespot.core.names import AGENT_HEARTBEAT, MEMORY_PRESSURE, MEMORY_TAINT
+from fivespot.core.names import AGENT_HEARTBEAT, DRAIN, MEMORY_PRESSURE, MEMORY_TAINT
 from tests.support.site.lab import Lab, story_of_a_lab
 
 pytestmark = pytest.mark.usefixtures("way")
@@ -100,3 +100,16 @@ async def test_paused_machine_ends_no_named_pod(here: Lab) -> None:
     await here.rest(5)
     await beat(here, "runs", short=True)
     assert (here.there("pods"), state(here)[0]) == (["runs"], False)
+
+
+@pytest.mark.quick(0)
+@story_of_a_lab
+async def test_named_pod_that_a_drain_awaits_is_ended(here: Lab) -> None:
+    await lend(here)
+    for name in ("named", "other"):
+        here.add_pod(name, owner=name, kind="Job", labels={DRAIN: "wait-completed"})
+    await beat(here, short=False)
+    here.schedule(active=False)
+    await here.until_phase("ShuttingDown")
+    await beat(here, "named", short=True)
+    assert here.there("pods") == ["other"]

@@ -44,6 +44,7 @@ ONLY_READ = {
     names.DRAIN,
     names.K0SMOTRON_MACHINE,
     names.LAST_APPLIED,
+    names.MEMORY_PRESSURE,
     names.OVERRIDE_OF,
     *(f"node-role.kubernetes.io/{role}" for role in ("control-plane", "master", "controlplane", "etcd")),
 }

@@ -24,10 +24,12 @@ def names_pods(node: NodeView) -> bool:
     return bool(named_pods(_heartbeat(node)))
 
 
-def memory_deletions(context: ReconcileContext, node: NodeView) -> list[DeletePod]:
+def memory_deletions(context: ReconcileContext) -> list[DeletePod]:
     """Return the deletions of the named pods. One that the kernel has ended still needs mark and Event."""
-    if not context.keeps_host or not (named := named_pods(_heartbeat(node))):
+    node = context.joined
+    if node is None or not names_pods(node) or context.paused_by is not None or not _is_heard(context):
         return []
+    named = named_pods(_heartbeat(node))
     pods = [
         pod
         for pod in value_of(context.obs.pods) or ()
@@ -54,10 +56,12 @@ def memory_condition(context: ReconcileContext) -> ConditionState | None:
 
 
 def _is_short(context: ReconcileContext) -> bool:
-    if context.joined is None or not is_memory_short(_heartbeat(context.joined)) or not context.keeps_host:
-        return False
-    # An agent that has gone would never take its word back.
-    agent = agent_readiness(context).condition
+    return context.joined is not None and is_memory_short(_heartbeat(context.joined)) and _is_heard(context)
+
+
+def _is_heard(context: ReconcileContext) -> bool:
+    """A silent agent would never take its words back. A reclaim has no AgentReady: it ends all pods."""
+    agent = agent_readiness(context).condition if context.keeps_host else None
     return agent is not None and agent.reason != reasons.AGENT_SILENT
 
 

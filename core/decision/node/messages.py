@@ -57,7 +57,7 @@ def owner_not_first(node: str, spec: ScheduledMachineSpec) -> str:
 
 def memory_short(node: str) -> str:
     return (
-        f"the owner of Node {node} leaves too little memory for pods, so the Node takes no new ones; "
+        f"the owner of Node {node} leaves too little memory for new pods, counting the owner's swap; "
         "if this recurs, reserve the owner's usual memory in the kubelet"
     )
 

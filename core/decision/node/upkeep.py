@@ -17,7 +17,7 @@ from fivespot.core.decision.node.agent_readiness import agent_taints, with_start
 from fivespot.core.decision.node.agent_setup import set_up_agent
 from fivespot.core.decision.node.cordon import uncordon
 from fivespot.core.decision.node.labels import label_upkeep, withdraw_labels
-from fivespot.core.decision.node.memory import memory_deletions, memory_taints
+from fivespot.core.decision.node.memory import memory_taints
 from fivespot.core.decision.node.notice import Notice, notice_events, notice_of, notice_taints
 from fivespot.core.decision.node.taints import TaintPlan, applied_taints, plan_taints
 from fivespot.core.decision.observation import NodeView
@@ -54,7 +54,6 @@ def node_upkeep(context: ReconcileContext, *, stray: bool = False) -> NodeUpkeep
         elif not stray and context.keeps_host:
             # The machine may be wanted again, or adopted.
             actions.extend(uncordon(context, node))
-        actions.extend(memory_deletions(context, node))
     labelling, wakes = (
         label_upkeep(context, node, notice) if context.keeps_host else (withdraw_labels(node), ())
     )

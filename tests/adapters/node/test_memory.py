@@ -98,19 +98,36 @@ def test_closed_node_is_limited_only_while_a_borrower_runs(tmp_path: Path) -> No
     assert (changed(mount, BUSY_V2), (tmp_path / SHORTAGE).exists()) == ([f"{JOB}/cgroup.procs"], False)
 
 
-def test_swappiness_of_v1_is_restored_also_in_new_groups(tmp_path: Path) -> None:
-    values = {"owner": 60, "owner/session": 60, "owner/chosen": 10, "kubepods": 60, "services": 60}
-    files = {f"memory/{group}/memory.swappiness": (str(value), "") for group, value in values.items()}
-    pods = {
-        "memory/kubepods/memory.limit_in_bytes": (str(19 * GIB), ""),
-        "memory/kubepods/cgroup.procs": ("7", ""),
+@pytest.mark.parametrize(
+    ("files", "top", "swap", "limit", "none"),
+    [
+        (V1, "memory", "memory.swappiness", "memory.limit_in_bytes", str(2**63 - 4096)),
+        (V2, ".", "memory.swap.max", "memory.max", "max"),
+    ],
+    ids=["v1", "v2"],
+)
+def test_only_innermost_groups_without_a_limit_lose_swap(
+    tmp_path: Path, files: dict[str, tuple[str, str]], top: str, swap: str, limit: str, none: str
+) -> None:
+    groups = ["owner", "owner/session", "owner/limited", "owner/limited/program", "services", "kubepods"]
+    swaps = {f"{top}/{group}/{swap}": ("60", "") for group in groups}
+    limits = {
+        f"{top}/{group}/{limit}": (str(GIB) if group == "owner/limited" else none, "") for group in groups
     }
-    mount = mounted(tmp_path, V1 | files | pods)
+    mount = mounted(tmp_path, files | swaps | limits | {f"{top}/kubepods/cgroup.procs": ("7", "")})
+    (mount / top / "owner/session/without-controller").mkdir()
     host(tmp_path, 16).hold()
-    assert [(mount / name).read_text() for name in files] == ["0", "0", "10", "0", "60"]
-    later = shutil.copytree(mount / "memory/owner/session", mount / "memory/owner/later")
+    assert changed(mount, swaps) == [f"{top}/owner/session/{swap}"]
     host(tmp_path, 16).restore()
-    assert (changed(mount, files), (later / "memory.swappiness").read_text()) == ([], "60")
+    assert changed(mount, swaps) == []
+
+
+def test_tmpfs_of_an_ended_pod_shields_no_other(tmp_path: Path) -> None:
+    ended = {"memory.max": "max", "memory.current": 4 * GIB, "memory.stat": f"shmem {4 * GIB}"}
+    mounted(tmp_path, BUSY_V2 | {f"kubepods/podended/{name}": (str(it), "") for name, it in ended.items()})
+    limits = host(tmp_path, 1.5)
+    limits.hold()
+    assert limits.words == ("memory-short", "end=job")
 
 
 def test_weights_without_a_limit_are_not_in_force(tmp_path: Path) -> None:

@@ -67,6 +67,7 @@ def test_cache_of_zfs_is_free_down_to_its_minimum() -> None:
     room = host_room(meminfo(MemTotal=16_000, MemAvailable=700), arcstats)
     assert room.spare(Usage(0)) == (700 + 6000 - 1600) * MIB
     assert not bans_swap(room, Usage(0)), "it may not shrink in time"
+    assert pause(room, Usage(0)) < 0.1
 
 
 def test_swap_is_allowed_again_before_the_memory_ends() -> None:
@@ -120,4 +121,5 @@ def test_page_cache_is_not_held_but_tmpfs_is() -> None:
         "shmem 0\nswap 0\ninactive_file 0\nactive_file 0\n"
         "total_shmem 50\ntotal_swap 70\ntotal_inactive_file 300\ntotal_active_file 200\n"
     )
-    assert group_usage(660, v2, 75) == group_usage(650, v1) == Usage(150, swapped=70, active=200)
+    assert group_usage(650, v1) == Usage(150, swapped=70, active=200, shared=50)
+    assert group_usage(660, v2, 75) == Usage(150, swapped=70, active=210, shared=50)

@@ -54,15 +54,16 @@ def test_own_pods_give_way_last_and_keep_the_reserve() -> None:
 def test_small_borrowers_stay_but_no_new_ones_come() -> None:
     limits, shortage = read(50, small=40, plugin=120)
     assert (limits, shortage.named, bool(shortage.needed)) == ({}, {}, True)
-    assert read(480, shortage, 1, small=40, plugin=120)[1].needed, "a small change does not end it"
-    assert read(600, shortage, 1, small=40, plugin=120)[1] == NONE
+    ends = [read(available, shortage, 1, small=40, plugin=120)[1].until for available in (480, 600)]
+    assert ends == [300, 31], "a small change does not end it"
 
 
 def test_shortage_ends_when_the_pod_would_fit_again() -> None:
     _, shortage = read(100, job=900)
     _, shortage = read(1000, shortage, 5)
-    assert shortage.needed
     _, shortage = read(1600, shortage, 10)
+    assert read(1600, shortage, 39)[1].needed, "the owner may need the memory again"
+    _, shortage = read(1600, shortage, 40)
     assert (shortage.needed, list(shortage.named)) == (0, ["job"]), "the controller may be late"
 
 
@@ -73,3 +74,16 @@ def test_shortage_and_name_end_after_five_minutes() -> None:
 
 def test_name_is_taken_back_from_a_daemonsets_pod() -> None:
     assert read(1000, Shortage({"plugin": 300}), plugin=120)[1].named == {}
+
+
+def test_pod_that_was_never_limited_is_soon_spared() -> None:
+    _, shortage = read(390, job=900)
+    assert [list(read(2000, shortage, now, job=900)[1].named) for now in (29, 30)] == [["job"], []]
+
+
+def test_owners_swap_ends_borrowers_but_no_own_pod() -> None:
+    room, sizes = (
+        Room(3000 * MIB, Usage(1500 * MIB, swapped=2500 * MIB)),
+        {"job": 200 * MIB, "plugin": 400 * MIB},
+    )
+    assert list(give_way(room, Usage(600 * MIB), sizes, OWN, NONE, 0)[0]) == ["job"]

@@ -119,6 +119,8 @@ experiment() {
   fi
   echo $KUBELETS >"$MEMORY/kubepods/$LIMIT"
   echo '{"uids": ["plugin"], "closed": false}' >"$WORK/own-pods.json"
+  # As below a user's service manager.
+  chown 1000 "$MEMORY"/owner/memory.swap*
   before=$(settings)
   plugin
   for case in "$@"; do measure $case 1; done

@@ -1,7 +1,8 @@
 /* hog MIB FILE          fills that much memory as fast as it can, creates the file, and waits.
  * hog map DATA FILE     the same, but it maps the file or disk DATA, and reads it once.
- * hog -- PROGRAM ...    runs a program without capabilities, as the unit does. */
+ * hog -- PROGRAM ...    runs a program with only the capability of the unit. */
 #include <fcntl.h>
+#include <linux/capability.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -11,7 +12,7 @@
 int main(int count, char **words) {
     if (count < 3) return 2;
     if (strcmp(words[1], "--") == 0) {
-        for (int capability = 0; prctl(PR_CAPBSET_DROP, capability) == 0; capability++) {}
+        for (int capability = 0; capability == CAP_DAC_OVERRIDE || prctl(PR_CAPBSET_DROP, capability) == 0; capability++) {}
         execv(words[2], words + 2);
         return 1;
     }
