@@ -33,6 +33,7 @@ _KUBELET: Final = {
     "enforceNodeAllocatable": ["pods"],
     # The default threshold, but only for the group of the pods. So only our limit can cause MemoryPressure.
     "evictionHard": {"allocatableMemory.available": "100Mi"},
+    # Pods start slowly enough in the guest.
     "cpuCFSQuota": False,
     "evictionPressureTransitionPeriod": "20s",
     # Without this, the kubelet has no figures of its disk, and then does not look at the memory either.

@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from fivespot.core.api.reasons import MEMORY_AVAILABLE, MEMORY_SHORT, PODS_DISRUPTED
+from fivespot.core.names import MEMORY_TAINT
 from tests.cli.running import run
 from tests.live.test_jobs import from_page
 from tests.support.controlplane import binaries as control_plane
@@ -24,6 +25,7 @@ from tests.support.node import binaries as node
 
 _KUBELET_LOOKS: Final = 11
 """Seconds in which the kubelet checks for MemoryPressure at least once."""
+_TAKE_HALF_OF_RESERVE: Final = "start_owner $(($(available) - 128))"
 _NUMBERS: Final = itertools.count(1)
 
 _WORK: Final = """\
@@ -74,15 +76,23 @@ class Bystanders:
         return self._cluster.versions(resource, prefix)[self._begun[resource, prefix] :]
 
 
-def job(cluster: Cluster) -> Outcome:
-    """A Job holds memory within its limit. An unlisted program takes 600 MiB for ten seconds."""
+def job(cluster: Cluster, *, timed: bool = True) -> Outcome:
+    """A Job holds memory within its limit. An unlisted program takes 600 MiB for ten seconds.
+
+    Without `timed`, no harm depends on speed: the program leaves half of the reserve, and keeps its memory
+    until the Job has its Event. To be short, the Job's next pod does not wait for the end of the shortage.
+    """
     desk, bystanders = cluster.desk, Bystanders(cluster)
-    name = _submit(cluster, takes=520, limit=600)
+    name = _submit(cluster, takes=520, limit=600, tolerates=() if timed else [MEMORY_TAINT])
     until("the pod has its memory", lambda: desk.run(f"[ ! -e {name}0.held ] || echo yes"))
     until("the pod is Running", lambda: has(cluster.status("pods", name), "Ready"))
     first = cluster.versions("pods", name)[0]["metadata"]["name"]
-    desk.run("start_owner 600")
-    time.sleep(10)
+    if timed:
+        desk.run("start_owner 600")
+        time.sleep(10)
+    else:
+        desk.run(_TAKE_HALF_OF_RESERVE)
+        until("the Job has an Event", lambda: _our_events(cluster, name))
     owner = _stop_owner(cluster)
     until("the pod has ended", lambda: cluster.status("pods", first).get("phase") == "Failed")
     desk.run(f"touch {name}0.go")
@@ -123,7 +133,7 @@ def short(cluster: Cluster) -> Outcome:
         return MEMORY_SHORT in run("status", "--kubeconfig", cluster.plane.admin_kubeconfig).out
 
     bystanders = Bystanders(cluster)
-    cluster.desk.run("start_owner $(($(available) - 128))")
+    cluster.desk.run(_TAKE_HALF_OF_RESERVE)
     until(f"the machine has {MEMORY_SHORT}", lambda: _is_short(cluster))
     time.sleep(_KUBELET_LOOKS)
     harms = {
@@ -151,7 +161,7 @@ def own_limit(cluster: Cluster) -> Callable[[], Outcome]:
     return outcome
 
 
-def _submit(cluster: Cluster, *, takes: int, limit: int) -> str:
+def _submit(cluster: Cluster, *, takes: int, limit: int, tolerates: Sequence[str] = ()) -> str:
     """Create the Job of docs/borrowers.md with one index. Return the prefix of its pods and files."""
     name = f"sums-{next(_NUMBERS):03}"
     program = (("work/sums", f"work/{name}"), ("-lt 600", "-lt 1"), ("sleep 1", _WORK.format(mib=takes)))
@@ -161,6 +171,7 @@ def _submit(cluster: Cluster, *, takes: int, limit: int) -> str:
     pod, size = manifest["spec"]["template"]["spec"], {"cpu": "750m", "memory": f"{limit}Mi"}
     pod["containers"][0]["resources"] = {"requests": size, "limits": size}
     pod["volumes"] = [{"name": "work", "hostPath": {"path": str(cluster.desk.work)}}]
+    pod["tolerations"] += [{"key": key, "operator": "Exists"} for key in tolerates]
     pod |= {"hostNetwork": True, "automountServiceAccountToken": False}
     cluster.apply(manifest)
     return f"{name}-"
