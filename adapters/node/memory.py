@@ -14,7 +14,7 @@ from fivespot.adapters.node.swap import SwapBans
 from fivespot.adapters.node.weights import NO_LIMIT, SHORTAGE
 from fivespot.core.agent import memory
 from fivespot.core.agent.heartbeat import memory_words
-from fivespot.core.agent.memory import Room, Usage
+from fivespot.core.agent.memory import RecentUse, Room, Usage
 from fivespot.core.agent.own_pods import OwnPods, own_pods_in
 from fivespot.core.agent.shortage import Shortage, give_way, is_tight
 from fivespot.core.agent.weights import Party, Setting, Values, parse_weight
@@ -47,6 +47,7 @@ class MemoryLimits:
         self._state, self._own_pods, self._proc = state, own_pods, proc
         self._originals = Originals(state / "memory.json")
         self._shortages = {group: Shortage() for group, party in groups.items() if party is Party.PODS}
+        self._recent = dict.fromkeys(self._shortages, RecentUse())
         self._owners = {group: party for group, party in groups.items() if party is Party.OWNER}
         self._bans = SwapBans(self._groups, state)
         self._rooms: dict[str, Room] = {}
@@ -116,12 +117,13 @@ class MemoryLimits:
             sizes = {uid: self._groups.freed_by_end(each) for uid, each in pods_in.items()}
             # If a pod has ended since the first reading, another one would end for its memory.
             room, pods = self._measure(group)
-        cuts, self._shortages[group] = give_way(room, pods, sizes, own.uids, before, time.monotonic())
+        now = time.monotonic()
+        cuts, self._shortages[group] = give_way(room, pods, sizes, own.uids, before, now)
+        self._recent[group] = self._recent[group].after(pods, now)
         self.pause = min(self.pause, memory.pause(room, pods))
         limits = {self._setting(pods_in[uid]): limit for uid, limit in cuts.items()}
-        return limits | {self._setting(group): memory.pods_limit(room, pods, current)}, memory.bans_swap(
-            room, pods
-        )
+        limits[self._setting(group)] = memory.pods_limit(room, pods, current, self._recent[group].peak)
+        return limits, memory.bans_swap(room, pods)
 
     def _measure(self, group: str) -> tuple[Room, Usage]:
         """Return the tightest room of a group of pods, and the usage of the pods."""

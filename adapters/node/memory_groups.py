@@ -23,7 +23,7 @@ _TURN: Final = 0.06
 """Seconds of processor time for the child that allocates `_PROBE`, and then for the pod that ends."""
 _FIRST_SLICE: Final = 0.01
 _LAST_SLICE: Final = 0.32
-"""Seconds of processor time for one write of memory.max."""
+"""Seconds for one write of memory.max."""
 
 
 class MemoryGroups:
@@ -100,14 +100,15 @@ class MemoryGroups:
         """The write drops cache, ends a process, and then spins on the core that this needs to exit.
 
         A signal ends the write, and the limit stays. If the time was too short for a kill, it doubles.
+        A timer of processor time would not do: the kernel may send its signal only after the write.
         """
         tries = memory.number(self.read(group, "memory.events"), "oom ")
-        signal.signal(signal.SIGPROF, lambda *_: None)
-        signal.setitimer(signal.ITIMER_PROF, self._slice)
+        signal.signal(signal.SIGALRM, lambda *_: None)
+        signal.setitimer(signal.ITIMER_REAL, self._slice)
         try:
             file.write_text(str(limit))
         finally:
-            signal.setitimer(signal.ITIMER_PROF, 0)
+            signal.setitimer(signal.ITIMER_REAL, 0)
         ends = memory.number(self.read(group, "memory.events"), "oom ") > tries
         done = ends or self._charged(group) <= limit
         self._slice = _FIRST_SLICE if done else min(2 * self._slice, _LAST_SLICE)

@@ -18,6 +18,8 @@ _MARK: Final = 320 * 1024
 kubelet's. It is a multiple of each page size, because the kernel rounds a limit to pages."""
 _FOR_KUBELET: Final = 160 * MIB
 """The kubelet takes the limit of all pods as their capacity. With less than 100 MiB left, it evicts any."""
+_KUBELET_LAG: Final = 10.0
+"""The kubelet reads the use of the pods first, and their limit up to this many seconds later."""
 _FASTEST_GROWTH: Final = 8192 * MIB
 """Bytes a second. One thread that fills new memory reaches about a quarter of this."""
 SHORTEST_PAUSE: Final = 0.02
@@ -71,13 +73,32 @@ class Room:
         return self.size - self.usage.held - max(self.usage.swapped - pods.swapped, 0) - self.reserve
 
 
-def pods_limit(room: Room, pods: Usage, current: int | None) -> int:
+@attrs.frozen
+class RecentUse:
+    """What the kubelet may take for the present use of all pods, also after one of them has ended."""
+
+    readings: tuple[tuple[float, int], ...] = ()
+    """Seconds of a monotonic clock, and sizes. The oldest is the largest."""
+
+    @property
+    def peak(self) -> int:
+        """The largest size."""
+        return self.readings[0][1] if self.readings else 0
+
+    def after(self, pods: Usage, now: float) -> "RecentUse":
+        """Return this with a new reading."""
+        used = pods.held + pods.active
+        larger = ((at, size) for at, size in self.readings if size > used and now - at < _KUBELET_LAG)
+        return RecentUse((*larger, (now, used)))
+
+
+def pods_limit(room: Room, pods: Usage, current: int | None, peak: int = 0) -> int:
     """Return the limit for the group of all pods. After a small change, this is still the current limit.
 
     It only stops pods that grow faster than they are read. At this limit, the kernel would end the pods of
-    DaemonSets first, so it is always above the present use.
+    DaemonSets first, so it is always above the present use, and above the `peak` of `RecentUse`.
     """
-    lowest = pods.held + pods.active + max(room.floor, _FOR_KUBELET)
+    lowest = max(pods.held + pods.active, peak) + max(room.floor, _FOR_KUBELET)
     wanted = max(pods.held + room.spare(pods) + room.margin, lowest)
     is_near = current is not None and current >= lowest - _GRID and abs(current - wanted) <= room.reserve // 8
     return current if current is not None and is_near and _is_marked(current) else limit_below(wanted)

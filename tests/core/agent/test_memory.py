@@ -4,6 +4,7 @@ import math
 
 from fivespot.core.agent.memory import (
     MIB,
+    RecentUse,
     Room,
     Usage,
     bans_swap,
@@ -45,6 +46,17 @@ def test_limit_never_makes_the_kubelet_report_pressure() -> None:
             pods = Usage(120 * MIB, active=owner % 90 * MIB)
             limit = pods_limit(Room(size * MIB, Usage((owner + 120) * MIB)), pods, limit)
             assert limit - pods.held - pods.active > 100 * MIB
+
+
+def test_limit_falls_only_when_the_kubelet_has_seen_the_end_of_a_pod() -> None:
+    """A kubelet has compared the 553 MiB before the end with the limit after it, and evicted a DaemonSet."""
+    room, rest, limits = Room(1400 * MIB, Usage(850 * MIB)), Usage(33 * MIB), {}
+    recent = RecentUse().after(Usage(560 * MIB), 0).after(Usage(553 * MIB), 9)
+    for now in (9.1, 12, 18, 20):
+        recent = recent.after(rest, now)
+        limits[now] = pods_limit(room, rest, None, recent.peak)
+    assert min(limits[9.1], limits[12], limits[18]) > (553 + 100) * MIB
+    assert limits[20] == pods_limit(room, rest, None) < 553 * MIB
 
 
 def test_mapped_file_takes_nothing_from_the_pods() -> None:

@@ -85,7 +85,7 @@ def in_guest(agent: Path, folder: Path, runs: int, version: str, kernel: Path) -
         "-device nvme,serial=disks "
         "-drive file=swap,format=raw,if=none,id=swap,cache=unsafe -device nvme-ns,drive=swap,nsid=1 "
         "-drive file=data,format=raw,if=none,id=data,cache=unsafe -device nvme-ns,drive=data,nsid=2 "
-        f"-append 'console=ttyS0 loglevel=1 panic=-1 CGROUP={version} RUNS={runs}'"
+        f"-append 'console=ttyS0 loglevel=1 panic=-1 tsc=reliable CGROUP={version} RUNS={runs}'"
     )
     output = ""
     with subprocess.Popen(
