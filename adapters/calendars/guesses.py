@@ -4,6 +4,7 @@ from collections.abc import Iterator, Sequence
 from datetime import UTC, date, datetime, timedelta
 from typing import Any, Final
 
+from fivespot.adapters.calendars.home_zone import iana_name
 from fivespot.core import zones
 from fivespot.core.text import one_line
 
@@ -24,9 +25,9 @@ def refuse_guesses(calendars: Sequence[Any]) -> None:
     """
     _refuse_two_zones(calendars)
     for calendar in calendars:
-        if (home := calendar.get("X-WR-TIMEZONE")) is not None and str(home) not in zones.names():
+        if (home := calendar.get("X-WR-TIMEZONE")) is not None and iana_name(home) is None:
             raise ValueError(
-                f"X-WR-TIMEZONE is {str(home)!r}, which is not an IANA time zone; correct it, "
+                f"X-WR-TIMEZONE is {str(home)!r}, which is no time zone of IANA or Windows; correct it, "
                 "or remove the line and use --timezone"
             )
         seen: dict[tuple[str, str, int], Any] = {}

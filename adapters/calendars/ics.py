@@ -12,9 +12,11 @@ from zoneinfo import ZoneInfo
 import attrs
 
 from fivespot.adapters.calendars.guesses import periods, refuse_guesses
+from fivespot.adapters.calendars.home_zone import common_home, has_dates, has_floating_times
 from fivespot.adapters.calendars.ics_lines import prepared
 from fivespot.adapters.calendars.limits import MAX_BYTES, refuse_too_many
 from fivespot.adapters.calendars.mixed_types import unify_types
+from fivespot.core import zones
 from fivespot.core.errors import FivespotError, InvalidSpec
 from fivespot.core.text import one_line
 from fivespot.core.tools.calendar.dialects import instant_meant, whole_minutes
@@ -39,6 +41,9 @@ class EventFile:
         events: in order, without those that are cancelled or have no length.
         cancelled: names of the cancelled ones.
         moments: names of those without length.
+        zone: of the whole days, and of the range of days.
+        home: the zone that the file names; None if it names none, or several.
+        needs_zone: whether `zone` decides when an event is: it lasts whole days, or its times have no zone.
     """
 
     name: str
@@ -46,13 +51,17 @@ class EventFile:
     events: tuple[CalendarEvent, ...]
     cancelled: tuple[str, ...]
     moments: tuple[str, ...]
+    zone: ZoneInfo
+    home: str | None
+    needs_zone: bool
 
 
-def event_file(path: Path, zone: ZoneInfo, first: date, last: date) -> EventFile:
+def event_file(path: Path, zone: ZoneInfo | None, first: date, last: date) -> EventFile:
     """Read every occurrence that touches the days from `first` to `last`, both included.
 
-    Whole days are days of `zone`. Times without a zone are in `zone`, unless the file names its own
-    (X-WR-TIMEZONE). Then they are in that one, and a series in UTC recurs at the same local time there.
+    Whole days are days of `zone`. Times without a zone are in `zone`, unless the file has X-WR-TIMEZONE. Then
+    they are in that one, and a series in UTC recurs at the same local time there. If `zone` is None, it is
+    the zone that a file with whole days or such times names, and else UTC.
     Events marked as free time (TRANSP) count, since the large programs mark whole days so by default.
 
     Raises:
@@ -82,6 +91,9 @@ def event_file(path: Path, zone: ZoneInfo, first: date, last: date) -> EventFile
             calendars = icalendar.Calendar.from_ical(prepared(body, begin, end).encode(), multiple=True)
         refuse_too_many(calendars, ("STANDARD", "DAYLIGHT"), begin, end)
         refuse_guesses(calendars)
+        home, dated = common_home(calendars), any(map(has_dates, calendars))
+        floating = [calendar for calendar in calendars if has_floating_times(calendar)]
+        zone = zone or zones.zone(home if home and (dated or floating) else zones.DEFAULT)
         for calendar in calendars:
             unify_types(calendar, zone)
         refuse_too_many(calendars, ("VEVENT",), begin, end)
@@ -111,6 +123,9 @@ def event_file(path: Path, zone: ZoneInfo, first: date, last: date) -> EventFile
         events=tuple(event for event in valid if event.start < event.end),
         cancelled=_names(event for event, cancelled in found if cancelled),
         moments=_names(event for event in valid if event.start >= event.end),
+        zone=zone,
+        home=home,
+        needs_zone=dated or any("X-WR-TIMEZONE" not in calendar for calendar in floating),
     )
 
 

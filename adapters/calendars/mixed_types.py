@@ -4,13 +4,17 @@ from datetime import UTC, date, datetime, time, tzinfo
 from typing import Any
 
 from fivespot.adapters.calendars.guesses import lines_of
+from fivespot.adapters.calendars.home_zone import iana_name, is_marked_all_day
 from fivespot.core import zones
 from fivespot.core.tools.calendar.dialects import day_meant, end_meant, instant_meant
 
 
 def unify_types(calendar: Any, zone: tzinfo) -> None:
     """Change the events of a calendar in place. Times without a zone get the file's zone, or else `zone`."""
-    own = zones.zone(str(calendar["X-WR-TIMEZONE"])) if "X-WR-TIMEZONE" in calendar else None
+    own = zones.zone(iana_name(calendar["X-WR-TIMEZONE"])) if "X-WR-TIMEZONE" in calendar else None
+    if own is not None:
+        # The packages know only IANA's names here.
+        calendar["X-WR-TIMEZONE"] = str(own)
     events = calendar.walk("VEVENT")
     for event in events:
         _unify_edges(event, own or zone)
@@ -28,10 +32,8 @@ def _unify_edges(event: Any, home: tzinfo) -> None:
     edges = [event[name] for name in ("DTSTART", "DTEND") if name in event]
     if "DTEND" in event:
         event.pop("DURATION", None)
-    # Exchange writes an all-day event from midnight to midnight of its author.
-    all_day = str(event.get("X-MICROSOFT-CDO-ALLDAYEVENT")).upper() == "TRUE"
     for edge, meant in zip(edges, (day_meant, end_meant), strict=False):
-        if all_day:
+        if is_marked_all_day(event):
             edge.dt = meant(edge.dt, home)
         elif isinstance(edge.dt, datetime):
             edge.dt = instant_meant(edge.dt, home, time())

@@ -6,23 +6,44 @@ from pathlib import Path
 from fivespot.adapters.calendars.exchanges import ExchangeCalendar, exchange_calendar
 from fivespot.adapters.calendars.ics import EventFile, event_file
 from fivespot.cli.terminal import progress
+from fivespot.core.text import one_line
 from fivespot.core.tools.calendar.events import CalendarEvent, EventCalendar
 from fivespot.core.tools.calendar.margins import REACH, Margins, around_sessions
 from fivespot.core.tools.calendar.origin import Days
 from fivespot.core.tools.calendar.sessions import SessionCalendar
-from fivespot.core.zones import zone
+from fivespot.core.zones import canonical, zone
 
 
 def read_events(
-    path: Path, timezone: str, days: Days, during: str, margins: Margins
+    path: Path, timezone: str | None, days: Days, during: str, margins: Margins
 ) -> tuple[EventFile, EventCalendar]:
-    """Return the events of a file, and the calendar that they give."""
-    where, (first, last) = zone(timezone), days
+    """Return the events of a file, and the calendar that they give. Without `timezone`, the file decides."""
+    where, (first, last) = zone(timezone) if timezone else None, days
     beside = timedelta(days=bool(margins))
     with progress(f"reading {path}"):
         found = event_file(path, where, first - beside, last + beside)
     events = tuple(CalendarEvent(*margins.around((one.start, one.end)), one.name) for one in found.events)
-    return found, EventCalendar(events=events, zone=where, first=first, last=last, active=during == "open")
+    active = during == "open"
+    return found, EventCalendar(events=events, zone=found.zone, first=first, last=last, active=active)
+
+
+def zone_warning(file: EventFile, *, chosen: bool) -> str | None:
+    """Return what was assumed about the zone of a file's events, if anything. `chosen`: by --timezone."""
+    name, read_in = (
+        one_line(file.name),
+        f"its all-day events and times without a zone are read in {file.zone}",
+    )
+    if not file.needs_zone:
+        return None
+    if file.home is None:
+        remedy = "add --timezone with the zone of the machines"
+        return None if chosen else f"{name} names no single known time zone, so {read_in}; {remedy}"
+    if canonical(file.home) == canonical(str(file.zone)):
+        return None
+    return (
+        f"{name} names the time zone {file.home}, but its days are read as days of {file.zone}; "
+        f"for those of {file.home}, remove --timezone"
+    )
 
 
 def read_sessions(

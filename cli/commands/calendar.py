@@ -13,7 +13,7 @@ from click.core import ParameterSource
 from fivespot.adapters.calendars.exchanges import ExchangeCalendar
 from fivespot.adapters.calendars.ics import EventFile
 from fivespot.cli.calendars.check import compare_manifest
-from fivespot.cli.calendars.sources import read_events, read_sessions
+from fivespot.cli.calendars.sources import read_events, read_sessions, zone_warning
 from fivespot.cli.fleets import kustomize_option
 from fivespot.cli.options.instants import SPAN, ZONE
 from fivespot.cli.options.objects import NAMESPACE, OBJECT
@@ -28,6 +28,11 @@ from fivespot.core.tools.calendar.origin import DURING, FIRST_YEAR, LAST_YEAR, D
 from fivespot.core.tools.calendar.sessions import SessionCalendar, spec_of_sessions
 
 _YEARS: Final = re.compile(r"([0-9]{4})(?:-([0-9]{4}))?")
+_OVERRIDES_NOTE: Final = (
+    "Note: a window that crosses midnight belongs to the day on which it starts, so check yours with `5spot "
+    "lint`. For a result that is exact to the minute, add --name, and combine both schedules in a "
+    "CompositeSpotSchedule."
+)
 
 
 def _years(_ctx: click.Context, _param: click.Parameter, value: str | None) -> Days | None:
@@ -93,10 +98,9 @@ def _years(_ctx: click.Context, _param: click.Parameter, value: str | None) -> D
 @click.option(
     "--timezone",
     type=ZONE,
-    default="UTC",
-    show_default=True,
     help="With --ics: time zone of the schedule. Times without a zone are read in this zone, "
-    "unless the file names another.",
+    "unless the file has X-WR-TIMEZONE.  [default: the zone that the file names, if it has all-day events or "
+    "such times; else UTC]",
 )
 @click.option(
     "--check",
@@ -118,7 +122,7 @@ def command(
     during: str | None,
     before: timedelta | None,
     after: timedelta | None,
-    timezone: str,
+    timezone: str | None,
     check: str | None,
     output: str,
 ) -> None:
@@ -129,7 +133,8 @@ def command(
     minutes before the next open.
 
     With --ics, the command prints the events of an iCalendar file as `overrides` for a schedule of your own.
-    With --name, too, it prints a complete TimeBasedSpotSchedule.
+    With --name, too, it prints a complete TimeBasedSpotSchedule. That is exact to the minute: combine it with
+    yours in the `allOf` of a CompositeSpotSchedule.
 
     Exchanges need `pip install '.[exchanges]'`, and files `pip install '.[ical]'`, in the folder of 5-Spot's
     sources.
@@ -217,7 +222,7 @@ def _of_events(
     name: str | None,
     namespace: str | None,
     *,
-    timezone: str,
+    timezone: str | None,
     during: str,
     margins: Margins,
     comment: Callable[[str], None],
@@ -228,9 +233,11 @@ def _of_events(
         raise click.ClickException(
             f"{path} has no event between {calendar.first} and {calendar.last}; check --years"
         )
+    if warning := zone_warning(source, chosen=timezone is not None):
+        click.echo(f"Warning: {warning}.", err=True)
     spec = spec_of_events(calendar, alone=name is not None)
     comment(
-        f"# {one_line(source.name)}, {calendar.first} to {calendar.last}, by the clock of {timezone}; "
+        f"# {one_line(source.name)}, {calendar.first} to {calendar.last}, by the clock of {calendar.zone}; "
         f"{source.source}."
     )
     if source.cancelled:
@@ -238,7 +245,8 @@ def _of_events(
     if source.moments:
         comment(f"# Without length, and left out: {', '.join(source.moments)}.")
     if name is None:
-        comment(f"# Put it into the spec of a schedule of the zone {timezone}.")
+        comment(f"# Put it into the spec of a schedule of the zone {calendar.zone}.")
+        click.echo(_OVERRIDES_NOTE, err=True)
         return {"overrides": spec["overrides"]}
     otherwise = "closed" if calendar.active else "open"
     comment(f"# After the last day it is {otherwise} for good: renew it before, and look at what changed.")

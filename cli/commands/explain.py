@@ -27,7 +27,7 @@ from fivespot.core.api.machine_status import Decider, ReclaimState, Shutdown
 from fivespot.core.decision.node.notice import Notice
 from fivespot.core.decision.reclaim.manual import release_command
 from fivespot.core.decision.reclaim.request import repeats_of
-from fivespot.core.instant import format_instant
+from fivespot.core.instant import NO_END, format_instant
 from fivespot.core.names import LEADER_LEASE, OVERRIDE
 from fivespot.core.text import counted, listed, one_line
 from fivespot.core.tools.explanation import Explanation, explain
@@ -250,10 +250,14 @@ def _release(explained: Explanation, instant: str | None) -> str:
 def _notice(notice: Notice | None, instant: Callable[[datetime], str]) -> Iterator[tuple[str, str]]:
     if notice is None:
         return
-    if notice.leaves_at is None:
+    if notice.leaves_at is not None:
+        yield "notice", f"the Node is labelled to leave at {instant(notice.leaves_at)}"
+    elif notice.stays_until is not None:
+        yield "notice", "no end is announced, so the Node has the label hours-left, but no taint"
+    else:
         yield "notice", "no end is announced, so the Node has neither label nor taint"
-        return
-    yield "notice", f"the Node is labelled to leave at {instant(notice.leaves_at)}"
+    if notice.stays_until is not None and notice.stays_until < NO_END:
+        yield "", f"hours-left counts until {instant(notice.stays_until)}; it may stay longer"
     if notice.taint_at is not None:
         yield "", f"it takes no new pods from {instant(notice.taint_at)}"
 

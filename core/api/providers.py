@@ -141,6 +141,11 @@ class ProviderStatus:
     next_transition_time: datetime | None = prop(
         "When `active` will change next; null for never, or if unknown.", default=None
     )
+    active_at_least_until: datetime | None = prop(
+        "Until when `active` is known to stay true, if that is not `nextTransitionTime`. The year 9999 "
+        "means: until a spec is changed.",
+        default=None,
+    )
     effective_timezone: str | None = prop("The time zone that was used.", default=None)
     conditions: tuple[Condition, ...] = prop(
         "If Ready is not True, `active` is ignored.",

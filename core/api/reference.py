@@ -41,6 +41,8 @@ if it is lower than `metadata.generation`, `active` is stale and is ignored |
 | `status.lastTransitionTime`, `status.nextTransitionTime` | recommended | an announced change \
 never makes a provider [unsteady](providers.md#a-provider-that-changes-its-answer-too-often); \
 a host that is still lent 5 minutes after the announced end is reported |
+| `status.activeAtLeastUntil` | optional | gives the label [`hours-left`](notice.md#which-end-counts) \
+if no end is announced |
 
 While a machine's provider has no valid answer, the last valid answer counts. The providers of 5-Spot publish:
 """

@@ -23,6 +23,7 @@ class LogicAnswer:
         reason: reason of the condition `Ready`.
         message: message of the condition `Ready`, one sentence for people.
         next_transition: when the answer is expected to change; None for never, or if unknown.
+        lasts_until: until when the answer is known to last, if that is not `next_transition`; or `NO_END`.
         timezone: the zone that was used, None if the kind has none.
         wake_at: when to compute the answer again although no input changed; None for never.
         settled: False while the answer is uncertain for a moment. Then nothing is written.
@@ -32,6 +33,7 @@ class LogicAnswer:
     reason: str
     message: str
     next_transition: datetime | None = None
+    lasts_until: datetime | None = None
     timezone: str | None = None
     wake_at: datetime | None = None
     settled: bool = True
@@ -73,12 +75,12 @@ class Shared:
 
     Attributes:
         nestings: by the label of a provider.
-        looks: by label, instant, and whether the forecast looks back.
+        looks: by label, instant, whether the forecast looks back, and whether it is sure.
         now: of the forecasts that have made `looks`.
     """
 
     nestings: dict[str, Nesting] = attrs.field(factory=dict)
-    looks: dict[tuple[str, datetime, bool], Look] = attrs.field(factory=dict)
+    looks: dict[tuple[str, datetime, bool, bool], Look] = attrs.field(factory=dict)
     now: datetime | None = None
 
 

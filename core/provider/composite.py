@@ -96,11 +96,14 @@ class Composite:
             return self._unknown(outcome, now)
         word = "active" if outcome.active else "inactive"
         told = ", ".join(f"{member.name} is {_word(member.verdict)}" for member in outcome.by)
+        change = Forecast(members, now).change(self, outcome.active)
+        lasts = Forecast(members, now, sure=True).active_until(self) if outcome.active else None
         return LogicAnswer(
             active=outcome.active,
             reason=reasons.MEMBERS_ACTIVE if outcome.active else reasons.MEMBERS_INACTIVE,
             message=f"{self.operator} is {word}: {told}",
-            next_transition=Forecast(members, now).change(self, outcome.active),
+            next_transition=change,
+            lasts_until=lasts if lasts != change else None,
         )
 
     def look(self, at: datetime, forecast: Outlook) -> Look:

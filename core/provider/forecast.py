@@ -11,6 +11,7 @@ import attrs
 
 from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.decision.want.verdict import verdict_of
+from fivespot.core.instant import NO_END
 from fivespot.core.provider.answer import Logic, Look, Members
 from fivespot.core.provider.nesting import nesting_of, refusal_of
 
@@ -25,11 +26,14 @@ class Forecast:
 
     Attributes:
         back: True to search the last change before `now`.
+        sure: True if an answer without an announced end, such as that of a query, counts as unknown. Else it
+            counts as lasting.
     """
 
     members: Members
     now: datetime
     back: bool = False
+    sure: bool = False
 
     def __attrs_post_init__(self) -> None:
         shared = self.members.shared
@@ -41,8 +45,7 @@ class Forecast:
 
         None if there is none, or if it is unknown.
         """
-        # The limit does not depend on what other forecasts have left in `shared`, nor does the result.
-        at, instants = self.now, _LOOKS // (len(nesting_of(logic.references, self.members).providers) or 1)
+        at, instants = self.now, self._instants(logic)
         try:
             while (look := logic.look(at, self)) and look.active is active and look.edge is not None:
                 if not (instants := instants - 1):
@@ -53,9 +56,25 @@ class Forecast:
             return None
         return found if look is not None and look.active is (not active) and at != self.now else None
 
+    def active_until(self, logic: Logic) -> datetime | None:
+        """Return until when the answer is active at least, which may be `NO_END`; None if not even now."""
+        at = self.now
+        for _ in range(self._instants(logic)):
+            look = logic.look(at, self)
+            if look is None or not look.active:
+                break
+            if look.edge is None or look.edge >= NO_END:
+                return NO_END
+            at = look.edge
+        return at if at != self.now else None
+
+    def _instants(self, logic: Logic) -> int:
+        # The limit does not depend on what other forecasts have left in `shared`, nor does the result.
+        return _LOOKS // (len(nesting_of(logic.references, self.members).providers) or 1)
+
     def look(self, reference: ScheduleReference, at: datetime) -> Look:
         """Return what a provider says at an instant."""
-        key, known = (reference.label, at, self.back), self.members.shared.looks
+        key, known = (reference.label, at, self.back, self.sure), self.members.shared.looks
         if key not in known:
             # Else the recursion would not end, or would overflow the stack.
             if refusal_of([reference], self.members):
@@ -69,6 +88,9 @@ class Forecast:
         verdict = verdict_of(self.members.seen(reference), reference)
         if verdict.active is None:
             return Look(active=None)
+        if self.sure and (verdict.next_transition is None or verdict.active_until is not None):
+            known = verdict.active_until is not None and at < verdict.active_until
+            return Look(active=True, edge=verdict.active_until) if known else Look(active=None)
         edge, beyond = verdict.next_transition, at
         if self.back:
             edge, beyond = verdict.last_transition, at + _SECOND

@@ -9,7 +9,7 @@ import attrs
 from fivespot.core.api import reasons
 from fivespot.core.api.codec import decode_valid
 from fivespot.core.api.providers import ManualSpec, Then
-from fivespot.core.instant import format_instant, later
+from fivespot.core.instant import NO_END, format_instant, later
 from fivespot.core.provider.answer import Inputs, LogicAnswer, Look, Outlook, Unaided
 
 _THEN: Final = {Then.ACTIVE: True, Then.INACTIVE: False, Then.ABSTAIN: None}
@@ -46,6 +46,7 @@ class Manual(Unaided):
             message=f"{word} until {format_instant(until)}" if until else f"{word} until the spec is changed",
             # Abstaining counts as a change too: the answer is different from then on.
             next_transition=until if changes else None,
+            lasts_until=None if changes and until else NO_END,
             wake_at=until,
         )
 

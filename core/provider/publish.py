@@ -73,6 +73,7 @@ def publish(
             observed_generation=generation,
             last_transition_time=stored.last_transition_time if stored.active is active else now,
             next_transition_time=answer.next_transition,
+            active_at_least_until=answer.lasts_until if answer.active else None,
             effective_timezone=answer.timezone,
             conditions=_merge(stored, generation, now, answer),
         ),

@@ -7,7 +7,7 @@ from typing import Any
 import attrs
 
 from fivespot.core.api import reasons
-from fivespot.core.instant import format_instant
+from fivespot.core.instant import NO_END, format_instant
 from fivespot.core.provider.answer import Inputs, LogicAnswer, Look, Outlook, Unaided
 from fivespot.core.schedule import CAPITAL_MARKETS, TIME_BASED, Schedule, compile_schedule
 
@@ -29,6 +29,7 @@ class Timed(Unaided):
             reason=self.opened if active else self.closed,
             message=f"{word} until {format_instant(due)}" if due else f"always {word}",
             next_transition=due,
+            lasts_until=NO_END if due is None else None,
             timezone=self.schedule.timezone,
             wake_at=due,
         )

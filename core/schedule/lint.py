@@ -21,6 +21,7 @@ from fivespot.core.schedule.dates import Days, days_of, format_clock, format_day
 from fivespot.core.schedule.engine import Schedule
 from fivespot.core.schedule.gaps import short_gaps
 from fivespot.core.schedule.line import DAY, Line
+from fivespot.core.schedule.neighbours import open_closed_dates
 from fivespot.core.schedule.offsets import offsets
 from fivespot.core.schedule.precedence import line_for
 from fivespot.core.schedule.spec import ScheduleSpec, read_spec
@@ -58,6 +59,7 @@ def lint_schedule(kind: str, spec: object, *, at: datetime | None = None) -> lis
     model: type = type(checked)
     written: Mapping[str, Any] = without_nulls(schema_of(model), spec)
     line = line_for(checked)
+    today = seconds(at) // DAY if at is not None else None
     return [
         *_timezone(checked),
         *_hours(checked, written),
@@ -66,6 +68,7 @@ def lint_schedule(kind: str, spec: object, *, at: datetime | None = None) -> lis
         *_beside_windows(checked, written),
         *_early_closes(written),
         *_overrides(checked, written),
+        *(Advice(*found, usual=True) for found in open_closed_dates(checked, line, today)),
         *_never(checked, line, at),
         *_folds(checked, line, at),
     ]
@@ -172,7 +175,8 @@ def _overrides(checked: ScheduleSpec, spec: Mapping[str, Any]) -> Iterator[Advic
                 entry["close"],
                 "not later than open, so the schedule is closed on these dates",
             )
-        if override.windows is None:
+        # To end a window at midnight is no attempt to open its date.
+        if override.windows is None and (override.open, override.close) != (None, "24:00"):
             for position, days in enumerate(map(days_of, override.dates)):
                 if any(_overlap(days, holiday) for holiday in holidays):
                     text = (

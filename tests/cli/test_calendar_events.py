@@ -92,6 +92,10 @@ def test_ics_file_gives_overrides_for_an_existing_schedule(freeze: Path) -> None
         "  name: Wartung",
         '  close: "18:00"',
         "- dates:",
+        '  - "2026-12-20"',
+        "  name: until midnight",
+        '  close: "24:00"',
+        "- dates:",
         '  - "2026-12-21/2026-12-31"',
         "  name: Year end freeze",
         "  windows: []",
@@ -212,3 +216,55 @@ def test_invalid_arguments_are_refused(freeze: Path, arguments: tuple[str, ...],
     done = run(*(freeze if argument == "FILE" else argument for argument in arguments))
     assert done.status == 2, done.err
     assert words in done.err
+
+
+ALL_DAY = "DTSTART;VALUE=DATE:20260317\nDTEND;VALUE=DATE:20260318"
+FLOATING = "DTSTART:20260317T000000\nDTEND:20260318T000000"
+PACIFIC = "America/Los_Angeles"
+
+
+def defined(name: str) -> str:
+    rule = "BEGIN:STANDARD\nDTSTART:16010101T020000\nTZOFFSETFROM:-0700\nTZOFFSETTO:-0800\nEND:STANDARD"
+    return f"BEGIN:VTIMEZONE\nTZID:{name}\n{rule}\nEND:VTIMEZONE"
+
+
+def of_file(path: Path, head: str, times: str, *arguments: str) -> Ended:
+    path.write_text(f"BEGIN:VCALENDAR\n{head}\nBEGIN:VEVENT\nUID:1\n{times}\nEND:VEVENT\nEND:VCALENDAR\n")
+    return run("--ics", path, "--years", "2026", "--name", "freeze", *arguments)
+
+
+@pytest.mark.parametrize("times", [ALL_DAY, FLOATING], ids=["all day", "floating"])
+@pytest.mark.parametrize(
+    ("head", "zone"),
+    [
+        (f"X-WR-TIMEZONE:{PACIFIC}\n{defined('Europe/Berlin')}", PACIFIC),
+        ("X-WR-TIMEZONE;VALUE=TEXT:Pacific Standard Time", PACIFIC),
+        (defined(PACIFIC), PACIFIC),
+        (defined("Pacific Standard Time"), PACIFIC),
+        (defined(f"/mozilla.org/20050126_1/{PACIFIC}"), PACIFIC),
+        (defined(f"Ours\nX-LIC-LOCATION:{PACIFIC}"), PACIFIC),
+        (defined("Customized Time Zone"), None),
+        (f"{defined(PACIFIC)}\n{defined('Europe/Berlin')}", None),
+        ("", None),
+    ],
+    ids=range(9),
+)
+def test_days_are_in_the_zone_of_the_file(freeze: Path, head: str, times: str, zone: str | None) -> None:
+    done = of_file(freeze, head, times)
+    spec = yaml.safe_load(done.out)["spec"]
+    assert (spec["timezone"], spec["overrides"]) == (
+        zone or "UTC",
+        [{"dates": ["2026-03-17"], "windows": []}],
+    )
+    assert done.err == "" if zone else "read in UTC; add --timezone" in done.err
+
+
+@pytest.mark.parametrize(("zone", "warns"), [("Europe/Berlin", True), ("US/Pacific", False)])
+def test_chosen_zone_wins_over_that_of_the_file(freeze: Path, zone: str, warns: bool) -> None:
+    done = of_file(freeze, f"X-WR-TIMEZONE:{PACIFIC}", ALL_DAY, "--timezone", zone)
+    assert (yaml.safe_load(done.out)["spec"]["timezone"], PACIFIC in done.err) == (zone, warns)
+
+
+def test_file_of_instants_stays_in_utc_without_a_warning(freeze: Path) -> None:
+    done = of_file(freeze, f"X-WR-TIMEZONE:{PACIFIC}", "DTSTART:20260317T100000Z\nDURATION:PT1H")
+    assert (yaml.safe_load(done.out)["spec"]["timezone"], done.err) == ("UTC", "")

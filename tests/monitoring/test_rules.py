@@ -1,35 +1,21 @@
 """Alerts and machine-hours on made-up series in promtool. tests/live/test_monitoring.py has real series."""
 
 import re
-import shutil
-import subprocess
 from pathlib import Path
 
 import pytest
 import yaml
 
 from tests.cli.running import ROOT
-from tests.support.gobuild.programs import skip_or_fail
-from tests.support.prometheus.shipped import ALERTS, FOLDER, RULE_FILE, panel_queries
+from tests.support.prometheus.promtool import promtool
+from tests.support.prometheus.shipped import ALERTS, FOLDER, panel_queries
 
 CASES = Path(__file__).with_name("alert_cases.yaml").read_text()
 
 
-def _promtool(folder: Path, cases: str) -> None:
-    program = shutil.which("promtool") or skip_or_fail(
-        "no promtool: install the distribution's package prometheus"
-    )
-    (folder / "rules.yaml").write_text(RULE_FILE)
-    (folder / "cases.yaml").write_text(cases)
-    done = subprocess.run(
-        [program, "test", "rules", "cases.yaml"], cwd=folder, capture_output=True, text=True, check=False
-    )
-    assert done.returncode == 0, done.stdout + done.stderr
-
-
 def test_each_alert_fires_and_keeps_quiet(tmp_path: Path) -> None:
     assert set(re.findall(r"alertname: (\w+)", CASES)) == ALERTS.keys()
-    _promtool(tmp_path, CASES)
+    promtool(tmp_path, CASES)
 
 
 def test_each_alert_has_a_namespace() -> None:
@@ -64,7 +50,7 @@ def test_machine_hours_survive_changes_of_leader(tmp_path: Path) -> None:
     hours = [{"labels": f'{{namespace="{name}"}}', "value": 6} for name in leaders]
     question = {"expr": panel_queries("4h")["Machine-hours lent"], "eval_time": "4h", "exp_samples": hours}
     test = {"interval": "1m", "input_series": series, "promql_expr_test": [question]}
-    _promtool(tmp_path, yaml.safe_dump({"tests": [test]}))
+    promtool(tmp_path, yaml.safe_dump({"tests": [test]}))
 
 
 @pytest.mark.parametrize("file", ["servicemonitor.yaml", "servicemonitor-finos.yaml"])

@@ -20,6 +20,7 @@ from fivespot.adapters.kube.client.resources import Object
 from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.core import names
 from fivespot.core.api import reasons
+from fivespot.core.provider.kinds import PROVIDER_KINDS
 from tests.releases.printed import ORDER
 from tests.releases.rollback import CONTROLLERS, added, crds_in, names_in, recorded
 from tests.releases.stored import AGE, objects_of
@@ -63,6 +64,7 @@ SURVIVES = {
     "ScheduledMachine status.reclaim.windowOpenedAt": "Only `rejoin` needs it, which has a step.",
     "ScheduledMachine status.reclaim.runningPods": _REPORT,
     "ScheduledMachine status.returnDeadline": _REPORT,
+    **{f"{of.kind.name} status.activeAtLeastUntil": _REPORT for of in PROVIDER_KINDS},
     "ScheduledMachine status.specCheck": "Without it, the next upgrade repeats the dry runs.",
     names.AGENT_HEARTBEAT: "The older release does not read it, and it has its time, so it expires.",
     names.K0SMOTRON_FINALIZER: "It is k0smotron's, and 5-Spot only ever removes it.",

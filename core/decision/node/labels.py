@@ -8,7 +8,8 @@ from fivespot.core.decision.actions import SetLabels, differing
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.node.notice import Notice
 from fivespot.core.decision.observation import NodeView
-from fivespot.core.instant import later
+from fivespot.core.decision.want.verdict import stale_until
+from fivespot.core.instant import NO_END, later
 from fivespot.core.names import AWAKE_UNTIL, HOURS_LEFT, LEAVES_AT, LENT, LENT_VALUE
 
 NOT_LENT: Final[Mapping[str, None]] = dict.fromkeys((LENT, LEAVES_AT, HOURS_LEFT, AWAKE_UNTIL))
@@ -16,6 +17,8 @@ NOT_LENT: Final[Mapping[str, None]] = dict.fromkeys((LENT, LEAVES_AT, HOURS_LEFT
 _HOUR: Final = timedelta(hours=1)
 _EARLY: Final = timedelta(minutes=2)
 """How much earlier the hours are lowered: the writes for a whole fleet take time."""
+_MOST_HOURS: Final = 168
+"""The hours of a Node without an announced end, at most. A label that stays at this limit needs no writes."""
 
 
 def label_upkeep(
@@ -23,11 +26,18 @@ def label_upkeep(
 ) -> tuple[tuple[SetLabels, ...], tuple[datetime, ...]]:
     """Return the action that the labels of a wanted Node need, and when its hours are one fewer."""
     end = notice.leaves_at if notice is not None else None
-    hours = _hours(end - context.now) if end is not None and context.policy.label_hours else None
-    wakes = (later(end, -_EARLY - hours * _HOUR),) if end is not None and hours else ()
+    hours, wakes = _hours_left(notice, context.now) if notice and context.policy.label_hours else (None, ())
+    promised = node.labels.get(HOURS_LEFT)
+    if (
+        hours is None
+        and notice
+        and promised == str(_MOST_HOURS)
+        and stale_until(context.verdict, context.now)
+    ):
+        # Each edit of a provider makes its answer stale for a moment. That must not cost two writes a Node.
+        hours = _MOST_HOURS
     if context.paused_by is not None or context.machine.spec is None:
         # Nothing is kept up to date now, but the Node must not promise more than it has.
-        promised = node.labels.get(HOURS_LEFT)
         if promised is None or (hours is not None and promised.isdecimal() and int(promised) <= hours):
             return (), wakes
         return _changes(node, {HOURS_LEFT: _text(hours)}), wakes
@@ -44,6 +54,15 @@ def withdraw_hours(node: NodeView | None) -> tuple[SetLabels, ...]:
 def withdraw_labels(node: NodeView) -> tuple[SetLabels, ...]:
     """Return the action that removes the labels from a Node that stays in its cluster without 5-Spot."""
     return _changes(node, NOT_LENT)
+
+
+def _hours_left(notice: Notice, now: datetime) -> tuple[int | None, tuple[datetime, ...]]:
+    """Return the hours that the Node is known to stay, and when they are one fewer."""
+    until = notice.stays_until or notice.leaves_at
+    if until is None:
+        return None, ()
+    hours = _hours(until - now) if notice.leaves_at else min(_hours(until - now), _MOST_HOURS)
+    return hours, (later(until, -_EARLY - hours * _HOUR),) if hours and until < NO_END else ()
 
 
 def _hours(left: timedelta) -> int:

@@ -18,7 +18,7 @@ from fivespot.core.decision.node import messages
 from fivespot.core.decision.node.taints import applied_taints
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.want.verdict import announced_end
-from fivespot.core.instant import format_instant, later
+from fivespot.core.instant import NO_END, format_instant, later
 from fivespot.core.names import AGENT_TAINT, LEAVING_TAINT, MEMORY_TAINT
 
 _TAINT: Final = NodeTaint(key=LEAVING_TAINT, effect=TaintEffect.NO_SCHEDULE)
@@ -32,10 +32,12 @@ class Notice:
     Attributes:
         leaves_at: the instant in the label; None if no end is announced.
         taint_at: when the Node gets the taint; None if the machine is not expected to leave.
+        stays_until: until when the machine is known to stay, if that is not `leaves_at`; or `NO_END`.
     """
 
     leaves_at: datetime | None = None
     taint_at: datetime | None = None
+    stays_until: datetime | None = None
 
 
 def notice_of(context: ReconcileContext) -> Notice | None:
@@ -43,20 +45,22 @@ def notice_of(context: ReconcileContext) -> Notice | None:
     spec, target = context.machine.spec, context.target
     if spec is None or spec.notice is None or not target.up:
         return None
-    end = announced_end(context.verdict, context.status)
+    end, stays = announced_end(context.verdict, context.status), context.verdict.active_until
     if target.decider is Decider.OVERRIDE:
         if target.until is None:
-            return Notice()
+            return Notice(stays_until=NO_END)
         if context.schedule.active:
+            stays = max(stays or target.until, target.until) if stays or end is None else None
             end = max(end, target.until) if end is not None else None
         elif _opens_by(context, target.until):
             # A window opens before the override ends. Only then does the provider announce its end.
             return Notice(leaves_at=target.until)
         else:
-            end = target.until
+            end, stays = target.until, None
     if end is None:
-        return Notice()
-    return Notice(leaves_at=end, taint_at=later(end, -timedelta(seconds=spec.notice.seconds)))
+        return Notice(stays_until=stays)
+    taint_at = later(end, -timedelta(seconds=spec.notice.seconds))
+    return Notice(leaves_at=end, taint_at=taint_at, stays_until=stays if stays and stays < end else None)
 
 
 def _opens_by(context: ReconcileContext, at: datetime) -> bool:

@@ -46,6 +46,7 @@ class Verdict:
         reason: `Resolved`, or why the answer could not be read.
         message: one sentence for people.
         next_transition, last_transition: as published; None if absent or unreadable.
+        active_until: `activeAtLeastUntil` of an active answer; else None.
         stale_since: None unless staleness is the only fault.
         generation: of the provider's spec.
     """
@@ -55,6 +56,7 @@ class Verdict:
     message: str
     next_transition: datetime | None = None
     last_transition: datetime | None = None
+    active_until: datetime | None = None
     stale_since: datetime | None = None
     generation: int = 0
 
@@ -99,6 +101,7 @@ def _of_status(provider: ProviderView, name: str) -> Verdict:
         message=messages.answer(name, active),
         next_transition=instant_or_none(status.get("nextTransitionTime")),
         last_transition=instant_or_none(status.get("lastTransitionTime")),
+        active_until=instant_or_none(status.get("activeAtLeastUntil")) if active else None,
         generation=provider.generation,
     )
 

@@ -16,6 +16,7 @@ from fivespot.core.tools.calendar.hours import DAY_MINUTES, Hours, Shape, change
 from fivespot.core.tools.calendar.intervals import Interval, clipped, days, differences, gaps, merged, span
 
 _ALL_DAY: Final[Hours] = (0, DAY_MINUTES)
+_NOON: Final = DAY_MINUTES // 2
 _MOMENT: Final = timedelta(microseconds=1)
 
 
@@ -65,14 +66,15 @@ def spec_of_events(calendar: EventCalendar, *, alone: bool = True) -> dict[str, 
 
     Args:
         calendar: the events.
-        alone: False if only the overrides are used, in a schedule whose windows are not known here.
+        alone: False if only the overrides are used, in a schedule whose windows are not known here. Then
+            the day before a closed morning ends at midnight.
 
     Raises:
         InvalidSpec: no override can express this. The field is the day, and the value names the events.
     """
     usual: Shape = () if calendar.active else (_ALL_DAY,)
     by_day = _by_day(calendar)
-    changes = []
+    changes: dict[date, dict[str, Any]] = {}
     for day, events in sorted(by_day.items()):
         shape = _shape(day, events, calendar)
         if shape == usual:
@@ -87,15 +89,24 @@ def spec_of_events(calendar: EventCalendar, *, alone: bool = True) -> dict[str, 
         name = one_line(
             "; ".join(dict.fromkeys(event.name for event in events if event.name)), MAX_NAME_LENGTH
         )
-        changes.append((day, {**({"name": name} if name else {}), **entry}))
+        changes[day] = {**({"name": name} if name else {}), **entry}
+        if not alone and not any(start == 0 and end >= _NOON for start, end in shape):
+            _end_at_midnight(changes.setdefault(day - timedelta(days=1), {"name": "until midnight"}))
     windows = [{"days": ["mon-sun"], **window(hours)} for hours in usual]
-    spec = {"timezone": str(calendar.zone), "windows": windows, "overrides": overrides(changes)}
+    entries = overrides(sorted(changes.items()))
+    spec = {"timezone": str(calendar.zone), "windows": windows, "overrides": entries}
     if mismatches := differences(TIME_BASED, spec, calendar.open(), calendar.known()):
         day = mismatches[0].start.astimezone(calendar.zone).date()
         remedy = "the clock reads these minutes twice, so no window can say which; move the event by an hour"
         shown = f"{_shown(by_day[day], calendar.zone) or 'an event'}: {mismatches[0]}, and should not be"
         raise InvalidSpec(day.isoformat(), shown, remedy)
     return spec
+
+
+def _end_at_midnight(entry: dict[str, Any]) -> None:
+    """Keep the night of this entry's date out of the next morning. A window belongs to its first day."""
+    if "windows" not in entry:
+        entry.setdefault("close", "24:00")
 
 
 def _by_day(calendar: EventCalendar) -> Mapping[date, list[CalendarEvent]]:

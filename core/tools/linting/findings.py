@@ -28,6 +28,7 @@ from fivespot.core.schedule.calendar_end import calendar_end, missing_holidays
 from fivespot.core.tools.fleet import Fleet, Machine, Problem, Provider, located
 from fivespot.core.tools.linting.composites import composite_pitfalls
 from fivespot.core.tools.linting.embedded import pitfalls
+from fivespot.core.tools.linting.promises import unknown_hours
 from fivespot.core.tools.linting.queries import query_advice
 from fivespot.core.tools.linting.reservation import memory_advice
 from fivespot.core.tools.linting.startup_taint import closed_taint_advice, startup_taint_pitfalls
@@ -239,6 +240,8 @@ def _timing(fleet: Fleet, providers: Providers, at: datetime | None) -> Iterator
         # With `awayFor`, the usual holds end without `rejoin`.
         is_rare = field == "spec.reclaim.rejoin" and machine.view.intent.away_for is not None
         yield _advice(machine, field, value, text, Level.NOTE if is_rare else Level.WARNING)
+    for machine, value, text, lacks_label in unknown_hours(fleet, providers, at):
+        yield _advice(machine, "spec.notice", value, text, Level.WARNING if lacks_label else Level.NOTE)
 
 
 def _overrides(fleet: Fleet) -> Iterator[Finding]:

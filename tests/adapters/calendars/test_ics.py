@@ -554,9 +554,9 @@ def test_event_name_becomes_one_line(tmp_path: Path) -> None:
     assert found(tmp_path, body) == [("first spec: {}", midnight(2026, 4, 1), midnight(2026, 4, 2))]
 
 
-@pytest.mark.parametrize("name", ["Eastern Standard Time", "", "Nowhere"])
+@pytest.mark.parametrize("name", ["Eastern Time", "", "Nowhere"])
 def test_unknown_zone_of_the_file_is_refused(tmp_path: Path, name: str) -> None:
-    with pytest.raises(InvalidSpec, match=f"X-WR-TIMEZONE is '{name}', which is not an IANA time zone"):
+    with pytest.raises(InvalidSpec, match=f"X-WR-TIMEZONE is '{name}', which is no time zone of IANA"):
         found(tmp_path, f"X-WR-TIMEZONE:{name}\n{OURS}")
 
 

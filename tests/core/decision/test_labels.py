@@ -8,8 +8,8 @@ import pytest
 
 from fivespot.core.decision.actions import SetLabels
 from fivespot.core.decision.observation import Slot
-from fivespot.core.instant import format_instant
-from fivespot.core.names import HOURS_LEFT, LEAVES_AT, LENT
+from fivespot.core.instant import NO_END, format_instant
+from fivespot.core.names import HOURS_LEFT, LEAVES_AT, LENT, OVERRIDE
 from tests.model.observations import (
     HOUR,
     NOW,
@@ -23,6 +23,7 @@ from tests.model.observations import (
     node,
     provider,
     up,
+    with_meta,
 )
 
 _END = NOW + timedelta(hours=4, minutes=30)
@@ -72,3 +73,51 @@ def test_pause_lowers_the_hours_and_changes_nothing_else(before, after):
 def test_node_that_is_due_and_not_cordoned_promises_no_hours(waits):
     obs = attrs.evolve(_with_notice(**{HOURS_LEFT: "4"}), provider=provider(active=False), **waits)
     assert _labels(look(at_rest(obs))) == {HOURS_LEFT: None}
+
+
+def _without_end(until, override=None, **labels):
+    status = {"activeAtLeastUntil": format_instant(until)} if until else {}
+    obs = up(machine(notice="30m"), provider=provider(**status), node=node(labels={LENT: "true", **labels}))
+    return with_meta(obs, annotations={OVERRIDE: override}) if override else obs
+
+
+@pytest.mark.parametrize(
+    ("until", "override", "hours"),
+    [
+        (NO_END, None, "168"),
+        (NOW + 1000 * HOUR, None, "168"),
+        (_END, None, "4"),
+        (NOW + HOUR / 4, None, "0"),
+        (None, None, None),
+        (None, "on", "168"),
+        (None, f"on until {format_instant(_END)}", "4"),
+        (_END + HOUR, f"on until {format_instant(_END)}", "5"),
+        (_END - HOUR, f"on until {format_instant(_END)}", "4"),
+    ],
+)
+def test_known_stay_gives_hours_but_no_end_and_no_taint(until, override, hours):
+    made = look(_without_end(until, override))
+    assert (kinds(made), _labels(made)) == ((["SetLabels"], {HOURS_LEFT: hours}) if hours else ([], {}))
+
+
+def test_node_that_is_always_lent_needs_no_further_write():
+    obs = _without_end(NO_END, **{HOURS_LEFT: "168"})
+    assert [kinds(look(obs, NOW + hours * HOUR)) for hours in (0, 1, 5000)] == [[], [], []]
+
+
+def test_hours_fall_from_their_limit_in_time():
+    made = look(_without_end(NOW + 168.5 * HOUR, **{HOURS_LEFT: "168"}))
+    assert made.wake_at <= NOW + HOUR / 2
+
+
+def test_earlier_known_stay_counts_before_the_announced_end():
+    says = provider(
+        nextTransitionTime=format_instant(_END + 99 * HOUR), activeAtLeastUntil=format_instant(_END)
+    )
+    assert _labels(look(up(machine(notice="0s"), provider=says)))[HOURS_LEFT] == "4"
+
+
+def test_hours_outlast_an_edit_but_no_outage_of_the_provider():
+    obs = at_rest(_without_end(NO_END, **{HOURS_LEFT: "168"}))
+    assert _labels(look(attrs.evolve(obs, provider=provider(generation=2, observedGeneration=1)))) == {}
+    assert _labels(look(attrs.evolve(obs, provider=UNREADABLE))) == {HOURS_LEFT: None}

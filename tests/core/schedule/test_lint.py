@@ -165,3 +165,41 @@ def test_only_schedules_without_intervals_are_never_active(
 def test_null_field_counts_as_absent():
     spec = {"daysOfWeek": ["mon-sun"], "hoursOfDay": ["0-23"], "windows": None, "overrides": None}
     assert lint_schedule(TIME_BASED, spec, at=NOW) == []
+
+
+NIGHT = {"days": ["mon-sun"], "start": "19:00", "end": "07:00"}
+CLOSED = {"dates": ["2026-07-01"], "windows": []}
+WHOLE_DAY = {"start": "00:00", "end": "24:00"}
+
+
+@pytest.mark.parametrize(
+    ("window", "dated", "remedy"),
+    [
+        (NIGHT, {"holidays": ["2026-07-01/2026-07-05"]}, ("2026-06-30", "close", "24:00")),
+        (NIGHT, {"overrides": [CLOSED]}, ("2026-06-30", "close", "24:00")),
+        (
+            NIGHT,
+            {"overrides": [{"dates": ["2026-07-01"], "open": "09:00"}]},
+            ("2026-06-30", "close", "24:00"),
+        ),
+        (
+            NIGHT,
+            {"overrides": [{"dates": ["2026-07-01"], "close": "05:00"}]},
+            ("2026-06-30", "close", "24:00"),
+        ),
+        (NIGHT | {"startDay": -1}, {"overrides": [CLOSED]}, ("2026-07-02", "open", "00:00")),
+        (NIGHT, {"overrides": [{"dates": ["2026-07-01"], "close": "18:00"}]}, None),
+        (NIGHT, {"holidays": ["2026-01-01"]}, None),
+        (NIGHT, {"holidays": ["2026-07-01"], "overrides": [CLOSED | {"windows": [WHOLE_DAY]}]}, None),
+        (NIGHT | {"end": "24:00"}, {"holidays": ["2026-07-01"]}, None),
+    ],
+)
+def test_closed_date_that_is_still_open_gets_a_note(window, dated, remedy):
+    spec = {"windows": [window], **dated}
+    found = lint_schedule(TIME_BASED, spec, at=NOW)
+    assert [it.usual for it in found] == [True] * bool(remedy)
+    if remedy:
+        day, field, time = remedy
+        assert f'give {day} an override with {field}: "{time}"' in found[0].text
+        spec["overrides"] = [*dated.get("overrides", ()), {"dates": [day], field: time}]
+        assert lint_schedule(TIME_BASED, spec, at=NOW) == []

@@ -240,6 +240,12 @@ spec:
                 pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                 format: date-time
                 maxLength: 35
+              activeAtLeastUntil:
+                description: 'Until when `active` is known to stay true, if that is not `nextTransitionTime`. The year 9999 means: until a spec is changed.'
+                type: string
+                pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                format: date-time
+                maxLength: 35
               effectiveTimezone:
                 description: The time zone that was used.
                 type: string

@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 
 from fivespot.core import zones
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.schedule import TIME_BASED, compile_schedule
+from fivespot.core.schedule import TIME_BASED, compile_schedule, lint_schedule
 from fivespot.core.tools.calendar.events import CalendarEvent, EventCalendar, spec_of_events
 from fivespot.core.tools.calendar.intervals import Mismatch, differences
 
@@ -34,8 +34,9 @@ def calendar(*events: CalendarEvent, active: bool, zone: ZoneInfo = LONDON) -> E
 
 
 def overrides_of(events: EventCalendar) -> list[dict[str, Any]]:
-    found: list[dict[str, Any]] = spec_of_events(events, alone=False)["overrides"]
-    return found
+    """Return the entries of the days with events."""
+    found = spec_of_events(events, alone=False)["overrides"]
+    return [entry for entry in found if entry.get("name") != "until midnight"]
 
 
 def drift(spec: dict[str, Any], events: EventCalendar) -> list[Mismatch]:
@@ -112,6 +113,47 @@ def test_seconds_are_refused() -> None:
 
 def test_event_without_a_name_is_accepted() -> None:
     assert closed(event("2026-03-02", "2026-03-03", "")) == [{"dates": ["2026-03-02"], "windows": []}]
+
+
+NIGHTS = [
+    {"days": ["mon-fri"], "start": "19:00", "end": "07:00"},
+    {"days": ["sat-sun"], "start": "07:00", "end": "07:00"},
+]
+
+
+@pytest.mark.parametrize(
+    "spans",
+    [
+        [("2026-03-04", "2026-03-05")],
+        [("2026-01-01", "2026-01-02")],
+        [("2026-03-28", "2026-03-31")],
+        [("2026-03-04", "2026-03-04T05:00")],
+        [("2026-03-04T05:00", "2026-03-05")],
+        [("2026-03-04T22:00", "2026-03-06T09:00")],
+        [("2026-03-04", "2026-03-04T09:00"), ("2026-03-05", "2026-03-06"), ("2026-03-07", "2026-03-08")],
+    ],
+)
+def test_overrides_close_a_night_schedule_during_each_event(spans: list[tuple[str, str]]) -> None:
+    events = calendar(*(event(*span) for span in spans), active=False)
+    spec = spec_of_events(events, alone=False) | {"windows": NIGHTS}
+    nights = compile_schedule(TIME_BASED, spec)
+    for one in events.events:
+        assert not nights.active(one.start)
+        assert nights.next_transition(one.start) >= one.end
+    assert nights.active(events.events[0].start.astimezone(LONDON).replace(hour=0) - SECOND)
+    assert [it for it in lint_schedule(TIME_BASED, spec) if "24 hours" not in it.text] == []
+
+
+def test_evening_event_spares_the_night_before() -> None:
+    events = calendar(event("2026-03-04T18:00", "2026-03-05"), active=False)
+    nights = compile_schedule(TIME_BASED, spec_of_events(events, alone=False) | {"windows": NIGHTS})
+    assert nights.active(at("2026-03-04T06:59"))
+
+
+def test_day_of_an_opening_event_is_open_only_then() -> None:
+    events = calendar(event("2026-03-04T10:00", "2026-03-04T12:00"), active=True)
+    nights = compile_schedule(TIME_BASED, spec_of_events(events, alone=False) | {"windows": NIGHTS})
+    assert nights.next_transition(at("2026-03-04")) == at("2026-03-04T10:00")
 
 
 MOMENTS = st.integers(0, 60 * 24).map(

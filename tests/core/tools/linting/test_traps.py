@@ -207,7 +207,7 @@ FOLLOWED: list[tuple[list[Manifest], str, dict[str, Any]]] = [
         {"spec.validThrough": "9999-12-31"},
     ),
     (
-        [changed(NIGHTS, {"kind": "CapitalMarketsSchedule", "spec.holidays": ["2025-12-25"]})],
+        [windows("mon-fri 09:00 17:00", holidays=["2025-12-25"]) | {"kind": "CapitalMarketsSchedule"}],
         "no holiday after 2025",
         {"spec.holidays[0]": "2026-12-25"},
     ),

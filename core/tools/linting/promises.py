@@ -1,0 +1,67 @@
+"""Machines with `spec.notice` whose composite has a query, so that no lower bound of their hours is known."""
+
+import functools
+from collections.abc import Iterator
+from datetime import datetime
+
+from fivespot.core.api.kinds import PROMETHEUS
+from fivespot.core.api.machine_spec import ScheduleReference
+from fivespot.core.provider.answer import Members
+from fivespot.core.provider.composite import Composite
+from fivespot.core.provider.nesting import refusal_of
+from fivespot.core.provider.timed import Timed
+from fivespot.core.tools.fleet import Fleet, Machine
+from fivespot.core.tools.simulation.schedules import Providers
+
+
+def unknown_hours(
+    fleet: Fleet, providers: Providers, at: datetime | None
+) -> Iterator[tuple[Machine, str, str, bool]]:
+    """Yield machine, value, advice, and whether its Node can lack the label `hours-left`."""
+
+    @functools.cache
+    def advice(namespace: str, reference: ScheduleReference) -> tuple[str, bool] | None:
+        return _advice(reference, providers.members(namespace), at)
+
+    for machine in fleet.machines:
+        spec, key = machine.view.spec, machine.provider_key
+        if spec is None or spec.notice is None or key is None or key not in providers:
+            continue
+        if found := advice(machine.view.metadata.namespace, spec.schedule):
+            yield machine, spec.notice.text, *found
+
+
+def _advice(top: ScheduleReference, members: Members, at: datetime | None) -> tuple[str, bool] | None:
+    @functools.cache
+    def query_below(reference: ScheduleReference) -> str | None:
+        if reference.kind == PROMETHEUS.name:
+            return reference.label
+        logic = members.logic(reference)
+        return next(filter(None, map(query_below, logic.references if logic else ())), None)
+
+    @functools.cache
+    def announces_end(reference: ScheduleReference, *, active: bool) -> bool:
+        """Return whether a schedule by the clock ends each such answer."""
+        logic = members.logic(reference)
+        if not isinstance(logic, Composite):
+            return isinstance(logic, Timed) and (at is None or logic.schedule.next_transition(at) is not None)
+        answer = active is not (logic.operator == "not")
+        one_is_enough = logic.operator == ("allOf" if active else "anyOf")
+        ends = (announces_end(member, active=answer) for member in logic.references)
+        return any(ends) if one_is_enough else all(ends)
+
+    if not isinstance(members.logic(top), Composite) or refusal_of([top], members):
+        return None
+    if (query := query_below(top)) is None:
+        return None
+    if announces_end(top, active=True):
+        return (
+            f"{query} announces no end, so it can remove the Node earlier than its label hours-left says",
+            False,
+        )
+    text = (
+        f"{query} announces no end, so while the machine depends on it, the Node can lack the label "
+        "hours-left, and pods that ask for it stay Pending; let them select only the label lent, or limit "
+        f"{top.label} with a time window in allOf"
+    )
+    return text, True
