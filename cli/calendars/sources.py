@@ -29,15 +29,14 @@ def read_events(
 
 def zone_warning(file: EventFile, *, chosen: bool) -> str | None:
     """Return what was assumed about the zone of a file's events, if anything. `chosen`: by --timezone."""
-    name, read_in = (
-        one_line(file.name),
-        f"its all-day events and times without a zone are read in {file.zone}",
-    )
-    if not file.needs_zone:
+    name = one_line(file.name)
+    if not file.needs_zone or (chosen and file.home is None):
         return None
     if file.home is None:
-        remedy = "add --timezone with the zone of the machines"
-        return None if chosen else f"{name} names no single known time zone, so {read_in}; {remedy}"
+        return (
+            f"{name} names no single known time zone, so its all-day events and times without a zone are "
+            f"read in {file.zone}; add --timezone with the zone of the machines"
+        )
     if canonical(file.home) == canonical(str(file.zone)):
         return None
     return (

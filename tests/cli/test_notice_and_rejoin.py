@@ -67,6 +67,7 @@ def test_lint_warns_of_a_provider_that_does_not_fit(
         ("firstOf", "19:00-07:00", builders.prometheus(), "warning"),
         ("allOf", "00:00-24:00", builders.prometheus(), "warning"),
         ("allOf", "19:00-07:00", builders.prometheus(), "note"),
+        ("anyOf", "19:00-07:00", builders.provider("LockSpotSchedule", "lock"), "note"),
         ("anyOf", "19:00-07:00", builders.manual(), None),
     ],
 )

@@ -1,4 +1,4 @@
-"""Machines with `spec.notice` whose composite has a query, so that no lower bound of their hours is known."""
+"""Machines with `spec.notice` whose provider depends on an answer that may have no known end."""
 
 import functools
 from collections.abc import Iterator
@@ -8,6 +8,7 @@ from fivespot.core.api.kinds import PROMETHEUS
 from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.provider.answer import Members
 from fivespot.core.provider.composite import Composite
+from fivespot.core.provider.kinds import BY_KIND
 from fivespot.core.provider.nesting import refusal_of
 from fivespot.core.provider.timed import Timed
 from fivespot.core.tools.fleet import Fleet, Machine
@@ -17,7 +18,7 @@ from fivespot.core.tools.simulation.schedules import Providers
 def unknown_hours(
     fleet: Fleet, providers: Providers, at: datetime | None
 ) -> Iterator[tuple[Machine, str, str, bool]]:
-    """Yield machine, value, advice, and whether its Node can lack the label `hours-left`."""
+    """Yield machine, value, advice, and whether its Node is known to lack, at times, the label `hours-left`."""
 
     @functools.cache
     def advice(namespace: str, reference: ScheduleReference) -> tuple[str, bool] | None:
@@ -33,11 +34,9 @@ def unknown_hours(
 
 def _advice(top: ScheduleReference, members: Members, at: datetime | None) -> tuple[str, bool] | None:
     @functools.cache
-    def query_below(reference: ScheduleReference) -> str | None:
-        if reference.kind == PROMETHEUS.name:
-            return reference.label
+    def below(reference: ScheduleReference) -> frozenset[ScheduleReference]:
         logic = members.logic(reference)
-        return next(filter(None, map(query_below, logic.references if logic else ())), None)
+        return frozenset({reference}).union(*map(below, logic.references if logic else ()))
 
     @functools.cache
     def announces_end(reference: ScheduleReference, *, active: bool) -> bool:
@@ -50,10 +49,14 @@ def _advice(top: ScheduleReference, members: Members, at: datetime | None) -> tu
         ends = (announces_end(member, active=answer) for member in logic.references)
         return any(ends) if one_is_enough else all(ends)
 
-    if not isinstance(members.logic(top), Composite) or refusal_of([top], members):
+    # timing.py has the warning for a query alone.
+    if top.kind == PROMETHEUS.name or refusal_of([top], members):
         return None
-    if (query := query_below(top)) is None:
-        return None
+    query = min((it.label for it in below(top) if it.kind == PROMETHEUS.name), default=None)
+    if query is None:
+        foreign = min((it.label for it in below(top) if it.kind not in BY_KIND), default=None)
+        text = f"hours-left is known only while {foreign} publishes nextTransitionTime or activeAtLeastUntil"
+        return (text, False) if foreign else None
     if announces_end(top, active=True):
         return (
             f"{query} announces no end, so it can remove the Node earlier than its label hours-left says",
