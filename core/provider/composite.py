@@ -97,7 +97,7 @@ class Composite:
         word = "active" if outcome.active else "inactive"
         told = ", ".join(f"{member.name} is {_word(member.verdict)}" for member in outcome.by)
         change = Forecast(members, now).change(self, outcome.active)
-        lasts = Forecast(members, now, sure=True).active_until(self) if outcome.active else None
+        lasts = Forecast(members, now, sure=True).active_until(self, change) if outcome.active else None
         return LogicAnswer(
             active=outcome.active,
             reason=reasons.MEMBERS_ACTIVE if outcome.active else reasons.MEMBERS_INACTIVE,

@@ -11,11 +11,13 @@ import attrs
 
 from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.decision.want.verdict import verdict_of
-from fivespot.core.instant import NO_END
+from fivespot.core.instant import NO_END, later
 from fivespot.core.provider.answer import Logic, Look, Members
 from fivespot.core.provider.nesting import nesting_of, refusal_of
 
 _SECOND: Final = timedelta(seconds=1)
+_FAR: Final = timedelta(days=8)
+"""More than the label `hours-left` promises without an announced end."""
 _LOOKS: Final = 1000
 """Answers that one forecast looks up, in some milliseconds: the more providers, the fewer instants."""
 
@@ -56,16 +58,22 @@ class Forecast:
             return None
         return found if look is not None and look.active is (not active) and at != self.now else None
 
-    def active_until(self, logic: Logic) -> datetime | None:
-        """Return until when the answer is active at least, which may be `NO_END`; None if not even now."""
-        at = self.now
+    def active_until(self, logic: Logic, change: datetime | None) -> datetime | None:
+        """Return until when the answer is active at least, which may be `NO_END`; None if not even now.
+
+        The search ends at `change`, or without it `_FAR` after the first edge. At that edge a member changes,
+        and the composite searches again.
+        """
+        at, enough = self.now, change
         for _ in range(self._instants(logic)):
             look = logic.look(at, self)
             if look is None or not look.active:
                 break
             if look.edge is None or look.edge >= NO_END:
                 return NO_END
-            at = look.edge
+            at, enough = look.edge, enough or later(look.edge, _FAR)
+            if at >= enough:
+                break
         return at if at != self.now else None
 
     def _instants(self, logic: Logic) -> int:

@@ -18,7 +18,7 @@ from fivespot.core.tools.simulation.schedules import Providers
 def unknown_hours(
     fleet: Fleet, providers: Providers, at: datetime | None
 ) -> Iterator[tuple[Machine, str, str, bool]]:
-    """Yield machine, value, advice, and whether its Node is known to lack, at times, the label `hours-left`."""
+    """Yield machine, value, advice, and whether the Node at times lacks the label `hours-left`."""
 
     @functools.cache
     def advice(namespace: str, reference: ScheduleReference) -> tuple[str, bool] | None:
