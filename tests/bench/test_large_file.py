@@ -112,7 +112,7 @@ def test_simulation_that_reclaims_each_machine(fleet: Path) -> None:
         script.write_text(
             "".join(f"- {{at: {at:%FT%TZ}, reclaim: desk-{n}}}\n" for n, at in enumerate(times))
         )
-        measure(f"reclaims {label}", ("simulate", *WEEK, "--script", script, fleet), fleet, 3)
+        measure(f"reclaims {label}", ("simulate", *WEEK, "--script", script, fleet), fleet, 5)
 
 
 def test_diff_of_two_files(fleet: Path) -> None:

@@ -132,6 +132,13 @@ class History:
     _episodes: list[tuple[datetime, Episode]] = attrs.field(factory=list)
     _habits: dict[Turn, _Habit] = attrs.field(factory=dict)
 
+    def copy(self) -> "History":
+        """Return a history that goes on independently, and learns its habits anew."""
+        steps, episodes = [*self._steps], [*self._episodes]
+        return History(
+            self.begun, self.turn, steps, None, episodes, notices=[*self.notices], moves=[*self.moves]
+        )
+
     def add(self, at: datetime, change: Transition) -> None:
         """Record a change of phase."""
         self._steps.append((at - self.begun, change))

@@ -2,6 +2,7 @@
 
 Take an early and a late reclaim. If the machine does nothing between them, and each change of its history has
 the same time in both or the same delay after the reclaim, then that holds for each reclaim between them.
+Until its reclaim, each machine has the same life. So a simulation goes on from a copy of an earlier one.
 """
 
 from bisect import bisect_left, bisect_right
@@ -23,11 +24,25 @@ class ReclaimSeries:
         self._times, self._end = sorted(set(times)), end
         self._known: dict[datetime, tuple[Place, Shift | None]] = {}
         self._open = [(self._times[0], self._times[-1])]
+        self._rests: dict[int, Place] = {}
+        """The last copy of the machine before each time, by the index of that time."""
         self.next: datetime | None = None
 
     def __getitem__(self, at: datetime) -> tuple[Place, Shift | None]:
         """Return a simulated machine, and what a reclaim at this time changes in its history."""
         return self._known[at]
+
+    def rests(self, place: Place, now: datetime) -> None:
+        """Take the machine as it rests before its reclaim."""
+        index = bisect_right(self._times, now)
+        if index not in self._rests or not self._rests[index].is_known(now):
+            self._rests[index] = place.copy(now)
+
+    def before(self, at: datetime) -> Place | None:
+        """Return the machine at its last known rest before a reclaim at this time."""
+        last = bisect_left(self._times, at)
+        found = self._rests.get(max((index for index in self._rests if index <= last), default=-1))
+        return found.copy(found.known_until) if found and found.known_until else None
 
     def add(self, at: datetime, place: Place) -> None:
         """Take the simulation for a reclaim at this time."""

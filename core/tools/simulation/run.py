@@ -62,16 +62,30 @@ def simulate(
             scripted.setdefault(event.machine or "", []).append(event)
     groups = group_machines(fleet.machines, scripted)
 
+    series = {
+        group.representative.key: ReclaimSeries((scripted[it.machine.key][0].at for it in group.members), end)
+        for group in groups
+        if is_one_reclaim(group.events) and len(group.members) > 1
+    }
+
+    def keep_rest(place: Place, now: datetime) -> None:
+        if place.key in series:
+            series[place.key].rests(place, now)
+
     def run_world(scripts: Sequence[tuple[MachineGroup, Sequence[ScriptEvent]]]) -> World:
         representatives = attrs.evolve(fleet, machines=tuple(group.representative for group, _ in scripts))
         world = World.of(representatives, start, policy=policy, delays=delays or pace)
-        for group, _ in scripts:
-            world.places[group.representative.key].shares_host = group.shares_host
+        world.on_rest = keep_rest
+        for group, own in scripts:
+            key = group.representative.key
+            if key in series and (known := series[key].before(own[0].at)):
+                world.places[key] = known
+            world.places[key].shares_host = group.shares_host
         world.run(end, [*scripted.get("", ()), *(event for _, own in scripts for event in own)])
         return world
 
     world = run_world([(group, group.events) for group in groups])
-    outcomes = _outcomes(groups, scripted, world, run_world)
+    outcomes = _outcomes(groups, scripted, series, world, run_world)
     places = {key: place for key, (place, _) in outcomes.items()}
     answered = {it.target for it in scripted.get("", ()) if it.verb is Verb.ANSWER}
     warnings = unknown_answers(fleet, answered) + unknown_absences(fleet)
@@ -117,6 +131,7 @@ def simulate(
 def _outcomes(
     groups: Sequence[MachineGroup],
     script: Script,
+    by_key: Mapping[str, ReclaimSeries],
     world: World,
     run_world: Callable[[Sequence[tuple[MachineGroup, Sequence[ScriptEvent]]]], World],
 ) -> dict[str, tuple[Place, Shift | None]]:
@@ -126,11 +141,7 @@ def _outcomes(
         for group in groups
         for it in group.members
     }
-    series = [
-        (group, ReclaimSeries((script[it.machine.key][0].at for it in group.members), world.now))
-        for group in groups
-        if is_one_reclaim(group.events)
-    ]
+    series = [(group, by_key[key]) for group in groups if (key := group.representative.key) in by_key]
     due = [(group, times, group.events[0].at) for group, times in series]
     while due:
         for group, times, at in due:

@@ -7,7 +7,7 @@ ends, and that phases change only as `may_follow` permits.
 
 import heapq
 from collections import Counter
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from datetime import datetime, timedelta
 from typing import Any, Final
 
@@ -40,7 +40,11 @@ _PASSES: Final = 64
 
 @attrs.define(kw_only=True)
 class World:
-    """A fleet in virtual time. Only `run` advances `now`."""
+    """A fleet in virtual time. Only `run` advances `now`.
+
+    Attributes:
+        on_rest: gets each machine that has come to rest at an instant, before its last event of the script.
+    """
 
     start: datetime
     now: datetime
@@ -49,10 +53,12 @@ class World:
     providers: Providers
     places: dict[str, Place]
     references: dict[ProviderKey, list[str]]
+    on_rest: Callable[[Place, datetime], None] = lambda _place, _at: None
     _queue: list[tuple[datetime, int, str, Any, str]] = attrs.field(factory=list)
     _count: int = 0
     _views: dict[str, MachineView] = attrs.field(factory=dict)
     _due: dict[str, None] = attrs.field(factory=dict)
+    _reconciled: dict[str, Place] = attrs.field(factory=dict)
     _hosts: Hosts = attrs.field()
     _boundaries: dict[ProviderKey, datetime] = attrs.field(factory=dict)
     _unplayed: Counter[str | ProviderKey] = attrs.field(factory=Counter)
@@ -121,12 +127,20 @@ class World:
             self._index(place)
         self._due.clear()
         self._begin_up()
-        self._settle(self.places)
+        self._settle(key for key, place in self.places.items() if not place.is_known(self.now))
         for event in script:
             self._at(event.at, "script", event)
         while self._queue and self._queue[0][0] < end:
+            if self._queue[0][0] > self.now:
+                self._end_instant()
             self._step()
         self.now = end
+
+    def _end_instant(self) -> None:
+        for key, place in self._reconciled.items():
+            if self._unplayed[key] and not place.under_way:
+                self.on_rest(place, self.now)
+        self._reconciled.clear()
 
     def _begin_up(self) -> None:
         """Start machines whose window opened long ago in their present phase, without a transition."""
@@ -226,7 +240,8 @@ class World:
             machine
             for provider in changed
             for machine in self.references.get(provider, ())
-            if not self.places[machine].repeats(
+            if not self.places[machine].is_known(self.now)
+            and not self.places[machine].repeats(
                 self.now,
                 self.providers[provider],
                 scripted=bool(self._unplayed[provider] or self._unplayed[machine]),
@@ -249,7 +264,7 @@ class World:
         self._enqueue(keys)
         while due := list(self._due):
             for key in due:
-                place = self.places[key]
+                place = self._reconciled[key] = self.places[key]
                 del self._due[key]
                 if all(not place.fake.gone and self._reconcile(place) for _ in range(_PASSES)):
                     message = f"{key} did not come to rest at {self.now.isoformat()}"
@@ -303,6 +318,10 @@ class World:
     def _note_start(self, place: Place) -> None:
         """Record the stored phase, and continue what Cluster API was doing when the status was stored."""
         status, capi = place.fake.machine.status, place.fake.capi
+        if place.is_known(self.now):
+            if place.wake is not None:
+                self._at(place.wake, "wake", place.key)
+            return
         if status.phase is not None:
             place.note(self.now, None, status.phase, status.message or "", status.decided_by, check=False)
         if capi is not None and place.fake.node is None:

@@ -7,13 +7,13 @@ from datetime import UTC, datetime, timedelta
 import attrs
 import pytest
 
-from fivespot.core import Fleet, simulate
+from fivespot.core import Delays, Fleet, simulate
 from fivespot.core.names import OVERRIDE, PAUSED
 from fivespot.core.tools.simulation.script.reading import read_script
 from fivespot.core.tools.simulation.world import World
 from tests.cli.running import ROOT
 from tests.support import builders
-from tests.support.desks import EVENING, desks, nights, stored
+from tests.support.desks import EVENING, desks, nights, plain_desk, stored
 from tests.support.documents import read_documents
 from tests.support.sizes import seeds
 
@@ -130,3 +130,23 @@ def test_reclaims_at_other_times_equal_their_own_simulation(seed):
     ]
     run = checked(fleet, START, [{"at": at, "reclaim": name} for at, name in zip(times, names, strict=True)])
     assert len({id(story._history) for story in run.machines}) < len(names)
+
+
+@pytest.mark.parametrize("seed", seeds(2, 24))
+def test_simulation_that_goes_on_from_a_copy_equals_one_from_the_start(seed):
+    """The reclaims are at the instants at which the machine comes to rest, and just around them."""
+    chance, names = random.Random(seed), [f"desk-{n}" for n in range(8)]
+    spec = {"reclaim": {"rejoinAfter": "3h"}, **chance.choice([{}, {"notice": "2h"}])}
+    make = plain_desk if seed % 2 else builders.scheduled_machine
+    schedule = nights()
+    fleet = Fleet.from_documents([*(make(name, **spec) for name in names), schedule])
+    delays = chance.choice([None, Delays(provision=timedelta(), join=timedelta(), remove=timedelta())])
+    outage = {"at": "tuesday 05:00", "unreadable": f"tbss/{schedule['metadata']['name']}", "for": "3h"}
+    script = chance.choice([[], [outage]])
+    calm = simulate(fleet, start=START, end=START + timedelta(days=2), script=script, delays=delays).machines[
+        0
+    ]
+    instants = [it.at for it in (*calm.changes[1:], *calm.notices)]
+    times = [chance.choice(instants) + timedelta(seconds=chance.choice([-1, 0, 1, 900])) for _ in names]
+    reclaims = [{"at": at, "reclaim": name} for at, name in zip(times, names, strict=True)]
+    checked(fleet, START, [*script, *reclaims], length=timedelta(days=3), delays=delays)
