@@ -8,6 +8,8 @@ from typing import Final
 MACHINE_GROUP: Final = "5spot.finos.org"
 MACHINE_VERSION: Final = "v1beta1"
 MACHINE_API_VERSION: Final = f"{MACHINE_GROUP}/{MACHINE_VERSION}"
+OLD_API_VERSION: Final = f"{MACHINE_GROUP}/v1alpha1"
+"""That of finos/5-spot, which `5spot migrate` converts."""
 MACHINE_KIND: Final = "ScheduledMachine"
 
 PROVIDER_GROUP: Final = "spotschedules.5spot.finos.org"

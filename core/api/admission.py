@@ -19,7 +19,7 @@ from fivespot.core.api.pruning import without_nulls
 from fivespot.core.api.schema import Schema, Type, schema_of
 from fivespot.core.api.validate import problems_of
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.names import group_of
+from fivespot.core.names import MACHINE_KIND, OLD_API_VERSION, group_of
 from fivespot.core.schedule import compile_schedule
 
 _TEXT: Final = Schema(type=Type.STRING)
@@ -73,6 +73,9 @@ def _kind(document: Mapping[str, Any], known: Sequence[Kind]) -> Kind | InvalidS
         guess = f"did you mean {near[0]}? " if near else ""
         return InvalidSpec("kind", name, f"{guess}known in {api_version}: {', '.join(of_group)}")
     kind = next(kind for kind in known if kind.name == name and kind.group == group_of(api_version))
+    if (api_version, name) == (OLD_API_VERSION, MACHINE_KIND):
+        remedy = f"convert the manifest to {kind.api_version} with `5spot migrate FILE`"
+        return InvalidSpec("apiVersion", api_version, remedy)
     if kind.api_version != api_version:
         return InvalidSpec("apiVersion", api_version, f"write {kind.api_version}, the version of {name}")
     return kind

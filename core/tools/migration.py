@@ -7,10 +7,9 @@ from fivespot.core.api.codec import decode_valid
 from fivespot.core.api.kinds import PROMETHEUS, TIME_BASED
 from fivespot.core.api.providers import PrometheusSpec
 from fivespot.core.deprecated.prometheus import CREDENTIAL_FIELDS
-from fivespot.core.names import LAST_APPLIED, MACHINE_API_VERSION, MACHINE_GROUP, MACHINE_KIND
+from fivespot.core.names import LAST_APPLIED, MACHINE_API_VERSION, MACHINE_KIND, OLD_API_VERSION
 from fivespot.core.tools.fleet import Document, Origin
 
-OLD_API_VERSION: Final = f"{MACHINE_GROUP}/v1alpha1"
 _OF_A_MANIFEST: Final = ("name", "namespace", "labels", "annotations")
 
 
@@ -21,10 +20,13 @@ def migrate(documents: Iterable[Document]) -> Iterator[Document]:
     """
     for document in documents:
         body = document.body
-        if body.get("apiVersion") == OLD_API_VERSION and body.get("kind") == MACHINE_KIND:
-            yield from _split(body, document.origin)
-        else:
+        if body.get("apiVersion") != OLD_API_VERSION or body.get("kind") != MACHINE_KIND:
             yield document
+        elif "kind" in _mapping(_mapping(body.get("spec")).get("schedule")):
+            # The machine refers to a schedule already, so only its version is old.
+            yield Document({**body, "apiVersion": MACHINE_API_VERSION}, document.origin)
+        else:
+            yield from _split(body, document.origin)
 
 
 def without_credentials(body: Mapping[str, Any]) -> tuple[Mapping[str, Any], str]:

@@ -79,3 +79,27 @@ def test_texts_stay_texts_for_kubectl() -> None:
     machine["metadata"]["annotations"] = texts
     _, migrated = read(process("migrate", "-", stdin=json.dumps(machine)).out)
     assert migrated["metadata"]["annotations"] == texts
+
+
+def test_commands_name_migrate_for_an_old_manifest(tmp_path: Path, subtests: pytest.Subtests) -> None:
+    path, sheet = written(tmp_path, old()), tmp_path / "hosts.csv"
+    sheet.write_text("name,address\na,192.0.2.1\n")
+    for command in (
+        ("lint", path),
+        ("simulate", path),
+        ("explain", "desk-7", "-f", path),
+        ("diff", path, path),
+        ("sandbox", path),
+        ("calendar", "--check", path),
+        ("init", sheet, "--like", path),
+    ):
+        with subtests.test(command[0]):
+            ended = run(*command)
+            assert ended.status
+            assert "`5spot migrate FILE`" in ended.out + ended.err
+
+
+def test_machine_with_a_reference_gets_only_the_version(tmp_path: Path) -> None:
+    machine = builders.scheduled_machine()
+    ended = run("migrate", written(tmp_path, machine | {"apiVersion": "5spot.finos.org/v1alpha1"}))
+    assert list(yaml.safe_load_all(ended.out)) == [machine]
