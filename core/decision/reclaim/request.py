@@ -48,7 +48,9 @@ def request_on(node: NodeView | None) -> Request | None:
     """Return the reclaim request in the Node's annotations; None without one."""
     if node is None or node.annotations.get(RECLAIM_REQUESTED) != "true":
         return None
-    reason = "".join(char for char in node.annotations.get(RECLAIM_REASON, "") if char.isprintable())
+    # A no-break space is not printable, and dropping it would join two words.
+    text = " ".join(node.annotations.get(RECLAIM_REASON, "").split())
+    reason = "".join(char for char in text if char.isprintable())
     return Request(
         reason=reason[:REASON_LENGTH] or "no reason given",
         requested_at=node.annotations.get(RECLAIM_REQUESTED_AT),

@@ -134,6 +134,12 @@ def test_reason_is_short_and_printable(text: str) -> None:
     assert request.reason.isprintable()
 
 
+def test_reason_keeps_its_words_apart() -> None:
+    request = reclaims.request_on(NodeView(name="n", uid="u", annotations=requested(reason="a\xa0b\nc")))
+    assert request is not None
+    assert request.reason == "a b c"
+
+
 def test_reclaim_makes_a_graceful_removal_urgent() -> None:
     obs = with_status(
         _asked(provider=provider(active=False), pods=Present((pod(),))), shutdown=shutdown(remaining_pods=1)
