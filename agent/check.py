@@ -22,6 +22,7 @@ from fivespot.core.agent.config import AgentConfig
 from fivespot.core.agent.duties import UNLOCK
 from fivespot.core.agent.installation import kept_options
 from fivespot.core.agent.match import Hit
+from fivespot.core.agent.mistakes import config_mistakes
 from fivespot.core.agent.node import NodeState, identity_problem, request_patch
 from fivespot.core.agent.node_list import SOURCE
 from fivespot.core.agent.power import is_on_battery
@@ -64,6 +65,8 @@ def command(options: Options) -> None:
         except FivespotError as error:
             failed = True
             click.echo(f"FAILED  {name:<14} {error}")
+    for text in config_mistakes(usable):
+        click.echo(f"Warning: {text}", err=True)
     sys.exit(1 if failed else 0)
 
 

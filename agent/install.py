@@ -30,6 +30,7 @@ from fivespot.core.agent.installation import (
     next_installation,
     option_words,
 )
+from fivespot.core.agent.mistakes import config_mistakes
 from fivespot.core.agent.node_list import COPY_PATH
 from fivespot.core.agent.units import agent_unit, proxy_file
 from fivespot.core.distributions import KUBELET_KUBECONFIGS, WITH_SYSTEMD
@@ -154,12 +155,13 @@ def install_command(
             proxy=read_file(service.PROXY) or b"",
         )
         new = next_installation(old, given, file)
-        if new.text is not None:
-            parse_armed(new.text, config)
+        doubts = config_mistakes(parse_armed(new.text, config)) if new.text is not None else []
         foreign = foreign_program_warning(read_file(service.PROGRAM))
         _install(new, program, may_wait=host_root != "/")
     # The pod's changes are those of the spec.
-    for warning in filter(None, (*(losses(old, new) if old and not while_labelled else ()), foreign)):
+    for warning in filter(
+        None, (*(losses(old, new) if old and not while_labelled else ()), foreign, *doubts)
+    ):
         click.echo(f"Warning: {warning}", err=True)
 
 

@@ -16,7 +16,7 @@ from fivespot.agent.lists import service_follows_node
 from fivespot.agent.settings import NothingToMatch, load
 from fivespot.core.agent.config import DEFAULT_PATH, AgentConfig
 from fivespot.core.agent.match import Hit, Matcher, MatchResult, Miss, Undecided
-from fivespot.core.agent.mistakes import mistakes
+from fivespot.core.agent.mistakes import config_mistakes
 from fivespot.core.agent.near import NearMiss, NearMisses
 from fivespot.core.agent.node_list import COPY_PATH, NO_LIST
 from fivespot.core.agent.process import Itself, ProcessFacts
@@ -170,9 +170,7 @@ def _notes(config: str, settings: AgentConfig, surveyed: Survey) -> Iterator[str
     )
     if not settings.armed:
         yield f"Nothing can fire: {config} names no program to look for."
-    entries = (*settings.match_commands, *(pattern.entry for pattern in settings.programs))
-    for index, text in mistakes(entries) if settings.armed else ():
-        yield f"Warning: {entries[index]!r}: {text}."
+    yield from (f"Warning: {text}." for text in config_mistakes(settings))
     if surveyed.unreadable:
         yield (
             f"The executable of {counted(surveyed.unreadable, 'process', 'processes')} may not be read; "

@@ -30,7 +30,7 @@ from fivespot.core.tools.inventory.choice import names_in
 from fivespot.core.tools.inventory.columns import COLUMNS
 from fivespot.core.tools.inventory.labels import inherited_columns, without_own_labels
 from fivespot.core.tools.inventory.manifests import manifests_of
-from fivespot.core.tools.inventory.notes import cell_notes
+from fivespot.core.tools.inventory.notes import cell_notes, line_notes
 from fivespot.core.tools.inventory.pattern import (
     FleetPattern,
     default_pattern,
@@ -264,6 +264,8 @@ def command(
       ssh_user    root; another user needs sudo without a password
       ssh_secret  the Secret with the private key; CLUSTER-ssh
 
+    A row that begins with # is left out.
+
     With --nodes, the hosts are plain Nodes, and need no Cluster API. The command only
     reads the cluster, and leaves out what would replace a schedule or a machine there. On
     standard error, it prints the command by which the Nodes consent to be lent.
@@ -328,7 +330,7 @@ def command(
         )
         require_no_problems(problems, "printed")
         echo_manifests(manifests, output)
-    notes += cell_notes(rows, labels)
+    notes += line_notes(read) + cell_notes(rows, labels)
     notes.append(
         "an apply replaces schedules and machines of the same names; preview it with `5spot diff FILE`"
     )

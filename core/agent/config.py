@@ -10,7 +10,7 @@ from typing import Any, Final
 import attrs
 
 from fivespot.core.agent.duties import TRIGGERS, Trigger, events_of
-from fivespot.core.agent.patterns import Pattern, read_entry
+from fivespot.core.agent.patterns import ARGV_PREFIX, Pattern, read_entry
 from fivespot.core.agent.toml_lines import Place, lines
 from fivespot.core.errors import InvalidSpec
 
@@ -117,9 +117,9 @@ def parse(data: bytes) -> AgentConfig:
     file.refuse_too_many()
     commands, substrings, programs = map(file.patterns, _LISTS)
     return AgentConfig(
-        match_commands=tuple(it.text for it in commands if not it.qualifiers),
+        match_commands=tuple(it.text for it in commands if it == Pattern(it.text)),
         match_argv_substrings=tuple(it.text for it in substrings),
-        programs=(*(it for it in commands if it.qualifiers and it not in programs), *programs),
+        programs=(*(it for it in commands if it != Pattern(it.text) and it not in programs), *programs),
         poll_interval=file.interval("poll_interval_ms"),
         scope=file.scope("scope"),
         ignore_case=file.flag("ignore_case"),
@@ -215,7 +215,7 @@ class _File:
 def _command(text: str) -> Pattern:
     """Read an entry of `match_commands`. A prefix counts, too: as a name, `exact:code` would never match."""
     pattern = read_entry(text)
-    return pattern if pattern.qualifiers else Pattern(text)
+    return pattern if pattern.qualifiers or text.lstrip().startswith(ARGV_PREFIX) else Pattern(pattern.text)
 
 
 _LISTS: Final[Mapping[str, Callable[[str], Pattern]]] = {

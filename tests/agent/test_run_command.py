@@ -74,6 +74,13 @@ def test_configuration_without_a_pattern_is_refused(tmp_path: Path) -> None:
 
 
 @pytest.mark.quick(0)
+def test_check_warns_of_a_list_in_one_entry(tmp_path: Path) -> None:
+    write(config := tmp_path / "reclaim.toml", "java / blender")
+    done = command("check", "--poll", "--config", config, "--kubeconfig", tmp_path / "missing")
+    assert "Warning: 'java / blender': this is one entry, not a list" in done.stderr
+
+
+@pytest.mark.quick(0)
 def test_check_names_each_failure_with_its_remedy(tmp_path: Path) -> None:
     missing = tmp_path / "missing"
     done = command("check", "--config", missing, "--kubeconfig", missing)

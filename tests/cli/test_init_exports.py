@@ -109,3 +109,30 @@ def test_like_names_a_floor_in_the_kubelets_arguments(tmp_path):
     done = init(tmp_path, PLAIN, "--like", pattern)
     assert labels(done) == [None, None]
     assert "its spec contains floor=1" in done.err
+
+
+def test_list_of_programs_is_split_refused_or_named(tmp_path):
+    def programs(cell):
+        return init(tmp_path, f'name,address,programs\na,a,"{cell}"\n')
+
+    done = programs("java\tg++\uff0c/usr/bin/gimp; train --gpus=0,1,7z")
+    assert machines(done)[0]["spec"]["killIfCommands"] == [
+        "java",
+        "g++",
+        "/usr/bin/gimp",
+        "train --gpus=0,1",
+        "7z",
+    ]
+    assert "one program" not in done.err
+    done = programs("java / blender")
+    assert (done.status, 'write "java" and "blender"' in done.err) == (1, True)
+    doubtful = ("java blender", "java/blender", "java+blender", "java und blender", "/bin/java /bin/gimp")
+    assert f"put commas in it: {', '.join(map(repr, doubtful))}\n" in programs(";".join(doubtful)).err
+
+
+def test_cells_that_may_be_mistyped_are_reported(tmp_path):
+    sheet = "name,address,floor,ssh_user\na,00005e00530a,2.0,Root\nb,b,NaN,ops.\nc,c,22.10,kim.lee\n"
+    err = init(tmp_path, sheet, "--label", "floor").err
+    for cell in ("00005e00530a", "2.0", "Root", "NaN", "ops."):
+        assert f"'{cell}' in line" in err
+    assert "line 4" not in err

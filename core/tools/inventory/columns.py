@@ -9,6 +9,7 @@ import attrs
 
 from fivespot.core.api.common import OBJECT_NAME
 from fivespot.core.tools.inventory.spelling import as_name
+from fivespot.core.tools.linting.addresses import REMEDY, unusable_kind
 
 HOST: Final = "spec.infrastructureSpec.spec"
 REQUIRED: Final = ("name", "address")
@@ -20,28 +21,36 @@ EXPORTED: Final = {
     ),
 }
 """The headings of NetBox, Active Directory and Snipe-IT for the required columns, best first."""
-_NO_ADDRESS: Final = ("dhcp", "dynamic", "static", "auto", "pending", "offline", "0.0.0.0")  # noqa: S104
+_NO_ADDRESS: Final = ("dhcp", "dynamic", "static", "auto", "pending", "offline")
 _HOST_NAME: Final = re.compile(
     r"(?=.{1,253}$)([a-z0-9_][a-z0-9_-]{0,62}\.)*[a-z][a-z0-9_-]{0,62}|(?=.*[a-z])[0-9][a-z0-9_-]{1,62}"
 )
 _LAST_PORT: Final = 65_535
+# The comma of `--gpus=0,1` belongs to its entry.
+_BETWEEN_PROGRAMS: Final = r"[;\n\t\u3001\uff0c\uff1b]|,(?![0-9]+(?:[,;\s]|$))"
+
+
+def _name(text: str) -> str:
+    # `as_name` would drop the mark, with which the author may have struck out the row.
+    if re.match(r"""[^\w(\["']""", text):
+        raise ValueError("it begins with a mark; remove the mark, or write # instead to leave the row out")
+    return as_name(text)
 
 
 def _address(text: str) -> str:
     if (name := text.lower().removesuffix(".")) in _NO_ADDRESS:
         raise ValueError("it is a placeholder; write the host's IP address or full name, or delete the row")
+    if kind := unusable_kind(text):
+        raise ValueError(f"it is {kind}; {REMEDY}")
     if _HOST_NAME.fullmatch(name):
         return name
     try:
-        interface = ipaddress.ip_interface(text)
+        ipaddress.ip_interface(text)
     except ValueError:
         raise ValueError(
             "write an IP address or a host name, without port and user; "
             "--column address=HEADING reads another column"
         ) from None
-    # In a network of one or two addresses, the first one is a host, too (RFC 3021).
-    if interface.network.num_addresses > 2 and interface.ip == interface.network.network_address:  # noqa: PLR2004
-        raise ValueError("it is a network; write the address of one host")
     return str(ipaddress.ip_address(text.partition("/")[0]))
 
 
@@ -63,8 +72,13 @@ def _secret(text: str) -> str:
     return text.lower()
 
 
-def _entries(text: str) -> list[str]:
-    return list(dict.fromkeys(filter(None, map(str.strip, re.split("[,;\n]", text)))))
+def _entries(text: str, separator: str = "[,;\n]") -> list[str]:
+    return list(dict.fromkeys(filter(None, map(str.strip, re.split(separator, text)))))
+
+
+def program_entries(text: str) -> list[str]:
+    """Return the entries of a cell such as `java; blender`. `lint` finds other separators in them."""
+    return _entries(text, _BETWEEN_PROGRAMS)
 
 
 def label_pairs(text: str) -> dict[str, str]:
@@ -87,11 +101,11 @@ class SheetColumn:
 
 
 COLUMNS: Final = {
-    "name": SheetColumn("metadata.name", as_name),
+    "name": SheetColumn("metadata.name", _name),
     "address": SheetColumn(f"{HOST}.address", _address),
     "namespace": SheetColumn("metadata.namespace", as_name),
     "labels": SheetColumn("metadata.labels", label_pairs),
-    "programs": SheetColumn("spec.killIfCommands", _entries),
+    "programs": SheetColumn("spec.killIfCommands", program_entries),
     "priority": SheetColumn("spec.priority", _number),
     "port": SheetColumn(f"{HOST}.port", _port),
     "ssh_user": SheetColumn(f"{HOST}.user", str),

@@ -2,10 +2,11 @@
 
 import contextlib
 import csv
+import enum
 import io
 import re
-from collections.abc import Collection, Iterable, Iterator, Mapping
-from itertools import islice
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from itertools import islice, zip_longest
 from typing import Final
 
 import attrs
@@ -14,7 +15,8 @@ from fivespot.core.encodings import office_text
 from fivespot.core.errors import FivespotError
 from fivespot.core.text import listed, one_line
 from fivespot.core.tools.fleet import located
-from fivespot.core.tools.inventory.columns import EXPORTED, REQUIRED
+from fivespot.core.tools.inventory.columns import COLUMNS, EXPORTED, REQUIRED
+from fivespot.core.tools.inventory.spelling import is_placeholder
 
 MAX_BYTES: Final = 8 * 2**20
 MAX_ROWS: Final = 10_000
@@ -23,10 +25,20 @@ _DELIMITERS: Final = ",;\t|"
 _WORKBOOKS: Final = (b"PK\x03\x04", b"\xd0\xcf\x11\xe0")
 _HEX: Final = re.compile("X'((?:[0-9a-fA-F]{2})+)'")
 _INVISIBLE: Final = re.compile("[\u200b\ufeff\x1a]")
+_COMMENT: Final = re.compile(r"#|//|(?:;|--|/\*|<!--)\W*\w")
 
 
 class BadSheet(FivespotError):  # noqa: N818 - a fact about the file
     """A sheet cannot be read at all."""
+
+
+class LeftOut(enum.Enum):
+    """Why a line with text is no row."""
+
+    TITLE = "above the header"
+    HEADER = "the header again"
+    COMMENT = "commented out"
+    CONTINUED = "inside the quotes of a cell with several lines"
 
 
 @attrs.frozen
@@ -46,10 +58,32 @@ class SheetRow:
 
 @attrs.frozen
 class Sheet:
-    """The rows of a sheet, and the heading of each column that was found under another name."""
+    """A sheet. Each line with text is the header, begins a row, or is left out.
+
+    Attributes:
+        sources: the heading of each column that was found under another name.
+        left_out: the numbers of lines, in order.
+    """
 
     rows: list[SheetRow]
     sources: Mapping[str, str]
+    left_out: Mapping[LeftOut, Sequence[int]]
+
+
+@attrs.frozen
+class _Record:
+    """The cells of a row or a header, its first line from 1, and the text of all its lines."""
+
+    line: int
+    cells: Sequence[str]
+    texts: Sequence[str]
+
+    def cell(self, index: int) -> str:
+        return self.cells[index] if index < len(self.cells) else ""
+
+    @property
+    def later_lines(self) -> range:
+        return range(self.line + 1, self.line + len(self.texts))
 
 
 def filled_columns(rows: Iterable[SheetRow]) -> set[str]:
@@ -68,7 +102,8 @@ def read_sheet(data: bytes, file: str, mapped: Mapping[str, str], used: Collecti
     `mapped` has the heading that the user chose for a column. Both are spelt as by `column_name`.
 
     Raises:
-        BadSheet: there is no such header, it has a `used` column twice, or there is no row.
+        BadSheet: there is no such header or a second one, it has a `used` column twice, a quote joins
+            rows or cells, or there is no row.
     """
     if data.startswith(_WORKBOOKS):
         raise BadSheet(located(file, 0, "this is a workbook; save the sheet as CSV"))
@@ -76,28 +111,94 @@ def read_sheet(data: bytes, file: str, mapped: Mapping[str, str], used: Collecti
         raise BadSheet(located(file, 0, f"it holds more than {MAX_BYTES // 2**20} MiB; split it"))
     lines = io.StringIO(_INVISIBLE.sub("", office_text(data)), newline=None).readlines()
     skipped, delimiter = _find_header(lines, file, mapped)
-    records = _records(lines, skipped, delimiter, file)
-    header = [column_name(cell) for cell in next(records)[1]]
+    first, *records = islice(_records(lines, skipped, delimiter, file), MAX_ROWS + 2)
+    if len(records) > MAX_ROWS:
+        raise BadSheet(located(file, 0, f"it has more than {MAX_ROWS:,} rows; split it"))
+    header = _headings(first)
     sources = _sources(header, mapped)
     if twice := [name for name in (sources.get(one, one) for one in used) if header.count(name) > 1]:
-        raise BadSheet(located(file, skipped + 1, f"two columns are called {twice[0]}; rename one"))
-    names = [name or f"column_{number}" for number, name in enumerate(header, 1)]
-    places = {name: index for index, name in enumerate(names)}
+        raise BadSheet(located(file, first.line, f"two columns are called {twice[0]}; rename one"))
+    places = {name or f"column_{index + 1}": index for index, name in enumerate(header)}
     places |= {column: header.index(heading) for column, heading in sources.items()}
-    rows = [
-        SheetRow(
-            line,
-            {name: _decoded(cells[at]) for name, at in places.items() if at < len(cells) and cells[at]},
-            tuple(filter(None, cells[len(header) :])),
-        )
-        for line, cells in islice(records, MAX_ROWS + 1)
-        if list(map(column_name, cells)) != header
-    ]
+    marked = _comment_columns(records, places)
+    rows: list[SheetRow] = []
+    left_out: dict[LeftOut, list[int]] = {reason: [] for reason in LeftOut}
+    left_out[LeftOut.TITLE] += (n for n, text in enumerate(lines[:skipped], 1) if re.search(r"\w", text))
+    for record in (first, *records):
+        is_comment = record is not first and any(_is_comment(record.cell(index)) for index in marked)
+        if fault := _stray_quote(
+            record, delimiter, len(header), places["address"], is_no_host=is_comment or record is first
+        ):
+            raise BadSheet(located(file, record.line, fault))
+        left_out[LeftOut.CONTINUED] += record.later_lines
+        if is_comment:
+            left_out[LeftOut.COMMENT].append(record.line)
+        elif _missing(headings := _headings(record), mapped):
+            cells = {name: _decoded(cell) for name, index in places.items() if (cell := record.cell(index))}
+            rows.append(SheetRow(record.line, cells, tuple(filter(None, record.cells[len(header) :]))))
+        elif any(one != other for one, other in zip_longest(headings, header, fillvalue="")):
+            remedy = f"this header differs from that of line {first.line}; keep one table in each file"
+            raise BadSheet(located(file, record.line, remedy))
+        elif record is not first:
+            left_out[LeftOut.HEADER].append(record.line)
     if not rows:
-        raise BadSheet(located(file, skipped + 1, "there is no row below the header; add one for each host"))
-    if len(rows) > MAX_ROWS or next(records, None):
-        raise BadSheet(located(file, 0, f"it has more than {MAX_ROWS:,} rows; split it"))
-    return Sheet(rows, {column: heading for column, heading in sources.items() if column != heading})
+        but = " that is not commented out" if left_out[LeftOut.COMMENT] else ""
+        raise BadSheet(
+            located(file, first.line, f"there is no row below the header{but}; add one for each host")
+        )
+    renamed = {column: heading for column, heading in sources.items() if column != heading}
+    return Sheet(rows, renamed, {reason: numbers for reason, numbers in left_out.items() if numbers})
+
+
+def _is_comment(cell: str) -> bool:
+    """Whether a cell begins with the mark of a comment. `#N/A` and `#REF!` are errors of formulas."""
+    return _COMMENT.match(cell) is not None and not (cell[1:2].isupper() and is_placeholder(cell))
+
+
+def _comment_columns(records: Sequence[_Record], places: Mapping[str, int]) -> set[int]:
+    """Return the columns in which a mark comments a row out: that of the name, and the first one.
+
+    If all rows have the mark in a first column of the user's own, it belongs to the values, such as `#1042`.
+    """
+    is_own = all(places.get(column) != 0 for column in COLUMNS)
+    is_value = is_own and all(_is_comment(record.cell(0)) for record in records)
+    return {places["name"]} if is_value else {places["name"], 0}
+
+
+def _stray_quote(record: _Record, delimiter: str, width: int, address: int, *, is_no_host: bool) -> str:
+    """Return the remedy if two quotes, such as ditto marks, have joined rows or cells; else an empty text.
+
+    The CSV is valid then. Rows are joined if several lines of the record look like rows without the quotes.
+    """
+    if record.later_lines:
+        is_row = [_looks_like_row(text.split(delimiter), width, address) for text in record.texts]
+        if (is_no_host or is_row[0]) + sum(is_row[1:]) > 1:
+            return (
+                f"a quote makes one cell of the rows up to line {record.later_lines[-1]}; "
+                "remove the quotes, or the line breaks in that cell"
+            )
+    if len(record.cells) < width and any(cell[:1] == cell[-1:] == delimiter for cell in record.cells):
+        return "two quotes make one cell of several; remove the quotes"
+    return ""
+
+
+def _looks_like_row(cells: Sequence[str], width: int, address: int) -> bool:
+    """Whether cells have a host's address. A name without dots may be prose, so it needs a complete row."""
+    try:
+        host = COLUMNS["address"].read(cells[address].strip(' "\n'))
+    except (IndexError, ValueError):
+        return False
+    is_prose = host.isalpha() and cells[address].startswith(" ")
+    return "." in host or ":" in host or (len(cells) >= width and not is_prose)
+
+
+def _headings(record: _Record) -> list[str]:
+    return [column_name(cell) for cell in record.cells]
+
+
+def _missing(header: Collection[str], mapped: Mapping[str, str]) -> list[str]:
+    """Return the required and the mapped columns that a header lacks."""
+    return [column for column, name in _sources(header, mapped).items() if name not in header]
 
 
 def _decoded(cell: str) -> str:
@@ -128,12 +229,10 @@ def _find_header(lines: list[str], file: str, mapped: Mapping[str, str]) -> tupl
         for delimiter in _DELIMITERS:
             # A title may have a quote that is not closed.
             with contextlib.suppress(BadSheet):
-                line, cells = next(_records(top, number, delimiter, file), (0, []))
-                header = set(map(column_name, cells))
-                missing = [column for column, name in _sources(header, mapped).items() if name not in header]
-                if not missing:
-                    return line - 1, delimiter
-                candidates.append((missing, list(filter(None, cells))))
+                record = next(_records(top, number, delimiter, file), _Record(0, (), ()))
+                if not (missing := _missing(_headings(record), mapped)):
+                    return record.line - 1, delimiter
+                candidates.append((missing, list(filter(None, record.cells))))
     missing, cells = min(candidates, key=lambda one: (len(one[0]), -len(one[1])), default=([*REQUIRED], []))
     wanted = " and ".join(mapped.get(column, column) for column in dict.fromkeys([*REQUIRED, *missing]))
     found = f"; found {listed([one_line(cell, 40) for cell in cells], 40)}" if cells else ""
@@ -144,8 +243,8 @@ def _find_header(lines: list[str], file: str, mapped: Mapping[str, str]) -> tupl
     raise BadSheet(located(file, 0, remedy))
 
 
-def _records(lines: list[str], skipped: int, delimiter: str, file: str) -> Iterator[tuple[int, list[str]]]:
-    """Yield the first line and the cells of each row with a value."""
+def _records(lines: list[str], skipped: int, delimiter: str, file: str) -> Iterator[_Record]:
+    """Yield each row with a value."""
     padding = re.compile(f'" ++(?=[{delimiter}]|$)')
     unpadded = (padding.sub('"', text) for text in lines[skipped:])
     # Without `strict`, a quote that is not closed would swallow all later rows.
@@ -154,7 +253,7 @@ def _records(lines: list[str], skipped: int, delimiter: str, file: str) -> Itera
     try:
         for record in reader:
             if any(cells := [cell.strip() for cell in record]):
-                yield line, cells
+                yield _Record(line, cells, lines[line - 1 : skipped + reader.line_num])
             line = skipped + reader.line_num + 1
     except csv.Error as error:
         raise BadSheet(located(file, line, f"{error}; check the quotes in this row")) from error

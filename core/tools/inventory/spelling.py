@@ -6,7 +6,8 @@ from typing import Final
 
 _PLACEHOLDER: Final = re.compile(
     r"[\W_]+|#[\w/]+[!?]|#n/?[av]|<[^<>]*>|(system|microsoft)\..*(\[\]|collection)"
-    r"|\W*(tb[acd]|to ?do|n[/.]a|none|null|nil|unknown|unassigned|not (set|assigned|available)|x{3,})\W*",
+    r"|\W*(tb[acd]|to ?do|n[/.]a|none|null|nil|unknown|unassigned"
+    r"|not (set|assigned|available)|x{3,}|(?-i:NaN))\W*",
     re.IGNORECASE,
 )
 """Marks, errors of formulas, lists that PowerShell did not expand, and the usual words."""

@@ -9,11 +9,13 @@ from typing import Any, Final
 import attrs
 
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
+from fivespot.core.tools.linting.addresses import REMEDY, unusable_kind
 
 _HOST: Final = "spec.infrastructureSpec.spec"
 _K0S: Final = ("K0sWorkerConfig", "K0sControllerConfig")
 _NEED_VERSION: Final = ("KubeadmConfig", "RKE2Config", "TinkerbellMachine")
 _ERASE_DISK: Final = ("Metal3Machine", "TinkerbellMachine")
+_SPELLINGS: Final = {kind.lower(): kind for kind in (*_K0S, *_NEED_VERSION, *_ERASE_DISK, "RemoteMachine")}
 
 
 @attrs.frozen
@@ -36,6 +38,7 @@ def pitfalls(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
             "this provider erases the disk of the host at every join, with the owner's system and files",
             "to keep them, use a RemoteMachine of k0smotron",
         )
+    yield from _kinds(spec)
     yield from _versions(spec)
     # k0smotron replaces the fields of a machine from a pool with those of the PooledRemoteMachine.
     if infrastructure.kind == "RemoteMachine" and not infrastructure.spec.get("pool"):
@@ -49,6 +52,13 @@ def pitfalls(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
             "and another machine of this pool may lend it again at once",
             "remove pool, and name the host with address and sshKeyRef",
         )
+
+
+def _kinds(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
+    for part, embedded in (("bootstrap", spec.bootstrap_spec), ("infrastructure", spec.infrastructure_spec)):
+        if (right := _SPELLINGS.get(embedded.kind.lower(), embedded.kind)) != embedded.kind:
+            effect = "the API server does not know the kind in this letter case, so the host never joins"
+            yield Pitfall(f"spec.{part}Spec.kind", embedded.kind, effect, f"write {right}")
 
 
 def _versions(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
@@ -67,6 +77,9 @@ def _versions(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
 
 def _login(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
     host = spec.infrastructure_spec.spec
+    if isinstance(address := host.get("address"), str) and (kind := unusable_kind(address)):
+        effect = f"it is {kind}, so k0smotron cannot log in to the host"
+        yield Pitfall(f"{_HOST}.address", address, effect, REMEDY)
     user = host.get("user") or "root"
     if user != "root" and not host.get("useSudo"):
         yield Pitfall(

@@ -135,3 +135,9 @@ def test_refusal_is_an_invalid_spec_with_a_parent_field() -> None:
     assert (
         str(refused.below("data")) == 'line 1: data.scope: 5 is refused: write "host" (all but pods) or "all"'
     )
+
+
+def test_name_with_blanks_or_argv_is_read_as_an_entry():
+    config = parse(b'match_commands = [" java ", "Web Content", "argv:render"]')
+    assert config.match_commands == ("java", "Web Content")
+    assert [it.entry for it in config.programs] == ["argv:render"]

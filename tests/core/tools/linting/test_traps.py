@@ -76,6 +76,19 @@ def test_doubtful_program_gets_entries_that_work(subtests: pytest.Subtests) -> N
         "java, excel": ["java", "excel"],
         "nocase:java;excel*": ["nocase:java", "nocase:excel"],
         "^(java|idea)$": ["java", "idea"],
+        **{
+            f"java {mark} excel": ["java", "excel"]
+            for mark in (*"/\\+&-\u2013\u2022", "&&", "->", "AND", "and/or")
+        },
+        **{f"java{mark}excel": ["java", "excel"] for mark in "\t\u00b7\u3001\uff0c"},
+        "/usr/bin/java / /usr/bin/gimp + idea": ["/usr/bin/java", "/usr/bin/gimp", "idea"],
+        "blender -b / java": ["blender -b", "java"],
+        "- java": ["java"],
+        "java # for Kim": ["java"],
+        "ja\u200bva": ["java"],
+        "\u201cjava\u201d": ["java"],
+        "\uff4aava": ["java"],
+        "blender \u2013b": ["blender -b"],
         "java*": ["java"],
         ".*matlab.*": ["matlab"],
         "/opt/idea-*/bin": ["/opt/idea"],
@@ -102,11 +115,50 @@ def test_unusual_programs_are_no_mistake() -> None:
     )
 
 
+def test_paths_and_arguments_are_no_list() -> None:
+    paths = ("/usr/bin/java", "bin/java", "/opt/Tom & Jerry/run", "C:\\Foo - Bar\\x.exe", "dvd+rw-format")
+    commands = ("find / -name core", "tar -f - home", "sh -c make && run", "npm run dev -- web", "python -")
+    assert mistakes((*paths, *commands, "code . notes", "argv:java / blender", "größe")) == ()
+
+
+def at_address(address: str) -> list[Finding]:
+    return findings(changed(scheduled_machine(), {"spec.infrastructureSpec.spec.address": address}), NIGHTS)
+
+
+def test_address_of_no_host_is_found(subtests: pytest.Subtests) -> None:
+    for kind, addresses in {
+        "loopback": "127.0.1.1 ::1 [::1] ::ffff:127.0.0.1 LOCALHOST. localhost.localdomain pc.localhost",
+        "placeholder": "0.0.0.0 0.1.2.3 ::",
+        "link-local": "169.254.0.7 fe80::7%eth0",
+        "multicast": "224.0.0.1 239.1.1.1 ff02::1 ip6-allnodes",
+        "broadcast": "255.255.255.255 255.255.255.0 192.0.2.255/24",
+        "MAC": "00:00:5e:00:53:0a AA-BB-CC-DD-EE-FF aabb.ccdd.eeff 02:00:5e:10:00:00:00:0a",
+    }.items():
+        for address in addresses.split():
+            with subtests.test(address):
+                (found,) = at_address(address)
+                assert (found.value, kind in found.text) == (address, True)
+
+
+def test_unusual_address_of_a_host_passes() -> None:
+    hosts = (
+        "10.0.0.255 10.0.1.0 192.0.2.1/31 240.0.0.7 fd00::ffff/112 localhost-7 localhost.example.com cafe-01"
+    )
+    assert [address for address in hosts.split() if at_address(address)] == []
+
+
+def test_known_kind_in_another_letter_case_is_found() -> None:
+    (found,) = findings(
+        changed(scheduled_machine(), {"spec.infrastructureSpec.kind": "Remotemachine"}), NIGHTS
+    )
+    assert found.text.endswith("write RemoteMachine")
+
+
 @seed(1)
 @given(
-    st.lists(st.sampled_from([*"*,!'\"\\ /~$^[]-=|\n", "java", "exact:", "arg:", "x:"]), max_size=9).map(
-        "".join
-    )
+    st.lists(
+        st.sampled_from([*"&#\u200b*,!'\"\\ /~$^[]-=|\n", "java", "exact:", "arg:", "x:"]), max_size=9
+    ).map("".join)
 )
 def test_advised_entries_have_no_mistake(entry: str) -> None:
     for _, text in mistakes(("steam", entry)):
