@@ -39,7 +39,7 @@ class Prometheus:
         self._url = url.rstrip("/")
         self._token_file = token_file
         self._ca_file = ca_file
-        self._ca = b""
+        self._ca: bytes | None = None
         self._tls: ssl.SSLContext | bool = True
         headers = {"User-Agent": f"5spot/{VERSION}"} | ({"X-Scope-OrgID": tenant} if tenant else {})
         # trust_env stays off: it would also send passwords from ~/.netrc.
@@ -98,6 +98,8 @@ class Prometheus:
             token = self._token_file.read_text(errors="replace").strip()
         except OSError as error:
             raise _failed(f"--prometheus-token-file {self._token_file} cannot be read", str(error)) from error
+        if not token:
+            raise _failed(f"--prometheus-token-file {self._token_file} is empty; write the token into it")
         if not is_one_word(token):
             raise _failed(f"--prometheus-token-file {self._token_file} contains more than a token")
         return {"Authorization": f"Bearer {token}"}

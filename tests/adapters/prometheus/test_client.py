@@ -162,6 +162,18 @@ def test_changed_token_file_is_used_for_the_next_query(tmp_path: Path) -> None:
     asyncio.run(scenario())
 
 
+@pytest.mark.parametrize(("option", "words"), [("token_file", "is empty"), ("ca_file", "not a readable PEM")])
+def test_empty_file_is_refused_at_the_first_query(tmp_path: Path, option: str, words: str) -> None:
+    (empty := tmp_path / "empty").touch()
+
+    async def scenario() -> None:
+        async with scripted(answer_true) as server:
+            assert words in (await result_from(server.url, **{option: empty})).text
+            assert not server.requests
+
+    asyncio.run(scenario())
+
+
 @pytest.mark.parametrize("content", ["geh\neim", "geheimé", "geh\x00eim"])
 def test_malformed_token_is_refused_and_not_shown(tmp_path: Path, content: str) -> None:
     token = tmp_path / "token"
