@@ -28,7 +28,7 @@ def test_commented_row_is_left_out(subtests):
             ("#b,b", " # b,b", '"#b","b"', '#"b","b"', "//b,b", ";b,b", "-- b,b", "####"),
         ),
         ("address,name", "a,a", ("#b,b", "b,#b", "# two words")),
-        ("floor,name,address", "1,a,a", ("#1,b,b", "#,b,b", "1,#b,b", "#todo!,b,b")),
+        ("floor,name,address", "1,a,a", ("#1,b,b", "#,b,b", "1,#b,b", "#todo!,b,b", "#TBD,b,b")),
     ):
         for comment in comments:
             with subtests.test(comment):

@@ -16,7 +16,6 @@ from fivespot.core.errors import FivespotError
 from fivespot.core.text import listed, one_line
 from fivespot.core.tools.fleet import located
 from fivespot.core.tools.inventory.columns import COLUMNS, EXPORTED, REQUIRED
-from fivespot.core.tools.inventory.spelling import is_placeholder
 
 MAX_BYTES: Final = 8 * 2**20
 MAX_ROWS: Final = 10_000
@@ -26,6 +25,7 @@ _WORKBOOKS: Final = (b"PK\x03\x04", b"\xd0\xcf\x11\xe0")
 _HEX: Final = re.compile("X'((?:[0-9a-fA-F]{2})+)'")
 _INVISIBLE: Final = re.compile("[\u200b\ufeff\x1a]")
 _COMMENT: Final = re.compile(r"#|//|(?:;|--|/\*|<!--)\W*\w")
+_FORMULA_ERROR: Final = re.compile(r"#(?:[^a-z#\s]+[!?]|N/?[AV])")
 
 
 class BadSheet(FivespotError):  # noqa: N818 - a fact about the file
@@ -152,7 +152,7 @@ def read_sheet(data: bytes, file: str, mapped: Mapping[str, str], used: Collecti
 
 def _is_comment(cell: str) -> bool:
     """Whether a cell begins with the mark of a comment. `#N/A` and `#REF!` are errors of formulas."""
-    return _COMMENT.match(cell) is not None and not (cell[1:2].isupper() and is_placeholder(cell))
+    return _COMMENT.match(cell) is not None and not _FORMULA_ERROR.fullmatch(cell)
 
 
 def _comment_columns(records: Sequence[_Record], places: Mapping[str, int]) -> set[int]:
