@@ -17,9 +17,10 @@ class _Escaping:
     def __init__(self, stream: TextIO, before_write: Callable[[TextIO], None]) -> None:
         self._before_write = before_write
         self.stream = stream
+        self.layout: Callable[[str], str] = str
 
     def write(self, text: str) -> int:
-        shown = escape_controls(text)
+        shown = self.layout(escape_controls(text))
         if shown:
             self._before_write(self.stream)
         self.stream.write(shown)
@@ -43,6 +44,12 @@ def escaped_streams(before_write: Callable[[TextIO], None] = lambda _: None) -> 
         yield
     finally:
         sys.stdout, sys.stderr = before
+
+
+def lay_out(stream: Any, layout: Callable[[str], str]) -> None:
+    """Apply `layout` to each text for a stream of `escaped_streams`, until the end of that block."""
+    if isinstance(stream, _Escaping):
+        stream.layout = layout
 
 
 def unescaped(stream: Any) -> TextIO:

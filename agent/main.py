@@ -10,9 +10,12 @@ if sys.platform == "win32":
     sys.exit("Error: the agent runs only on Linux, and `5spot-agent pack` only on Linux and macOS")
 
 from fivespot._version import VERSION
+from fivespot.adapters.help import keep_words_whole
 from fivespot.agent import check, install, match, owner_commands, owner_first, pack, run
 from fivespot.agent.exits import SETTINGS, execute
 from fivespot.core.errors import FivespotError
+
+keep_words_whole()
 
 
 @click.group(context_settings=SETTINGS)

@@ -42,13 +42,14 @@ def _repeated_options(parent: click.Context, command: click.Command, args: list[
 
 
 class LazyGroup(click.Group):
-    """A group with a table of commands. The help lists them in the order of the table."""
+    """A group with a table of commands for each job. The help lists them in the order of the tables."""
 
     # ruff: noqa: ARG002 - the signatures are click's
 
-    def __init__(self, *args: Any, lazy: Mapping[str, Lazy], **kwargs: Any) -> None:
+    def __init__(self, *args: Any, jobs: Mapping[str, Mapping[str, Lazy]], **kwargs: Any) -> None:
         super().__init__(*args, **kwargs)
-        self.lazy = lazy
+        self.jobs = jobs
+        self.lazy = {name: entry for table in jobs.values() for name, entry in table.items()}
 
     def list_commands(self, ctx: click.Context) -> list[str]:
         """Return the names in the table."""
@@ -77,5 +78,7 @@ class LazyGroup(click.Group):
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         """List the commands with the help of the table; click's own would import them all."""
-        with formatter.section("Commands"):
-            formatter.write_dl([(name, entry.help) for name, entry in self.lazy.items()])
+        width = max(map(len, self.lazy))
+        for job, table in self.jobs.items():
+            with formatter.section(job):
+                formatter.write_dl([(name.ljust(width), entry.help) for name, entry in table.items()])

@@ -19,6 +19,7 @@ from fivespot.core.errors import FivespotError
 from fivespot.core.text import counted
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.machine_changes import owner_rule, why_overruled
+from fivespot.core.tools.remarks import grouped
 from fivespot.core.tools.selection import Selection
 
 if TYPE_CHECKING:
@@ -38,14 +39,20 @@ def change_options(command: F) -> F:
 class MachineResult:
     """What a command did to the machine `NAMESPACE/NAME`, or would in a dry run. `details` are for JSON.
 
-    `note` says what the command replaces or keeps. It is for standard error: scripts read the `message`.
+    `told` is the error, or else the sentence without its subject. So is `note`, which says what the command
+    replaces or keeps. It is for standard error: scripts read the `message`.
     """
 
     machine: str
     result: Literal["changed", "unchanged", "failed"]
-    message: str
+    told: str
     details: Mapping[str, Any] = attrs.field(factory=dict)
     note: str = ""
+
+    @property
+    def message(self) -> str:
+        """The whole sentence."""
+        return self.told if self.result == "failed" else _sentence([self.machine], self.told)
 
 
 def require_one_way(selection: Selection, *, everything: bool) -> None:
@@ -119,30 +126,28 @@ def report(outcomes: Sequence[MachineResult], selection: Selection, output: str,
 
 def echo_notes(outcomes: Sequence[MachineResult]) -> None:
     """Print what the command replaces or keeps."""
-    notes = [attrs.evolve(one, message=one.note) for one in outcomes if one.note]
+    notes = [attrs.evolve(one, told=one.note) for one in outcomes if one.note]
     for line in merged_messages(notes) if sys.stderr.isatty() else (one.message for one in notes):
         click.echo(f"Note: {line}", err=True)
 
 
 def merged_messages(outcomes: Sequence[MachineResult]) -> Iterator[str]:
     """Yield one sentence for all machines with the same outcome, so that the context stays on the screen."""
-    names: dict[str, list[str]] = {}
-    for one in outcomes:
-        name, _, rest = one.message.partition(" ")
-        names.setdefault(rest, []).append(name)
-    for rest, same in names.items():
-        yield f"each of {name_ranges(same, len(same))} {rest}" if len(same) > 1 else f"{same[0]} {rest}"
+    for (_, told), same in grouped(outcomes, lambda one: (one.machine.partition("/")[0], one.told)).items():
+        yield _sentence([one.machine for one in same], told)
+
+
+def _sentence(machines: Sequence[str], told: str) -> str:
+    """Return a sentence about machines of one namespace."""
+    namespace, names = machines[0].partition("/")[0], [f"sm/{key.partition('/')[2]}" for key in machines]
+    who = f"each of {name_ranges(names, len(names))}" if len(names) > 1 else names[0]
+    return f"{who} in namespace {namespace} {told}"
 
 
 def exit_if_failed(outcomes: Sequence[MachineResult]) -> None:
     """End the command with status 1 if a machine has failed."""
     if any(one.result == "failed" for one in outcomes):
         raise click.exceptions.Exit(1)
-
-
-def subject(machine: MachineView) -> str:
-    """Return how a sentence names a machine."""
-    return f"sm/{machine.metadata.name} in namespace {machine.metadata.namespace}"
 
 
 def worded(machine: MachineView, joining: str, plain: str) -> str:

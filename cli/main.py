@@ -7,6 +7,7 @@ import sys
 import click
 
 from fivespot._version import VERSION
+from fivespot.adapters.help import keep_words_whole
 from fivespot.cli.lazy import Lazy, LazyGroup
 from fivespot.cli.terminal import drop_output, escaped_output
 
@@ -14,39 +15,46 @@ _NAME = "5spot"
 _COMPLETION = "_5SPOT_COMPLETE"
 _INTERRUPTED = 130
 
-COMMANDS = {
-    "sandbox": Lazy("fivespot.cli.commands.sandbox:command", "Run 5-Spot on a cluster in this process."),
-    "init": Lazy(
-        "fivespot.cli.commands.init:command", "Print manifests for a spreadsheet of hosts, or for Nodes."
+
+def _table(**helps: str) -> dict[str, Lazy]:
+    return {name: Lazy(f"fivespot.cli.commands.{name}:command", text) for name, text in helps.items()}
+
+
+JOBS = {
+    "Try it and look things up": _table(
+        sandbox="Run 5-Spot on a cluster in this process.",
+        docs="Print reference pages.",
     ),
-    "simulate": Lazy("fivespot.cli.commands.simulate:command", "Simulate machines and schedules."),
-    "explain": Lazy("fivespot.cli.commands.explain:command", "Explain why a machine is up or down."),
-    "status": Lazy("fivespot.cli.commands.status:command", "Show the fleet, and what needs attention."),
-    "diff": Lazy("fivespot.cli.commands.diff:command", "Show what a change would do to the fleet."),
-    "lint": Lazy("fivespot.cli.commands.lint:command", "Find what a cluster would refuse."),
-    "migrate": Lazy("fivespot.cli.commands.migrate:command", "Convert manifests of finos/5-spot v1alpha1."),
-    "calendar": Lazy("fivespot.cli.commands.calendar:command", "Print an exchange's calendar as a schedule."),
-    "override": Lazy(
-        "fivespot.cli.commands.override:command",
-        "Keep machines in the cluster, or out of it, for a while.",
+    "Write manifests": _table(
+        init="Print manifests for a spreadsheet of hosts, or for Nodes.",
+        calendar="Print an exchange's calendar as a schedule.",
+        migrate="Convert manifests of finos/5-spot v1alpha1.",
     ),
-    "reclaim": Lazy(
-        "fivespot.cli.commands.reclaim:command",
-        "Take machines out at once, or release them.",
+    "Check them before you apply them": _table(
+        lint="Find what a cluster would refuse.",
+        simulate="Simulate machines and schedules.",
+        diff="Show what a change would do to the fleet.",
     ),
-    "doctor": Lazy("fivespot.cli.commands.doctor:command", "Check everything that the controller needs."),
-    "uninstall": Lazy(
-        "fivespot.cli.commands.uninstall:command",
-        "Delete all ScheduledMachines, and keep the machines.",
+    "Operate a fleet": _table(
+        status="Show the fleet, and what needs attention.",
+        explain="Explain why a machine is up or down.",
+        doctor="Check everything that the controller needs.",
+        override="Keep machines in the cluster, or out of it, for a while.",
+        reclaim="Take machines out at once, or release them.",
     ),
-    "controller": Lazy("fivespot.cli.commands.controller:command", "Run the machine controller."),
-    "provider": Lazy("fivespot.cli.commands.provider:command", "Run the controllers of the schedule kinds."),
-    "manifests": Lazy("fivespot.cli.commands.manifests:command", "Print the installation, as YAML."),
-    "systemd": Lazy("fivespot.cli.commands.systemd:command", "Print the files for a controller on a server."),
-    "crds": Lazy("fivespot.cli.commands.crds:command", "Print the CustomResourceDefinitions, as YAML."),
-    "docs": Lazy("fivespot.cli.commands.docs:command", "Print reference pages."),
+    "Install, run and remove 5-Spot": _table(
+        manifests="Print the installation, as YAML.",
+        crds="Print the CustomResourceDefinitions, as YAML.",
+        systemd="Print the files for a controller on a server.",
+        controller="Run the machine controller.",
+        provider="Run the controllers of the schedule kinds.",
+        uninstall="Delete all ScheduledMachines, and keep the machines.",
+    ),
 }
 """To add a command, add a line here and a module to `fivespot.cli.commands`."""
+COMMANDS = {name: entry for table in JOBS.values() for name, entry in table.items()}
+
+keep_words_whole()
 
 
 def _print_version(ctx: click.Context, param: click.Parameter, value: bool) -> None:  # noqa: ARG001 - click's signature
@@ -59,7 +67,7 @@ def _print_version(ctx: click.Context, param: click.Parameter, value: bool) -> N
     ctx.exit()
 
 
-@click.group(cls=LazyGroup, lazy=COMMANDS, context_settings={"help_option_names": ["-h", "--help"]})
+@click.group(cls=LazyGroup, jobs=JOBS, context_settings={"help_option_names": ["-h", "--help"]})
 @click.option(
     "--version",
     is_flag=True,

@@ -3,6 +3,7 @@
 import functools
 import json
 import re
+import sys
 from collections.abc import Callable, Iterable, Sequence
 from datetime import datetime, timedelta, tzinfo
 from typing import Any, Final
@@ -10,6 +11,7 @@ from typing import Any, Final
 import click
 
 from fivespot.adapters.options import F
+from fivespot.cli.terminal import fold_lines
 from fivespot.core.instant import format_instant
 from fivespot.core.text import one_line
 
@@ -26,6 +28,11 @@ class _Format(click.Choice[str]):
         return super().convert(other if other in self.choices else value, param, ctx)
 
 
+def _fold_on_terminal(_context: click.Context, _option: click.Parameter, output: str) -> str:
+    fold_lines(sys.stdout, output)
+    return output
+
+
 def output_option(*formats: str, default_help: str | None = None) -> Callable[[F], F]:
     """Return the option `--output`. The first is the default; `default_help` describes an exception."""
     return click.option(
@@ -34,6 +41,7 @@ def output_option(*formats: str, default_help: str | None = None) -> Callable[[F
         type=_Format(formats),
         default=formats[0],
         show_default=not default_help,
+        callback=_fold_on_terminal,
         help="Output format." + (f"  [default: {default_help}]" if default_help else ""),
     )
 

@@ -7,11 +7,12 @@ import threading
 from collections.abc import Callable, Iterable, Iterator
 from typing import TYPE_CHECKING, Any, Final, TextIO
 
-from fivespot.adapters.streams import escaped_streams, unescaped
+from fivespot.adapters.streams import escaped_streams, lay_out, unescaped
 from fivespot.core.text import without_controls
 
 if TYPE_CHECKING:
     from rich.console import Console
+    from rich.text import Text
 
 _PROGRESS_AFTER_SECONDS: Final = 2.0
 _spinners: Final[list[tuple[str, Callable[[], None]]]] = []
@@ -22,7 +23,47 @@ _spinners: Final[list[tuple[str, Callable[[], None]]]] = []
 def escaped_output() -> Iterator[None]:
     """Escape the control characters in standard output and standard error during the block."""
     with escaped_streams(before_write=_clear_terminal):
+        fold_lines(sys.stderr)
         yield
+
+
+def terminal_width(stream: Any) -> int:
+    """Return the columns of the terminal behind a stream; 0 for a pipe, or if the terminal does not say."""
+    if stream is None or not stream.isatty():
+        return 0
+    if (given := os.environ.get("COLUMNS", "")).isdecimal():
+        return int(given)
+    try:
+        return os.get_terminal_size(stream.fileno()).columns
+    except OSError:
+        return 0
+
+
+def fold_lines(stream: Any, output: str = "text") -> None:
+    """On a terminal, end long lines between words from now on, as far as the format `output` allows it."""
+
+    def layout(text: str) -> str:
+        from fivespot.core.folding import folded, folded_comments  # noqa: PLC0415 - not for --help
+
+        fold, width = folded_comments if output == "yaml" else folded, terminal_width(stream)
+        return fold(text, width) if width else text
+
+    lay_out(stream, layout if output in ("text", "table", "yaml") and terminal_width(stream) else str)
+
+
+def folded_text(text: "Text", width: int) -> "Text":
+    """Return a text of rich, folded like those of `fold_lines`. Width 0 folds nothing."""
+    from rich.text import Text  # noqa: PLC0415 - most commands do not need rich
+
+    from fivespot.core.folding import rows_of  # noqa: PLC0415
+
+    if not width:
+        return text
+    return Text("\n").join(
+        Text.assemble(row.before, line[row.start : row.end], row.after, style=line.style)
+        for line in text.split(allow_blank=True)
+        for row in rows_of(line.plain, width)
+    )
 
 
 def _clear_terminal(stream: TextIO) -> None:

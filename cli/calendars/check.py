@@ -1,5 +1,6 @@
 """`5spot calendar --check`: compare the schedules of a manifest with their sources."""
 
+import sys
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Final
@@ -8,6 +9,7 @@ import click
 
 from fivespot.cli.calendars.sources import read_events, read_sessions
 from fivespot.cli.fleets import load_fleet, require_sound
+from fivespot.cli.terminal import fold_lines
 from fivespot.core.names import CALENDAR
 from fivespot.core.schedule import compile_schedule
 from fivespot.core.schedule.calendar_end import calendar_end
@@ -35,6 +37,7 @@ def compare_manifest(path: str, ics: Path | None) -> None:
         remedy = "--check needs schedules that this command printed"
         raise click.ClickException(f"no schedule in {path} has the annotation {CALENDAR}; {remedy}")
     file = ics.name if ics is not None else None
+    fold_lines(sys.stdout)
     chosen = [origin for origin in made if origin.file == file]
     others = ", ".join(sorted({origin.calendar for origin in made if origin.file != file}))
     if not chosen and ics is None:

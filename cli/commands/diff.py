@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import sys
 import traceback
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Final
@@ -18,7 +19,7 @@ from fivespot.cli.options.objects import MACHINE
 from fivespot.cli.options.selection import selection_options
 from fivespot.cli.options.time_range import range_options, time_range
 from fivespot.cli.output import echo_json, output_option
-from fivespot.cli.terminal import console, drop_output, progress
+from fivespot.cli.terminal import console, drop_output, folded_text, progress, terminal_width
 from fivespot.cli.views.difference import as_json, as_markdown, as_text
 from fivespot.cli.views.words import warn_unchecked
 from fivespot.core.api.allowed import AllowedGroups
@@ -305,4 +306,5 @@ def _print(found: Difference, output: str) -> None:
     elif output == "markdown":
         click.echo("\n".join(as_markdown(found)))
     else:
-        console().print(*as_text(found), sep="\n", soft_wrap=True)
+        width = terminal_width(sys.stdout)
+        console().print(*(folded_text(line, width) for line in as_text(found)), sep="\n", soft_wrap=True)

@@ -1,6 +1,7 @@
 """`5spot doctor`: what the machine controller needs, looked for in a live cluster."""
 
 import asyncio
+import sys
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any
 
@@ -10,7 +11,7 @@ from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
 from fivespot.cli.options.election import lease_options
 from fivespot.cli.options.groups import group_options
 from fivespot.cli.output import echo_json, echo_yaml, output_option
-from fivespot.cli.terminal import progress
+from fivespot.cli.terminal import fold_lines, progress
 from fivespot.cli.views.words import finding_as_json, mark_of
 from fivespot.core.names import LEADER_LEASE
 from fivespot.core.text import counted
@@ -95,6 +96,7 @@ def command(
 
     asyncio.run(walk())
     if print_roles:
+        fold_lines(sys.stdout, "yaml")
         for role in roles:
             click.echo("---")
             echo_yaml(role)

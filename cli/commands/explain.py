@@ -27,6 +27,7 @@ from fivespot.core.api.machine_status import Decider, ReclaimState, Shutdown
 from fivespot.core.decision.node.notice import Notice
 from fivespot.core.decision.reclaim.manual import release_command
 from fivespot.core.decision.reclaim.request import repeats_of
+from fivespot.core.folding import rows_of
 from fivespot.core.instant import format_instant
 from fivespot.core.names import LEADER_LEASE, OVERRIDE
 from fivespot.core.text import counted, listed, one_line
@@ -112,7 +113,7 @@ def _scrolls(lines: Sequence[str]) -> bool:
     """Return whether the first line, which is the answer, would leave the screen of a terminal."""
     width, height = shutil.get_terminal_size()
     # A prompt may take two rows.
-    return sys.stdout.isatty() and sum(-(-len(line) // width) or 1 for line in lines) > height - 2
+    return sys.stdout.isatty() and sum(len(rows_of(line, width)) for line in lines) > height - 2
 
 
 def _from_cluster(

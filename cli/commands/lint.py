@@ -14,6 +14,7 @@ from fivespot.cli.terminal import progress
 from fivespot.core.errors import plain
 from fivespot.core.text import counted
 from fivespot.core.tools.linting import Finding, Level, lint
+from fivespot.core.tools.linting.repeats import as_lines
 from fivespot.core.tools.selection import Selection
 from fivespot.core.typed_time import TypedTime
 
@@ -50,6 +51,9 @@ def command(
     warning means that the cluster accepts it, but the effect may surprise you. A note explains how 5-Spot
     reads a value, and needs no action.
 
+    A finding that more than three objects have is printed once, with a count and some of their places; an
+    error with all places. -o json lists each finding.
+
     Exit status: 0 without errors, 1 with errors or if PATH has no object of 5-Spot.
     """
     whole = load_fleet(paths, allowed)
@@ -62,8 +66,8 @@ def command(
     if output == "json":
         echo_json([_as_json(finding) for finding in findings])
     else:
-        for finding in findings:
-            click.echo(str(finding))
+        for line in as_lines(findings):
+            click.echo(line)
     counts = Counter(finding.level for finding in findings)
     told = ", ".join(counted(counts[level], level.value) for level in Level)
     sound = f"{counted(len(fleet.machines), 'machine')} and {counted(len(fleet.providers), 'provider')}"

@@ -20,7 +20,6 @@ from fivespot.cli.machines import (
     report,
     require_one_way,
     stronger_rule,
-    subject,
     worded,
 )
 from fivespot.cli.options.cluster import ClusterAccess
@@ -173,11 +172,11 @@ async def replace_override(
     old, note = current_override(machine, present()), ""
     if old is not None and many and shortens_off(old, override):
         override = old
-        note = f"{subject(machine)} keeps its longer override '{old}'; to shorten it, name only this machine"
+        note = f"keeps its longer override '{old}'; to shorten it, name only this machine"
     elif old is not None and old != override:
         verb = "remove" if override is None else "replace"
         has, does = ("has", f"would {verb}") if dry_run else ("had", f"{verb}s")
-        note = f"{subject(machine)} {has} the override '{old}'; this command {does} it"
+        note = f"{has} the override '{old}'; this command {does} it"
     undo = await deprecated.find_undo(gateway, machine)
     if undo.problem:
         if override is None:
@@ -202,8 +201,8 @@ def _told(
     """Return what applies now, until when, and which stronger rule decides instead."""
     decides = f"{own.label if own is not None else 'its provider'} decides{stronger_rule(machine)}"
     if override is None:
-        return f"{subject(machine)} {'would have' if dry_run else 'has'} no override: {decides}"
+        return f"{'would have' if dry_run else 'has'} no override: {decides}"
     end = format_instant(override.until) if override.until else "the override is removed (--clear)"
     place = ("in the cluster", "open") if override.active else ("out of the cluster", "closed")
     kept = f"{'would be' if dry_run else 'is'} kept {worded(machine, *place)}"
-    return f"{subject(machine)} {kept} until {end}; then {decides}{owner_first(machine) * override.active}"
+    return f"{kept} until {end}; then {decides}{owner_first(machine) * override.active}"

@@ -17,7 +17,6 @@ from fivespot.cli.machines import (
     report,
     require_one_way,
     stronger_rule,
-    subject,
     worded,
 )
 from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
@@ -144,13 +143,13 @@ async def _request(
     from fivespot.adapters.kube.client.errors import Invalid, NotFound  # noqa: PLC0415 - not for --help
     from fivespot.adapters.kube.client.resources import NODES  # noqa: PLC0415
 
-    key, shown = machine.metadata.key, subject(machine)
+    key = machine.metadata.key
     if many and not needs_request(machine):
         out = worded(
             machine, "is out of its cluster already, or is leaving it", "is not lent, or is reclaimed"
         )
-        note = f"{shown} will be lent again by itself; to keep it out, use `5spot override` with off"
-        return MachineResult(key, "unchanged", f"{shown} {out}", note=note * returns_by_itself(machine))
+        note = "will be lent again by itself; to keep it out, use `5spot override` with off"
+        return MachineResult(key, "unchanged", out, note=note * returns_by_itself(machine))
     name, uid = node_for_request(machine)
     if not dry_run:
         patch = request_patch(uid, reason_by_hand(machine.intent, reason), present())
@@ -164,9 +163,9 @@ async def _request(
             )
             raise FivespotError(f"this cluster does not have the Node {name} of {key}; {remedy}") from error
     leave = worded(machine, "leave its cluster", "close its Node")
-    told = f"{shown} {'would' if dry_run else 'will'} {leave}: {reason}"
+    told = f"{'would' if dry_run else 'will'} {leave}: {reason}"
     old = current_override(machine, present())
-    note = f"{shown} has the override '{old}'; a reclaim has precedence over it" if old and old.active else ""
+    note = f"has the override '{old}'; a reclaim has precedence over it" if old and old.active else ""
     return MachineResult(key, "changed", told, {"node": name}, note)
 
 
@@ -200,12 +199,12 @@ def release(
 async def _release(gateway: "Gateway", machine: MachineView, *, dry_run: bool) -> MachineResult:
     from fivespot.adapters.kube.client.fleet import patch_machine  # noqa: PLC0415 - not for --help
 
-    key, shown, out = machine.metadata.key, subject(machine), reclaimed(machine)
+    key, out = machine.metadata.key, reclaimed(machine)
     if out is None:
         waits = owner_first(machine) * returns_by_itself(machine)
-        return MachineResult(key, "unchanged", f"{shown} has no reclaim: nothing to release{waits}")
+        return MachineResult(key, "unchanged", f"has no reclaim: nothing to release{waits}")
     if dry_run:
-        return MachineResult(key, "changed", f"{shown} would be released from its reclaim: {out.reason}")
+        return MachineResult(key, "changed", f"would be released from its reclaim: {out.reason}")
     patch = {"metadata": {"annotations": {RECLAIM_RELEASE: out.release}}}
     machine = await patch_machine(gateway, machine, patch, RECLAIM_FIELD_MANAGER)
     if out.leaving:
@@ -215,7 +214,7 @@ async def _release(gateway: "Gateway", machine: MachineView, *, dry_run: bool) -
         joins = worded(machine, "it joins its cluster", "its Node opens")
         told = f"is released: {joins} when its schedule is active{stronger_rule(machine)}"
     told += owner_first(machine)
-    return MachineResult(key, "changed", f"{shown} {told}", note=f"{shown} was reclaimed: {out.reason}")
+    return MachineResult(key, "changed", told, note=f"was reclaimed: {out.reason}")
 
 
 @command.command("status", short_help="List the reclaimed machines.")
@@ -262,8 +261,7 @@ def _as_json(out: ReclaimedMachine) -> dict[str, object]:
 
 
 def _until(out: ReclaimedMachine) -> str:
-    of_owner = out.ends.removeprefix("when ").removeprefix("at ")
-    ends = (of_owner, format_instant(out.until) if out.until else "", "next window" * out.next_window)
+    ends = (out.owner_event, format_instant(out.until) if out.until else "", "next window" * out.next_window)
     return ", or ".join(filter(None, ends)) or "you release it"
 
 

@@ -1,5 +1,6 @@
 """`5spot sandbox`: the real controllers on a cluster in this process."""
 
+import sys
 from datetime import timedelta
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -10,6 +11,7 @@ import click
 from fivespot.cli.fleets import load_documents, path_arguments, require_sound
 from fivespot.cli.options.groups import group_options
 from fivespot.cli.options.instants import TIME, instant_of, present
+from fivespot.cli.terminal import fold_lines
 from fivespot.core.typed_time import TypedTime
 
 if TYPE_CHECKING:
@@ -77,6 +79,7 @@ def command(
     from fivespot.core.tools.fleet import Fleet  # noqa: PLC0415
     from fivespot.core.tools.simulation.script.reading import read_script  # noqa: PLC0415
 
+    fold_lines(sys.stdout)
     found, problems = load_documents(paths or demo.examples())
     # Applying a manifest does not set the status, so the machines begin without one.
     documents = [

@@ -1,6 +1,7 @@
 """Finds and deletes the schedules of an override of the first release, and prints `override --dry-run`."""
 
 import contextlib
+import sys
 from collections.abc import Mapping
 from typing import Any
 
@@ -10,6 +11,7 @@ from fivespot.adapters.kube.client.errors import ApiError, NotFound
 from fivespot.adapters.kube.client.fleet import resource_of
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.cli.output import echo_yaml
+from fivespot.cli.terminal import fold_lines
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.deprecated.override import KINDS, Undo, plan_undo, schedule_name
 from fivespot.core.names import MACHINE_API_VERSION, MACHINE_KIND
@@ -48,5 +50,6 @@ async def delete_schedules(gateway: Gateway, undo: Undo) -> None:
 def echo_patch(machine: MachineView, patch: Mapping[str, Any]) -> None:
     """Print the merge patch of a machine."""
     metadata = {"name": machine.metadata.name, "namespace": machine.metadata.namespace, **patch["metadata"]}
+    fold_lines(sys.stdout, "yaml")
     click.echo("# A merge patch, for `kubectl patch --type merge`. Nothing was changed.")
     echo_yaml({"apiVersion": MACHINE_API_VERSION, "kind": MACHINE_KIND, **patch, "metadata": metadata})

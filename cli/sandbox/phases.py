@@ -9,19 +9,22 @@ import attrs
 from fivespot.adapters.apiserver.store import Revision, Store
 from fivespot.core.api.kinds import SCHEDULED_MACHINE
 from fivespot.core.decision.phase import Phase
+from fivespot.core.decision.reading import read_machine
+from fivespot.core.tools.remarks import Remark, remark_on
+from fivespot.core.tools.simulation.history import reason_of
 
 MACHINES: Final = f"{SCHEDULED_MACHINE.plural}.{SCHEDULED_MACHINE.group}"
 
 
 @attrs.frozen
 class PhaseChange:
-    """A machine, `namespace/name`, changed its phase. `message` is from its status, `node` from its spec."""
+    """A machine, `namespace/name`, changed its phase. `reason` is that of its condition Ready."""
 
     at: datetime
     machine: str
     phase: Phase
-    message: str
-    node: str = ""
+    reason: str
+    remark: Remark
 
 
 @attrs.define
@@ -54,5 +57,7 @@ class Phases:
             return
         machine, phase = "/".join(change.key), Phase(status["phase"])
         self.seen.setdefault(machine, []).append((self._now(), phase))
-        node = (change.new["spec"].get("node") or {}).get("name", "")
-        self._report(PhaseChange(self._now(), machine, phase, status.get("message") or "", node))
+        view = read_machine(change.new)
+        reason = reason_of(view.status)
+        remark = remark_on(view, reason, view.status.message or "")
+        self._report(PhaseChange(self._now(), machine, phase, reason, remark))

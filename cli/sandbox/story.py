@@ -10,11 +10,10 @@ import attrs
 import click
 
 from fivespot.cli.sandbox.phases import PhaseChange
-from fivespot.core.decision.cluster_api.messages import waiting_for_node
-from fivespot.core.decision.phase import Phase
 from fivespot.core.instant import format_instant, later
 from fivespot.core.ports import Clock
 from fivespot.core.text import counted, listed
+from fivespot.core.tools.remarks import grouped, statements
 from fivespot.core.zones import zone
 
 _LINES: Final = 28
@@ -29,15 +28,6 @@ def names_by_kind(documents: Iterable[Mapping[str, Any]]) -> str:
         name = (document.get("metadata") or {}).get("name") or "without a name"
         kinds.setdefault(document["kind"], []).append(name)
     return "; ".join(f"{kind} {listed(set(names))}" for kind, names in kinds.items())
-
-
-def _without_names(change: PhaseChange) -> str:
-    """Return the message as the machines of one line share it. A refused Node has a command of its own."""
-    if change.node:
-        named = f"Node {change.node}"
-        return change.message if change.phase is Phase.ERROR else change.message.replace(named, "Node")
-    name = change.machine.partition("/")[2]
-    return change.message.replace(waiting_for_node(name), "waiting for the Node").replace(f" {name}", "")
 
 
 @attrs.define
@@ -78,20 +68,19 @@ class Story:
             click.echo(f"  and {counted(self._left, 'more change')}")
 
     def _print(self) -> None:
-        groups: dict[tuple[str, Phase, str], list[PhaseChange]] = {}
-        for change in self._together:
-            timezone = self.timezones.get(change.machine, "UTC")
-            groups.setdefault((timezone, change.phase, _without_names(change)), []).append(change)
+        groups = grouped(
+            self._together, lambda it: (self.timezones.get(it.machine, "UTC"), it.phase, it.reason)
+        )
         self._together.clear()
         width = max(map(len, self.timezones.values()), default=0)
-        for (timezone, phase, why), changes in groups.items():
-            if self._printed == _LINES:
-                self._left += len(changes)
-                continue
-            self._printed += 1
+        for (timezone, phase, reason), changes in groups.items():
             at = changes[0].at
             local = f"{at.astimezone(zone(timezone)):%a %H:%M} {timezone:{width}}"
-            machines = listed({change.machine for change in changes})
-            instant = format_instant(at.replace(microsecond=0))
-            click.echo(f"  {instant}  {local}  {phase.value:15}  {machines}: {why}")
+            start = f"  {format_instant(at.replace(microsecond=0))}  {local}  {phase.value:15}"
+            for statement in statements([change.remark for change in changes], reason):
+                if self._printed == _LINES:
+                    self._left += len(statement.remarks)
+                else:
+                    self._printed += 1
+                    click.echo(f"{start}  {listed(set(statement.machines))}: {statement.text}")
         sys.stdout.flush()

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any, Final
 
 import attrs
-from rich.console import Group, RenderableType
+from rich.console import Console, ConsoleOptions, Group, RenderableType, RenderResult
 from rich.table import Table
 from rich.text import Text
 
@@ -19,6 +19,7 @@ from fivespot.cli.sandbox.phases import MACHINES
 from fivespot.core.api.kinds import kind_of
 from fivespot.core.api.reasons import SPOT_SCHEDULE_RESOLVED
 from fivespot.core.decision.phase import Phase
+from fivespot.core.decision.want.messages import answer
 from fivespot.core.instant import format_instant, parse_instant
 from fivespot.core.text import counted, natural_order, one_line
 from fivespot.core.zones import zone
@@ -40,6 +41,20 @@ _WIDE: Final = 110
 """Columns from which the table has room for time zones."""
 _FRAME: Final = 8
 """Lines around the machines and the Events."""
+
+
+@attrs.frozen
+class _Shortened:
+    """A text on one line. If it is too long, it ends after its last whole word; rich would cut that word."""
+
+    text: Text
+
+    def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
+        text, room = self.text.copy(), options.max_width
+        if text.cell_len > room and (end := text.plain.rfind(" ", 0, room - 1)) > 0:
+            text = Text.assemble(text[:end], " …", style=text.style)
+        text.no_wrap, text.overflow = True, "ellipsis"
+        yield text
 
 
 @attrs.define
@@ -84,13 +99,14 @@ class View:
         rate = "paused" if not self.speed else f"{self.speed:g} times as fast as real time"
         shown = f"{now:%a} {format_instant(now.replace(microsecond=0))}"
         rows = machines[first : first + space]
+        part = f"; rows {first + 1}-{first + len(rows)}" if len(rows) < len(machines) else ""
         told = [*[""] * lines, *self.told][-lines:]
         return Group(
             Text.assemble(("5-Spot sandbox  ", "bold"), (shown, "bold cyan"), f"  {rate}"),
-            _totals(machines, f"; rows {first + 1}-{first + len(rows)}" if len(rows) < len(machines) else ""),
+            _Shortened(_totals(machines, part)),
             self._table(rows, first, now, width, _names([key for key, _ in machines], width // 3)),
             "",
-            *(Text(one_line(line), no_wrap=True, overflow="ellipsis", style="dim") for line in told),
+            *(_Shortened(Text(one_line(line), style="dim")) for line in told),
             "",
             Text(f"kubectl --kubeconfig {self.kubeconfig} get sm -A -w", style="cyan"),
             *(
@@ -119,7 +135,7 @@ class View:
             table.add_row(
                 names[key],
                 Text(phase or "", style=_COLOURS.get(Phase(phase), "") if phase else ""),
-                _why(item),
+                _Shortened(_why(item)),
                 self._next(item, now, wide=width >= _WIDE),
                 style="reverse" if place == self.selected else "",
             )
@@ -161,8 +177,10 @@ def _provider_fault(item: Object) -> str:
 
 
 def _why(item: Object) -> Text:
-    # The kind of the provider would fill the column.
-    message = one_line(_status(item).get("message") or "").replace(f"{item['spec']['schedule']['kind']}/", "")
+    message, schedule = one_line(_status(item).get("message") or ""), item["spec"]["schedule"]
+    if message == answer(f"{schedule['kind']}/{schedule['name']}", active=False):
+        # The kind of the provider would fill the column.
+        message = answer(schedule["name"], active=False)
     fault = _provider_fault(item)
     return Text.assemble((f"{fault}: " if fault else "", "red"), message)
 
@@ -175,6 +193,4 @@ def _totals(machines: Sequence[tuple[Key, Object]], rows: str) -> Text:
         f"{', '.join(f'{count} {phase}' for phase, count in sorted(phases.items()))}",
         (f"; {broken} with a broken provider" if broken else "", "red"),
         rows,
-        no_wrap=True,
-        overflow="ellipsis",
     )

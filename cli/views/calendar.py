@@ -7,7 +7,7 @@ from typing import Final
 from rich.text import Text
 
 from fivespot.cli.output import span
-from fivespot.cli.terminal import console
+from fivespot.cli.terminal import console, folded_text, terminal_width
 from fivespot.cli.views.symbols import SYMBOLS, legend
 from fivespot.cli.views.words import amount, day_name, moment, name_ranges
 from fivespot.core.text import counted
@@ -25,7 +25,12 @@ def print_calendar(run: Run, display_tz: str | None) -> None:
         timezone = display_tz or group.timezone
         days = list(rows(group, run.start, run.end, timezone))
         used.update(*(day.cells for day in days))
-        lines = [_heading(group, timezone), Text(_RULER, "dim"), *map(_line, days), Text()]
+        lines = [
+            folded_text(_heading(group, timezone), terminal_width(out.file)),
+            Text(_RULER, "dim"),
+            *map(_line, days),
+            Text(),
+        ]
         out.print(Text("\n").join(lines), soft_wrap=True)
     out.print(
         legend(((cell, cell.value) for cell in SYMBOLS if cell is not None and cell in used), out.width)

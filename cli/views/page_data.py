@@ -83,10 +83,11 @@ class PageData:
         wanted = f"{'in' if found.target.up else 'out of'} the cluster"
         if found.node:
             wanted = f"{'lent' if found.target.up else 'closed'} (Node {found.node})"
-        lines = [f"{group.names[0]} should be {wanted}."]
+        first, several = group.names[0], len(group.names) > 1
+        lines = [f"{'For example, ' * several}{first} should be {wanted}."]
         status, live = found.stored, self._overview.live
         if live and status.phase:
-            lines.append(f"The cluster reports {status.phase}: {found.waiting}")
+            lines.append(f"The cluster reports {status.phase}{f' for {first}' * several}: {found.waiting}")
         if live and found.node_report not in found.waiting:
             lines.append(found.node_report)
         steps = (

@@ -8,7 +8,7 @@ from rich.live import Live
 from rich.text import Text
 
 from fivespot.cli.output import echo_json
-from fivespot.cli.terminal import console
+from fivespot.cli.terminal import console, folded_text, terminal_width
 from fivespot.cli.views.page import print_page
 from fivespot.cli.views.status import as_json, as_text
 from fivespot.core.text import one_line
@@ -45,7 +45,8 @@ class StatusScreen:
 
     def show(self, overview: Overview) -> None:
         """Print an overview, unless only its time differs from the last one in a pipe."""
-        self._text = Text("\n").join(as_text(overview, self._display_tz, self._scope, self._console.width))
+        text = Text("\n").join(as_text(overview, self._display_tz, self._scope, self._console.width))
+        self._text = folded_text(text, terminal_width(self._console.file))
         change = next(overview.next_changes(), None)
         # The earliest join of a machine that waits for its owner moves with the clock.
         coming = (change.joins, change.machines) if change and overview.fleet.awaits_owners else change

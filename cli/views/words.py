@@ -53,13 +53,14 @@ def name_ranges(names: Collection[str], limit: int = 3) -> str:
     return ", ".join(text for text, _ in parts[:limit]) + (f" and {more:,} more" if more else "")
 
 
-def finding_as_json(finding: Diagnosis) -> dict[str, str]:
+def finding_as_json(finding: Diagnosis) -> dict[str, object]:
     """Return one finding for scripts."""
     return {
         "level": finding.level.value,
         "subject": finding.subject,
         "message": finding.message,
         "fix": finding.fix,
+        "machines": finding.machines,
     }
 
 

@@ -36,7 +36,8 @@ def hold_after_reclaim(context: ReconcileContext) -> tuple[Reclaim | None, tuple
 
 
 def _held(context: ReconcileContext, record: Reclaim) -> str:
-    release = reclaims.kubectl_release(context.machine)
+    meta, stored = context.machine.metadata, context.status.reclaim
+    release = reclaims.kubectl_release(meta.namespace, meta.name, stored.observed_at if stored else None)
     return reclaim_held(record.reason, release, ends=ending(context.machine.intent, record.reason))
 
 

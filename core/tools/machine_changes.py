@@ -21,7 +21,7 @@ from fivespot.core.decision.plain_node.steps import is_closed
 from fivespot.core.decision.policy import DEFAULT_POLICY
 from fivespot.core.decision.reading.fields import condition_in, part, text_of
 from fivespot.core.decision.reclaim.manual import node_to_ask, reclaimed
-from fivespot.core.decision.reclaim.messages import ends_by_absence
+from fivespot.core.decision.reclaim.messages import owner_away
 from fivespot.core.decision.reclaim.owner_hold import ends_with_keeping
 from fivespot.core.decision.want.override import Override, override_of
 from fivespot.core.decision.want.target import Target
@@ -209,7 +209,7 @@ def owner_rule(machine: MachineView) -> str:
         return scheduled.message
     if reclaim is not None and ends_with_keeping(intent, reclaim.reason):
         return f"the Node opens only {reclaim.ends}"
-    return f"the Node opens only {ends_by_absence(intent.away_for.text)}" if intent.away_for else ""
+    return f"the Node opens only when {owner_away(intent.away_for.text)}" if intent.away_for else ""
 
 
 def why_overruled(machine: MachineView, now: datetime) -> str | None:

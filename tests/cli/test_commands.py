@@ -135,4 +135,4 @@ def test_help_explains_every_option_within_80_columns(words: tuple[str, ...]) ->
 )
 def test_help_shortens_no_command_description(words: tuple[str, ...]) -> None:
     told = CliRunner().invoke(cli, [*words, "--help"], terminal_width=80).output
-    assert "..." not in told.partition("\nCommands:\n")[2]
+    assert "..." not in told.partition("\nOptions:\n")[2]

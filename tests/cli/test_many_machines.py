@@ -94,10 +94,12 @@ def test_change_in_one_and_all_namespaces_is_refused(floors: Floors) -> None:
 
 
 def test_equal_outcomes_share_a_sentence() -> None:
-    outcomes = [
-        MachineResult(f"a/d{n}", "changed", f"sm/d{n} is {'in' if n == 4 else 'out'}") for n in range(1, 6)
+    outcomes = [MachineResult(f"a/d{n}", "changed", f"is {'in' if n == 4 else 'out'}") for n in range(1, 6)]
+    assert list(merged_messages([*outcomes, MachineResult("b/d6", "changed", "is out")])) == [
+        "each of sm/d1..3, sm/d5 in namespace a is out",
+        "sm/d4 in namespace a is in",
+        "sm/d6 in namespace b is out",
     ]
-    assert list(merged_messages(outcomes)) == ["each of sm/d1..3, sm/d5 is out", "sm/d4 is in"]
 
 
 @on_floors

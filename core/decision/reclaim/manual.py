@@ -6,7 +6,7 @@ import attrs
 
 from fivespot.core.api.machine_spec import Rejoin
 from fivespot.core.decision.observation import MachineView
-from fivespot.core.decision.reclaim.owner_hold import ending, ends_with_keeping
+from fivespot.core.decision.reclaim.owner_hold import ending_event, ends_with_keeping
 from fivespot.core.decision.reclaim.request import held, hold_until, in_progress
 from fivespot.core.errors import FivespotError
 from fivespot.core.instant import format_instant
@@ -23,6 +23,7 @@ class ReclaimedMachine:
         until: when `rejoinAfter` ends the hold; None if it does not.
         next_window: whether the provider's next window ends the hold.
         ends: when the owner's side ends the hold, in words; empty if it does not.
+        owner_event: the same as a noun phrase, for a table.
         release: the value of the annotation that releases the machine.
         running_pods: pods that end only with the reset of the host.
     """
@@ -37,6 +38,7 @@ class ReclaimedMachine:
     running_pods: tuple[str, ...] = ()
     next_window: bool = False
     ends: str = ""
+    owner_event: str = ""
 
 
 def reclaimed(machine: MachineView) -> ReclaimedMachine | None:
@@ -44,9 +46,9 @@ def reclaimed(machine: MachineView) -> ReclaimedMachine | None:
     stored, meta = machine.status.reclaim, machine.metadata
     if stored is None or stored.observed_at is None or not (in_progress(stored) or held(stored)):
         return None
-    ends, kept_until = ending(machine.intent, stored.reason), machine.status.next_transition
+    (word, event), kept_until = ending_event(machine.intent, stored.reason), machine.status.next_transition
     if kept_until is not None and ends_with_keeping(machine.intent, stored.reason):
-        ends += f" ({format_instant(kept_until)})"
+        event += f" ({format_instant(kept_until)})"
     return ReclaimedMachine(
         namespace=meta.namespace,
         name=meta.name,
@@ -56,14 +58,15 @@ def reclaimed(machine: MachineView) -> ReclaimedMachine | None:
         until=hold_until(machine),
         running_pods=stored.running_pods or (),
         next_window=machine.intent.rejoin is Rejoin.NEXT_WINDOW,
-        ends=ends,
+        ends=f"{word} {event}" if event else "",
+        owner_event=event,
         release=format_instant(stored.observed_at),
     )
 
 
-def release_command(namespace: str, name: str) -> str:
-    """Return the command that releases a machine."""
-    return f"5spot reclaim release sm/{name} -n {namespace}"
+def release_command(namespace: str, *names: str) -> str:
+    """Return the command that releases machines."""
+    return f"5spot reclaim release {' '.join(f'sm/{name}' for name in names)} -n {namespace}"
 
 
 def node_to_ask(machine: MachineView) -> tuple[str, str]:

@@ -36,8 +36,8 @@ def stale_request_removed(reason: str) -> str:
 
 
 OWNER_WAS_THERE: Final = "the owner was there"
-ENDS_WITH_KEEPING: Final = "at the time that the owner has named"
+NAMED_TIME: Final = "the time that the owner has named"
 
 
-def ends_by_absence(away_for: str) -> str:
-    return f"when the owner has been away for {away_for}"
+def owner_away(away_for: str) -> str:
+    return f"the owner has been away for {away_for}"

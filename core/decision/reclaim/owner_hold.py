@@ -31,11 +31,16 @@ def ends_with_keeping(intent: Intent, reason: str | None) -> bool:
     return bool(intent.node_name) and reason == KEEP_REASON
 
 
+def ending_event(intent: Intent, reason: str | None) -> tuple[str, str]:
+    """Return `when` or `at`, and the event by which the owner's side ends a hold; both empty without one."""
+    if intent.away_for is not None and ends_by_absence(intent, reason):
+        return "when", messages.owner_away(intent.away_for.text)
+    return ("at", messages.NAMED_TIME) if ends_with_keeping(intent, reason) else ("", "")
+
+
 def ending(intent: Intent, reason: str | None) -> str:
     """Return in words when the owner's side ends a hold; empty if it does not."""
-    if intent.away_for is not None and ends_by_absence(intent, reason):
-        return messages.ends_by_absence(intent.away_for.text)
-    return messages.ENDS_WITH_KEEPING if ends_with_keeping(intent, reason) else ""
+    return " ".join(filter(None, ending_event(intent, reason)))
 
 
 def reason_for_host(intent: Intent, reason: str | None) -> str | None:

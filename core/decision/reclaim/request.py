@@ -213,12 +213,10 @@ def release(stored: Reclaim) -> Reclaim:
     return Reclaim(history=stored.history, stale_cleared_for=stored.stale_cleared_for)
 
 
-def kubectl_release(machine: MachineView) -> str:
+def kubectl_release(namespace: str, name: str, observed_at: datetime | None) -> str:
     """Return the command that releases the hold, for the condition."""
-    stored = machine.status.reclaim
-    when = format_instant(stored.observed_at) if stored and stored.observed_at else ""
-    meta = machine.metadata
-    return f"kubectl annotate sm -n {meta.namespace} {meta.name} --overwrite {RECLAIM_RELEASE}={when}"
+    when = format_instant(observed_at) if observed_at else ""
+    return f"kubectl annotate sm -n {namespace} {name} --overwrite {RECLAIM_RELEASE}={when}"
 
 
 def is_rapid(reclaim: Reclaim, window: timedelta) -> bool:

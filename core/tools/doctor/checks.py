@@ -45,12 +45,14 @@ class Diagnosis:
         subject: the object or part that was checked: `permissions`, `Secret floor-2/grid-kubeconfig`.
         message: the result, as one sentence without a full stop.
         fix: what to do, often a command; empty if there is nothing to do.
+        machines: `namespace/name` of each machine, if the finding comes from their statuses or specs.
     """
 
     level: Grade
     subject: str
     message: str
     fix: str = ""
+    machines: tuple[str, ...] = ()
 
 
 def ok(subject: str, message: str) -> Diagnosis:
@@ -78,10 +80,13 @@ def shortened(findings: Iterable[Diagnosis]) -> Iterator[Diagnosis]:
     alike: dict[tuple[Grade, str], list[Diagnosis]] = {}
     for finding in findings:
         alike.setdefault((finding.level, finding.fix), []).append(finding)
-    for (level, _), found in alike.items():
+    for (level, fix), found in alike.items():
         yield from found if level is Grade.OK else found[:_MANY]
         if level is not Grade.OK and (rest := len(found) - _MANY) > 0:
-            yield attrs.evolve(found[-1], message=f"and {rest} more like this")
+            others = found[_MANY:]
+            subjects = listed({each.subject for each in others})
+            machines = tuple(key for each in others for key in each.machines)
+            yield Diagnosis(level, subjects, f"and {rest} more like this", fix, machines)
 
 
 def kind_missing(kind: Kind, *, needed: bool) -> Diagnosis:

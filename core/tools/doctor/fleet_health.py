@@ -4,8 +4,6 @@ from collections.abc import Iterable, Iterator
 from datetime import datetime
 from typing import Final
 
-import attrs
-
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.api.machine_status import Decider, SpecCheck
@@ -16,7 +14,7 @@ from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.messages import paused
 from fivespot.core.decision.observation import ClusterView, MachineView, Observation
 from fivespot.core.decision.policy import DEFAULT_POLICY
-from fivespot.core.decision.reclaim.manual import ReclaimedMachine, reclaimed
+from fivespot.core.decision.reclaim.manual import ReclaimedMachine, reclaimed, release_command
 from fivespot.core.decision.status import messages
 from fivespot.core.decision.status.judge import Trouble, judge, trouble
 from fivespot.core.decision.status.return_deadline import return_of
@@ -24,11 +22,12 @@ from fivespot.core.decision.want.verdict import OVERDUE
 from fivespot.core.decision.ways import Way, way_of
 from fivespot.core.instant import format_instant, later
 from fivespot.core.reconcile.hosts import killed_by
-from fivespot.core.text import listed
 from fivespot.core.tools.doctor.checks import Diagnosis, Grade, Providers, failed, level_of, warning
+from fivespot.core.tools.doctor.groups import findings_of, for_each, sentence
 from fivespot.core.tools.fleet import Machine
-from fivespot.core.tools.linting.embedded import pitfalls
+from fivespot.core.tools.linting.embedded import Pitfall, pitfalls
 from fivespot.core.tools.linting.startup_taint import startup_taint_pitfalls
+from fivespot.core.tools.remarks import Remark, Statement, remark_on, statements
 
 HELD: Final = reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE
 OUTDATED: Final = "status"
@@ -41,20 +40,29 @@ _NOT_READ: Final = Unknown(reasons.PROVIDER_UNREADABLE)
 def problems(
     machines: Iterable[Machine | MachineView], providers: Providers, now: datetime
 ) -> list[Diagnosis]:
-    """Return the problems in the statuses and the specs. A problem of many machines is one finding."""
-    groups: dict[tuple[Grade, str], dict[str, Diagnosis]] = {}
+    """Return the problems in the statuses and the specs. Machines with the same one share a finding."""
+    groups: dict[tuple[Grade, str, str], dict[str, Remark]] = {}
     for given in machines:
         placed = given if isinstance(given, Machine) else Machine(view=given)
-        machine = placed.view
-        troubles = (_finding(machine, each) for each in _troubles(placed, providers, now))
-        for finding in (*troubles, *_pitfalls(machine)):
-            groups.setdefault((finding.level, finding.subject), {}).setdefault(machine.metadata.key, finding)
-    merged = []
-    for group in groups.values():
-        first, *others = group
-        also = f" (also {listed(others)})" if others else ""
-        merged.append(attrs.evolve(group[first], message=f"{first}: {group[first].message}{also}"))
-    return merged
+        machine, key = placed.view, placed.key
+        for each in _troubles(placed, providers, now):
+            remark = remark_on(machine, each.reason, each.message)
+            groups.setdefault((level_of(each.severity), each.reason, ""), {}).setdefault(key, remark)
+        for found in _pitfalls(machine):
+            remark = Remark(key, found.effect, found.effect)
+            groups.setdefault((Grade.WARNING, found.field, found.remedy), {}).setdefault(key, remark)
+    return [
+        Diagnosis(
+            level,
+            _SUBJECTS.get(about, about),
+            # The message of a hold adds only the command for one machine.
+            sentence(statement, example=about != HELD),
+            remedy or _fix(about, statement),
+            statement.machines,
+        )
+        for (level, about, remedy), group in groups.items()
+        for statement in (statements if remedy else findings_of)(list(group.values()), about)
+    ]
 
 
 def dry_run_problem(machine: MachineView, result: SpecCheck) -> Diagnosis | None:
@@ -133,15 +141,20 @@ def _unhandled_change(context: ReconcileContext) -> str:
     return "" if target.up is wanted or recent or target.decider is Decider.NEVER_RESOLVED else target.why
 
 
-def _finding(machine: MachineView, found: Trouble) -> Diagnosis:
-    name, namespace = machine.metadata.name, machine.metadata.namespace
-    fix = reasons.row_of(found.reason).remedy.format(machine=f"sm/{name} -n {namespace}")
-    if found.reason not in _SUBJECTS:
-        fix += f"; see its conditions and Events: kubectl describe sm {name} -n {namespace}"
-    return Diagnosis(level_of(found.severity), _SUBJECTS.get(found.reason, found.reason), found.message, fix)
+def _fix(reason: str, statement: Statement) -> str:
+    machines = statement.machines
+    fix = for_each(machines, release_command) if reason == HELD else reasons.row_of(reason).remedy
+    if reason in _SUBJECTS or (reason == HELD and len(machines) > 1):
+        return fix
+    whose = "its" if len(machines) == 1 else "their"
+    where = f"see {whose} conditions and Events" if statement.is_quote else "for the message of each machine"
+    return f"{fix}; {where}: {for_each(machines, _describe_command)}"
 
 
-def _pitfalls(machine: MachineView) -> Iterator[Diagnosis]:
+def _describe_command(namespace: str, *names: str) -> str:
+    return f"kubectl describe sm {' '.join(names)} -n {namespace}"
+
+
+def _pitfalls(machine: MachineView) -> tuple[Pitfall, ...]:
     spec = machine.spec
-    for found in (*pitfalls(spec), *startup_taint_pitfalls(spec)) if spec is not None else ():
-        yield warning(found.field, found.effect, found.remedy)
+    return (*pitfalls(spec), *startup_taint_pitfalls(spec)) if spec is not None else ()

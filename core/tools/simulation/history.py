@@ -11,8 +11,10 @@ import attrs
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.api.machine_status import ScheduledMachineStatus
+from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.phase import Phase
-from fivespot.core.instant import format_instant
+from fivespot.core.decision.reclaim.messages import reclaim_held
+from fivespot.core.decision.reclaim.request import kubectl_release
 from fivespot.core.tools.simulation.fake_cluster import FakeCluster
 
 
@@ -51,6 +53,29 @@ class GivenNotice:
     leaves_at: datetime
 
 
+class Hold(NamedTuple):
+    """The fields in the message of a hold that a command releases. That command has `observed_at`."""
+
+    namespace: str
+    name: str
+    reason: str | None
+    observed_at: datetime
+
+    @property
+    def message(self) -> str:
+        """The message of its status."""
+        return reclaim_held(self.reason, kubectl_release(self.namespace, self.name, self.observed_at))
+
+
+def hold_of(machine: MachineView) -> Hold | None:
+    """Return the hold that the machine's message tells of; None for every other message."""
+    meta, record = machine.metadata, machine.status.reclaim
+    if record is None or record.observed_at is None:
+        return None
+    hold = Hold(meta.namespace, meta.name, record.reason, record.observed_at)
+    return hold if hold.message == machine.status.message else None
+
+
 class Transition(NamedTuple):
     """A Change without its time and its machine."""
 
@@ -61,6 +86,7 @@ class Transition(NamedTuple):
     verdict: str
     summary: str = ""
     reason: str = ""
+    hold: Hold | None = None
 
 
 def reason_of(status: ScheduledMachineStatus) -> str:
@@ -91,10 +117,13 @@ class Shift:
 
     def of(self, steps: Steps) -> Steps:
         """Return the steps after the shift. The command that releases a hold has the time of its reclaim."""
-        shifted, old, new = list(steps), format_instant(self.at), format_instant(self.to)
+        shifted = list(steps)
         for index in self.moved:
             at, step = steps[index]
-            step = step._replace(cause=step.cause.replace(old, new), summary=step.summary.replace(old, new))
+            if step.hold is not None and step.hold.observed_at == self.at:
+                hold = step.hold._replace(observed_at=self.to)
+                message = hold.message
+                step = step._replace(cause=f"{step.reason}: {message}", summary=message, hold=hold)
             shifted[index] = at + (self.to - self.at), step
         return shifted
 

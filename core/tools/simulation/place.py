@@ -12,7 +12,14 @@ from fivespot.core.errors import FivespotError
 from fivespot.core.names import KEPT_UNTIL, LEAVES_AT
 from fivespot.core.reconcile.memory import Memory
 from fivespot.core.tools.simulation.fake_cluster import FakeCluster
-from fivespot.core.tools.simulation.history import GivenNotice, History, Transition, cause_of, reason_of
+from fivespot.core.tools.simulation.history import (
+    GivenNotice,
+    History,
+    Transition,
+    cause_of,
+    hold_of,
+    reason_of,
+)
 from fivespot.core.tools.simulation.schedules import ProviderKey, SimulatedProvider
 
 
@@ -73,7 +80,8 @@ class Place:
             message = f"{self.key}: phase {before} must never become {after}"
             raise InvariantBroken(message)
         verdict, reason = self._verdict_text(), reason_of(self.fake.machine.status) if new else ""
-        self.history.add(now, Transition(old, new, cause, decided_by or "", verdict, summary, reason))
+        hold = hold_of(self.fake.machine) if new else None
+        self.history.add(now, Transition(old, new, cause, decided_by or "", verdict, summary, reason, hold))
         self._waits_for = cause if decided_by == Decider.OWNER.value else ""
 
     def note_waiting(self, now: datetime) -> None:

@@ -9,10 +9,11 @@ from fivespot.core.decision.lending import is_switched_off
 from fivespot.core.decision.observation import MachineView, ProviderView
 from fivespot.core.decision.reclaim.manual import release_command
 from fivespot.core.decision.want.verdict import verdict_of
-from fivespot.core.text import listed
 from fivespot.core.tools.doctor import checks, fleet_health
 from fivespot.core.tools.doctor.checks import Diagnosis, Grade, warning
+from fivespot.core.tools.doctor.groups import findings_of, for_each, sentence
 from fivespot.core.tools.fleet import Fleet
+from fivespot.core.tools.remarks import remark_on
 from fivespot.core.tools.simulation.schedules import answering
 
 
@@ -84,11 +85,12 @@ def _invalid(machines: Sequence[MachineView]) -> Iterator[Diagnosis]:
 
 
 def _awaiting_release(machines: Sequence[MachineView]) -> Iterator[Diagnosis]:
-    """Yield one finding for the reclaims that only a person can end."""
-    if held := [*filter(None, map(fleet_health.awaiting_release, machines))]:
-        first, others = held[0], [f"{each.namespace}/{each.name}" for each in held[1:]]
-        also = f" (also {listed(others)})" if others else ""
-        message = f"{first.namespace}/{first.name} stays out until it is released: {first.reason}{also}"
-        yield Diagnosis(
-            _grade(fleet_health.HELD), "Reclaimed", message, release_command(first.namespace, first.name)
-        )
+    """Yield the findings for the reclaims that only a person can end."""
+    remarks = [
+        remark_on(machine, fleet_health.HELD, f"stays out until it is released: {hold.reason}")
+        for machine in machines
+        if (hold := fleet_health.awaiting_release(machine))
+    ]
+    for each in findings_of(remarks, fleet_health.HELD):
+        message, fix = sentence(each, glue=" "), for_each(each.machines, release_command)
+        yield Diagnosis(_grade(fleet_health.HELD), "Reclaimed", message, fix, each.machines)

@@ -11,6 +11,8 @@ import attrs
 from fivespot.core.tools.doctor.checks import Diagnosis, Grade
 from fivespot.core.tools.explanation import Explanation, verdicts
 from fivespot.core.tools.fleet import Fleet
+from fivespot.core.tools.remarks import grouped, remark_on, statements
+from fivespot.core.tools.simulation.history import reason_of
 from fivespot.core.tools.simulation.results import Run
 from fivespot.core.tools.simulation.run import simulate
 from fivespot.core.tools.views.activity import WANTED, Activity, activity_of
@@ -102,16 +104,18 @@ def of_run(fleet: Fleet, run: Run) -> Overview:
     )
 
 
-def _reported_causes(fleet: Fleet) -> Iterator[tuple[str, tuple[str, ...]]]:
-    """Yield why each machine waits, without its own names. A machine that is at rest has no entry."""
-    for machine in fleet.machines:
-        status = machine.view.status
-        if machine.paused_by or activity_of(status.phase, status.decided_by) not in _AT_REST:
-            message = status.message or ""
-            # One name may be a part of the other.
-            for name in sorted((machine.view.metadata.name, machine.view.intent.node_name), key=len)[::-1]:
-                message = message.replace(name, "")
-            yield machine.key, (status.phase or "", message, machine.paused_by)
+def _reported_causes(fleet: Fleet) -> Iterator[tuple[str, tuple[str | None, ...]]]:
+    """Yield why each machine waits, as it is true of its whole group. A machine at rest has no entry."""
+    waiting = (
+        each
+        for each in fleet.machines
+        if each.paused_by or activity_of(each.view.status.phase, each.view.status.decided_by) not in _AT_REST
+    )
+    groups = grouped(waiting, lambda it: (it.view.status.phase, reason_of(it.view.status), it.paused_by))
+    for (phase, reason, paused_by), machines in groups.items():
+        remarks = [remark_on(each.view, reason, each.view.status.message or "") for each in machines]
+        for statement in statements(remarks, reason):
+            yield from ((key, (phase, reason, paused_by, statement.text)) for key in statement.machines)
 
 
 def of_cluster(fleet: Fleet, now: datetime, obstacles: Obstacles | None = None) -> Overview:

@@ -1,7 +1,8 @@
 """Merge the machines of a run into groups with the same provider and the same timeline."""
 
+import functools
 from collections import Counter
-from collections.abc import Hashable, Iterable, Iterator, Mapping
+from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from datetime import datetime
 from typing import Final, NamedTuple
 
@@ -9,7 +10,9 @@ import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.decision.phase import Phase
+from fivespot.core.decision.want import messages
 from fivespot.core.tools.calendar.intervals import Interval, clipped, hours_of, merged
+from fivespot.core.tools.remarks import grouped, meaning_of
 from fivespot.core.tools.simulation.history import Change
 from fivespot.core.tools.simulation.results import MachineStory, ProviderStory, Run
 from fivespot.core.tools.simulation.schedules import ProviderKey
@@ -17,6 +20,8 @@ from fivespot.core.tools.views.activity import WANTED, Activity, activity_of
 
 _OWN_CAUSE: Final = (Phase.EMERGENCY_REMOVE, Phase.DISABLED, Phase.ERROR)
 """In these phases, two machines of one schedule may have different causes."""
+_Causes = tuple[str, ...]
+"""The cause of each change of a machine."""
 
 
 class Period(NamedTuple):
@@ -33,7 +38,7 @@ class Timeline:
     """What each machine of a group does.
 
     Attributes:
-        names: of the machines. The causes are those of the first one. Empty for a provider without machines.
+        names: of the machines. Empty for a provider without machines.
         timezone: of the provider.
         periods: in order. They end early if the machines are deleted.
         unanswered: when the provider has no answer, so that the machines stay as they are.
@@ -74,18 +79,30 @@ def timelines(run: Run, causes: Mapping[str, Hashable] | None = None) -> tuple[T
     """
     if not run.machines:
         return tuple(_of_provider(story) for story in run.providers)
-    groups: dict[Hashable, tuple[MachineStory, list[str]]] = {}
+    groups: dict[Hashable, list[MachineStory]] = {}
+    told: dict[Hashable, list[_Causes]] = {}
     courses: dict[Hashable, int] = {}
+    reclaims = grouped((each for each in run.script if each.reason), lambda each: each.machine)
     for stories in run.groups:
-        course = courses.setdefault(_course(stories[0]), len(courses))
-        waits = causes is not None and any(map(_waits_for_host, stories[0].changes))
+        changes = stories[0].changes
+        course = courses.setdefault(_course(stories[0], changes), len(courses))
+        waits = causes is not None and any(map(_waits_for_host, changes))
+        # A representative has placeholders for all that differs between its machines.
+        general = tuple(map(_said, stories[0].representative.changes))
+        seen = set[Hashable]()
         for story in stories:
+            machine = f"{story.namespace}/{story.name}"
             hosts = tuple(each.cause for each in story.changes if _waits_for_host(each)) if waits else ()
-            reported = causes.get(f"{story.namespace}/{story.name}") if causes else None
-            groups.setdefault((course, hosts, reported), (story, []))[1].append(story.name)
+            asked = tuple(each.reason for each in reclaims.get(machine, ()))
+            key = (course, hosts, asked, causes.get(machine) if causes else None)
+            groups.setdefault(key, []).append(story)
+            if key not in seen:
+                seen.add(key)
+                told.setdefault(key, []).append(general)
     providers = {(story.kind, story.namespace, story.name): story for story in run.providers}
     found = []
-    for story, names in groups.values():
+    for key, members in groups.items():
+        story, names = min(members, key=lambda each: each.name), [each.name for each in members]
         provider = providers.get(story.provider) if story.provider else None
         found.append(
             Timeline(
@@ -93,7 +110,7 @@ def timelines(run: Run, causes: Mapping[str, Hashable] | None = None) -> tuple[T
                 names=tuple(sorted(names)),
                 provider=story.provider,
                 timezone=provider.timezone if provider else "UTC",
-                periods=tuple(_periods(story)),
+                periods=tuple(_periods(story, told[key] if len(names) > 1 else [])),
                 unanswered=tuple(merged(_without_answer(story, providers, run))),
             )
         )
@@ -113,29 +130,37 @@ def main_zone(groups: Iterable[Timeline]) -> str:
     return max(zones, key=zones.__getitem__, default="UTC")
 
 
-def _course(story: MachineStory) -> Hashable:
+def _course(story: MachineStory, changes: Sequence[Change]) -> Hashable:
     """Return a value that is equal for the machines of one group."""
-    changes = story.changes
     steps = tuple((each.at, each.after, each.decided_by) for each in changes)
-    causes = tuple(each.cause.replace(story.name, "") for each in changes if each.after in _OWN_CAUSE)
-    return story.namespace, story.provider, story.moves, steps, causes
+    why = tuple(each.reason for each in changes if each.after in _OWN_CAUSE)
+    return story.namespace, story.provider, story.moves, steps, why
+
+
+def _said(change: Change) -> str:
+    return change.summary or change.cause
 
 
 def _waits_for_host(change: Change) -> bool:
     return change.after is Phase.PENDING and change.reason == reasons.HOST_SHARED
 
 
-def _periods(story: MachineStory) -> Iterator[Period]:
+def _periods(story: MachineStory, of_group: Sequence[_Causes]) -> Iterator[Period]:
+    """Yield the periods of a group's first machine. A cause that is only its own is marked as an example."""
     changes = story.changes
     ends = [*(change.at for change in changes[1:]), story.end]
-    for change, end in zip(changes, ends, strict=False):
+    for index, (change, end) in enumerate(zip(changes, ends, strict=False)):
         if change.after is not None and end > change.at:
             activity = activity_of(change.after.value, change.decided_by)
             key = next((key for at, key in reversed(story.moves) if at <= change.at), story.provider)
             provider = f"{key[0]}/{key[2]}" if key else "no provider"
             # The message of a wanted machine only names its Node.
             usual = activity in WANTED and not _waits_for_host(change)
-            yield Period(change.at, end, activity, "" if usual else short_cause(change, provider))
+            cause = "" if usual else short_cause(change, provider)
+            if cause and any(causes[index] != _said(change) for causes in of_group):
+                meaning = f"{meaning_of(change.reason)}. " if change.reason else ""
+                cause = f"{meaning}For example, {story.name}: {cause}"
+            yield Period(change.at, end, activity, cause)
 
 
 def _without_answer(
@@ -169,5 +194,19 @@ def _of_provider(story: ProviderStory) -> Timeline:
 
 def short_cause(change: Change, provider: str) -> str:
     """Return the cause of a change, without words that its line or heading has already."""
-    text = (change.summary or change.cause).replace(provider, "its schedule")
+    text = _of_its_schedule(provider).get(_said(change), _said(change))
     return f"{text} [{change.verdict}]" if change.verdict.startswith("Unresolved") else text
+
+
+@functools.lru_cache(maxsize=4096)
+def _of_its_schedule(provider: str) -> Mapping[str, str]:
+    """Return the usual messages about a provider, each with the one for a reader who knows its name."""
+
+    def about(name: str) -> Iterator[str]:
+        faults = (messages.provider_missing(name), messages.provider_without_answer(name))
+        yield from map(messages.never_answered, faults)
+        for active in (True, False):
+            yield messages.answer(name, active)
+            yield from (messages.last_answer_counts(fault, active, None) for fault in faults)
+
+    return dict(zip(about(provider), about("its schedule"), strict=True))

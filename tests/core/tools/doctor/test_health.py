@@ -116,7 +116,7 @@ def test_only_problems_of_machines_are_reported(subtests: pytest.Subtests) -> No
 def test_problem_of_many_machines_is_one_finding() -> None:
     (found,) = problems([machine(false("NodeNotReady", "Ready"), f"d{n}") for n in range(9)], {}, EVENING)
     assert found.message == "floor/d0: why (also floor/d1, floor/d2, floor/d3 and 5 more)"
-    assert found.fix.endswith("kubectl describe sm d0 -n floor")
+    assert found.fix.endswith("kubectl describe sm d0 d1 d2 d3 d4 d5 d6 d7 d8 -n floor")
 
 
 def test_dry_run_fails_only_if_the_machine_cannot_join(subtests: pytest.Subtests) -> None:

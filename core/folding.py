@@ -1,0 +1,83 @@
+"""Fold a line for a terminal, which would otherwise end its rows in the middle of words."""
+
+import re
+from collections.abc import Iterator
+from typing import Final, NamedTuple
+
+_WORD: Final = re.compile(r"\S+")
+_SHELL_WORD: Final = re.compile(r"""(?:'[^']*'|"[^"]*"|\S)+""")
+_COMMAND: Final = re.compile(
+    r"(?:^ *|(?<=`)|(?<=[:;] )|(?<=  )|(?<=\brun ))"
+    r"(?P<command>(?:sudo|kubectl|5spot|5spot-agent|systemctl|clusterctl|helm) "
+    r"""(?:'[^']*'|"[^"]*"|(?!\. | \(|, )[^`;])+)"""
+)
+"""A command that the user may copy. It ends with its line, its clause or its backticks."""
+_COLUMN: Final = re.compile(r"\S  +(?=\S)")
+_CONTINUED: Final = " \\"
+_DEEPER: Final = 4
+
+
+class Row(NamedTuple):
+    """One row of a folded line: `before`, then the line from `start` up to `end`, then `after`."""
+
+    before: str
+    start: int
+    end: int
+    after: str = ""
+
+
+def rows_of(line: str, width: int) -> list[Row]:
+    """Return rows of at most `width` characters. Only a word that no row can hold makes a longer one.
+
+    A command stays in one row if it can. Otherwise its rows end with a backslash, so that a shell joins them.
+    """
+    if len(line.rstrip()) <= width:
+        return [Row("", 0, len(line))]
+    column = max((found.end() for found in _COLUMN.finditer(line)), default=0)
+    # Further rows begin below the last column of a table. If that is too narrow, the cell begins a row.
+    is_wide = 0 < column <= width // 2
+    indent = column if is_wide else min(len(line) - len(line.lstrip()) + _DEEPER, width // 2)
+    rows, before, start, end, in_command = list[Row](), "", 0, 0, False
+    for first, last, continues in _words(line, width - indent):
+        mark = len(_CONTINUED) * continues
+        if end > start and (len(before) + last - start + mark > width or (first == column and not is_wide)):
+            rows.append(Row(before, start, end, _CONTINUED * in_command))
+            before, start = " " * max(0, min(indent, width - (last - first) - mark)), first
+        end, in_command = last, continues
+    return [*rows, Row(before, start, end)]
+
+
+def folded(text: str, width: int) -> str:
+    """Return a text with each of its lines folded."""
+    return "\n".join(
+        f"{row.before}{line[row.start : row.end]}{row.after}"
+        for line in text.split("\n")
+        for row in rows_of(line, width)
+    )
+
+
+def folded_comments(text: str, width: int) -> str:
+    """Return YAML with its comments folded. Its data stays as it is."""
+    return "\n".join(
+        "\n".join(f"# {row}" for row in folded(line[2:], width - 2).split("\n")) if line[:2] == "# " else line
+        for line in text.split("\n")
+    )
+
+
+def _words(line: str, room: int) -> Iterator[tuple[int, int, bool]]:
+    """Yield start and end of each part that stays together, and whether a command goes on after it."""
+    at = 0
+    for found in _COMMAND.finditer(line):
+        start, end = found.span("command")
+        # Punctuation stays with the command.
+        start = max(at, line.rfind(" ", 0, start) + 1)
+        end = at_blank if (at_blank := line.find(" ", end)) >= 0 else len(line)
+        if end <= at:
+            continue
+        yield from ((*word.span(), False) for word in _WORD.finditer(line, at, start))
+        words = [word.span() for word in _SHELL_WORD.finditer(line, start, end)]
+        if end - start <= room:
+            words = [(words[0][0], words[-1][1])]
+        yield from ((*word, word is not words[-1]) for word in words)
+        at = end
+    yield from ((*word.span(), False) for word in _WORD.finditer(line, at))

@@ -1,0 +1,35 @@
+"""The findings of `lint` for people: one that many objects have is printed once."""
+
+from collections.abc import Iterator, Sequence
+
+from fivespot.core.errors import shown
+from fivespot.core.text import counted
+from fivespot.core.tools.fleet import located
+from fivespot.core.tools.linting.findings import Finding, Level
+from fivespot.core.tools.remarks import FEW, grouped
+
+
+def as_lines(findings: Sequence[Finding]) -> Iterator[str]:
+    """Yield the findings in their order. Of more than a few equal ones, a second line stands for the rest."""
+    groups = grouped(findings, _what)
+    for finding in findings:
+        same = groups[_what(finding)]
+        if len(same) <= FEW:
+            yield str(finding)
+        elif finding is same[0]:
+            yield str(finding)
+            yield f"  {_others(finding, same[1:])}"
+
+
+def _what(finding: Finding) -> tuple[Level, str, str]:
+    return finding.level, finding.field, finding.text
+
+
+def _others(first: Finding, others: Sequence[Finding]) -> str:
+    has_own = any(shown(each.value) != shown(first.value) for each in others)
+    count = f"the same {counted(len(others), 'more time')}{', each with its own value' * has_own}"
+    # Each error must be corrected, so none loses its place.
+    if first.level is Level.ERROR:
+        return f"{count}: {', '.join(located(it.file, it.line) or it.object for it in others)}"
+    some = ", ".join(f"{it.object} ({located(it.file, it.line)})" for it in others[: FEW - 1])
+    return f"{count}, such as {some}; -o json lists all"

@@ -1,0 +1,113 @@
+"""Say one thing about many machines, and only what is true of each. All views group with this module.
+
+A message in a status often has its machine's names, and no view edits a message. So machines share a message
+only if each has exactly that one. Otherwise they share a summary, which is made from reason and fields.
+"""
+
+from collections.abc import Callable, Hashable, Iterable, Sequence
+from typing import Final, NamedTuple, TypeVar
+
+from fivespot.core.api import reasons
+from fivespot.core.api.common import condition
+from fivespot.core.decision.observation import MachineView
+
+FEW: Final = 3
+"""Up to so many objects with the same trouble are worth a line each."""
+_MEANINGS: Final = {
+    reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE: "kept out of the cluster after a reclaim",
+    reasons.JOIN_RETRIED: "the host has failed to join, and the controller tries again",
+    reasons.STATUS_OUTDATED: "the status is older than the spec, an override or the schedule's answer",
+    reasons.PROVISIONING: "waiting for the Node",
+    reasons.RECONCILE_SUCCEEDED: "Node is Ready",
+}
+"""The table of reasons has remarks for the reference in these rows, or repeats the phase."""
+_OF_RECLAIM: Final = (
+    reasons.EMERGENCY_RECLAIM,
+    reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE,
+    reasons.RAPID_RE_RECLAIM,
+)
+_OF_CLUSTER: Final = (
+    reasons.REFERENCES_INVALID,
+    reasons.CHILD_CLUSTER_UNREACHABLE,
+    reasons.KUBECONFIG_MISSING,
+    reasons.KUBECONFIG_REJECTED,
+)
+_OF_REMOVAL: Final = (reasons.GRACE_PERIOD_ACTIVE, reasons.NODE_DRAINING, reasons.MACHINE_DELETED)
+_OF_PROVIDER: Final = (
+    reasons.PROVIDER_CRD_NOT_INSTALLED,
+    reasons.PROVIDER_NOT_FOUND,
+    reasons.PROVIDER_NOT_READY,
+    reasons.PROVIDER_STALE,
+    reasons.PROVIDER_UNREADABLE,
+    reasons.PROVIDER_UNSTEADY,
+    reasons.STATUS_ACTIVE_MISSING,
+)
+
+T = TypeVar("T")
+K = TypeVar("K", bound=Hashable)
+
+
+class Remark(NamedTuple):
+    """What is true of the machine `namespace/name`: its own `message`, and a `summary` without its names."""
+
+    machine: str
+    message: str
+    summary: str
+
+
+class Statement(NamedTuple):
+    """A text that is true of the machine of each remark."""
+
+    text: str
+    remarks: Sequence[Remark]
+
+    @property
+    def machines(self) -> tuple[str, ...]:
+        """`namespace/name` of each machine."""
+        return tuple(each.machine for each in self.remarks)
+
+    @property
+    def is_quote(self) -> bool:
+        """Whether the text is the message of each machine."""
+        return all(each.message == self.text for each in self.remarks)
+
+
+def grouped(items: Iterable[T], key: Callable[[T], K]) -> dict[K, list[T]]:
+    """Return the items by key, in the order of their first appearance."""
+    groups: dict[K, list[T]] = {}
+    for item in items:
+        groups.setdefault(key(item), []).append(item)
+    return groups
+
+
+def statements(remarks: Sequence[Remark], reason: str) -> list[Statement]:
+    """Return statements for the remarks about one reason, in their order. Each remark is in exactly one."""
+    # A trouble's own message has details and commands. A routine one only adds names.
+    few = 1 if reasons.row_of(reason).severity is reasons.Severity.ROUTINE else FEW
+    by_message = grouped(remarks, lambda each: each.message)
+    alone = grouped((same[0] for same in by_message.values() if len(same) == 1), lambda each: each.summary)
+
+    def text(remark: Remark) -> str:
+        is_summed_up = len(by_message[remark.message]) == 1 and len(alone[remark.summary]) > few
+        return remark.summary if is_summed_up else remark.message
+
+    return [Statement(*entry) for entry in grouped(remarks, text).items()]
+
+
+def meaning_of(reason: str) -> str:
+    """Return what is true of every machine with this reason."""
+    return _MEANINGS.get(reason) or reasons.row_of(reason).meaning
+
+
+def remark_on(machine: MachineView, reason: str, message: str) -> Remark:
+    """Return a remark whose summary has the fields in which the causes of this reason differ."""
+    status, intent, summary = machine.status, machine.intent, meaning_of(reason)
+    if reason in _OF_RECLAIM and status.reclaim is not None and status.reclaim.reason:
+        summary += f": {status.reclaim.reason}"
+    elif reason in _OF_REMOVAL and (scheduled := condition(status.conditions, reasons.SCHEDULED)):
+        summary += f": {scheduled.message}"
+    elif reason in _OF_CLUSTER and intent.cluster_name:
+        summary += f" (Cluster {intent.cluster_name})"
+    elif reason in _OF_PROVIDER and intent.schedule is not None:
+        summary += f" ({intent.schedule.label})"
+    return Remark(machine.metadata.key, message, summary)
