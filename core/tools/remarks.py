@@ -82,8 +82,11 @@ def grouped(items: Iterable[T], key: Callable[[T], K]) -> dict[K, list[T]]:
 
 def statements(remarks: Sequence[Remark], reason: str) -> list[Statement]:
     """Return statements for the remarks about one reason, in their order. Each remark is in exactly one."""
-    # A trouble's own message has details and commands. A routine one only adds names.
-    few = 1 if reasons.row_of(reason).severity is reasons.Severity.ROUTINE else FEW
+    # The message of a trouble has details. The others add only names to their summary.
+    has_details = (
+        reasons.row_of(reason).severity is not reasons.Severity.ROUTINE and reason not in _OF_RECLAIM
+    )
+    few = FEW if has_details else 1
     by_message = grouped(remarks, lambda each: each.message)
     alone = grouped((same[0] for same in by_message.values() if len(same) == 1), lambda each: each.summary)
 

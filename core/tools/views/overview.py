@@ -90,7 +90,7 @@ class Overview:
 
 def of_run(fleet: Fleet, run: Run) -> Overview:
     """Return the overview of a simulation of this fleet."""
-    groups = timelines(run, {})
+    groups = timelines(run, dict(_reported_causes(fleet)))
     totals = Counter(group.periods[0].activity for group in groups if group.periods for _ in group.names)
     return Overview(
         fleet=fleet,

@@ -82,7 +82,7 @@ def timelines(run: Run, causes: Mapping[str, Hashable] | None = None) -> tuple[T
     groups: dict[Hashable, list[MachineStory]] = {}
     told: dict[Hashable, list[_Causes]] = {}
     courses: dict[Hashable, int] = {}
-    reclaims = grouped((each for each in run.script if each.reason), lambda each: each.machine)
+    reclaims = grouped((it for it in run.script if it.reason and not it.ignored), lambda it: it.machine)
     for stories in run.groups:
         changes = stories[0].changes
         course = courses.setdefault(_course(stories[0], changes), len(courses))

@@ -43,13 +43,12 @@ def test_reason_and_not_message_marks_a_stored_wait() -> None:
     assert [causes[f"twin-{n}"] for n in (1, 2, 3)] == ["in other words", "in other words", ""]
 
 
-def test_machines_share_a_row_only_with_the_same_message() -> None:
+def test_machines_share_a_row_only_with_the_same_cause() -> None:
     schedule, *machines = stored([nights(), *desks(3)])
+    ready = {"type": "Ready", "status": "False", "reason": "MachineCreationFailed"}
     waiting = [
-        changed(each, {"status.phase": "Pending", "status.message": message})
-        for each, message in zip(
-            machines, ("desk-01: no route", "desk-02: no route", "wrong key"), strict=True
-        )
+        changed(each, {"status.phase": "Error", "status.message": message, "status.conditions": [ready]})
+        for each, message in zip(machines, ("no route", "no route", "wrong key"), strict=True)
     ]
     rows = PageData(of_cluster(Fleet.from_documents([schedule, *waiting]), EVENING), "UTC").as_json()[
         "groups"

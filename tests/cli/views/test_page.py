@@ -72,7 +72,7 @@ def test_keyboard_searches_and_explains(browser: Browser, week: Path) -> None:
     browser.press("/London/desk-4")
     assert browser.texts("#count") == ["10 machines in 2 groups"]
     browser.press(TAB + DOWN + ENTER)
-    assert browser.texts(".why") == ["desk-49 should be out of the cluster."]
+    assert browser.texts(".why") == ["For example, desk-49 should be out of the cluster."]
     assert browser.texts("[aria-current] span")[0] == "Override"
     browser.press(ESCAPE)
     assert browser.texts(".why") == []

@@ -1,5 +1,6 @@
 """Where today's output differs from a release's on purpose, and why. Every other difference is a break."""
 
+from collections.abc import Iterator
 from typing import NamedTuple
 
 
@@ -33,7 +34,49 @@ _UNPROTECTED = (
     "with the size that the owner needs\n"
 )
 
+_OTHER = "The second machine has another pod, or another reason for its reclaim. The fix did not help it."
+
+
+def _own_finding(command: str, first: str, second: str, subject: str, message: str, fix: str) -> Correction:
+    """Return the correction that takes `second` out of the finding of `first`, and puts its own below it."""
+    also = rf"\s+\(also\s+ns/{second}\)"
+    if "json" in command:
+        section = '"section": "machines", ' * ("doctor" in command)
+        own = (
+            f'{{{section}"level": "warning", "subject": "{subject}", "message": "{message}", "fix": "{fix}"}}'
+        )
+        return Correction(
+            _OTHER, "a92d013", command, rf'{also}(",\s+"fix": ".*{first}.*"\s+}})', rf"\1, {own}"
+        )
+    own = f"  warn  {subject}: {message}\n        fix: {fix}\n"
+    return Correction(_OTHER, "a92d013", command, rf"{also}(\n +fix: .*{first}.*\n)", rf"\1{own}")
+
+
+def _own_findings() -> Iterator[Correction]:
+    start = "ns/plain-draining: draining Node plain-draining: 1 pod"
+    end = "left (default/web-2); protected: default/web-2: PodDisruptionBudget web"
+    fix, release = (
+        _FIX.replace("sm draining", "sm plain-draining"),
+        "5spot reclaim release sm/plain-held -n ns",
+    )
+    for command in ("doctor CLUSTER", "doctor -o json", "5spot status -A CLUSTER", "5spot status -A -o json"):
+        message = f"{start}\n        {end}" if command == "5spot status -A CLUSTER" else f"{start} {end}"
+        yield _own_finding(command, "draining", "plain-draining", "DrainBlocked", message, fix)
+        held = ("Reclaimed", "ns/plain-held stays out until it is released: no reason given", release)
+        if "doctor" in command:
+            held = (
+                "EmergencyReclaimDisabledSchedule",
+                "ns/plain-held: kept out of the cluster after a reclaim: no reason given; to release it: "
+                "kubectl annotate sm -n ns plain-held --overwrite "
+                "5spot.finos.org/reclaim-release=2026-03-02T12:00:59.999999Z",
+                f"{release}; see its conditions and Events: kubectl describe sm plain-held -n ns",
+            )
+        yield _own_finding(command, "held", "plain-held", *held)
+    yield Correction(_OTHER, "a92d013", "doctor CLUSTER", "29 checks: 2 failed, 6", "31 checks: 2 failed, 8")
+
+
 CORRECTIONS = (
+    *_own_findings(),
     Correction(
         "These cities are only spelt alike, and Vienna has another clock.",
         "161a7c0 3cd6df6 16b439c",

@@ -37,5 +37,5 @@ def test_each_cause_is_one_finding_with_its_remedy() -> None:
     found = overview_of(*map(reclaimed, desks(2)), *desks(2, "lost", schedule=builders.reference("missing")))
     assert [(each.subject, each.fix.partition(";")[0]) for each in found.attention] == [
         ("TimeBasedSpotSchedule default/missing", "create it, or correct spec.schedule"),
-        ("Reclaimed", "5spot reclaim release sm/desk-01 -n default"),
+        ("Reclaimed", "5spot reclaim release sm/desk-01 sm/desk-02 -n default"),
     ]
