@@ -66,9 +66,11 @@ def _own_findings() -> Iterator[Correction]:
         if "doctor" in command:
             held = (
                 "EmergencyReclaimDisabledSchedule",
-                "ns/plain-held: kept out of the cluster after a reclaim: no reason given; to release it: "
-                "kubectl annotate sm -n ns plain-held --overwrite "
-                "5spot.finos.org/reclaim-release=2026-03-02T12:00:59.999999Z",
+                (
+                    "ns/plain-held: kept out of the cluster after a reclaim: no reason given; to release it: "
+                    "kubectl annotate sm -n ns plain-held --overwrite "
+                    "5spot.finos.org/reclaim-release=2026-03-02T12:00:59.999999Z"
+                ),
                 f"{release}; see its conditions and Events: kubectl describe sm plain-held -n ns",
             )
         yield _own_finding(command, "held", "plain-held", *held)
