@@ -94,7 +94,7 @@ def timelines(run: Run, causes: Mapping[str, Hashable] | None = None) -> tuple[T
             machine = f"{story.namespace}/{story.name}"
             hosts = tuple(each.cause for each in story.changes if _waits_for_host(each)) if waits else ()
             asked = tuple(each.reason for each in reclaims.get(machine, ()))
-            key = (course, hosts, asked, causes.get(machine) if causes else None)
+            key: Hashable = (course, hosts, asked, causes.get(machine) if causes else None)
             groups.setdefault(key, []).append(story)
             if key not in seen:
                 seen.add(key)
