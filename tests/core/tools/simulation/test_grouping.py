@@ -30,7 +30,7 @@ def checked(fleet, start=START, script=(), *, length=timedelta(days=2), delays=N
     for story in run.machines:
         place = world.places[key := f"{story.namespace}/{story.name}"]
         steps = [(it.at, attrs.astuple(it)[2:]) for it in story.changes]
-        assert steps == place.history.steps(run.end)
+        assert steps == [(at, step[:-1]) for at, step in place.history.steps(run.end)]  # without `hold`
         assert list(story.notices) == place.history.notices
         assert [it.ignored for it in run.script if it.machine == key] == place.ignored
         assert story.hours_active == pytest.approx(
