@@ -5,7 +5,8 @@ from typing import Final
 
 import click
 
-_JOINED: Final = "\N{NON-BREAKING HYPHEN}"
+_JOINED: Final = "\u2011"
+"""The non-breaking hyphen."""
 
 
 class _WholeWords(click.HelpFormatter):
