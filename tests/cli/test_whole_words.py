@@ -72,15 +72,15 @@ def test_help_of_each_command_breaks_no_word(subtests: pytest.Subtests) -> None:
     "line",
     [
         "lint OLD",
-        "explain desk-01 -f OLD --at 2026-03-02T12:00Z",
         f"simulate OLD {DAY} -o table",
         f"simulate OLD {DAY} -o calendar",
-        f"diff OLD NEW {DAY}",
         "status -A --kubeconfig CONFIG",
+        f"diff OLD NEW {DAY}",
         "doctor --kubeconfig CONFIG",
         "reclaim status -A --kubeconfig CONFIG",
         "sandbox OLD --start 2026-03-02T18:29Z --for 5m",
         "calendar XLON --years 2027",
+        "explain desk-01 -f OLD --at 2026-03-02T12:00Z",
     ],
 )
 def test_terminal_has_the_words_of_a_pipe(tmp_path: Path, line: str) -> None:
