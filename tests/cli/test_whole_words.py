@@ -57,7 +57,7 @@ def _eighty_columns(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def test_help_of_each_command_breaks_no_word(subtests: pytest.Subtests) -> None:
     for name, program in (("5spot", cli), ("5spot-agent", agent)):
-        for context in list(contexts(click.Context(program, info_name=name))):
+        for context in list(contexts(click.Context(program, info_name=name, **program.context_settings))):
             with subtests.test(context.command_path):
                 narrow = context.get_help()
                 context.terminal_width = 10_000
