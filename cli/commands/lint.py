@@ -1,5 +1,6 @@
 """`5spot lint`: what admission would refuse, and what a person should know."""
 
+import sys
 from collections import Counter
 from typing import TYPE_CHECKING
 
@@ -51,8 +52,8 @@ def command(
     warning means that the cluster accepts it, but the effect may surprise you. A note explains how 5-Spot
     reads a value, and needs no action.
 
-    A finding that more than three objects have is printed once, with a count and some of their places; an
-    error with all places. -o json lists each finding.
+    A finding that more than three objects have is printed once, with a count and some of their places.
+    In a pipe, each error and warning has its own line. -o json lists each finding.
 
     Exit status: 0 without errors, 1 with errors or if PATH has no object of 5-Spot.
     """
@@ -66,7 +67,7 @@ def command(
     if output == "json":
         echo_json([_as_json(finding) for finding in findings])
     else:
-        for line in as_lines(findings):
+        for line in as_lines(findings, piped=not sys.stdout.isatty()):
             click.echo(line)
     counts = Counter(finding.level for finding in findings)
     told = ", ".join(counted(counts[level], level.value) for level in Level)

@@ -3,6 +3,9 @@
 import json
 from pathlib import Path
 
+from fivespot import load
+from fivespot.core import lint
+from fivespot.core.tools.linting.repeats import as_lines
 from tests.cli.running import run, written
 from tests.support.builders import changed
 from tests.support.desks import desks, nights
@@ -23,11 +26,11 @@ def test_findings_of_a_few_desks_keep_their_lines(tmp_path: Path) -> None:
     assert done.out.count(": note: ") == 3
 
 
-def test_repeated_error_keeps_each_place(tmp_path: Path) -> None:
+def test_repeated_error_has_a_line_for_each_place_only_in_a_pipe(tmp_path: Path) -> None:
     wrong = [changed(each, {"spec.priority": 900 + n}) for n, each in enumerate(desks(6))]
     path = written(tmp_path, nights(), *wrong, *desks(1, "other", clusterName=""))
     done = run("lint", path)
-    errors = [each for each in json.loads(run("lint", path, "-o", "json").out) if each["level"] == "error"]
-    assert (done.status, len(errors), done.out.count(": error: ")) == (1, 7, 2)
-    assert "the same 5 more times, each with its own value: " in done.out
-    assert {f"{path}:{each['line']}" for each in errors} <= {word.strip(",:") for word in done.out.split()}
+    assert (done.status, done.out.count(": error: ")) == (1, 7)
+    shown = "\n".join(as_lines(lint(load(path)), piped=False))
+    assert shown.count(": error: ") == 2
+    assert "the same 5 more times, each with its own value, such as " in shown

@@ -9,12 +9,15 @@ from fivespot.core.tools.linting.findings import Finding, Level
 from fivespot.core.tools.remarks import FEW, grouped
 
 
-def as_lines(findings: Sequence[Finding]) -> Iterator[str]:
-    """Yield the findings in their order. Of more than a few equal ones, a second line stands for the rest."""
+def as_lines(findings: Sequence[Finding], *, piped: bool) -> Iterator[str]:
+    """Yield the findings in their order. Of more than a few equal ones, a second line stands for the rest.
+
+    In a pipe, each error and warning keeps its line: editors and scripts read these.
+    """
     groups = grouped(findings, _what)
     for finding in findings:
         same = groups[_what(finding)]
-        if len(same) <= FEW:
+        if len(same) <= FEW or (piped and finding.level is not Level.NOTE):
             yield str(finding)
         elif finding is same[0]:
             yield str(finding)
@@ -28,8 +31,5 @@ def _what(finding: Finding) -> tuple[Level, str, str]:
 def _others(first: Finding, others: Sequence[Finding]) -> str:
     has_own = any(shown(each.value) != shown(first.value) for each in others)
     count = f"the same {counted(len(others), 'more time')}{', each with its own value' * has_own}"
-    # Each error must be corrected, so none loses its place.
-    if first.level is Level.ERROR:
-        return f"{count}: {', '.join(located(it.file, it.line) or it.object for it in others)}"
     some = ", ".join(f"{it.object} ({located(it.file, it.line)})" for it in others[: FEW - 1])
     return f"{count}, such as {some}; -o json lists all"

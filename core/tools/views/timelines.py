@@ -1,6 +1,7 @@
 """Merge the machines of a run into groups with the same provider and the same timeline."""
 
 import functools
+import re
 from collections import Counter
 from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from datetime import datetime
@@ -10,7 +11,6 @@ import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.decision.phase import Phase
-from fivespot.core.decision.want import messages
 from fivespot.core.tools.calendar.intervals import Interval, clipped, hours_of, merged
 from fivespot.core.tools.remarks import grouped, meaning_of
 from fivespot.core.tools.simulation.history import Change
@@ -193,20 +193,14 @@ def _of_provider(story: ProviderStory) -> Timeline:
 
 
 def short_cause(change: Change, provider: str) -> str:
-    """Return the cause of a change, without words that its line or heading has already."""
-    text = _of_its_schedule(provider).get(_said(change), _said(change))
+    """Return the cause of a change, without what its line or heading has already.
+
+    Scripts read `its schedule` in the table of `simulate`. It stands for the value `Kind/name`, in any wording.
+    """
+    text = _label(provider).sub("its schedule", _said(change))
     return f"{text} [{change.verdict}]" if change.verdict.startswith("Unresolved") else text
 
 
 @functools.lru_cache(maxsize=4096)
-def _of_its_schedule(provider: str) -> Mapping[str, str]:
-    """Return the usual messages about a provider, each with the one for a reader who knows its name."""
-
-    def about(name: str) -> Iterator[str]:
-        faults = (messages.provider_missing(name), messages.provider_without_answer(name))
-        yield from map(messages.never_answered, faults)
-        for active in (True, False):
-            yield messages.answer(name, active)
-            yield from (messages.last_answer_counts(fault, active, None) for fault in faults)
-
-    return dict(zip(about(provider), about("its schedule"), strict=True))
+def _label(provider: str) -> re.Pattern[str]:
+    return re.compile(rf"{re.escape(provider)}(?![.]?[\w-])")

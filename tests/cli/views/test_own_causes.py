@@ -8,9 +8,11 @@ import pytest
 
 from fivespot.cli.main import run as run_command
 from fivespot.cli.views.page_data import PageData
+from fivespot.core import Change
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.simulation.run import simulate
 from fivespot.core.tools.views.overview import of_cluster, of_run
+from fivespot.core.tools.views.timelines import short_cause
 from tests.cli.running import run, written
 from tests.support.builders import changed
 from tests.support.desks import EVENING, WEEK, desks, nights, reclaimed, stored
@@ -71,3 +73,11 @@ def test_answer_of_explain_is_repeated_if_it_scrolls(
         run_command(command)
     assert screen.getvalue().count("should be down") == answers
     assert run(*command).out.count("should be down") == 1
+
+
+def test_table_says_its_schedule_for_the_machines_provider_and_for_no_other() -> None:
+    cause = "Kind/nights could not be read: timeout; the last answer still counts: active from Kind/nights-2"
+    change = Change(
+        at=EVENING, machine="a/b", before=None, after=None, cause=cause, decided_by="", verdict=""
+    )
+    assert short_cause(change, "Kind/nights") == "its schedule" + cause.removeprefix("Kind/nights")
