@@ -61,22 +61,22 @@ def test_lint_warns_of_a_provider_that_does_not_fit(
 
 
 @pytest.mark.parametrize(
-    ("operator", "window", "other", "level"),
+    ("operator", "window", "other", "advice"),
     [
-        ("anyOf", "19:00-07:00", builders.prometheus(), "warning"),
-        ("firstOf", "19:00-07:00", builders.prometheus(), "warning"),
-        ("allOf", "00:00-24:00", builders.prometheus(), "warning"),
-        ("allOf", "19:00-07:00", builders.prometheus(), "note"),
-        ("anyOf", "19:00-07:00", builders.provider("LockSpotSchedule", "lock"), "note"),
+        ("anyOf", "19:00-07:00", builders.prometheus(), "stay Pending"),
+        ("firstOf", "19:00-07:00", builders.prometheus(), "stay Pending"),
+        ("allOf", "00:00-24:00", builders.prometheus(), "stay Pending"),
+        ("allOf", "19:00-07:00", builders.prometheus(), "earlier"),
+        ("anyOf", "19:00-07:00", builders.provider("LockSpotSchedule", "lock"), "known only"),
         ("anyOf", "19:00-07:00", builders.manual(), None),
     ],
 )
 def test_lint_says_where_the_hours_are_unknown(
-    operator: str, window: str, other: dict[str, Any], level: str | None, tmp_path: Path
+    operator: str, window: str, other: dict[str, Any], advice: str | None, tmp_path: Path
 ) -> None:
     members = [other, daily(window)]
     references = [builders.reference(it["metadata"]["name"], kind=it["kind"]) for it in members]
     both = builders.provider("CompositeSpotSchedule", "both", **{operator: references})
     machine = builders.scheduled_machine(schedule=builders.reference("both", kind=both["kind"]), notice="5m")
     done = run("lint", written(tmp_path, machine, both, *members))
-    assert one_line(done.out, level, "spec.notice", "hours-left") if level else "hours-left" not in done.out
+    assert one_line(done.out, "note", "spec.notice", advice) if advice else "hours-left" not in done.out

@@ -240,8 +240,8 @@ def _timing(fleet: Fleet, providers: Providers, at: datetime | None) -> Iterator
         # With `awayFor`, the usual holds end without `rejoin`.
         is_rare = field == "spec.reclaim.rejoin" and machine.view.intent.away_for is not None
         yield _advice(machine, field, value, text, Level.NOTE if is_rare else Level.WARNING)
-    for machine, value, text, lacks_label in unknown_hours(fleet, providers, at):
-        yield _advice(machine, "spec.notice", value, text, Level.WARNING if lacks_label else Level.NOTE)
+    for machine, value, text in unknown_hours(fleet, providers, at):
+        yield _advice(machine, "spec.notice", value, text, Level.NOTE)
 
 
 def _overrides(fleet: Fleet) -> Iterator[Finding]:

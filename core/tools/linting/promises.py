@@ -17,11 +17,11 @@ from fivespot.core.tools.simulation.schedules import Providers
 
 def unknown_hours(
     fleet: Fleet, providers: Providers, at: datetime | None
-) -> Iterator[tuple[Machine, str, str, bool]]:
-    """Yield machine, value, advice, and whether the Node at times lacks the label `hours-left`."""
+) -> Iterator[tuple[Machine, str, str]]:
+    """Yield machine, value and advice, if the label `hours-left` can be missing or too high."""
 
     @functools.cache
-    def advice(namespace: str, reference: ScheduleReference) -> tuple[str, bool] | None:
+    def advice(namespace: str, reference: ScheduleReference) -> str | None:
         return _advice(reference, providers.members(namespace), at)
 
     for machine in fleet.machines:
@@ -29,10 +29,10 @@ def unknown_hours(
         if spec is None or spec.notice is None or key is None or key not in providers:
             continue
         if found := advice(machine.view.metadata.namespace, spec.schedule):
-            yield machine, spec.notice.text, *found
+            yield machine, spec.notice.text, found
 
 
-def _advice(top: ScheduleReference, members: Members, at: datetime | None) -> tuple[str, bool] | None:
+def _advice(top: ScheduleReference, members: Members, at: datetime | None) -> str | None:
     @functools.cache
     def below(reference: ScheduleReference) -> frozenset[ScheduleReference]:
         logic = members.logic(reference)
@@ -56,15 +56,11 @@ def _advice(top: ScheduleReference, members: Members, at: datetime | None) -> tu
     if query is None:
         foreign = min((it.label for it in below(top) if it.kind not in BY_KIND), default=None)
         text = f"hours-left is known only while {foreign} publishes nextTransitionTime or activeAtLeastUntil"
-        return (text, False) if foreign else None
+        return text if foreign else None
     if announces_end(top, active=True):
-        return (
-            f"{query} announces no end, so it can remove the Node earlier than its label hours-left says",
-            False,
-        )
-    text = (
+        return f"{query} announces no end, so it can remove the Node earlier than its label hours-left says"
+    return (
         f"{query} announces no end, so while the machine depends on it, the Node can lack the label "
         "hours-left, and pods that ask for it stay Pending; let them select only the label lent, or limit "
         f"{top.label} with a time window in allOf"
     )
-    return text, True

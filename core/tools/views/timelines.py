@@ -195,7 +195,7 @@ def _of_provider(story: ProviderStory) -> Timeline:
 def short_cause(change: Change, provider: str) -> str:
     """Return the cause of a change, without what its line or heading has already.
 
-    Scripts read `its schedule` in the table of `simulate`. It stands for the value `Kind/name`, in any wording.
+    Scripts read `its schedule` in the table of `simulate`. It stands for `Kind/name`, in any wording.
     """
     text = _label(provider).sub("its schedule", _said(change))
     return f"{text} [{change.verdict}]" if change.verdict.startswith("Unresolved") else text
