@@ -20,7 +20,11 @@ PACKAGES: Final = {
 }
 """The distributions that the agent needs, and their packages. It works without psutil and pyroute2."""
 _START: Final = "fivespot.agent.archive_start"
-_NEVER_IMPORTED: Final = ("fivespot.adapters.files", "fivespot.adapters.node.pyroute2_connector")
+_NEVER_IMPORTED: Final = (
+    "fivespot.adapters.files",
+    "fivespot.cli",
+    "fivespot.adapters.node.pyroute2_connector",
+)
 _LICENCE: Final = re.compile(r"(-info|/licenses)/(LICEN[CS]E|COPYING|NOTICE)[^/]*$")
 
 _MAIN: Final = f"""\

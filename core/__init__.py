@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 
 # For type checkers, which cannot follow `_HOMES`. `as` tells them that a name is public.
 if TYPE_CHECKING:
+    from fivespot.core.api.machine_status import Decider as Decider
     from fivespot.core.decision.actions import Decision as Decision
     from fivespot.core.decision.actions import Event as Event
     from fivespot.core.decision.actions import Group as Group
@@ -51,6 +52,7 @@ if TYPE_CHECKING:
     from fivespot.core.tools.simulation.script.events import ScriptEvent as ScriptEvent
 
 _HOMES = {
+    "api.machine_status": ("Decider",),
     "decision.actions": ("Decision", "Event", "Group"),
     "decision.decide": ("decide",),
     "decision.knowledge": ("Absent", "Present", "Unknown"),

@@ -23,7 +23,7 @@ def shown(value: object) -> str:
     """Return the repr of `value` for a message, shortened."""
     part = value[: _SHOWN + 1] if isinstance(value, str | bytes | list) else value
     try:
-        text = "" if _is_large(part) else repr(part)
+        text = "" if is_large(part) else repr(part)
     except (RecursionError, ValueError):  # nested too deep, or an integer of thousands of digits
         text = ""
     if not text:
@@ -31,7 +31,7 @@ def shown(value: object) -> str:
     return text if len(text) <= _SHOWN else f"{text[:_SHOWN]}..."
 
 
-def _is_large(value: object) -> bool:
+def is_large(value: object) -> bool:
     """Whether `value` has too many nested values for a repr. YAML aliases can repeat a list exponentially."""
     waiting, seen = [value], 0
     while waiting and seen <= _LARGE:
@@ -88,7 +88,15 @@ class InvalidSpec(FivespotError):  # noqa: N818 - the design's public name; it s
         where = f"{self.field[:_FIELD]}: " if self.field else ""
         return f"{where}{shown(self.value)} is refused: {self.remedy}"
 
+    def __repr__(self) -> str:
+        return f"{type(self).__name__}({shown(self.field)}, {shown(self.value)}, {self.remedy!r})"
+
     def below(self, parent: str) -> "InvalidSpec":
         """Return the error with `parent` before its field (`spec` and `enabled` give `spec.enabled`)."""
         glue = "" if not self.field or self.field.startswith("[") or not parent else "."
-        return InvalidSpec(f"{parent}{glue}{self.field}", self.value, self.remedy)
+        kind = InvalidType if isinstance(self, TypeError) else InvalidSpec
+        return kind(f"{parent}{glue}{self.field}", self.value, self.remedy)
+
+
+class InvalidType(InvalidSpec, TypeError):  # noqa: N818 - as InvalidSpec
+    """An argument has the wrong type, and programs of earlier releases catch InvalidSpec for it."""

@@ -9,6 +9,8 @@ import re
 from datetime import UTC, datetime, timedelta
 from typing import Final
 
+from fivespot.core.arguments import wrong_type
+
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 _FIRST = datetime.min.replace(tzinfo=UTC)
 _LAST = datetime.max.replace(tzinfo=UTC)
@@ -23,13 +25,22 @@ LAST_SECOND = (datetime.max.replace(tzinfo=UTC) - _EPOCH) // _SECOND
 """First and last second since 1970 that a datetime can express."""
 
 
-def require_aware(at: datetime) -> datetime:
-    """Return `at` in UTC. A naive datetime raises TypeError, since it does not say which instant it means."""
+def check_aware(at: datetime, name: str = "at") -> None:
+    """Raise TypeError unless the argument `name` is a datetime with a zone. A naive one is no instant."""
+    if at.__class__ is not datetime and not hasattr(at, "astimezone"):
+        raise wrong_type(name, at, "a datetime with a time zone, such as datetime(2026, 3, 2, tzinfo=UTC)")
     if at.tzinfo is None or at.utcoffset() is None:
         raise TypeError(
-            f"{at!r} has no time zone; say which instant is meant, e.g. "
+            f"{name}: {at!r} has no time zone; say which instant is meant, e.g. "
             f"datetime({at.year}, {at.month}, {at.day}, {at.hour}, {at.minute}, tzinfo=UTC)"
         )
+
+
+def require_aware(at: datetime, name: str = "at") -> datetime:
+    """Return the argument `name` in UTC. Raise TypeError unless it is a datetime with a time zone."""
+    if at.__class__ is datetime and at.tzinfo is UTC:
+        return at
+    check_aware(at, name)
     return at.astimezone(UTC)
 
 

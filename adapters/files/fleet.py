@@ -1,7 +1,6 @@
 """Manifest files -> the objects in them -> a fleet."""
 
 from collections.abc import Iterator, Sequence
-from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -12,9 +11,9 @@ from fivespot.adapters.files.foreign import is_in_chart, is_meant_as_ours, is_ob
 from fivespot.adapters.files.kustomize import KUSTOMIZATIONS
 from fivespot.adapters.files.paths import Text, problem, read_files
 from fivespot.adapters.files.unreadable import Unreadable
-from fivespot.adapters.files.yaml import Source, read_text
+from fivespot.adapters.files.yaml import read_text
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
-from fivespot.core.tools.fleet import Document, Fleet, Origin, Problem
+from fivespot.core.tools.fleet import Document, Fleet, Origin, Problem, unlisted
 
 
 @attrs.frozen
@@ -72,14 +71,11 @@ def _add(contents: Contents, text: Text) -> None:
         if isinstance(part, Problem):
             contents.problems.append(part)
             continue
-        value, source, place = part
-        if isinstance(value, dict):
-            contents.documents.append(
-                Document(value, Origin(file=text.file, line_of=partial(_line_of, source, place)))
-            )
+        value, origin, place = part
+        if isinstance(found := origin.document(value, place), Problem):
+            contents.problems.append(found)
         else:
-            remedy = "an object is a mapping with apiVersion, kind and metadata"
-            contents.problems.append(problem(text.file, source.line_of(place), value, remedy, place))
+            contents.documents.append(found)
 
 
 def _is_foreign(text: Text, values: list[Any], *, broken: bool) -> bool:
@@ -90,20 +86,12 @@ def _is_foreign(text: Text, values: list[Any], *, broken: bool) -> bool:
     return chart or not all(map(is_object, values))
 
 
-def _parts(text: Text) -> Iterator[tuple[Any, Source, str] | Problem]:
+def _parts(text: Text) -> Iterator[tuple[Any, Origin, str] | Problem]:
     """Yield each document, or each item of a List, with its place in the source."""
     for document in read_text(text.content):
         if isinstance(document, Unreadable):
             yield problem(text.file, document.line, document.value, document.remedy, document.field)
             continue
         value, source = document
-        # kubectl reads each object with `items` as a list.
-        if isinstance(value, dict) and isinstance(value.get("items"), list):
-            yield from ((item, source, f"items[{index}]") for index, item in enumerate(value["items"]))
-        else:
-            yield value, source, ""
-
-
-def _line_of(source: Source, place: str, field: str) -> int:
-    """Return the line of a field of the object at `place`, or of its nearest parent in the file."""
-    return source.line_of(f"{place}.{field}".strip("."))
+        origin = Origin(file=text.file, line_of=source.line_of)
+        yield from ((item, origin, place) for item, place in unlisted(value))

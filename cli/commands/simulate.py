@@ -15,6 +15,7 @@ from fivespot.cli.options.objects import MACHINE
 from fivespot.cli.options.selection import selection_options
 from fivespot.cli.options.time_range import range_options, time_range
 from fivespot.cli.output import output_option
+from fivespot.cli.simulation.spreadsheet import print_records
 from fivespot.cli.simulation.timelines import print_run, print_script
 from fivespot.cli.simulation.verdicts import print_verdicts
 from fivespot.cli.terminal import progress
@@ -62,7 +63,7 @@ _OF_A_RUN = {
     "[default: none]",
 )
 @click.option("--display-tz", type=ZONE, help="Time zone of the local times.  [default: each provider's]")
-@output_option("table", *PICTURES, "json", "yaml", default_help="calendar on a terminal, else table")
+@output_option("table", *PICTURES, "json", "yaml", "csv", default_help="calendar on a terminal, else table")
 @click.option(
     "--only",
     "machines",
@@ -116,6 +117,7 @@ def command(
 
     A TIME is now, 08:00, friday, 2026-03-02, 2026-03-04T19:00+01:00, or a DURATION such as 90s, 1h30m or 7d.
     Without a zone, that of the schedules counts. docs/simulate.schema.json describes the JSON output.
+    CSV has a line for each phase of each machine, with its labels, and times in UTC.
 
     \b
     A script is a YAML list of events (docs/simulating.md):
@@ -159,13 +161,17 @@ def command(
     if ctx.get_parameter_source("output") is ParameterSource.DEFAULT and sys.stdout and sys.stdout.isatty():
         output = "calendar"
     if output in PICTURES:
-        print_picture(fleet, run, output, display_tz)
+        print_picture(run, output, display_tz)
+    elif output == "csv":
+        if not run.machines:
+            _warn(("-o csv has the phases of machines, and PATH has no machine; -o json has the providers",))
+        print_records(run)
     else:
         print_run(run, output, display_tz)
 
 
 def _refuse_beside_at(ctx: click.Context, at: TypedTime | None) -> None:
-    if at is not None and ctx.params["output"] in PICTURES:
+    if at is not None and ctx.params["output"] in (*PICTURES, "csv"):
         raise click.UsageError(f"-o {ctx.params['output']} and --at exclude each other; use --from")
     for name, option in _OF_A_RUN.items():
         if at is not None and ctx.get_parameter_source(name) is not ParameterSource.DEFAULT:

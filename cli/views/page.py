@@ -19,12 +19,17 @@ from fivespot.core.zones import zone
 
 
 def print_page(overview: Overview, display_tz: str | None, scope: str = "") -> None:
-    """Print the page in `display_tz`, or the zone of most machines. `scope` names the part of a cluster."""
+    """Print the page."""
+    click.echo(page_of(overview, display_tz, scope))
+
+
+def page_of(overview: Overview, display_tz: str | None, scope: str = "") -> str:
+    """Return the page in `display_tz`, or the zone of most machines. `scope` names the part of a cluster."""
     timezone = display_tz or main_zone(overview.groups)
     data, capacity = PageData(overview, timezone), overview.capacity()
     peak_at, peak = max(capacity, key=lambda step: step[1])
     start, end = (moment(at, timezone, year=True) for at in (overview.start, overview.end))
-    page = _template().render(
+    return _template().render(
         style=_file("page.css"),
         script=_file("page.js"),
         title="Fleet status and forecast" if overview.live else "Fleet simulation",
@@ -40,7 +45,6 @@ def print_page(overview: Overview, display_tz: str | None, scope: str = "") -> N
         + "".join(f"H{data.seconds(at)}V{-count}" for at, count in capacity),
         data=data.as_json(),
     )
-    click.echo(page)
 
 
 def _totals(

@@ -2,13 +2,12 @@
 
 from typing import Final
 
-from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.simulation.results import Run
 
 PICTURES: Final = ("calendar", "html")
 
 
-def print_picture(fleet: Fleet, run: Run, output: str, display_tz: str | None) -> None:
+def print_picture(run: Run, output: str, display_tz: str | None) -> None:
     """Print a run in one of PICTURES."""
     # ruff: noqa: PLC0415 - the other formats need neither rich nor jinja2
     if output == "calendar":
@@ -19,4 +18,4 @@ def print_picture(fleet: Fleet, run: Run, output: str, display_tz: str | None) -
         from fivespot.cli.views.page import print_page
         from fivespot.core.tools.views.overview import of_run
 
-        print_page(of_run(fleet, run), display_tz)
+        print_page(of_run(run.fleet, run), display_tz)

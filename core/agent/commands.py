@@ -1,6 +1,5 @@
 """Convert `spec.killIfCommands` to the pattern lists of `reclaim.toml`, and write the text of that file."""
 
-import enum
 import zlib
 from collections.abc import Iterable, Iterator, Sequence
 from datetime import timedelta
@@ -10,9 +9,10 @@ import attrs
 from fivespot.core.agent.config import AgentConfig
 from fivespot.core.agent.patterns import ARGV_PREFIX, Pattern, read_entry, why_no_name
 from fivespot.core.agent.toml_lines import quoted
+from fivespot.core.values import TextEnum
 
 
-class Destination(enum.Enum):
+class Destination(TextEnum):
     """Which list an entry belongs to."""
 
     COMMAND = "match_commands"

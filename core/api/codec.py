@@ -9,7 +9,6 @@ import functools
 import sys
 from collections.abc import Callable, Mapping
 from datetime import datetime
-from enum import Enum
 from operator import attrgetter
 from types import UnionType
 from typing import Any, Final, TypeVar, Union, cast, get_args, get_origin
@@ -26,6 +25,7 @@ from fivespot.core.api.schema import schema_of, wire_name
 from fivespot.core.api.validate import problems_of
 from fivespot.core.errors import InvalidSpec, shown
 from fivespot.core.instant import format_instant, parse_instant
+from fivespot.core.values import TextEnum
 
 T = TypeVar("T")
 
@@ -39,7 +39,7 @@ def decode(value: Any, model: type[T]) -> T:
         InvalidSpec: naming the field that cannot be read.
     """
     try:
-        return _CONVERTER.structure(value, model)
+        return cast("T", _decoder(cast("type", model))(value, model))
     except Exception as error:  # the value is untrusted and can cause any exception
         raise _refusal(value, model, error) from error
 
@@ -172,7 +172,7 @@ def _flag(value: Any, _: Any) -> bool:
 
 
 def _is_enum(hint: Any) -> bool:
-    return isinstance(hint, type) and issubclass(hint, Enum)
+    return isinstance(hint, type) and issubclass(hint, TextEnum)
 
 
 def _is_model(hint: Any) -> bool:
@@ -188,19 +188,28 @@ def _inner(hint: Any) -> Any:
     return get_args(hint)[0]
 
 
-def _enum_decoder(hint: type[Enum]) -> _Hook:
+@functools.cache
+def _decoder(hint: Any) -> _Hook:
+    if not _is_enum(hint):
+        return _CONVERTER.get_structure_hook(hint)
+    # cattrs would choose the hook of `str` for a TextEnum.
     members = {member.value: member for member in hint}
     return lambda value, _: members[value]
 
 
 def _tuple_decoder(hint: Any) -> _Hook:
     # The hook of cattrs takes any iterable, such as a string.
-    structure = _CONVERTER.get_structure_hook(_inner(hint))
+    structure = _decoder(_inner(hint))
     return lambda value, _: tuple([structure(item, None) for item in _list(value)])
 
 
 def _model_decoder(model: type) -> _Hook:
-    names: dict[str, Any] = {field.name: override(rename=wire_name(field)) for field in attrs.fields(model)}
+    names: dict[str, Any] = {
+        field.name: override(
+            rename=wire_name(field), struct_hook=_decoder(field.type) if _is_enum(field.type) else None
+        )
+        for field in attrs.fields(model)
+    }
     generated: _Hook = make_dict_structure_fn(model, _CONVERTER, **names)
 
     def structure(value: Any, _: Any) -> Any:
@@ -246,19 +255,16 @@ _CONVERTER.register_structure_hook(int, _whole)
 _CONVERTER.register_structure_hook(datetime, lambda value, _: parse_instant(value))
 _CONVERTER.register_structure_hook(Duration, lambda value, _: Duration.parse(value))
 _CONVERTER.register_structure_hook(Metadata, lambda value, _: decode_metadata(value))
-_CONVERTER.register_structure_hook_factory(_is_enum, _enum_decoder)
 _CONVERTER.register_structure_hook_factory(_is_model, _model_decoder)
 _CONVERTER.register_structure_hook_factory(_of_origin(tuple), _tuple_decoder)
 _CONVERTER.register_structure_hook_factory(
     _of_origin(Mapping), lambda hint: _open if get_args(hint)[1] is Any else _texts
 )
 # The decoder of a model has removed the nulls.
-_CONVERTER.register_structure_hook_factory(
-    _of_origin(Union, UnionType), lambda hint: _CONVERTER.get_structure_hook(_inner(hint))
-)
+_CONVERTER.register_structure_hook_factory(_of_origin(Union, UnionType), lambda hint: _decoder(_inner(hint)))
 _CONVERTER.register_unstructure_hook(datetime, format_instant)
 _CONVERTER.register_unstructure_hook(Duration, attrgetter("text"))
-_CONVERTER.register_unstructure_hook_func(_is_enum, attrgetter("value"))
+_CONVERTER.register_unstructure_hook(TextEnum, attrgetter("value"))
 _CONVERTER.register_unstructure_hook_func(_of_origin(Mapping), identity)
 _CONVERTER.register_unstructure_hook_factory(_is_model, _model_encoder)
 _CONVERTER.register_unstructure_hook_factory(_of_origin(tuple), _tuple_encoder)

@@ -4,7 +4,6 @@ Manifests for finos/5-spot v1beta1 must work unchanged, so fields and bounds sta
 """
 
 from collections.abc import Mapping
-from enum import Enum
 from typing import Any, Final
 
 import attrs
@@ -24,6 +23,7 @@ from fivespot.core.api.duration import Duration
 from fivespot.core.api.reserved import NO_RESERVED_KEYS, NOT_RESERVED_TAINT
 from fivespot.core.api.schema import Bounds, Rule, prop, rules
 from fivespot.core.names import KUBECONFIG_SECRET_KEY, PROVIDER_GROUP, group_of
+from fivespot.core.values import TextEnum
 
 _LABELS: Final = Bounds(max_properties=64, item=LABEL_VALUE, rules=(NO_RESERVED_KEYS, QUALIFIED_KEYS))
 _ANNOTATIONS: Final = Bounds(
@@ -38,14 +38,14 @@ _CLUSTER_NAME: Final = Bounds(
 )
 
 
-class DrainTimeout(Enum):
+class DrainTimeout(TextEnum):
     """What happens when the drain bound passes and budgets still protect pods."""
 
     FORCE = "Force"
     HOLD = "Hold"
 
 
-class TaintEffect(Enum):
+class TaintEffect(TextEnum):
     """Kubernetes' taint effects."""
 
     NO_SCHEDULE = "NoSchedule"
@@ -185,7 +185,7 @@ class KataFile:
     restart_service: str | None = prop("A unit of systemd.", default=None)
 
 
-class Rejoin(Enum):
+class Rejoin(TextEnum):
     """The event that ends a hold."""
 
     NEXT_WINDOW = "NextWindow"

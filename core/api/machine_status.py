@@ -1,12 +1,12 @@
 """The status of a ScheduledMachine: what the controller has observed and decided."""
 
 from datetime import datetime
-from enum import Enum
 
 import attrs
 
 from fivespot.core.api.common import MOST_CONDITIONS, Condition, ObjectReference
 from fivespot.core.api.schema import Bounds, prop
+from fivespot.core.values import TextEnum, short_repr
 
 
 @attrs.frozen(kw_only=True)
@@ -61,7 +61,7 @@ class SpotScheduleStatus:
     )
 
 
-class Manner(Enum):
+class Manner(TextEnum):
     """How a machine is removed. A removal can become more urgent, but not less."""
 
     GRACEFUL = "Graceful"
@@ -105,7 +105,7 @@ class ReclaimRecord:
     )
 
 
-class ReclaimState(Enum):
+class ReclaimState(TextEnum):
     """The states of a reclaim."""
 
     IN_PROGRESS = "InProgress"
@@ -183,7 +183,7 @@ class SpecCheck:
     checked_at: datetime | None = prop("When a dry run that did not pass was made.", default=None)
 
 
-class Decider(Enum):
+class Decider(TextEnum):
     """The values of `status.decidedBy`."""
 
     DELETED = "Deleted"
@@ -259,3 +259,5 @@ class ScheduledMachineStatus:
     provisioning: Provisioning | None = prop(
         "The creation of the machine, until its Node is Ready.", default=None
     )
+
+    __repr__ = short_repr()

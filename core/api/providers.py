@@ -1,7 +1,6 @@
 """The provider kinds that ship with 5-Spot, and the status that any provider publishes."""
 
 from datetime import UTC, datetime
-from enum import Enum
 from typing import Final
 
 import attrs
@@ -12,9 +11,10 @@ from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.api.schema import Bounds, Rule, prop, rules
 from fivespot.core.deprecated.prometheus import DeprecatedServerFields
 from fivespot.core.instant import parse_instant
+from fivespot.core.values import TextEnum
 
 
-class Then(Enum):
+class Then(TextEnum):
     """What a ManualSpotSchedule says after `until`."""
 
     ACTIVE = "Active"
@@ -85,7 +85,7 @@ class CompositeSpec:
     )
 
 
-class OnEmpty(Enum):
+class OnEmpty(TextEnum):
     """What a PrometheusSpotSchedule says if its query returns no sample."""
 
     INACTIVE = "Inactive"

@@ -17,6 +17,7 @@ from typing import Any, Union
 import attrs
 
 from fivespot.core.api.duration import Duration
+from fivespot.core.values import TextEnum
 
 _META = "fivespot"
 
@@ -206,7 +207,7 @@ def _of_scalar(hint: Any, bounds: Bounds) -> Schema:
         return Schema(type=Type.STRING, bounds=_and(bounds, Duration.BOUNDS))
     if hint is datetime:
         return Schema(type=Type.STRING, bounds=_and(bounds, _INSTANT))
-    if isinstance(hint, type) and issubclass(hint, enum.Enum):
+    if isinstance(hint, type) and issubclass(hint, TextEnum):
         return Schema(
             type=Type.STRING, bounds=attrs.evolve(bounds, enum=tuple(member.value for member in hint))
         )

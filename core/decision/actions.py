@@ -6,7 +6,6 @@ harm if it is performed late, twice, or after a change.
 
 from collections.abc import Mapping
 from datetime import datetime
-from enum import Enum
 from typing import Any, Final, TypeAlias
 
 import attrs
@@ -23,9 +22,10 @@ from fivespot.core.names import (
     RECLAIM_REQUESTED,
     RECLAIM_REQUESTED_AT,
 )
+from fivespot.core.values import TextEnum, short_repr
 
 
-class Role(Enum):
+class Role(TextEnum):
     """The three objects that are created for a machine, in the order of creation."""
 
     BOOTSTRAP = "bootstrap"
@@ -33,7 +33,7 @@ class Role(Enum):
     MACHINE = "machine"
 
 
-class Part(Enum):
+class Part(TextEnum):
     """Parts of an observation for which a decision may ask for a live read."""
 
     CLUSTER = "cluster"
@@ -172,7 +172,7 @@ class SetLabels:
     labels: Mapping[str, str | None] = attrs.field(hash=False)
 
 
-class NodeStep(Enum):
+class NodeStep(TextEnum):
     """A change to the Node of `spec.node`. The values are the verbs for a message."""
 
     CLAIM = "claim"
@@ -237,7 +237,7 @@ class LabelNode:
         return {AGENT_CONFIG: self.config}
 
 
-class Cause(Enum):
+class Cause(TextEnum):
     """Why a pod is ended. The values are those of the counter's label."""
 
     SCHEDULE = "schedule"
@@ -349,8 +349,10 @@ class Group:
     actions: tuple[Action, ...]
     required: bool = True
 
+    __repr__ = short_repr()
 
-class EventType(Enum):
+
+class EventType(TextEnum):
     """The two types of Kubernetes Events."""
 
     NORMAL = "Normal"
@@ -364,6 +366,8 @@ class Event:
     reason: str
     message: str
     severity: EventType = attrs.Factory(lambda self: EventType(event_type(self.reason)), takes_self=True)
+
+    __repr__ = short_repr()
 
 
 @attrs.frozen(kw_only=True)
@@ -392,6 +396,8 @@ class Decision:
     confirm: tuple[Part, ...] = ()
     late_at: datetime | None = None
     check_spec: bool = False
+
+    __repr__ = short_repr()
 
     @property
     def only_annotates(self) -> bool:

@@ -15,6 +15,7 @@ from fivespot.core.api.reasons import (
     NODE_LEFT_OPEN,
     PODS_WAIT_FOR_HOST,
 )
+from fivespot.core.arguments import require
 from fivespot.core.decision.actions import (
     UPKEEP,
     Action,
@@ -31,6 +32,7 @@ from fivespot.core.decision.lending import is_let_go
 from fivespot.core.decision.node.awake import awake_upkeep
 from fivespot.core.decision.node.memory import memory_deletions
 from fivespot.core.decision.observation import NodeView, Observation
+from fivespot.core.decision.observation_types import require_observation
 from fivespot.core.decision.plan import Plan, best_effort, groups_of, required
 from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
 from fivespot.core.decision.reclaim.hold_copy import copy_hold, has_outdated_copy, restored_hold
@@ -67,10 +69,12 @@ def decide(observation: Observation, now: datetime, policy: Policy = DEFAULT_POL
         policy: the operator's settings.
 
     Raises:
-        TypeError: `now` has no time zone.
+        TypeError: `now` has no time zone, or an argument or a part of the observation has the wrong type.
     """
+    require_observation(observation)
+    require("policy", policy, Policy, "a Policy")
     way = way_of(observation.machine)
-    context = way.context_of(observation, require_aware(now), policy)
+    context = way.context_of(observation, require_aware(now, "now"), policy)
     for step in _BEFORE_THE_PLAN:
         if (decision := step(context)) is not None:
             return decision

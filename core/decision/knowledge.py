@@ -9,6 +9,8 @@ from typing import Final, Generic, TypeAlias, TypeVar
 
 import attrs
 
+from fivespot.core.values import short_repr
+
 T = TypeVar("T")
 
 
@@ -17,6 +19,8 @@ class Present(Generic[T]):
     """The object was read; `value` has its content."""
 
     value: T
+
+    __repr__ = short_repr()
 
 
 @attrs.frozen
@@ -43,6 +47,8 @@ class Unknown:
     reason: str
     why: str = ""
     served: bool = True
+
+    __repr__ = short_repr()
 
 
 CHILD_OUT_OF_REACH: Final = frozenset(

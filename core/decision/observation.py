@@ -5,7 +5,6 @@ A view has only the fields that the core needs, and is the same for all API vers
 
 from collections.abc import Mapping
 from datetime import datetime, timedelta
-from enum import Enum
 from typing import Any, Final, Protocol
 
 import attrs
@@ -24,6 +23,7 @@ from fivespot.core.api.machine_status import ScheduledMachineStatus, SpecCheck
 from fivespot.core.decision.knowledge import Absent, Known, Unknown
 from fivespot.core.deprecated.fields import DeprecatedObservationFields, kind_of_phrase
 from fivespot.core.errors import InvalidSpec
+from fivespot.core.values import TextEnum, short_repr
 
 _FIVE_MINUTES = Duration.parse("5m")
 _NO_AGES: Final[Mapping[str, timedelta]] = {}
@@ -89,6 +89,8 @@ class MachineView:
     digest: str = ""
     edited_at: datetime | None = None
 
+    __repr__ = short_repr()
+
 
 @attrs.frozen(kw_only=True)
 class ProviderView:
@@ -103,6 +105,8 @@ class ProviderView:
     generation: int = 0
     status: Mapping[str, Any] | None = None
     stale_since: datetime | None = None
+
+    __repr__ = short_repr()
 
     @property
     def stale(self) -> bool:
@@ -315,14 +319,14 @@ class ReturningPods:
     evicted_at: datetime
 
 
-class Slot(Enum):
+class Slot(TextEnum):
     """Whether the concurrency caps let this machine join or drain now."""
 
     GRANTED = "Granted"
     WAITING = "Waiting"
 
 
-class StepKind(Enum):
+class StepKind(TextEnum):
     """What a failed action has tried, as far as that matters to a decision."""
 
     CREATE = "create"
@@ -433,6 +437,8 @@ class Observation(DeprecatedObservationFields):
     access_lost: Unknown | None = None
     had_placed: bool = False
     pod_ages: Mapping[str, timedelta] = attrs.field(default=_NO_AGES, hash=False)
+
+    __repr__ = short_repr()
 
 
 def owned_by(metadata: Metadata, machine: Metadata) -> OwnerReference | None:

@@ -9,8 +9,10 @@ from collections.abc import Mapping
 from enum import Enum, auto
 from typing import Final
 
+from fivespot.core.values import TextEnum
 
-class Phase(Enum):
+
+class Phase(TextEnum):
     """The values of `status.phase`."""
 
     PENDING = "Pending"

@@ -4,7 +4,9 @@ from datetime import timedelta
 
 import attrs
 
+from fivespot.core.arguments import require_spans
 from fivespot.core.deprecated.fields import DeprecatedPolicyFields
+from fivespot.core.values import short_repr
 
 
 @attrs.frozen(kw_only=True)
@@ -48,6 +50,12 @@ class Policy(DeprecatedPolicyFields):
     label_hours: bool = True
     unmount_wait: timedelta = timedelta(seconds=30)
     scan_wait: timedelta = timedelta(seconds=30)
+
+    __repr__ = short_repr()
+
+    def __attrs_post_init__(self) -> None:
+        require_spans(self)
+        super().__attrs_post_init__()
 
 
 DEFAULT_POLICY = Policy()

@@ -77,6 +77,15 @@ class Dated:
             if after is not None:
                 self._add(after - 1, None)
 
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, Dated) and self._spans == other._spans
+
+    def __hash__(self) -> int:
+        return hash(self._spans)
+
+    def __reduce__(self) -> tuple[object, ...]:
+        return Dated, (self._spans,)
+
     def state(self, local: int) -> bool:
         """Return whether `local` is active."""
         return self._piece(bisect_right(self._starts, local) - 1).state(local)

@@ -7,26 +7,30 @@ changes need no special case: a skipped local time never occurs, and a repeated 
 Public methods take datetimes. Inside are ints: seconds since 1970-01-01T00:00:00Z, in half-open intervals.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from datetime import UTC, datetime, timedelta
+from numbers import Real
 from typing import Final
 
-from attrs import frozen
+import attrs
 
-from fivespot.core.instant import FIRST_SECOND, LAST_SECOND, from_seconds, require_aware
+from fivespot.core.arguments import require
+from fivespot.core.errors import InvalidSpec, InvalidType
+from fivespot.core.instant import FIRST_SECOND, LAST_SECOND, check_aware, from_seconds, require_aware
 from fivespot.core.schedule.line import Line
 from fivespot.core.schedule.offsets import SLACK, offsets
 from fivespot.core.schedule.precedence import line_for
-from fivespot.core.schedule.spec import read_spec
+from fivespot.core.schedule.spec import KINDS, read_spec
 
 _EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
 _SECOND: Final = timedelta(seconds=1)
 _FIRST: Final = datetime.min.replace(tzinfo=UTC)
 _LAST: Final = datetime.max.replace(tzinfo=UTC)
 _FOR_EVER: Final = 1 << 62
+_SECONDS: Final = "a number of seconds since 1970"
 
 
-@frozen
+@attrs.frozen
 class Interval:
     """A time in which the schedule is active: from `start` up to but without `end`, both in UTC."""
 
@@ -34,6 +38,8 @@ class Interval:
     end: datetime
 
 
+# Without slots, because the caches are no fields: they are not compared, copied or pickled.
+@attrs.define(slots=False, unsafe_hash=True, on_setattr=attrs.setters.NO_OP)
 class Schedule:
     """The answers of one spec. Only a cache of the last answer changes.
 
@@ -41,30 +47,30 @@ class Schedule:
     are dropped. Results are UTC datetimes. Methods that end in `_s` take and return UTC seconds instead.
     """
 
-    __slots__ = ("_door", "_line", "_offsets", "_run", "timezone")
-
     timezone: str
+    _line: Line = attrs.field(repr=False)
 
-    def __init__(self, timezone: str, line: Line) -> None:
-        self.timezone = timezone
-        self._line = line
-        self._offsets = offsets(timezone)
+    def __attrs_post_init__(self) -> None:
+        self._offsets = offsets(self.timezone)
         # The last answer: (start, end, state, next transition or None), in seconds and as datetimes. Each
         # tuple is replaced as a whole, so threads may share a schedule.
         self._run: tuple[int, int, bool, int | None] = (0, 0, False, None)
         self._door: tuple[datetime, datetime, bool, datetime | None] = (_EPOCH, _EPOCH, False, None)
 
+    def __reduce__(self) -> tuple[object, ...]:
+        return Schedule, (self.timezone, self._line)
+
     def active(self, at: datetime) -> bool:
         """Return whether the schedule is active at `at`."""
-        if at.tzinfo is None:
-            require_aware(at)
+        if at.__class__ is not datetime or at.tzinfo is None:
+            check_aware(at)
         start, end, state, _ = self._door
         return state if start <= at < end else self._enter(at)[2]
 
     def next_transition(self, at: datetime) -> datetime | None:
         """Return the first whole second after `at` with another answer; None if none up to the year 9999."""
-        if at.tzinfo is None:
-            require_aware(at)
+        if at.__class__ is not datetime or at.tzinfo is None:
+            check_aware(at)
         start, end, _, transition = self._door
         return transition if start <= at < end else self._enter(at)[3]
 
@@ -82,7 +88,7 @@ class Schedule:
 
     def intervals(self, start: datetime, end: datetime) -> Iterator[Interval]:
         """Return the active intervals in order, clipped to `start` and `end`; none if `end` is not later."""
-        first, last = _seconds(start), _seconds(end)
+        first, last = _seconds(start, "start"), _seconds(end, "end")
         # Round the end up to a whole second, so that its fraction is included.
         last += (end - _EPOCH) > last * _SECOND
         return self._intervals(first, last, max(start, _FIRST), min(end, _LAST))
@@ -96,11 +102,15 @@ class Schedule:
 
     def active_s(self, second: int) -> bool:
         """Return whether the schedule is active at `second`."""
+        if second.__class__ is not int:
+            require("second", second, Real, _SECONDS)
         start, end, state, _ = self._run
         return state if start <= second < end else self._look(second)[2]
 
     def next_transition_s(self, second: int) -> int | None:
         """Return the first second after `second` with another answer, or None."""
+        if second.__class__ is not int:
+            require("second", second, Real, _SECONDS)
         start, end, _, transition = self._run
         return transition if start <= second < end else self._look(second)[3]
 
@@ -110,6 +120,8 @@ class Schedule:
 
     def intervals_s(self, start: int, end: int) -> Iterator[tuple[int, int]]:
         """Return the active intervals in `[start, end)`, clipped to it, in order."""
+        require("start", start, Real, _SECONDS)
+        require("end", end, Real, _SECONDS)
         state = self.active_s(start)
         while start < end:
             transition = self._until(start, state=state)
@@ -199,17 +211,24 @@ def compile_schedule(kind: str, spec: object) -> Schedule:
         spec: the mapping that a YAML or JSON reader returned.
 
     Raises:
-        InvalidSpec: `spec` is refused; this is the only error, whatever `spec` is.
+        InvalidSpec: `spec` is refused; this is the only error, whatever `spec` is. For an argument of
+            the wrong type, it is a TypeError, too.
     """
-    checked = read_spec(kind, spec)
+    try:
+        checked = read_spec(kind, spec)
+    except InvalidSpec as error:
+        if not isinstance(kind, str):
+            raise InvalidType(*error.args) from None
+        if kind in KINDS and not isinstance(spec, Mapping):
+            raise InvalidType(error.field, spec, "write the spec as a mapping") from None
+        raise
     return Schedule(checked.timezone, line_for(checked))
 
 
-def _seconds(at: datetime) -> int:
+def _seconds(at: datetime, name: str = "at") -> int:
     # Unlike instant.seconds, do not convert to UTC first: within a day of the ends of the range, other zones
     # have datetimes that UTC cannot express. They count as the nearest one that it can.
-    if at.tzinfo is None:
-        require_aware(at)
+    check_aware(at, name)
     return min(max((at - _EPOCH) // _SECOND, FIRST_SECOND), LAST_SECOND)
 
 

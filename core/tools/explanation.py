@@ -15,6 +15,7 @@ from fivespot.core.api.common import condition
 from fivespot.core.api.duration import Duration
 from fivespot.core.api.machine_spec import Rejoin, ScheduleReference
 from fivespot.core.api.machine_status import Decider, ScheduledMachineStatus
+from fivespot.core.arguments import require, require_flag
 from fivespot.core.decision.actions import ChangeNode, Create, Decision, NodeStep
 from fivespot.core.decision.decide import decide
 from fivespot.core.decision.knowledge import Present
@@ -33,13 +34,14 @@ from fivespot.core.errors import InvalidSpec
 from fivespot.core.instant import require_aware
 from fivespot.core.names import FINALIZER, RECLAIM_HOLD
 from fivespot.core.reconcile.hosts import killed_by
-from fivespot.core.tools.fleet import Fleet
+from fivespot.core.tools.fleet import Fleet, require_fleet
 from fivespot.core.tools.provider_tree import Branch, provider_tree
 from fivespot.core.tools.selection import UnknownMachine, one_called
 from fivespot.core.tools.simulation.periods import next_window
 from fivespot.core.tools.simulation.plain_nodes import is_left_alone, with_answer
 from fivespot.core.tools.simulation.schedules import ProviderKey
 from fivespot.core.tools.simulation.world import World
+from fivespot.core.values import short_repr
 
 STORED: Final = "Status"
 """`Answer.decided_by` if only the stored status of the provider is known."""
@@ -103,6 +105,8 @@ class Explanation:
     tree: Branch | None = None
     node: str = ""
 
+    __repr__ = short_repr("machine", "at", "provider", "target", "phase", "waiting")
+
     @property
     def until(self) -> datetime | None:
         """When the deciding answer ends by itself; None if it lasts until a person or provider acts."""
@@ -156,6 +160,8 @@ class Answer:
     timezone: str
     machines: int
     why: str = ""
+
+    __repr__ = short_repr()
 
     @property
     def until(self) -> datetime | None:
@@ -231,6 +237,8 @@ def explain(fleet: Fleet, machine: str, at: datetime, *, stored: bool = False) -
         InvalidSpec: no machine has this name, or several namespaces have one.
         TypeError: `at` is naive.
     """
+    require_fleet(fleet)
+    require("machine", machine, str, "a name, such as the `key` of a Machine")
     try:
         found = one_called(fleet, machine)
     except UnknownMachine as error:
@@ -250,6 +258,7 @@ def verdicts(fleet: Fleet, at: datetime, *, stored: bool = False) -> tuple[Expla
     Raises:
         TypeError: `at` is naive.
     """
+    require_fleet(fleet)
     world = _world(fleet, require_aware(at), stored=stored)
     killed: dict[str, list[MachineView]] = {}
     for each in fleet.machines:
@@ -263,6 +272,7 @@ def verdicts(fleet: Fleet, at: datetime, *, stored: bool = False) -> tuple[Expla
 
 def answers(fleet: Fleet, at: datetime) -> tuple[Answer, ...]:
     """Return each provider's answer at `at`, by namespace, name and kind. A naive `at` raises TypeError."""
+    require_fleet(fleet)
     at = require_aware(at)
     world = World.of(fleet, at)
     for key in world.providers.members_first():
@@ -292,6 +302,7 @@ def _answer(world: World, key: ProviderKey, at: datetime) -> Answer:
 
 
 def _world(fleet: Fleet, at: datetime, *, stored: bool) -> World:
+    require_flag("stored", stored)
     world = World.of(fleet, at)
     for key in world.providers.members_first():
         if not (stored and world.providers[key].view.status is not None):

@@ -5,7 +5,8 @@ A machine or provider with a problem is not part of the fleet.
 
 import difflib
 from collections import Counter
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from functools import partial
 from typing import Any, Final
 
 import attrs
@@ -20,6 +21,7 @@ from fivespot.core.api.manifest import ManifestMetadata
 from fivespot.core.api.pruning import without_nulls
 from fivespot.core.api.schema import schema_of
 from fivespot.core.api.validate import problems_of
+from fivespot.core.arguments import one_or_many, require
 from fivespot.core.decision.observation import ClusterView, MachineView
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.reading import read_machine
@@ -27,13 +29,19 @@ from fivespot.core.errors import InvalidSpec, shown
 from fivespot.core.names import CAPI_GROUP, MACHINE_GROUP, PAUSED, PROVIDER_GROUP, group_of
 from fivespot.core.text import listed
 from fivespot.core.tools.pauses import Pauses
+from fivespot.core.values import short_repr
 
 DEFAULT_NAMESPACE = "default"
 _OURS: Final = (MACHINE_GROUP, PROVIDER_GROUP)
 _OUR_KINDS: Final = frozenset(kind.name for kind in KINDS)
 _PHASES: Final = tuple(phase.value for phase in Phase)
+_A_NAME: Final = "the name of a machine"
 _NAMED: Final = 10
 """Machines that a message names at most."""
+
+
+def _no_line(_field: str) -> int:
+    return 0
 
 
 @attrs.frozen(kw_only=True)
@@ -41,7 +49,7 @@ class Origin:
     """Where a document was read: the file, and a function that returns the line of a field, 0 if unknown."""
 
     file: str = ""
-    line_of: Callable[[str], int] = attrs.field(default=lambda _: 0, eq=False, repr=False)
+    line_of: Callable[[str], int] = attrs.field(default=_no_line, eq=False, repr=False)
 
     def problem(self, label: str, error: InvalidSpec) -> "Problem":
         """Return the error of the object `label`, with its file and line."""
@@ -49,6 +57,29 @@ class Origin:
         return Problem(
             file=self.file, line=line, object=label, field=error.field, value=error.value, remedy=error.remedy
         )
+
+    def document(self, value: object, place: str) -> "Document | Problem":
+        """Return the value at a place from `unlisted` as a document, or why it is none."""
+        if not isinstance(value, Mapping):
+            remedy = "an object is a mapping with apiVersion, kind and metadata"
+            return self.problem("", InvalidSpec(place, value, remedy))
+        if not place:
+            return Document(value, self)
+        return Document(value, Origin(file=self.file, line_of=partial(_line_below, self.line_of, place)))
+
+
+def _line_below(line_of: Callable[[str], int], place: str, field: str) -> int:
+    return line_of(f"{place}.{field}".strip("."))
+
+
+def unlisted(value: object, place: str = "") -> Iterator[tuple[Any, str]]:
+    """Yield a decoded document, or each item of a List, with its place in the document: `items[0]`."""
+    # kubectl reads each object with `items` as a list.
+    if isinstance(value, Mapping) and isinstance(items := value.get("items"), list | tuple):
+        for index, item in enumerate(items):
+            yield from unlisted(item, f"{place}.items[{index}]".lstrip("."))
+    else:
+        yield value, place
 
 
 @attrs.frozen
@@ -84,6 +115,8 @@ class Problem:
     field: str
     value: Any
     remedy: str
+
+    __repr__ = short_repr()
 
     def __str__(self) -> str:
         # The value of an unreadable file is its path, which the line already begins with.
@@ -128,6 +161,8 @@ class Machine:
     cluster: ClusterView | None = attrs.field()
     machine_paused: bool | None = None
 
+    __repr__ = short_repr("namespace", "name", "labels")
+
     @cluster.default
     def _reported_cluster(self) -> ClusterView | None:
         if self.view.intent.node_name:
@@ -146,6 +181,7 @@ class Machine:
 
     def with_pauses(self, pauses: Pauses) -> "Machine":
         """Return the machine with its Cluster and Machine. For one that was not read, the status counts."""
+        require("pauses", pauses, Pauses, "a Pauses")
         namespace, lent = self.view.metadata.namespace, self.view.status.machine_ref
         cluster = pauses.clusters.get((namespace, self.view.intent.cluster_name))
         paused = lent is not None and pauses.machines.get((namespace, lent.name), self.machine_paused)
@@ -170,6 +206,21 @@ class Machine:
         of_cluster = f"spec.paused of Cluster {self.view.intent.cluster_name}"
         may_be_machine = self.machine_paused is None and self.view.status.machine_ref is not None
         return f"{of_cluster} or {of_machine}" if may_be_machine else of_cluster
+
+    @property
+    def namespace(self) -> str:
+        """`metadata.namespace`; `default` if the document has none."""
+        return self.view.metadata.namespace
+
+    @property
+    def name(self) -> str:
+        """`metadata.name`."""
+        return self.view.metadata.name
+
+    @property
+    def labels(self) -> dict[str, str]:
+        """A copy of `metadata.labels`. Machines with equal labels share the original."""
+        return dict(self.view.metadata.labels)
 
     @property
     def key(self) -> str:
@@ -198,29 +249,34 @@ class Fleet:
         ignored_kustomizations: kustomization files that were found, but not applied.
     """
 
-    # On Python 3.11, asyncio.run calls repr on its result. With all machines, that takes 100 MB and seconds.
-    machines: tuple[Machine, ...] = attrs.field(default=(), repr=lambda found: f"<{len(found)}>")
+    machines: tuple[Machine, ...] = ()
     providers: tuple[Provider, ...] = ()
     problems: tuple[Problem, ...] = ()
     skipped: Mapping[str, int] = attrs.field(factory=dict)
     skipped_files: tuple[str, ...] = ()
     ignored_kustomizations: tuple[str, ...] = ()
 
+    __repr__ = short_repr()
+
     @classmethod
     def from_documents(
         cls,
-        documents: Iterable[Mapping[str, Any] | Document],
-        problems: Iterable[Problem] = (),
+        documents: Iterable[Mapping[str, Any] | Document | None] | Mapping[str, Any],
+        problems: Iterable[Problem] | Problem = (),
         allowed: AllowedGroups = DEFAULT_GROUPS,
     ) -> "Fleet":
         """Sort decoded documents into machines, providers, problems and skipped kinds.
 
+        A List stands for its items. None is an empty document, as a YAML reader returns it.
         `problems`, from reading the documents, come first. Objects without a namespace are in `default`.
         `allowed` are the API groups from which the cluster accepts bootstrap and infrastructure objects.
         """
-        reader = _Reader(problems=list(problems), allowed=allowed)
-        for document in documents:
-            reader.add(document if isinstance(document, Document) else Document(document))
+        require("allowed", allowed, AllowedGroups, "an AllowedGroups")
+        require("documents", documents, Iterable | Document, "a mapping, or a list of them")
+        reader = _Reader(problems=[*one_or_many("problems", problems, Problem, "a Problem")], allowed=allowed)
+        for document in one_or_many("documents", documents, Mapping | Document | None, "a mapping"):
+            if document is not None:
+                reader.read(document if isinstance(document, Document) else Document(document))
         return cls(
             machines=tuple(each.with_pauses(reader.pauses) for each in reader.machines),
             providers=tuple(reader.providers),
@@ -230,15 +286,16 @@ class Fleet:
 
     def with_pauses(self, pauses: Pauses) -> "Fleet":
         """Return the fleet with the Clusters and Machines that were read for it."""
+        require("pauses", pauses, Pauses, "a Pauses")
         return attrs.evolve(self, machines=tuple(each.with_pauses(pauses) for each in self.machines))
 
-    def only(self, names: Iterable[str]) -> "Fleet":
+    def only(self, names: Iterable[str] | str) -> "Fleet":
         """Return the fleet with all providers, but only the named machines (`name` or `namespace/name`).
 
         Raises:
             InvalidSpec: no machine has one of the names.
         """
-        wanted = {name: self.called(name) for name in names}
+        wanted = {name: self.called(name) for name in one_or_many("names", names, str, _A_NAME)}
         for name, found in wanted.items():
             if not found:
                 raise InvalidSpec("machine", name, self.suggest_names(name))
@@ -247,6 +304,7 @@ class Fleet:
 
     def called(self, name: str) -> tuple[Machine, ...]:
         """Return the machines with this name: NAME in any namespace, or NAMESPACE/NAME."""
+        require("name", name, str, _A_NAME)
         return tuple(m for m in self.machines if name in (m.key, m.view.metadata.name))
 
     @property
@@ -256,11 +314,13 @@ class Fleet:
 
     def sharing_host(self, machine: Machine) -> tuple[Machine, ...]:
         """Return a machine of this fleet, and the others that name its host."""
+        require("machine", machine, Machine, "a Machine")
         host = machine.host_key
         return tuple(m for m in self.machines if m.host_key == host) if machine.view.host else (machine,)
 
     def suggest_names(self, name: str) -> str:
         """Return the remedy for a name that no machine has."""
+        require("name", name, str, _A_NAME)
         known = sorted(machine.key for machine in self.machines)
         near = difflib.get_close_matches(name, [*known, *(key.partition("/")[2] for key in known)], n=1)
         if near:
@@ -269,6 +329,11 @@ class Fleet:
 
     whom_else = suggest_names
     """Deprecated name of `suggest_names`."""
+
+
+def require_fleet(fleet: object) -> None:
+    """Raise TypeError unless the argument is a Fleet."""
+    require("fleet", fleet, Fleet, "a Fleet, as `load` and `Fleet.from_documents` return it")
 
 
 def _defines_ours(body: Mapping[str, Any], kind: str) -> bool:
@@ -287,7 +352,14 @@ class _Reader:
     seen: dict[tuple[str, str, str], Origin] = attrs.field(factory=dict)
     pauses: Pauses = attrs.field(factory=Pauses)
 
-    def add(self, document: Document) -> None:
+    def read(self, document: Document) -> None:
+        for value, place in unlisted(document.body):
+            if isinstance(found := document.origin.document(value, place), Problem):
+                self.problems.append(found)
+            else:
+                self._add(found)
+
+    def _add(self, document: Document) -> None:
         body, origin = document.body, document.origin
         kind, api_version = body.get("kind"), body.get("apiVersion")
         if not isinstance(kind, str) or not isinstance(api_version, str):
@@ -297,6 +369,9 @@ class _Reader:
                 origin,
                 [InvalidSpec(field, body.get(field), "every document needs apiVersion and kind")],
             )
+            return
+        if kind == "List" and body.get("items") is not None:
+            self._refuse(body, origin, [InvalidSpec("items", body["items"], "write a list of objects")])
             return
         group = group_of(api_version)
         if group not in _OURS and kind not in _OUR_KINDS:
@@ -316,14 +391,14 @@ class _Reader:
     def _accept(self, body: Mapping[str, Any], origin: Origin, kind: str, api_version: str) -> None:
         meta = body["metadata"]
         namespace, name = meta.get("namespace") or DEFAULT_NAMESPACE, meta["name"]
-        before = self.seen.setdefault((kind, namespace, name), origin)
-        if before is not origin:
+        if (before := self.seen.get((kind, namespace, name))) is not None:
             where = (
                 f"{before.file}:{before.line_of('metadata.name')}" if before.file else "an earlier document"
             )
             remedy = f"{where} already defines this object; rename one of the two, or leave one out"
             self._refuse(body, origin, [InvalidSpec("metadata.name", name, remedy)])
             return
+        self.seen[kind, namespace, name] = origin
         if kind == SCHEDULED_MACHINE.name:
             placed = {**body, "metadata": {**meta, "namespace": namespace}}
             if (status := body.get("status")) and status.get("phase") not in _PHASES:

@@ -1,28 +1,50 @@
 """5-Spot: lend machines that people own to a Kubernetes cluster while their owners do not need them.
 
-The library is `fivespot.core`; this package itself only opens files for it.
+The library is `fivespot.core`; this package itself only opens files for it, and shows its results.
 """
+
+# Imports are inside the functions, so that importing fivespot.core alone loads no YAML reader or template.
+# ruff: noqa: PLC0415
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from fivespot._version import VERSION
+
 if TYPE_CHECKING:
-    from collections.abc import Sequence
-    from pathlib import Path
+    from collections.abc import Iterable
+    from os import PathLike
 
+    from fivespot.cli.views.notebook import Page
     from fivespot.core.tools.fleet import Fleet
+    from fivespot.core.tools.simulation.results import Run
 
-__all__ = ["load"]
+__all__ = ["load", "show"]
+__version__ = VERSION
 
 
-def load(paths: Sequence[str | Path] | str | Path, *, kustomize: bool = False) -> Fleet:
+def load(paths: Iterable[str | PathLike[str]] | str | PathLike[str], *, kustomize: bool = False) -> Fleet:
     """Read a fleet from files, folders and `-` (standard input), as kubectl would read them.
 
     What cannot be read, or would be refused by a cluster, is in `Fleet.problems`. With `kustomize`, a folder
     with a kustomization is built by the program kustomize or kubectl.
     """
-    # Imported here, so that importing fivespot.core alone loads no YAML reader.
-    from fivespot.adapters.files.fleet import load as load_files  # noqa: PLC0415
+    import os
 
-    return load_files(paths, kustomize=kustomize)
+    from fivespot.adapters.files.fleet import load as load_files
+    from fivespot.core.arguments import one_or_many, require_flag
+
+    require_flag("kustomize", kustomize)
+    named = one_or_many("paths", paths, str | bytes | os.PathLike, "a path")
+    return load_files([os.fsdecode(path) for path in named], kustomize=kustomize)
+
+
+def show(run: Run, *, timezone: str | None = None) -> Page:
+    """Return the page of `5spot simulate -o html`. A notebook displays it, and `.html` has its text.
+
+    Its times are in `timezone`, or in the zone of most machines. An unknown zone raises InvalidSpec.
+    """
+    from fivespot.cli.views.notebook import page_of_run
+
+    return page_of_run(run, timezone)

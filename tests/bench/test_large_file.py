@@ -19,7 +19,10 @@ COMMANDS = {
     ("lint",): 2,
     ("lint", "-o", "json"): 2,
     ("explain", "sm/desk-7", "-f"): 2,
-    **{("simulate", *WEEK, "-o", output): 3 for output in ("table", "json", "yaml", "calendar", "html")},
+    **{
+        ("simulate", *WEEK, "-o", output): 3
+        for output in ("table", "json", "yaml", "csv", "calendar", "html")
+    },
 }
 """Each command with its target, in multiples of PyYAML's time."""
 MONDAY = datetime(2026, 3, 2, tzinfo=UTC)
@@ -39,6 +42,15 @@ ended = subprocess.run(sys.argv[2:], stdout=subprocess.DEVNULL, stderr=subproces
 assert ended.returncode == int(sys.argv[1]), ended.stderr[-2000:]
 used = resource.getrusage(resource.RUSAGE_CHILDREN)
 print(used.ru_utime + used.ru_stime, used.ru_maxrss * 1024 / 1e6)
+"""
+RECORDS = f"""
+import sys
+from datetime import UTC, datetime
+from fivespot import load
+from fivespot.core import simulate
+start, end = datetime(2026, 3, 2, tzinfo=UTC), datetime(2026, 3, 9, tzinfo=UTC)
+run = simulate(load(sys.argv[1]), start=start, end=end)
+assert len(run.records()) > 20 * {MACHINES}
 """
 
 
@@ -78,9 +90,16 @@ def parsing(path: Path) -> float:
     return time.process_time() - begun
 
 
-def measure(label: str, command: tuple, file: Path, target: int | None = None, status: int = 0) -> None:
+def measure(
+    label: str,
+    command: tuple,
+    file: Path,
+    target: int | None = None,
+    status: int = 0,
+    program: tuple = FIVESPOT,
+) -> None:
     """Print a command's time against the parsing of a file just before and after it: shared hosts drift."""
-    line, before = [sys.executable, "-c", MEASURE, str(status), *FIVESPOT, *command], parsing(file)
+    line, before = [sys.executable, "-c", MEASURE, str(status), *program, *command], parsing(file)
     seconds, megabytes = map(float, subprocess.check_output(line, text=True).split())
     base = (before + parsing(file)) / 2
     ratio = f"{seconds / base:.2f} times {base:.1f} s (target {target or '-'})"
@@ -97,6 +116,10 @@ def fleet(tmp_path: Path) -> Path:
 def test_commands_on_ten_thousand_machines(fleet: Path) -> None:
     for command, target in COMMANDS.items():
         measure(" ".join(word for word in command if word not in WEEK), (*command, fleet), fleet, target)
+
+
+def test_records_of_ten_thousand_machines(fleet: Path) -> None:
+    measure("load, simulate and records()", (fleet,), fleet, 3, program=(sys.executable, "-c", RECORDS))
 
 
 def test_simulation_of_an_export(tmp_path: Path) -> None:

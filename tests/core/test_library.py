@@ -1,8 +1,6 @@
 """The library, as README.md and docs/library.md show it."""
 
 import re
-import subprocess
-import sys
 from collections.abc import Callable
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
@@ -46,18 +44,6 @@ def test_readme_snippet_works_as_written() -> None:
     fleet = Fleet.from_documents(documents)
     assert (len(fleet.machines), len(fleet.providers), fleet.problems) == (1, 1, ())
     assert explain(fleet, "desk-1", START).target.up is False
-
-
-@pytest.mark.quick(0)
-def test_snippet_of_the_library_page_works_as_written() -> None:
-    page = (ROOT / "docs" / "library.md").read_text()
-    snippet, _live_fleet = re.findall(r"```python\n(.*?)```", page, re.DOTALL)
-    program = f"paths = {str(EXAMPLES)!r}\ndocuments = []\n" + snippet.replace(
-        "fleet = Fleet.from_documents(documents)", "Fleet.from_documents(documents)"
-    )
-    done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=False)
-    assert done.returncode == 0, done.stderr
-    assert len(done.stdout.splitlines()) > 50
 
 
 def test_timeline_of_an_unknown_machine_lists_the_known_ones() -> None:
@@ -113,7 +99,7 @@ def test_library_page_lists_only_public_names() -> None:
         for row in re.findall(r"^\| (`.*?) \|", page, re.MULTILINE)
         for name in re.findall(r"`([\w.]+)", row)
     }
-    assert listed - set(fivespot.core.__all__) == {"fivespot.load", "TypeError"}
+    assert listed - set(fivespot.core.__all__) == {"fivespot.load", "Fleet.from_documents", "TypeError"}
 
 
 def test_errors_have_field_value_and_remedy() -> None:

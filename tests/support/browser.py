@@ -51,6 +51,10 @@ class Browser:
         self._devtools("Page.removeScriptToEvaluateOnNewDocument", **clock)
         self.wait_for("performance.getEntriesByName('drawn').length")
 
+    def enter_frame(self, index: int) -> None:
+        """Run the next commands in a frame of the page, until `open`."""
+        self._post("frame", id=index)
+
     def resize(self, width: int, height: int) -> None:
         self._devtools(
             "Emulation.setDeviceMetricsOverride",

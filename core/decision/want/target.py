@@ -22,6 +22,7 @@ from fivespot.core.decision.want.override import Override, override_of
 from fivespot.core.decision.want.owner import SILENT, Owner
 from fivespot.core.decision.want.verdict import Effective, Verdict, effective, spot_schedule, verdict_of
 from fivespot.core.errors import InvalidSpec
+from fivespot.core.values import short_repr
 
 
 @attrs.define(kw_only=True)
@@ -61,6 +62,8 @@ class Step:
     up: bool
     text: str
 
+    __repr__ = short_repr()
+
 
 @attrs.frozen(kw_only=True)
 class Target:
@@ -75,6 +78,8 @@ class Target:
     manner: Manner
     why: str
     until: datetime | None = None
+
+    __repr__ = short_repr()
 
 
 def with_kill_switch_of_host(obs: Observation, now: datetime) -> Observation:

@@ -22,6 +22,7 @@ from fivespot.core.decision.knowledge import Absent, Known, Present
 from fivespot.core.decision.observation import ProviderView
 from fivespot.core.decision.want import messages
 from fivespot.core.instant import instant_or_none, later
+from fivespot.core.values import short_repr
 
 STALE_GRACE: Final = timedelta(seconds=30)
 """Each edit of a provider makes its answer stale for a moment. Status reports only a longer time."""
@@ -57,6 +58,8 @@ class Verdict:
     last_transition: datetime | None = None
     stale_since: datetime | None = None
     generation: int = 0
+
+    __repr__ = short_repr()
 
     @property
     def resolved(self) -> bool:

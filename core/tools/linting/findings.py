@@ -4,7 +4,6 @@ import difflib
 import functools
 from collections.abc import Iterable, Iterator, Mapping
 from datetime import datetime
-from enum import Enum
 from typing import Any, Final
 
 import attrs
@@ -19,13 +18,14 @@ from fivespot.core.api.kinds import (
     SCHEDULED_MACHINE,
 )
 from fivespot.core.api.providers import OnEmpty
+from fivespot.core.arguments import require
 from fivespot.core.decision.want.override import FIELD, override_of
 from fivespot.core.errors import InvalidSpec, shown
 from fivespot.core.instant import require_aware
 from fivespot.core.provider.kinds import BY_KIND
 from fivespot.core.schedule import lint_schedule
 from fivespot.core.schedule.calendar_end import calendar_end, missing_holidays
-from fivespot.core.tools.fleet import Fleet, Machine, Problem, Provider, located
+from fivespot.core.tools.fleet import Fleet, Machine, Problem, Provider, located, require_fleet
 from fivespot.core.tools.linting.composites import composite_pitfalls
 from fivespot.core.tools.linting.embedded import pitfalls
 from fivespot.core.tools.linting.queries import query_advice
@@ -33,9 +33,10 @@ from fivespot.core.tools.linting.reservation import memory_advice
 from fivespot.core.tools.linting.startup_taint import closed_taint_advice, startup_taint_pitfalls
 from fivespot.core.tools.linting.timing import timing_pitfalls
 from fivespot.core.tools.simulation.schedules import Providers
+from fivespot.core.values import TextEnum, short_repr
 
 
-class Level(Enum):
+class Level(TextEnum):
     """Admission refuses an error. It accepts a warning, which may surprise. A note explains a value."""
 
     ERROR = "error"
@@ -65,8 +66,11 @@ class Finding:
     value: Any
     text: str
 
+    __repr__ = short_repr()
+
     def concerns(self, namespace: str | None) -> bool:
         """Whether the finding may be about this namespace. That of a broken document is unknown."""
+        require("namespace", namespace, str | None, "a name or None")
         return namespace is None or "/" not in self.object or f" {namespace}/" in self.object
 
     def __str__(self) -> str:
@@ -89,6 +93,7 @@ def lint(fleet: Fleet, *, at: datetime | None = None) -> tuple[Finding, ...]:
     Raises:
         TypeError: `at` is naive.
     """
+    require_fleet(fleet)
     at = require_aware(at) if at is not None else None
     providers = Providers(fleet.providers)
     findings = [

@@ -4,6 +4,8 @@ from datetime import timedelta
 
 import attrs
 
+from fivespot.core.arguments import require_spans
+
 
 @attrs.frozen(kw_only=True)
 class Delays:
@@ -18,3 +20,6 @@ class Delays:
     provision: timedelta = timedelta(seconds=60)
     join: timedelta = timedelta(seconds=15)
     remove: timedelta = timedelta(seconds=30)
+
+    def __attrs_post_init__(self) -> None:
+        require_spans(self)

@@ -14,6 +14,7 @@ from fivespot.core.api.machine_status import ScheduledMachineStatus
 from fivespot.core.decision.phase import Phase
 from fivespot.core.instant import format_instant
 from fivespot.core.tools.simulation.fake_cluster import FakeCluster
+from fivespot.core.values import short_repr
 
 
 @attrs.frozen(kw_only=True)
@@ -41,6 +42,8 @@ class Change:
     verdict: str
     summary: str = ""
     reason: str = ""
+
+    __repr__ = short_repr()
 
 
 @attrs.frozen(kw_only=True)

@@ -1,16 +1,22 @@
 """What a simulation returns: changes, timelines and hours."""
 
-from collections.abc import Hashable, Sequence
+from collections.abc import Hashable, Mapping, Sequence
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
 from itertools import pairwise
+from typing import Any
 
 import attrs
 
+from fivespot.core.arguments import require
 from fivespot.core.decision.phase import Phase
-from fivespot.core.tools.fleet import Problem
+from fivespot.core.text import listed
+from fivespot.core.tools.fleet import Fleet, Problem
 from fivespot.core.tools.simulation.grouping import MESSAGE, MachineGroup, Member, filled
 from fivespot.core.tools.simulation.history import Change, GivenNotice, History, Shift, Steps
+from fivespot.core.tools.simulation.records import records_of
 from fivespot.core.tools.simulation.script.events import ScriptEvent
+from fivespot.core.values import short_repr
 
 _HOUR = timedelta(hours=1)
 
@@ -25,6 +31,8 @@ class PhaseInterval:
     cause: str
     verdict: str
 
+    __repr__ = short_repr()
+
 
 @attrs.frozen(kw_only=True)
 class AnswerInterval:
@@ -35,36 +43,96 @@ class AnswerInterval:
     active: bool | None
 
 
-@attrs.frozen(kw_only=True)
+@dataclass(frozen=True, slots=True, repr=False)
+class _Source:
+    """What a story computes its changes from. It is no attrs class, so that `attrs.asdict` leaves it closed.
+
+    Attributes:
+        representative: the name of the machine that was simulated for the group.
+        changes, intervals: the deprecated arguments, which replace the history.
+    """
+
+    representative: str = ""
+    history: History | None = None
+    member: Member | None = None
+    shift: Shift | None = None
+    changes: tuple[Change, ...] | None = None
+    intervals: tuple[PhaseInterval, ...] | None = None
+
+    def __repr__(self) -> str:
+        return "<history>"
+
+
+_NO_SOURCE = _Source()
+
+
+@attrs.frozen(kw_only=True, init=False)
 class MachineStory:
     """The simulated history of one machine.
 
     Machines with the same future share one stored history. Each computes its own changes at every access.
+
+    Attributes:
+        provider: kind, namespace and name of its schedule at the start.
+        labels: of the ScheduledMachine.
+        end: of the run.
     """
 
     namespace: str
     name: str
     provider: tuple[str, str, str] | None
-    _group: MachineGroup | None = None
-    _history: History | None = None
-    _member: Member | None = attrs.field(default=None, repr=False)
-    _shift: Shift | None = None
-    # The deprecated arguments `changes=` and `intervals=` replace the history.
-    _changes: tuple[Change, ...] | None = None
-    _intervals: tuple[PhaseInterval, ...] | None = None
-    end: datetime = attrs.field()
+    labels: Mapping[str, str] = attrs.field(hash=False)
+    end: datetime
+    _source: _Source
 
-    @end.default
-    def _end_of_intervals(self) -> datetime:
-        return self._intervals[-1].end if self._intervals else datetime.min.replace(tzinfo=UTC)
+    __repr__ = short_repr("namespace", "name", "labels", "hours_active", "transitions")
+
+    def __init__(
+        self,
+        *,
+        namespace: str,
+        name: str,
+        provider: tuple[str, str, str] | None,
+        labels: Mapping[str, str] | None = None,
+        end: datetime | None = None,
+        source: _Source | None = None,
+        group: MachineGroup | None = None,
+        history: History | None = None,
+        member: Member | None = None,
+        shift: Shift | None = None,
+        changes: tuple[Change, ...] | None = None,
+        intervals: tuple[PhaseInterval, ...] | None = None,
+    ) -> None:
+        # `attrs.evolve` passes the old `source`, and the parts to replace in it.
+        old = source or _NO_SOURCE
+        self.__attrs_init__(
+            namespace=namespace,
+            name=name,
+            provider=provider,
+            labels=labels or {},
+            end=end or (intervals[-1].end if intervals else datetime.min.replace(tzinfo=UTC)),
+            source=_Source(
+                group.representative.name if group else old.representative,
+                history or old.history,
+                member or old.member,
+                shift or old.shift,
+                old.changes if changes is None else changes,
+                old.intervals if intervals is None else intervals,
+            ),
+        )
+
+    @property
+    def key(self) -> str:
+        """`namespace/name`."""
+        return f"{self.namespace}/{self.name}"
 
     @property
     def changes(self) -> tuple[Change, ...]:
         """Every change of phase, in order of time."""
-        if self._changes is not None or not (self._group and self._member and self._history):
-            return self._changes or ()
-        key, words = f"{self.namespace}/{self.name}", {MESSAGE: self._member.message, **self._member.words}
-        words[self._group.representative.view.metadata.name] = self.name
+        source, member = self._source, self._source.member
+        if source.changes is not None or not (member and source.history):
+            return source.changes or ()
+        key, words = self.key, {MESSAGE: member.message, **member.words, source.representative: self.name}
         return tuple(
             Change(
                 at=at,
@@ -75,29 +143,30 @@ class MachineStory:
                 decided_by=step.decided_by,
                 verdict=step.verdict,
                 summary=filled(step.summary, words),
-                reason=self._member.reason if step.cause == MESSAGE else step.reason,
+                reason=member.reason if step.cause == MESSAGE else step.reason,
             )
-            for at, step in self._steps(self._history)
+            for at, step in self._steps(source.history)
         )
 
     def _steps(self, history: History) -> Steps:
         steps = history.steps(self.end)
-        return self._shift.of(steps) if self._shift else steps
+        return self._source.shift.of(steps) if self._source.shift else steps
 
     @property
     def intervals(self) -> tuple[PhaseInterval, ...]:
         """The phases in order, without those of zero length."""
-        return _phases(self.changes, self.end) if self._intervals is None else self._intervals
+        given = self._source.intervals
+        return _phases(self.changes, self.end) if given is None else given
 
     @property
     def notices(self) -> tuple[GivenNotice, ...]:
         """Each time that the Node got the taint of `spec.notice`."""
-        return tuple(self._history.notices) if self._history is not None else ()
+        return tuple(self._source.history.notices) if self._source.history is not None else ()
 
     @property
     def moves(self) -> tuple[tuple[datetime, tuple[str, str, str]], ...]:
         """Each time that a script replaced `provider`, and the new one."""
-        return tuple(self._history.moves) if self._history is not None else ()
+        return tuple(self._source.history.moves) if self._source.history is not None else ()
 
     @property
     def hours_active(self) -> float:
@@ -112,28 +181,33 @@ class MachineStory:
     @property
     def representative(self) -> "MachineStory":
         """The story of all machines of its group. If there are several, it has placeholders for names."""
-        if self._group is None or self._member is None:
+        source = self._source
+        if source.member is None:
             return self
-        name = self._group.representative.view.metadata.name
-        return attrs.evolve(self, name=name, member=attrs.evolve(self._member, words={}))
+        nameless = replace(source, member=attrs.evolve(source.member, words={}))
+        return attrs.evolve(self, name=source.representative, source=nameless)
 
     def with_names(self, text: str) -> str:
         """Return a text about the `representative` with this machine's names."""
-        return filled(text, self._member.words) if self._member else text
+        require("text", text, str, "a str")
+        return filled(text, self._source.member.words) if self._source.member else text
+
+    def _shared_history(self) -> History | None:
+        source = self._source
+        return source.history if source.changes is None and source.intervals is None else None
 
     def _group_key(self) -> Hashable:
-        return (
-            (id(self._history), self._member.message, self._member.reason, self._shift)
-            if self._member
-            else (self.namespace, self.name)
-        )
+        member, history = self._source.member, self._shared_history()
+        if member is None or history is None:
+            return self.namespace, self.name
+        return id(history), member.message, member.reason, self._source.shift, self.end
 
     def _totals(self) -> tuple[float, int]:
-        history = self._history if self._changes is None and self._intervals is None else None
+        history = self._shared_history()
         if history is None:
             spans = (it.end - it.start for it in self.intervals if it.phase is Phase.ACTIVE)
             return sum(spans, timedelta()) / _HOUR, _transitions([it.after for it in self.changes])
-        if (key := (self.end, self._shift)) not in history.totals:
+        if (key := (self.end, self._source.shift)) not in history.totals:
             steps = self._steps(history)
             ends = [*(at for at, _ in steps[1:]), self.end]
             spans = (end - at for (at, it), end in zip(steps, ends, strict=False) if it.after is Phase.ACTIVE)
@@ -151,6 +225,8 @@ class ProviderStory:
     timezone: str
     intervals: tuple[AnswerInterval, ...]
 
+    __repr__ = short_repr()
+
 
 @attrs.frozen(kw_only=True)
 class Run:
@@ -159,6 +235,7 @@ class Run:
     Attributes:
         warnings: a sentence for each provider that is missing, or whose answer cannot be computed.
         script: the events of the script, in order of time.
+        fleet: the fleet that was simulated.
     """
 
     start: datetime
@@ -168,6 +245,9 @@ class Run:
     problems: tuple[Problem, ...] = ()
     warnings: tuple[str, ...] = ()
     script: tuple[ScriptEvent, ...] = ()
+    fleet: Fleet = attrs.field(factory=Fleet, eq=False, repr=False)
+
+    __repr__ = short_repr()
 
     @property
     def groups(self) -> tuple[tuple[MachineStory, ...], ...]:
@@ -189,12 +269,20 @@ class Run:
         Raises:
             KeyError: the fleet has no such machine.
         """
+        require("machine", machine, str, "a name, such as the `key` of a Machine")
         for story in self.machines:
-            if f"{story.namespace}/{story.name}" == machine:
+            if story.key == machine:
                 return story.intervals
-        known = ", ".join(f"{story.namespace}/{story.name}" for story in self.machines)
+        known = listed([story.key for story in self.machines], 10)
         message = f"no machine {machine!r}; there are {known or 'none'}"
         raise KeyError(message)
+
+    def records(self) -> list[dict[str, Any]]:
+        """Return a dict for each phase of each machine, as `pandas.DataFrame` and `csv.DictWriter` take it.
+
+        The keys are `records.FIELDS`, and `labels.KEY` for each label that a machine of the run has.
+        """
+        return list(records_of(self))
 
 
 def _transitions(phases: Sequence[Phase | None]) -> int:

@@ -1,15 +1,16 @@
 """Simulate a fleet: one representative of each group, and from it the story of each machine."""
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from datetime import datetime, timedelta
 from typing import Final
 
 import attrs
 
+from fivespot.core.arguments import require
 from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
-from fivespot.core.errors import InvalidSpec
+from fivespot.core.errors import InvalidSpec, InvalidType
 from fivespot.core.instant import format_instant, require_aware
-from fivespot.core.tools.fleet import Fleet, Machine
+from fivespot.core.tools.fleet import Fleet, Machine, require_fleet
 from fivespot.core.tools.simulation.delays import Delays
 from fivespot.core.tools.simulation.grouping import MachineGroup, Script, group_machines, is_one_reclaim
 from fivespot.core.tools.simulation.history import Shift
@@ -32,7 +33,7 @@ def simulate(
     end: datetime,
     policy: Policy = DEFAULT_POLICY,
     delays: Delays | None = None,
-    script: Sequence[object] = (),
+    script: Iterable[object] = (),
     pace: Delays | None = None,
 ) -> Run:
     """Run a fleet from `start` up to, but without, `end`, in virtual time.
@@ -47,15 +48,19 @@ def simulate(
         pace: deprecated name of `delays`.
 
     Raises:
-        TypeError: a naive datetime.
+        TypeError: a naive datetime, or an argument of the wrong type.
         InvalidSpec: `end` is not after `start` or more than ten years after it, or `script` is refused.
     """
-    start, end = require_aware(start), require_aware(end)
+    require_fleet(fleet)
+    require("policy", policy, Policy, "a Policy")
+    require("delays", delays, Delays | None, "a Delays")
+    require("pace", pace, Delays | None, "a Delays")
+    start, end = require_aware(start, "start"), require_aware(end, "end")
     if end <= start:
         raise InvalidSpec("end", format_instant(end), f"it must be after the start, {format_instant(start)}")
     if end - start > MAX_LENGTH:
         raise InvalidSpec("end", format_instant(end), f"simulate at most {MAX_LENGTH.days} days (ten years)")
-    events = read_script(script or (), fleet, start)
+    events = read_script(_entries(script), fleet, start)
     scripted: dict[str, list[ScriptEvent]] = {}
     for event in events:
         if event.at < end:
@@ -85,6 +90,7 @@ def simulate(
             namespace=member.machine.view.metadata.namespace,
             name=member.machine.view.metadata.name,
             provider=member.machine.provider_key,
+            labels=member.machine.labels,
             end=end,
             group=group,
             member=member,
@@ -111,7 +117,19 @@ def simulate(
         problems=fleet.problems,
         warnings=tuple(dict.fromkeys(warnings)),
         script=tuple(_with_effects(events, places, end)),
+        fleet=fleet,
     )
+
+
+def _entries(script: object) -> list[object]:
+    """Return the argument `script` as a list."""
+    if not script:
+        return []
+    if isinstance(script, Mapping | ScriptEvent):
+        return [script]
+    if isinstance(script, str | bytes) or not isinstance(script, Iterable):
+        raise InvalidType("script", script, "pass an event, which is a mapping, or a list of them")
+    return list(script)
 
 
 def _outcomes(

@@ -6,7 +6,9 @@ from pathlib import Path
 
 import pytest
 
+from fivespot import show
 from fivespot.cli.views.page import print_page
+from fivespot.core import simulate
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.views.overview import of_cluster
 from tests.cli.views.screenshot import NOW, bank, page_of
@@ -106,3 +108,22 @@ def test_thousand_different_machines_take_less_than_3_mb(browser: Browser, tmp_p
     assert browser.value("document.querySelectorAll('.row').length") == 1000
     browser.value("document.querySelector('.row:last-child').scrollIntoView()")
     browser.wait_for("document.querySelector('.row:last-child .lent')")
+
+
+def test_page_in_a_notebook_keeps_to_its_frame(tab: Browser, tmp_path: Path) -> None:
+    result = simulate(Fleet.from_documents(bank()), start=NOW, end=NOW + WEEK)
+    cell = show(result)._repr_html_()
+    notebook = tmp_path / "notebook.html"
+    notebook.write_text(
+        '<!doctype html><meta charset="utf-8"><link rel="icon" href="data:,">'
+        f"<p id=data class=lent>text</p>{cell}{cell}<script>onload = () => performance.mark('drawn')</script>"
+    )
+    tab.open(notebook, NOW)
+    assert (
+        tab.value("getComputedStyle(document.querySelector('.lent')).backgroundColor") == "rgba(0, 0, 0, 0)"
+    )
+    assert tab.value("[typeof byId, document.styleSheets.length]") == ["undefined", 0]
+    tab.enter_frame(1)
+    assert tab.value("document.querySelectorAll('.row .lent').length") > 10
+    assert tab.value("origin") == "null"
+    assert tab.console() == []

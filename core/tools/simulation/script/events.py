@@ -2,15 +2,15 @@
 
 from collections.abc import Mapping
 from datetime import datetime
-from enum import Enum
 from typing import Any, Final
 
 import attrs
 
 from fivespot.core.names import MACHINE_KIND
+from fivespot.core.values import TextEnum, short_repr
 
 
-class Verb(Enum):
+class Verb(TextEnum):
     """What an event does. Users do not write the verbs in ENDS."""
 
     RECLAIM = "reclaim"
@@ -50,6 +50,8 @@ class ScriptEvent:
     spec: Mapping[str, Any] = attrs.field(factory=dict, hash=False)
     active: bool | None = None
     ignored: str = ""
+
+    __repr__ = short_repr()
 
     @property
     def machine(self) -> str | None:

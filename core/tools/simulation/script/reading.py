@@ -8,7 +8,7 @@ from typing import Any, Final
 import attrs
 
 from fivespot.core.api.kinds import KINDS
-from fivespot.core.errors import InvalidSpec
+from fivespot.core.errors import InvalidSpec, InvalidType
 from fivespot.core.instant import format_instant, later, require_aware
 from fivespot.core.names import MACHINE_KIND
 from fivespot.core.text import listed
@@ -103,7 +103,7 @@ class _Reader:
         """Return a field's instant. Durations and weekdays count from `since`, hours from the last `at`."""
         value = entry.get(field)
         if isinstance(value, datetime):
-            return require_aware(value)
+            return require_aware(value, f"script: {field}")
         if isinstance(value, timedelta):
             return later(since, value)
         try:
@@ -186,7 +186,7 @@ def _is_named(key: _Key, before: list[str]) -> bool:
 def _verb(entry: Any) -> Verb:
     """Return the verb of an entry, after checking the names of its fields."""
     if not isinstance(entry, Mapping):
-        raise InvalidSpec("", entry, f"write an event, such as {_EXAMPLE}")
+        raise InvalidType("", entry, f"write an event, such as {_EXAMPLE}")
     verbs = [name for name in _FIELDS if name in entry]
     if len(verbs) != 1:
         raise InvalidSpec(

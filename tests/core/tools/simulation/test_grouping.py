@@ -129,4 +129,4 @@ def test_reclaims_at_other_times_equal_their_own_simulation(seed):
         opening + timedelta(seconds=chance.randrange(chance.choice([120, 40_000, 140_000]))) for _ in names
     ]
     run = checked(fleet, START, [{"at": at, "reclaim": name} for at, name in zip(times, names, strict=True)])
-    assert len({id(story._history) for story in run.machines}) < len(names)
+    assert len({id(story._source.history) for story in run.machines}) < len(names)

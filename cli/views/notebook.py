@@ -1,0 +1,43 @@
+"""The page of `-o html` as a value that a notebook displays."""
+
+from html import escape
+from typing import Final
+
+import attrs
+
+from fivespot.cli.views.page import page_of
+from fivespot.core.arguments import require
+from fivespot.core.tools.simulation.results import Run
+from fivespot.core.tools.views.overview import of_run
+
+_ABOVE_ROWS: Final = 640
+_ROW: Final = 52
+"""Heights in pixels. A frame does not grow with its content."""
+_MOST_ROWS: Final = 8
+
+
+@attrs.frozen(kw_only=True)
+class Page:
+    """A picture of a run. `html` is the whole file, and `height` that of its frame in pixels."""
+
+    html: str = attrs.field(repr=lambda text: f"<{len(text):,} characters>")
+    height: int
+
+    def _repr_html_(self) -> str:
+        # The frame keeps the page's style, ids and keys away from the notebook. Without `allow-same-origin`,
+        # its script cannot reach the notebook or its server.
+        return (
+            f'<iframe title="5-Spot: fleet simulation" sandbox="allow-scripts" srcdoc="{escape(self.html)}" '
+            f'style="width: 100%; height: {self.height}px; border: 0"></iframe>'
+        )
+
+
+def page_of_run(run: Run, timezone: str | None) -> Page:
+    """Return the page of the machines that the run has."""
+    require("run", run, Run, "a Run, as `simulate` returns it")
+    require("timezone", timezone, str | None, "the name of a time zone, such as Europe/London")
+    kept = {story.key for story in run.machines}
+    fleet = attrs.evolve(run.fleet, machines=tuple(it for it in run.fleet.machines if it.key in kept))
+    overview = of_run(fleet, run)
+    rows = min(len(overview.groups) + len(overview.warnings), _MOST_ROWS)
+    return Page(html=page_of(overview, timezone), height=_ABOVE_ROWS + _ROW * rows)

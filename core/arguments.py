@@ -1,0 +1,50 @@
+"""Check the arguments of public functions. A wrong type raises a TypeError that names the argument."""
+
+from collections.abc import Iterable, Iterator
+from datetime import timedelta
+from io import IOBase
+from types import UnionType
+from typing import Any, TypeAlias, get_args
+
+import attrs
+
+from fivespot.core.errors import shown
+
+Kinds: TypeAlias = type | UnionType
+
+
+def wrong_type(name: str, value: object, wanted: str) -> TypeError:
+    """Return the error for the argument `name`. `wanted` is in words, such as `a Fleet`."""
+    return TypeError(f"{name} must be {wanted}, not {type(value).__name__}: {shown(value)}")
+
+
+def require(name: str, value: object, kinds: Kinds, wanted: str) -> None:
+    """Raise TypeError unless the argument is of one of the kinds."""
+    if not isinstance(value, kinds):
+        raise wrong_type(name, value, wanted)
+
+
+def require_flag(name: str, value: object) -> None:
+    """Raise TypeError unless the argument is a truth value. The text `false` would count as true."""
+    if value not in (True, False, None):
+        raise wrong_type(name, value, "True or False")
+
+
+def require_spans(value: Any) -> None:
+    """Raise TypeError unless each field of an attrs instance that is declared as a timedelta has one."""
+    for field in attrs.fields(type(value)):
+        if field.type is timedelta or timedelta in get_args(field.type):
+            require(field.alias, getattr(value, field.name), field.type, "a timedelta")
+
+
+def one_or_many(name: str, value: Any, kinds: Kinds, wanted: str) -> Iterator[Any]:
+    """Yield the argument if it is of one of the kinds, else its items. Raise TypeError for all others."""
+    if isinstance(value, kinds):
+        yield value
+        return
+    # Texts and open files are iterable, but their letters and lines are no items.
+    if isinstance(value, str | bytes | IOBase) or not isinstance(value, Iterable):
+        raise wrong_type(name, value, f"{wanted}, or a list of them")
+    for index, item in enumerate(value):
+        require(f"{name}[{index}]", item, kinds, wanted)
+        yield item

@@ -1,0 +1,44 @@
+"""Check the types in an observation. A decision would take a part of the wrong type for an absent one."""
+
+from operator import attrgetter
+from typing import Final
+
+from fivespot.core.arguments import require, wrong_type
+from fivespot.core.decision.knowledge import Absent, Present, Unknown
+from fivespot.core.decision.observation import (
+    AgentConfigView,
+    CapiMachineView,
+    ClusterView,
+    DependentView,
+    MachineView,
+    NodeView,
+    Observation,
+    ProviderView,
+    Slot,
+)
+
+_PARTS: Final[dict[str, tuple[type, ...]]] = {
+    "provider": (ProviderView,),
+    "cluster": (ClusterView,),
+    "capi_machine": (CapiMachineView,),
+    "bootstrap": (DependentView,),
+    "infrastructure": (DependentView,),
+    "node": (NodeView,),
+    "last_node": (NodeView,),
+    "pods": (tuple, list, set, frozenset),
+    "agent_config": (AgentConfigView,),
+}
+_OF: Final = attrgetter(*_PARTS)
+
+
+def require_observation(obs: Observation) -> None:
+    """Raise TypeError unless the argument is an Observation with parts of the right types."""
+    require("observation", obs, Observation, "an Observation")
+    require("observation.machine", obs.machine, MachineView, "a MachineView, such as the `view` of a Machine")
+    require("observation.slot", obs.slot, Slot, "a Slot")
+    for part, (name, kinds) in zip(_OF(obs), _PARTS.items(), strict=True):
+        if part.__class__ is Absent or (isinstance(part, Present) and isinstance(part.value, kinds)):
+            continue
+        if not isinstance(part, Absent | Unknown):
+            wanted = f"Present({kinds[0].__name__}(...)), Absent() or Unknown(reason)"
+            raise wrong_type(f"observation.{name}", part, wanted)

@@ -1,0 +1,47 @@
+"""A run as flat records of built-in types: one for each phase of each machine."""
+
+from collections.abc import Iterator
+from datetime import timedelta
+from typing import TYPE_CHECKING, Any, Final
+
+if TYPE_CHECKING:
+    from fivespot.core.tools.simulation.results import MachineStory, Run
+
+FIELDS: Final = ("machine", "namespace", "name", "phase", "start", "end", "hours", "cause", "verdict")
+_HOUR: Final = timedelta(hours=1)
+
+
+def columns_of(run: "Run") -> list[str]:
+    """Return the keys of each record. Those of labels have a prefix, since a label may be called `name`."""
+    return [*FIELDS, *sorted({f"labels.{key}" for story in run.machines for key in story.labels})]
+
+
+def records_of(run: "Run") -> Iterator[dict[str, Any]]:
+    """Yield the records by machine and time. A label that a machine lacks is None."""
+    empty = dict.fromkeys(columns_of(run))
+    group_of = {id(story): group for group in run.groups for story in group}
+    shared: dict[int, list[dict[str, Any]]] = {}
+    for story in run.machines:
+        group = group_of[id(story)]
+        if id(group) not in shared:
+            shared[id(group)] = _phases(story.representative)
+        phases = shared.pop(id(group)) if story is group[-1] else shared[id(group)]
+        own = {**empty, "machine": story.key, "namespace": story.namespace, "name": story.name}
+        own.update((f"labels.{key}", value) for key, value in story.labels.items())
+        causes = {cause: story.with_names(cause) for cause in {phase["cause"] for phase in phases}}
+        for phase in phases:
+            yield {**own, **phase, "cause": causes[phase["cause"]]}
+
+
+def _phases(story: "MachineStory") -> list[dict[str, Any]]:
+    return [
+        {
+            "phase": it.phase.value,
+            "start": it.start,
+            "end": it.end,
+            "hours": (it.end - it.start) / _HOUR,
+            "cause": it.cause,
+            "verdict": it.verdict,
+        }
+        for it in story.intervals
+    ]

@@ -1,0 +1,68 @@
+"""How public values behave in Python: enums that equal their text, and short reprs."""
+
+from collections.abc import Callable, Collection
+from enum import Enum
+from typing import Any, Final
+
+import attrs
+
+from fivespot.core.errors import is_large
+from fivespot.core.text import counted
+
+_LONGEST: Final = 200
+"""Characters of one field in a repr."""
+_MANY: Final = 20
+
+
+class TextEnum(str, Enum):  # noqa: UP042 - StrEnum would print `Active`, where releases print `Phase.ACTIVE`
+    """An enum whose members equal their text, since a status stores the text: `Phase.ACTIVE == "Active"`."""
+
+    def __bool__(self) -> bool:
+        # As in a plain Enum, even the member with the empty text is true.
+        return True
+
+    def __array_ufunc__(self, function: Any, method: str, *inputs: Any, **options: Any) -> Any:
+        # NumPy would compare with `str(self)`, so `frame.phase == Phase.ACTIVE` would select no row.
+        return getattr(function, method)(*(self.value if it is self else it for it in inputs), **options)
+
+
+def short_repr(*names: str) -> Callable[[Any], str]:
+    """Return a `__repr__` that shows these attributes, or else the public fields that are not the default.
+
+    A notebook prints the repr of a cell's value, and `asyncio.run` of Python 3.11 computes that of a result.
+    """
+
+    def __repr__(self: Any) -> str:  # noqa: N807
+        chosen = names or (
+            field.name
+            for field in attrs.fields(type(self))
+            if field.repr and not field.name.startswith("_") and not _has_default(self, field)
+        )
+        return f"{type(self).__name__}({', '.join(f'{it}={_short(getattr(self, it))}' for it in chosen)})"
+
+    return __repr__
+
+
+def _has_default(owner: object, field: "attrs.Attribute[Any]") -> bool:
+    value = getattr(owner, field.name)
+    return type(value) is type(field.default) and value == field.default
+
+
+def _short(value: object) -> str:
+    """Return the repr of a small value, and an outline of a large one."""
+    if isinstance(value, str):
+        return repr(value if len(value) <= _LONGEST else f"{value[:_LONGEST]}...")
+    if isinstance(value, Collection) and (len(value) > _MANY or is_large(value)):
+        return _outline(value)
+    return text if len(text := repr(value)) <= _LONGEST else _outline(value)
+
+
+def _outline(value: object) -> str:
+    """Return the size of a collection, or the class of another value with its first field."""
+    if isinstance(value, tuple) and len(value) == 1 and attrs.has(type(value[0])):
+        return f"({_outline(value[0])},)"
+    if isinstance(value, Collection):
+        return f"<{counted(len(value), 'item')}>"
+    first = [it.name for it in attrs.fields(type(value))[:1] if it.repr] if attrs.has(type(value)) else []
+    fields = [f"{name}={_short(getattr(value, name))}" for name in first]
+    return f"{type(value).__name__}({', '.join([*fields, '...'])})"
