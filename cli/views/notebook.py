@@ -38,6 +38,9 @@ def page_of_run(run: Run, timezone: str | None) -> Page:
     require("timezone", timezone, str | None, "the name of a time zone, such as Europe/London")
     kept = {story.key for story in run.machines}
     fleet = attrs.evolve(run.fleet, machines=tuple(it for it in run.fleet.machines if it.key in kept))
-    overview = of_run(fleet, run)
+    # The command refuses such a fleet. Here, the page must not pass for the whole one.
+    refused = [f"not simulated: {problem}" for problem in run.problems[:_MOST_ROWS]]
+    refused += ["run.problems has more"] * (len(run.problems) > _MOST_ROWS)
+    overview = of_run(fleet, attrs.evolve(run, warnings=(*refused, *run.warnings)))
     rows = min(len(overview.groups) + len(overview.warnings), _MOST_ROWS)
     return Page(html=page_of(overview, timezone), height=_ABOVE_ROWS + _ROW * rows)

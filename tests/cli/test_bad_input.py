@@ -311,8 +311,8 @@ USAGE = [
     Usage(id="no machine to explain", arguments=("explain",), says=("Missing argument 'MACHINE'",)),
     Usage(
         id="a form that does not exist",
-        arguments=("simulate", "-o", "csv", "{good}"),
-        says=("'csv' is not one of 'table'",),
+        arguments=("simulate", "-o", "xml", "{good}"),
+        says=("'xml' is not one of 'table'",),
     ),
     Usage(
         id="a provider that does not exist",

@@ -26,3 +26,8 @@ def test_notebook_shows_the_page_of_the_command(tmp_path: Path) -> None:
     assert ("desk-2" in part, '<dt>Machines</dt><dd class="figure">1<' in part) == (False, True)
     with pytest.raises(InvalidSpec, match="Europe/Londn"):
         show(result, timezone="Europe/Londn")
+
+
+def test_page_names_what_was_not_simulated(tmp_path: Path) -> None:
+    result = simulate(load(tmp_path / "typo.yaml"), start=START, end=START + timedelta(days=1))
+    assert f"not simulated: {result.problems[0]}" in show(result).html

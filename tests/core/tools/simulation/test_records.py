@@ -62,7 +62,7 @@ def test_csv_has_the_records(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(
-    "text", ["=1+1", "+1+1", "-1+1", "@SUM(1)", " =1+1", "\t=1+1", 'a;=1+1;"=2', "a\n=1+1"]
+    "text", ["=1+1", "+1+1,=2", "-1+1", "@SUM(1)", " =1+1", "\t=1+1", 'a;=1+1;"=2', "a\n=1+1"]
 )
 def test_csv_has_no_cell_that_begins_a_formula(tmp_path: Path, text: str) -> None:
     ready = {"type": "Ready", "status": "False", "reason": text}
@@ -74,6 +74,7 @@ def test_csv_has_no_cell_that_begins_a_formula(tmp_path: Path, text: str) -> Non
     )
     out = run("simulate", fleet, *WEEK, "--script", script, "-o", "csv").out
     assert "1+1" in out or "SUM" in out
+    assert len({len(row) for row in csv.reader(io.StringIO(out))}) == 1
     for separator in ",;\t":
         cells = [cell for row in csv.reader(io.StringIO(out), delimiter=separator) for cell in row]
         assert [cell for cell in cells if cell.lstrip().startswith(tuple("=+-@"))] == []
