@@ -63,6 +63,7 @@ def _outline(value: object) -> str:
         return f"({_outline(value[0])},)"
     if isinstance(value, Collection):
         return f"<{counted(len(value), 'item')}>"
-    first = [it.name for it in attrs.fields(type(value))[:1] if it.repr] if attrs.has(type(value)) else []
+    kind: type = type(value)
+    first = [it.name for it in attrs.fields(kind)[:1] if it.repr] if attrs.has(kind) else []
     fields = [f"{name}={_short(getattr(value, name))}" for name in first]
-    return f"{type(value).__name__}({', '.join([*fields, '...'])})"
+    return f"{kind.__name__}({', '.join([*fields, '...'])})"
