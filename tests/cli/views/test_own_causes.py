@@ -8,9 +8,11 @@ import pytest
 
 from fivespot.cli.main import run as run_command
 from fivespot.cli.views.page_data import PageData
+from fivespot.core import Change
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.simulation.run import simulate
 from fivespot.core.tools.views.overview import of_cluster, of_run
+from fivespot.core.tools.views.timelines import short_cause
 from tests.cli.running import run, written
 from tests.support.builders import changed
 from tests.support.desks import EVENING, WEEK, desks, nights, reclaimed, stored
@@ -43,13 +45,12 @@ def test_reason_and_not_message_marks_a_stored_wait() -> None:
     assert [causes[f"twin-{n}"] for n in (1, 2, 3)] == ["in other words", "in other words", ""]
 
 
-def test_machines_share_a_row_only_with_the_same_message() -> None:
+def test_machines_share_a_row_only_with_the_same_cause() -> None:
     schedule, *machines = stored([nights(), *desks(3)])
+    ready = {"type": "Ready", "status": "False", "reason": "MachineCreationFailed"}
     waiting = [
-        changed(each, {"status.phase": "Pending", "status.message": message})
-        for each, message in zip(
-            machines, ("desk-01: no route", "desk-02: no route", "wrong key"), strict=True
-        )
+        changed(each, {"status.phase": "Error", "status.message": message, "status.conditions": [ready]})
+        for each, message in zip(machines, ("no route", "no route", "wrong key"), strict=True)
     ]
     rows = PageData(of_cluster(Fleet.from_documents([schedule, *waiting]), EVENING), "UTC").as_json()[
         "groups"
@@ -72,3 +73,11 @@ def test_answer_of_explain_is_repeated_if_it_scrolls(
         run_command(command)
     assert screen.getvalue().count("should be down") == answers
     assert run(*command).out.count("should be down") == 1
+
+
+def test_table_says_its_schedule_for_the_machines_provider_and_for_no_other() -> None:
+    cause = "Kind/nights could not be read: timeout; the last answer still counts: active from Kind/nights-2"
+    change = Change(
+        at=EVENING, machine="a/b", before=None, after=None, cause=cause, decided_by="", verdict=""
+    )
+    assert short_cause(change, "Kind/nights") == "its schedule" + cause.removeprefix("Kind/nights")
