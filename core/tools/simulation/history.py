@@ -16,6 +16,7 @@ from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.reclaim.messages import reclaim_held
 from fivespot.core.decision.reclaim.request import kubectl_release
 from fivespot.core.tools.simulation.fake_cluster import FakeCluster
+from fivespot.core.values import short_repr
 
 
 @attrs.frozen(kw_only=True)
@@ -43,6 +44,8 @@ class Change:
     verdict: str
     summary: str = ""
     reason: str = ""
+
+    __repr__ = short_repr()
 
 
 @attrs.frozen(kw_only=True)
