@@ -1,6 +1,6 @@
-"""How public values behave in Python: enums that equal their text, and short reprs."""
+"""How public values behave in Python: enums that equal their text, own copies of data, and short reprs."""
 
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Mapping
 from enum import Enum
 from typing import Any, Final
 
@@ -24,6 +24,29 @@ class TextEnum(str, Enum):  # noqa: UP042 - StrEnum would print `Active`, where 
     def __array_ufunc__(self, function: Any, method: str, *inputs: Any, **options: Any) -> Any:
         # NumPy would compare with `str(self)`, so `frame.phase == Phase.ACTIVE` would select no row.
         return getattr(function, method)(*(self.value if it is self else it for it in inputs), **options)
+
+
+def detached(value: Any) -> Any:
+    """Return a copy of decoded data, so that a later edit of the original changes no value."""
+    copies: dict[int, Any] = {}
+    waiting: list[Any] = []
+
+    def copy_of(part: Any) -> Any:
+        if not isinstance(part, Mapping | list):
+            return part
+        # Without recursion, and once for each alias: YAML can nest deeply, and repeat a list exponentially.
+        if id(part) not in copies:
+            copies[id(part)] = {} if isinstance(part, Mapping) else []
+            waiting.append(part)
+        return copies[id(part)]
+
+    result = copy_of(value)
+    for part in waiting:
+        if isinstance(part, Mapping):
+            copies[id(part)].update({key: copy_of(item) for key, item in part.items()})
+        else:
+            copies[id(part)].extend(map(copy_of, part))
+    return result
 
 
 def short_repr(*names: str) -> Callable[[Any], str]:

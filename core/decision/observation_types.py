@@ -3,7 +3,8 @@
 from operator import attrgetter
 from typing import Final
 
-from fivespot.core.arguments import require, wrong_type
+from fivespot.core.api.machine_status import ScheduledMachineStatus
+from fivespot.core.arguments import require, require_flag, wrong_type
 from fivespot.core.decision.knowledge import Absent, Present, Unknown
 from fivespot.core.decision.observation import (
     AgentConfigView,
@@ -35,6 +36,11 @@ def require_observation(obs: Observation) -> None:
     """Raise TypeError unless the argument is an Observation with parts of the right types."""
     require("observation", obs, Observation, "an Observation")
     require("observation.machine", obs.machine, MachineView, "a MachineView, such as the `view` of a Machine")
+    require(
+        "observation.machine.status", obs.machine.status, ScheduledMachineStatus, "a status, as in a Decision"
+    )
+    if isinstance(obs.cluster, Present) and isinstance(obs.cluster.value, ClusterView):
+        require_flag("observation.cluster.paused", obs.cluster.value.paused)
     require("observation.slot", obs.slot, Slot, "a Slot")
     for part, (name, kinds) in zip(_OF(obs), _PARTS.items(), strict=True):
         if part.__class__ is Absent or (isinstance(part, Present) and isinstance(part.value, kinds)):

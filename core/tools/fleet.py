@@ -29,7 +29,7 @@ from fivespot.core.errors import InvalidSpec, shown
 from fivespot.core.names import CAPI_GROUP, MACHINE_GROUP, PAUSED, PROVIDER_GROUP, group_of
 from fivespot.core.text import listed
 from fivespot.core.tools.pauses import Pauses
-from fivespot.core.values import short_repr
+from fivespot.core.values import detached, short_repr
 
 DEFAULT_NAMESPACE = "default"
 _OURS: Final = (MACHINE_GROUP, PROVIDER_GROUP)
@@ -133,7 +133,7 @@ class Provider:
     api_version: str
     namespace: str
     name: str
-    body: Mapping[str, Any] = attrs.field(eq=False, repr=False)
+    body: Mapping[str, Any] = attrs.field(hash=False, repr=False)
     origin: Origin = Origin()
 
     @property
@@ -249,8 +249,8 @@ class Fleet:
         ignored_kustomizations: kustomization files that were found, but not applied.
     """
 
-    machines: tuple[Machine, ...] = ()
-    providers: tuple[Provider, ...] = ()
+    machines: tuple[Machine, ...] = attrs.field(default=(), converter=tuple[Machine, ...])
+    providers: tuple[Provider, ...] = attrs.field(default=(), converter=tuple[Provider, ...])
     problems: tuple[Problem, ...] = ()
     skipped: Mapping[str, int] = attrs.field(factory=dict)
     skipped_files: tuple[str, ...] = ()
@@ -414,7 +414,12 @@ class _Reader:
             return
         self.providers.append(
             Provider(
-                kind=kind, api_version=api_version, namespace=namespace, name=name, body=body, origin=origin
+                kind=kind,
+                api_version=api_version,
+                namespace=namespace,
+                name=name,
+                body=detached(body),
+                origin=origin,
             )
         )
 

@@ -18,9 +18,10 @@ import fivespot
 from fivespot import core
 from fivespot.core.api.codec import decode, encode
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
-from fivespot.core.decision.observation import ProviderView, StepKind
+from fivespot.core.decision.observation import ClusterView, ProviderView, StepKind
 from fivespot.core.names import FINALIZER
 from tests.support import builders
+from tests.support.desks import desks, nights
 
 START = datetime(2026, 3, 2, 12, tzinfo=UTC)
 LONG = "long " * 2000
@@ -168,3 +169,44 @@ def test_version_is_that_of_the_distribution() -> None:
     from importlib.metadata import version
 
     assert fivespot.__version__ == version("5spot")
+
+
+def _week(fleet: core.Fleet, *script: Mapping[str, str]) -> core.Run:
+    return core.simulate(fleet, start=START, end=START + timedelta(days=3), script=script)
+
+
+def test_edit_of_a_document_changes_no_fleet_and_gives_an_unequal_one() -> None:
+    documents = [nights(), builders.scheduled_machine()]
+    base = core.Fleet.from_documents(documents)
+    hours = _week(base).machines[0].hours_active
+    assert base == core.Fleet.from_documents(documents)
+    documents[0]["spec"]["windows"][0]["start"] = "23:00"
+    assert base != core.Fleet.from_documents(documents)
+    assert _week(base).machines[0].hours_active == hours
+
+
+def test_stories_differ_only_where_something_else_happens() -> None:
+    fleet = core.Fleet.from_documents([nights(), *desks(3, killIfCommands=["java"])])
+    calm, stirred = _week(fleet), _week(fleet, {"at": "22:00", "reclaim": "desk-02"})
+    assert [a == b for a, b in zip(calm.machines, stirred.machines, strict=True)] == [True, False, True]
+
+
+def test_levels_are_ordered_by_severity() -> None:
+    assert sorted(core.Level) == ["note", "warning", "error"]
+    assert [it for it in core.Level if it >= "warning"] == ["error", "warning"]
+    assert [it for it in core.Level if it <= core.Level.WARNING] == ["warning", "note"]
+
+
+def test_fleet_keeps_the_machines_of_a_generator() -> None:
+    fleet = core.Fleet.from_documents(desks(2))
+    assert attrs.evolve(fleet, machines=(it for it in fleet.machines)) == fleet
+
+
+def test_near_misses_inside_a_value_are_refused() -> None:
+    view = core.Fleet.from_documents(desks(1)).machines[0].view
+    with pytest.raises(core.InvalidSpec, match="join"):
+        core.Delays(join=timedelta(minutes=-5))
+    with pytest.raises(TypeError, match=r"machine\.status"):
+        core.decide(core.Observation(machine=attrs.evolve(view, status={})), START)
+    with pytest.raises(TypeError, match="paused"):
+        core.decide(core.Observation(machine=view, cluster=core.Present(ClusterView(paused="false"))), START)

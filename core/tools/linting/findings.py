@@ -44,6 +44,19 @@ class Level(TextEnum):
     WARNING = "warning"
     NOTE = "note"
 
+    # By severity. The order of the texts would put a warning above an error.
+    def __lt__(self, other: str) -> bool:
+        return _ORDER.index(self) > _ORDER.index(Level(other))
+
+    def __gt__(self, other: str) -> bool:
+        return Level(other) < self
+
+    def __le__(self, other: str) -> bool:
+        return not self > other
+
+    def __ge__(self, other: str) -> bool:
+        return not self < other
+
 
 @attrs.frozen(kw_only=True)
 class Finding:

@@ -5,6 +5,7 @@ from datetime import timedelta
 import attrs
 
 from fivespot.core.arguments import require_spans
+from fivespot.core.errors import InvalidSpec
 
 
 @attrs.frozen(kw_only=True)
@@ -23,3 +24,6 @@ class Delays:
 
     def __attrs_post_init__(self) -> None:
         require_spans(self)
+        for name, span in attrs.asdict(self).items():
+            if span < timedelta():
+                raise InvalidSpec(name, span, "a delay cannot be negative")

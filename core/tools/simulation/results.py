@@ -121,6 +121,16 @@ class MachineStory:
             ),
         )
 
+    def __eq__(self, other: object) -> bool:
+        # Equal stories may have come about in different ways.
+        return isinstance(other, MachineStory) and all(
+            getattr(self, name) == getattr(other, name)
+            for name in ("key", "provider", "labels", "end", "changes", "intervals", "notices", "moves")
+        )
+
+    def __hash__(self) -> int:
+        return hash(self.key)
+
     @property
     def key(self) -> str:
         """`namespace/name`."""
