@@ -27,9 +27,15 @@ def read_events(
     return found, EventCalendar(events=events, zone=found.zone, first=first, last=last, active=active)
 
 
-def zone_warning(file: EventFile, *, chosen: bool) -> str | None:
-    """Return what was assumed about the zone of a file's events, if anything. `chosen`: by --timezone."""
+def zone_warning(file: EventFile, *, chosen: bool, alone: bool) -> str | None:
+    """Return what was assumed about a zone, if anything. `chosen`: by --timezone. `alone`: with --name."""
     name = one_line(file.name)
+    is_home = file.home is not None and canonical(file.home) == canonical(str(file.zone))
+    if not (file.needs_zone or chosen or alone or is_home):
+        return (
+            f"these overrides are by the clock of {file.zone}; for a schedule in another zone, add "
+            f"--timezone {file.home or 'ZONE'}"
+        )
     if not file.needs_zone or (chosen and file.home is None):
         return None
     if file.home is None:
@@ -37,7 +43,7 @@ def zone_warning(file: EventFile, *, chosen: bool) -> str | None:
             f"{name} names no single known time zone, so its all-day events and times without a zone are "
             f"read in {file.zone}; add --timezone with the zone of the machines"
         )
-    if canonical(file.home) == canonical(str(file.zone)):
+    if is_home:
         return None
     return (
         f"{name} names the time zone {file.home}, but its days are read as days of {file.zone}; "

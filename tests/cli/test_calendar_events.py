@@ -268,3 +268,9 @@ def test_chosen_zone_wins_over_that_of_the_file(freeze: Path, zone: str, warns: 
 def test_file_of_instants_stays_in_utc_without_a_warning(freeze: Path) -> None:
     done = of_file(freeze, f"X-WR-TIMEZONE:{PACIFIC}", "DTSTART:20260317T100000Z\nDURATION:PT1H")
     assert (yaml.safe_load(done.out)["spec"]["timezone"], done.err) == ("UTC", "")
+
+
+def test_overrides_in_utc_come_with_a_warning(freeze: Path) -> None:
+    of_file(freeze, "", f"DTSTART;TZID={PACIFIC}:20260317T100000\nDTEND;TZID={PACIFIC}:20260318T100000")
+    assert f"add --timezone {PACIFIC}" in run("--ics", freeze, "--years", "2026").err
+    assert "Warning" not in run("--ics", freeze, "--years", "2026", "--timezone", "UTC").err

@@ -16,7 +16,8 @@ from fivespot.core.tools.calendar.hours import DAY_MINUTES, Hours, Shape, change
 from fivespot.core.tools.calendar.intervals import Interval, clipped, days, differences, gaps, merged, span
 
 _ALL_DAY: Final[Hours] = (0, DAY_MINUTES)
-_NOON: Final = DAY_MINUTES // 2
+_MORNING: Final = 9 * 60
+"""The minute by which the night before is taken to have ended."""
 _MOMENT: Final = timedelta(microseconds=1)
 
 
@@ -90,7 +91,7 @@ def spec_of_events(calendar: EventCalendar, *, alone: bool = True) -> dict[str, 
             "; ".join(dict.fromkeys(event.name for event in events if event.name)), MAX_NAME_LENGTH
         )
         changes[day] = {**({"name": name} if name else {}), **entry}
-        if not alone and not any(start == 0 and end >= _NOON for start, end in shape):
+        if not alone and not any(start == 0 and end >= _MORNING for start, end in shape):
             _end_at_midnight(changes.setdefault(day - timedelta(days=1), {"name": "until midnight"}))
     windows = [{"days": ["mon-sun"], **window(hours)} for hours in usual]
     entries = overrides(sorted(changes.items()))

@@ -144,8 +144,8 @@ def test_overrides_close_a_night_schedule_during_each_event(spans: list[tuple[st
     assert [it for it in lint_schedule(TIME_BASED, spec) if "24 hours" not in it.text] == []
 
 
-def test_evening_event_spares_the_night_before() -> None:
-    events = calendar(event("2026-03-04T18:00", "2026-03-05"), active=False)
+def test_event_from_nine_on_spares_the_night_before() -> None:
+    events = calendar(event("2026-03-04T09:00", "2026-03-05"), active=False)
     nights = compile_schedule(TIME_BASED, spec_of_events(events, alone=False) | {"windows": NIGHTS})
     assert nights.active(at("2026-03-04T06:59"))
 
