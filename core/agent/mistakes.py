@@ -18,6 +18,8 @@ _PUNCTUATION: Final = re.compile(r"\s*[,;|\n\t\u00b7\u2022\u3001\uff0c\uff0f\uff
 _CONJUNCTION: Final = re.compile(r"(?:^|\s+)(?!\.\.?\s|--\s)(and/or|and|or|[^\w\s]+)\s+", re.IGNORECASE)
 """A word that stands between two programs, or a bullet. `.`, `..` and `--` are usual arguments."""
 _OPTION: Final = re.compile(r"(?:^|\s)-(?:[\w-]|$)|=")
+_AFTER_COMMAND: Final = re.compile(r"[|;]|\s[/+&]\s")
+_IN_TITLES: Final = ("-", "\u2013", "&")
 _REST_OF_PATH: Final = re.compile(r"\w[^/\\]*(?<!\s)[/\\]")
 _REMARK: Final = re.compile(r"\s+(?:#|//\s).*")
 _PLAIN: Final = re.compile(r"[\w.@-]*\w\+*|(?:/|[A-Za-z]:\\)\S+")
@@ -59,7 +61,8 @@ def config_mistakes(config: AgentConfig) -> list[str]:
 def may_be_list(entry: str) -> bool:
     """Whether only its author knows if an entry is one program: `java blender` looks like `npm start`."""
     text = read_entry(entry).text
-    return ARGV_PREFIX not in entry and not _PLAIN.fullmatch(text) and not _OPTION.search(text)
+    is_command = _OPTION.search(text) and not _AFTER_COMMAND.search(text)
+    return ARGV_PREFIX not in entry and not _PLAIN.fullmatch(text) and not is_command
 
 
 def _listed(text: str) -> list[str]:
@@ -73,7 +76,10 @@ def _listed(text: str) -> list[str]:
         in_path = word != "/" and re.search(r"[/\\]", before) and _REST_OF_PATH.match(after)
         # As in `find / -name`, `tar -f - home` and `sh -c make && run`.
         is_argument = has_option and before and (word == "-" or " -c " in before or not after[:1].isalpha())
-        if not in_path and not is_argument:
+        # As in `Mount & Blade` and `/games/Half-Life - Source.exe`.
+        is_named = before[:1].isupper() and after[:1].isupper()
+        is_file = before.startswith("/") and after[:1].isalnum()
+        if not (in_path or is_argument or (word in _IN_TITLES and (is_named or is_file))):
             return [before, after]
     return [text]
 

@@ -39,6 +39,8 @@ def test_commented_row_is_left_out(subtests):
 def test_marks_in_values_comment_nothing_out():
     assert names("#name,address,note\na,a,#1\nb#2,b,// x\n") == ["a", "b#2"]
     assert names("tag,name,address\n#1042,a,a\n#1043,b,b\n") == ["a", "b"]
+    assert names("tag,name,address\n#1042,a,a\n,b,b\n") == ["a", "b"]
+    assert names("out,name,address\n#,a,a\n,b,b\n") == ["b"]
     assert names("floor,name,address\n#N/A,a,a\n--,b,b\n-1,c,c\n") == ["a", "b", "c"]
 
 
@@ -64,6 +66,8 @@ def test_cell_of_several_lines_stays_one_row(subtests):
         'name,address,note\na,192.0.2.1,"ask Kim,\nor Lee, upstairs, left"\n',
         'note,name,address\n"one\ntwo",a,192.0.2.1\n',
         'name,address,programs\na,192.0.2.1,"java\nblender"\n',
+        'name,address,programs\na,192.0.2.1,"java, blender.exe\nsteam, excel.exe"\n',
+        'name,address,programs\na,192.0.2.1,"java,blender\nsteam,python3,word"\n',
     ):
         with subtests.test(text):
             assert (names(text), read(text).left_out) == (["a"], {LeftOut.CONTINUED: [3]})

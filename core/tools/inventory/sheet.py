@@ -158,11 +158,13 @@ def _is_comment(cell: str) -> bool:
 def _comment_columns(records: Sequence[_Record], places: Mapping[str, int]) -> set[int]:
     """Return the columns in which a mark comments a row out: that of the name, and the first one.
 
-    If all rows have the mark in a first column of the user's own, it belongs to the values, such as `#1042`.
+    In a first column of the user's own, the mark belongs to the values if all rows have it, or if each
+    filled cell is a number such as `#1042`.
     """
     is_own = all(places.get(column) != 0 for column in COLUMNS)
-    is_value = is_own and all(_is_comment(record.cell(0)) for record in records)
-    return {places["name"]} if is_value else {places["name"], 0}
+    cells = [record.cell(0) for record in records]
+    is_value = all(map(_is_comment, cells)) or all(re.match("#[0-9]", cell) for cell in cells if cell)
+    return {places["name"]} if is_own and is_value else {places["name"], 0}
 
 
 def _stray_quote(record: _Record, delimiter: str, width: int, address: int, *, is_no_host: bool) -> str:
@@ -171,7 +173,8 @@ def _stray_quote(record: _Record, delimiter: str, width: int, address: int, *, i
     The CSV is valid then. Rows are joined if several lines of the record look like rows without the quotes.
     """
     if record.later_lines:
-        is_row = [_looks_like_row(text.split(delimiter), width, address) for text in record.texts]
+        is_ditto = re.search(f'(^|[{delimiter}]) *" *([{delimiter}]|$)', record.texts[0]) is not None
+        is_row = [_is_row(text.split(delimiter), width, address, is_ditto=is_ditto) for text in record.texts]
         if (is_no_host or is_row[0]) + sum(is_row[1:]) > 1:
             return (
                 f"a quote makes one cell of the rows up to line {record.later_lines[-1]}; "
@@ -182,14 +185,13 @@ def _stray_quote(record: _Record, delimiter: str, width: int, address: int, *, i
     return ""
 
 
-def _looks_like_row(cells: Sequence[str], width: int, address: int) -> bool:
-    """Whether cells have a host's address. A name without dots may be prose, so it needs a complete row."""
+def _is_row(cells: Sequence[str], width: int, address: int, *, is_ditto: bool) -> bool:
+    """Whether cells have a host's address. `excel` and `node.js` count only after a quote without text."""
     try:
         host = COLUMNS["address"].read(cells[address].strip(' "\n'))
     except (IndexError, ValueError):
         return False
-    is_prose = host.isalpha() and cells[address].startswith(" ")
-    return "." in host or ":" in host or (len(cells) >= width and not is_prose)
+    return host.count(".") > 1 or ":" in host or (is_ditto and ("." in host or len(cells) >= width))
 
 
 def _headings(record: _Record) -> list[str]:

@@ -118,7 +118,8 @@ def test_unusual_programs_are_no_mistake() -> None:
 def test_paths_and_arguments_are_no_list() -> None:
     paths = ("/usr/bin/java", "bin/java", "/opt/Tom & Jerry/run", "C:\\Foo - Bar\\x.exe", "dvd+rw-format")
     commands = ("find / -name core", "tar -f - home", "sh -c make && run", "npm run dev -- web", "python -")
-    assert mistakes((*paths, *commands, "code . notes", "argv:java / blender", "größe")) == ()
+    titles = ("/games/Half-Life - Source.exe", "/opt/Foo - Bar", "nocase:Mount & Blade")
+    assert mistakes((*paths, *commands, *titles, "code . notes", "argv:java / blender", "größe")) == ()
 
 
 def at_address(address: str) -> list[Finding]:
