@@ -52,7 +52,6 @@ JOBS = {
     ),
 }
 """To add a command, add a line here and a module to `fivespot.cli.commands`."""
-COMMANDS = {name: entry for table in JOBS.values() for name, entry in table.items()}
 
 keep_words_whole()
 

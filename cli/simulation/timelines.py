@@ -12,6 +12,7 @@ from fivespot.cli.simulation.streaming import echo_with_machines, entry_text
 from fivespot.core.instant import format_instant
 from fivespot.core.text import counted
 from fivespot.core.tools.simulation.as_json import as_json, story_as_json
+from fivespot.core.tools.simulation.grouping import once_per_group
 from fivespot.core.tools.simulation.results import MachineStory, ProviderStory, Run
 from fivespot.core.tools.views.timelines import short_cause
 from fivespot.core.zones import zone
@@ -47,14 +48,9 @@ def print_script(run: Run, display_tz: str | None) -> None:
 
 def _texts(run: Run, render: Callable[[MachineStory], str]) -> Iterator[str]:
     """Yield the text of each machine. Render it once for each group, and put in the names."""
-    group_of = {id(story): group for group in run.groups for story in group}
-    texts: dict[int, str] = {}
-    for story in run.machines:
-        group = group_of[id(story)]
-        if story is group[0]:
-            texts[id(group)] = render(story.representative)
+    for story, text in once_per_group(run.machines, run.groups, lambda it: render(it.representative)):
         # YAML has a placeholder in quotes, so names such as `007` and `no` stay text.
-        yield story.with_names(texts.pop(id(group)) if story is group[-1] else texts[id(group)])
+        yield story.with_names(text)
 
 
 def _summary(run: Run, display_tz: str | None) -> list[str]:
@@ -102,7 +98,7 @@ def _story_as_lines(
     table = [(*_times(at, local), *cells) for at, *cells in rows]
     up = f"{hours(story.hours_active)} up, {counted(story.transitions, 'change')}"
     return [
-        f"{story.namespace}/{story.name}  {named} {where}  {up}",
+        f"{story.key}  {named} {where}  {up}",
         *columns([("UTC", f"LOCAL ({local.key})", "PHASE", "FOR", "WHY"), *table], indent="  "),
         "",
     ]

@@ -11,6 +11,7 @@ from fivespot.cli.views.words import amount, day_name, if_away, moment, name_ran
 from fivespot.core.instant import format_instant
 from fivespot.core.text import counted, one_line
 from fivespot.core.tools.calendar.intervals import Interval
+from fivespot.core.tools.remarks import grouped
 from fivespot.core.tools.views.difference import ChangedDay, Difference
 from fivespot.core.zones import zone
 
@@ -117,9 +118,7 @@ def _spans_as_json(spans: Sequence[Interval]) -> list[dict[str, str]]:
 
 def _by_reason(machines: Mapping[str, str], limit: int) -> Iterator[tuple[str, str]]:
     """Yield at most `limit` lists of names, each with its reason."""
-    groups: dict[str, list[str]] = {}
-    for key, why in machines.items():
-        groups.setdefault(why, []).append(key)
+    groups = grouped(machines, lambda key: machines[key])
     found = sorted(groups.items(), key=lambda group: -len(group[1]))
     if len(found) > limit:
         others = [key for _, keys in found[limit - 1 :] for key in keys]

@@ -13,9 +13,11 @@ from click.testing import CliRunner
 
 from fivespot._version import VERSION
 from fivespot.cli.commands import crds, docs
-from fivespot.cli.main import COMMANDS, cli
+from fivespot.cli.main import cli
 from fivespot.core.api.kinds import KINDS, crd
 from fivespot.core.zones import tzdata_version
+
+COMMANDS = cli.lazy
 
 
 def run(*arguments: str) -> str:

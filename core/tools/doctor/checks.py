@@ -17,6 +17,7 @@ from fivespot.core.decision.observation import CapiMachineView, ClusterView, Mac
 from fivespot.core.decision.want.verdict import overdue_at, verdict_of
 from fivespot.core.names import CAPI_GROUP
 from fivespot.core.text import counted, listed
+from fivespot.core.tools.remarks import grouped
 
 _MANY: Final = 10
 """Findings with the same fix that are listed; a fleet has thousands of objects."""
@@ -77,10 +78,7 @@ def level_of(severity: Severity) -> Grade:
 
 def shortened(findings: Iterable[Diagnosis]) -> Iterator[Diagnosis]:
     """Return the first findings with each fix, and one that counts the others."""
-    alike: dict[tuple[Grade, str], list[Diagnosis]] = {}
-    for finding in findings:
-        alike.setdefault((finding.level, finding.fix), []).append(finding)
-    for (level, fix), found in alike.items():
+    for (level, fix), found in grouped(findings, lambda it: (it.level, it.fix)).items():
         yield from found if level is Grade.OK else found[:_MANY]
         if level is not Grade.OK and (rest := len(found) - _MANY) > 0:
             others = found[_MANY:]

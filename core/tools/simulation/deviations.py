@@ -47,7 +47,7 @@ def deviations(
     """
     found = []
     for story in run.machines:
-        machine = f"{story.namespace}/{story.name}"
+        machine = story.key
         for interval in story.intervals:
             since = max(later(interval.start, tolerance), settled)
             until = later(interval.end, -tolerance)

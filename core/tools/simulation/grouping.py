@@ -5,10 +5,10 @@ stored message. Machines with one host take turns, so hosts are compared, each w
 """
 
 import re
-from collections.abc import Hashable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from datetime import UTC, datetime
 from operator import attrgetter
-from typing import Any, Final
+from typing import Any, Final, TypeVar
 
 import attrs
 
@@ -17,11 +17,15 @@ from fivespot.core.api.machine_status import ScheduledMachineStatus
 from fivespot.core.decision.cluster_api.spec_check import blocks_creation
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.tools.fleet import Machine
+from fivespot.core.tools.remarks import grouped
 from fivespot.core.tools.simulation.history import reason_of
 from fivespot.core.tools.simulation.plain_nodes import lasting_conditions
 from fivespot.core.tools.simulation.script.effects import edited_hosts
 from fivespot.core.tools.simulation.script.events import ScriptEvent, Verb
 from fivespot.core.tools.simulation.shortcuts import GROUPED, may_decide
+
+M = TypeVar("M")
+T = TypeVar("T")
 
 MESSAGE: Final = "{MESSAGE#}"
 _NODE: Final = "{NODE#}"
@@ -99,11 +103,22 @@ def filled(text: str, words: Mapping[str, str]) -> str:
     return text
 
 
+def once_per_group(
+    members: Iterable[M], groups: Iterable[Sequence[M]], compute: Callable[[M], T]
+) -> Iterator[tuple[M, T]]:
+    """Yield each member with its group's value. A value is computed once, and freed after the last member."""
+    group_of = {id(member): group for group in groups for member in group}
+    values: dict[int, T] = {}
+    for member in members:
+        group = group_of[id(member)]
+        if member is group[0]:
+            values[id(group)] = compute(member)
+        yield member, values.pop(id(group)) if member is group[-1] else values[id(group)]
+
+
 def group_machines(machines: Sequence[Machine], script: Script) -> list[MachineGroup]:
     """Return the groups of these machines. A machine that is like no other one represents itself."""
-    by_host: dict[Hashable, list[Machine]] = {}
-    for machine in sorted(machines, key=attrgetter("key")):
-        by_host.setdefault(_host(machine, machine.view.host), []).append(machine)
+    by_host = grouped(sorted(machines, key=attrgetter("key")), lambda it: _host(it, it.view.host))
     edited = {_host(it, host) for it in machines for host in edited_hosts(it.view, script.get(it.key, ()))}
     alike: dict[Hashable, list[_Rows]] = {}
     for host, sharing in by_host.items():

@@ -4,6 +4,8 @@ from collections.abc import Iterator
 from datetime import timedelta
 from typing import TYPE_CHECKING, Any, Final
 
+from fivespot.core.tools.simulation.grouping import once_per_group
+
 if TYPE_CHECKING:
     from fivespot.core.tools.simulation.results import MachineStory, Run
 
@@ -19,13 +21,7 @@ def columns_of(run: "Run") -> list[str]:
 def records_of(run: "Run") -> Iterator[dict[str, Any]]:
     """Yield the records by machine and time. A label that a machine lacks is None."""
     empty = dict.fromkeys(columns_of(run))
-    group_of = {id(story): group for group in run.groups for story in group}
-    shared: dict[int, list[dict[str, Any]]] = {}
-    for story in run.machines:
-        group = group_of[id(story)]
-        if id(group) not in shared:
-            shared[id(group)] = _phases(story.representative)
-        phases = shared.pop(id(group)) if story is group[-1] else shared[id(group)]
+    for story, phases in once_per_group(run.machines, run.groups, lambda it: _phases(it.representative)):
         own = {**empty, "machine": story.key, "namespace": story.namespace, "name": story.name}
         own.update((f"labels.{key}", value) for key, value in story.labels.items())
         causes = {cause: story.with_names(cause) for cause in {phase["cause"] for phase in phases}}

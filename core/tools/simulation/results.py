@@ -12,6 +12,7 @@ from fivespot.core.arguments import require
 from fivespot.core.decision.phase import Phase
 from fivespot.core.text import listed
 from fivespot.core.tools.fleet import Fleet, Problem
+from fivespot.core.tools.remarks import grouped
 from fivespot.core.tools.simulation.grouping import MESSAGE, MachineGroup, Member, filled
 from fivespot.core.tools.simulation.history import Change, GivenNotice, History, Shift, Steps
 from fivespot.core.tools.simulation.records import records_of
@@ -81,7 +82,7 @@ class MachineStory:
     namespace: str
     name: str
     provider: tuple[str, str, str] | None
-    labels: Mapping[str, str] = attrs.field(hash=False)
+    labels: Mapping[str, str]
     end: datetime
     _source: _Source
 
@@ -262,9 +263,7 @@ class Run:
     @property
     def groups(self) -> tuple[tuple[MachineStory, ...], ...]:
         """The machines, grouped by the history that they share."""
-        groups: dict[Hashable, list[MachineStory]] = {}
-        for story in self.machines:
-            groups.setdefault(story._group_key(), []).append(story)  # noqa: SLF001 - of this module
+        groups = grouped(self.machines, MachineStory._group_key)  # noqa: SLF001 - of this module
         return tuple(map(tuple, groups.values()))
 
     @property

@@ -10,6 +10,7 @@ from fivespot.core.text import listed
 from fivespot.core.tools.calendar.intervals import Interval, hours_of, merged, within, without
 from fivespot.core.tools.explanation import verdicts
 from fivespot.core.tools.fleet import Fleet, Machine
+from fivespot.core.tools.remarks import grouped
 from fivespot.core.tools.simulation.delays import Delays
 from fivespot.core.tools.simulation.run import simulate
 from fivespot.core.tools.simulation.unknown_answers import unknown_answers
@@ -218,9 +219,7 @@ def _compare(old: Fleet, new: Fleet, start: datetime, end: datetime, timezone: s
     # A wanted machine may wait for its host, and a paused one stays as it is.
     lent, will_be_lent = _lent_at(start, before), _lent_at(start, after)
     stays = {key for key, it in was.items() if key in will_be_lent or (it.target.up and key not in lent)}
-    pairs: dict[tuple[Timeline | None, Timeline | None], list[str]] = {}
-    for key in sorted(before.keys() | after.keys()):
-        pairs.setdefault((before.get(key), after.get(key)), []).append(key)
+    pairs = grouped(sorted(before.keys() | after.keys()), lambda key: (before.get(key), after.get(key)))
     shifts = {pair: shift for pair, keys in pairs.items() if (shift := _shift(*pair, keys))}
     timezone = timezone or main_zone(each for pair in shifts or pairs for each in pair if each is not None)
     return Difference(

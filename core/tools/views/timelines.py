@@ -91,10 +91,9 @@ def timelines(run: Run, causes: Mapping[str, Hashable] | None = None) -> tuple[T
         general = tuple(map(_said, stories[0].representative.changes))
         seen = set[Hashable]()
         for story in stories:
-            machine = f"{story.namespace}/{story.name}"
             hosts = tuple(each.cause for each in story.changes if _waits_for_host(each)) if waits else ()
-            asked = tuple(each.reason for each in reclaims.get(machine, ()))
-            key: Hashable = (course, hosts, asked, causes.get(machine) if causes else None)
+            asked = tuple(each.reason for each in reclaims.get(story.key, ()))
+            key: Hashable = (course, hosts, asked, causes.get(story.key) if causes else None)
             groups.setdefault(key, []).append(story)
             if key not in seen:
                 seen.add(key)
