@@ -39,8 +39,8 @@ def change_options(command: F) -> F:
 class MachineResult:
     """What a command did to the machine `NAMESPACE/NAME`, or would in a dry run. `details` are for JSON.
 
-    `told` is the error, or else the sentence without its subject. So is `note`, which says what the command
-    replaces or keeps. It is for standard error: scripts read the `message`.
+    `told` is the error, or else a sentence without its subject, the machine. `note` has no subject either.
+    It says what the command replaces or keeps, and is for standard error: scripts read the `message`.
     """
 
     machine: str

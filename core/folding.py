@@ -57,7 +57,7 @@ def folded(text: str, width: int) -> str:
 
 
 def folded_comments(text: str, width: int) -> str:
-    """Return YAML with its comments folded. Its data stays as it is."""
+    """Return YAML in which only the comment lines are folded."""
     return "\n".join(
         "\n".join(f"# {row}" for row in folded(line[2:], width - 2).split("\n")) if line[:2] == "# " else line
         for line in text.split("\n")

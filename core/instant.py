@@ -21,10 +21,10 @@ _RFC3339 = re.compile(
 )
 
 FIRST_SECOND = int((_FIRST - _EPOCH) / _SECOND)
-NO_END: Final = _LAST.replace(microsecond=0)
-"""The last second that a status can name. It stands for a time without an end."""
 LAST_SECOND = (datetime.max.replace(tzinfo=UTC) - _EPOCH) // _SECOND
 """First and last second since 1970 that a datetime can express."""
+NO_END: Final = _LAST.replace(microsecond=0)
+"""The last second of the year 9999. In a status, it means that there is no end."""
 
 
 def check_aware(at: datetime, name: str = "at") -> None:

@@ -27,16 +27,16 @@ def read_events(
     return found, EventCalendar(events=events, zone=found.zone, first=first, last=last, active=active)
 
 
-def zone_warning(file: EventFile, *, chosen: bool, alone: bool) -> str | None:
-    """Return what was assumed about a zone, if anything. `chosen`: by --timezone. `alone`: with --name."""
+def zone_warning(file: EventFile, *, has_timezone: bool, has_name: bool) -> str | None:
+    """Return a warning if the schedule's zone may be wrong. The flags say which options the user gave."""
     name = one_line(file.name)
     is_home = file.home is not None and canonical(file.home) == canonical(str(file.zone))
-    if not (file.needs_zone or chosen or alone or is_home):
+    if not (file.needs_zone or has_timezone or has_name or is_home):
         return (
             f"these overrides are by the clock of {file.zone}; for a schedule in another zone, add "
             f"--timezone {file.home or 'ZONE'}"
         )
-    if not file.needs_zone or (chosen and file.home is None):
+    if not file.needs_zone or (has_timezone and file.home is None):
         return None
     if file.home is None:
         return (

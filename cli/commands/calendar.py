@@ -233,7 +233,7 @@ def _of_events(
         raise click.ClickException(
             f"{path} has no event between {calendar.first} and {calendar.last}; check --years"
         )
-    if warning := zone_warning(source, chosen=timezone is not None, alone=name is not None):
+    if warning := zone_warning(source, has_timezone=timezone is not None, has_name=name is not None):
         click.echo(f"Warning: {warning}.", err=True)
     spec = spec_of_events(calendar, alone=name is not None)
     comment(

@@ -19,7 +19,9 @@ _CONJUNCTION: Final = re.compile(r"(?:^|\s+)(?!\.\.?\s|--\s)(and/or|and|or|[^\w\
 """A word that stands between two programs, or a bullet. `.`, `..` and `--` are usual arguments."""
 _OPTION: Final = re.compile(r"(?:^|\s)-(?:[\w-]|$)|=")
 _AFTER_COMMAND: Final = re.compile(r"[|;]|\s[/+&]\s")
+"""A separator that may begin another program after a command with options."""
 _IN_TITLES: Final = ("-", "\u2013", "&")
+"""Separators that also occur in the name of one program."""
 _REST_OF_PATH: Final = re.compile(r"\w[^/\\]*(?<!\s)[/\\]")
 _REMARK: Final = re.compile(r"\s+(?:#|//\s).*")
 _PLAIN: Final = re.compile(r"[\w.@-]*\w\+*|(?:/|[A-Za-z]:\\)\S+")

@@ -17,11 +17,11 @@ from fivespot.core.api.schedules import CapitalMarketsSpec, TimeBasedSpec
 from fivespot.core.api.schema import schema_of
 from fivespot.core.instant import FIRST_SECOND, format_instant, from_seconds, seconds
 from fivespot.core.schedule import grammar
+from fivespot.core.schedule.closed_dates import dates_still_open
 from fivespot.core.schedule.dates import Days, days_of, format_clock, format_day
 from fivespot.core.schedule.engine import Schedule
 from fivespot.core.schedule.gaps import short_gaps
 from fivespot.core.schedule.line import DAY, Line
-from fivespot.core.schedule.neighbours import open_closed_dates
 from fivespot.core.schedule.offsets import offsets
 from fivespot.core.schedule.precedence import line_for
 from fivespot.core.schedule.spec import ScheduleSpec, read_spec
@@ -68,7 +68,7 @@ def lint_schedule(kind: str, spec: object, *, at: datetime | None = None) -> lis
         *_beside_windows(checked, written),
         *_early_closes(written),
         *_overrides(checked, written),
-        *(Advice(*found, usual=True) for found in open_closed_dates(checked, line, today)),
+        *(Advice(*found, usual=True) for found in dates_still_open(checked, line, today)),
         *_never(checked, line, at),
         *_folds(checked, line, at),
     ]

@@ -267,7 +267,7 @@ class Fleet:
     ) -> "Fleet":
         """Sort decoded documents into machines, providers, problems and skipped kinds.
 
-        A List stands for its items. None is an empty document, as a YAML reader returns it.
+        The items of a List are read as documents. None, which is an empty YAML document, is skipped.
         `problems`, from reading the documents, come first. Objects without a namespace are in `default`.
         `allowed` are the API groups from which the cluster accepts bootstrap and infrastructure objects.
         """

@@ -1,4 +1,4 @@
-"""Say one thing about many machines, and only what is true of each. All views group with this module.
+"""Group machines by reason and fields, for all views. The text of a group must apply to each member.
 
 A message in a status often has its machine's names, and no view edits a message. So machines share a message
 only if each has exactly that one. Otherwise they share a summary, which is made from reason and fields.
@@ -20,7 +20,7 @@ _MEANINGS: Final = {
     reasons.PROVISIONING: "waiting for the Node",
     reasons.RECONCILE_SUCCEEDED: "Node is Ready",
 }
-"""The table of reasons has remarks for the reference in these rows, or repeats the phase."""
+"""These replace the meanings in `reasons.py` that suit only the API reference, or only repeat the phase."""
 _OF_RECLAIM: Final = (
     reasons.EMERGENCY_RECLAIM,
     reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE,
@@ -48,7 +48,7 @@ K = TypeVar("K", bound=Hashable)
 
 
 class Remark(NamedTuple):
-    """What is true of the machine `namespace/name`: its own `message`, and a `summary` without its names."""
+    """The `message` about one machine (`namespace/name`), and a `summary` of it without names."""
 
     machine: str
     message: str
@@ -98,7 +98,7 @@ def statements(remarks: Sequence[Remark], reason: str) -> list[Statement]:
 
 
 def meaning_of(reason: str) -> str:
-    """Return what is true of every machine with this reason."""
+    """Return the general description of a reason, without names or fields."""
     return _MEANINGS.get(reason) or reasons.row_of(reason).meaning
 
 

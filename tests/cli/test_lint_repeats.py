@@ -26,7 +26,7 @@ def test_findings_of_a_few_desks_keep_their_lines(tmp_path: Path) -> None:
     assert done.out.count(": note: ") == 3
 
 
-def test_repeated_error_has_a_line_for_each_place_only_in_a_pipe(tmp_path: Path) -> None:
+def test_repeated_error_is_merged_only_on_a_terminal(tmp_path: Path) -> None:
     wrong = [changed(each, {"spec.priority": 900 + n}) for n, each in enumerate(desks(6))]
     path = written(tmp_path, nights(), *wrong, *desks(1, "other", clusterName=""))
     done = run("lint", path)

@@ -175,7 +175,7 @@ def _week(fleet: core.Fleet, *script: Mapping[str, str]) -> core.Run:
     return core.simulate(fleet, start=START, end=START + timedelta(days=3), script=script)
 
 
-def test_edit_of_a_document_changes_no_fleet_and_gives_an_unequal_one() -> None:
+def test_edited_document_gives_another_fleet() -> None:
     documents = [nights(), builders.scheduled_machine()]
     base = core.Fleet.from_documents(documents)
     hours = _week(base).machines[0].hours_active

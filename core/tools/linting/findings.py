@@ -28,7 +28,7 @@ from fivespot.core.schedule.calendar_end import calendar_end, missing_holidays
 from fivespot.core.tools.fleet import Fleet, Machine, Problem, Provider, located, require_fleet
 from fivespot.core.tools.linting.composites import composite_pitfalls
 from fivespot.core.tools.linting.embedded import pitfalls
-from fivespot.core.tools.linting.promises import unknown_hours
+from fivespot.core.tools.linting.hours_left import unknown_hours
 from fivespot.core.tools.linting.queries import query_advice
 from fivespot.core.tools.linting.reservation import memory_advice
 from fivespot.core.tools.linting.startup_taint import closed_taint_advice, startup_taint_pitfalls

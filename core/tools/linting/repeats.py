@@ -10,7 +10,7 @@ from fivespot.core.tools.remarks import FEW, grouped
 
 
 def as_lines(findings: Sequence[Finding], *, piped: bool) -> Iterator[str]:
-    """Yield the findings in their order. Of more than a few equal ones, a second line stands for the rest.
+    """Yield a line for each finding. For more than `FEW` equal ones, yield the first, and count the others.
 
     In a pipe, each error and warning keeps its line: editors and scripts read these.
     """

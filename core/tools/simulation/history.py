@@ -57,7 +57,7 @@ class GivenNotice:
 
 
 class Hold(NamedTuple):
-    """The fields in the message of a hold that a command releases. That command has `observed_at`."""
+    """The fields from which the message of a hold is built. Its release command contains `observed_at`."""
 
     namespace: str
     name: str
@@ -71,7 +71,7 @@ class Hold(NamedTuple):
 
 
 def hold_of(machine: MachineView) -> Hold | None:
-    """Return the hold that the machine's message tells of; None for every other message."""
+    """Return the fields of `status.message` if it reports a hold; else None."""
     meta, record = machine.metadata, machine.status.reclaim
     if record is None or record.observed_at is None:
         return None
@@ -165,7 +165,7 @@ class History:
     _habits: dict[Turn, _Habit] = attrs.field(factory=dict)
 
     def copy(self) -> "History":
-        """Return a history that goes on independently, and learns its habits anew."""
+        """Return an independent copy, without the cached totals and habits."""
         steps, episodes = [*self._steps], [*self._episodes]
         return History(
             self.begun, self.turn, steps, None, episodes, notices=[*self.notices], moves=[*self.moves]

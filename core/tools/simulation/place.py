@@ -37,7 +37,7 @@ class Place:
         may_copy: `may_copy_windows` of the machine, since its last change.
         same_node: the keys of the machines that name its Node in `spec.node`.
         ignored: for each event of the script so far, why it had no effect; empty if it had one.
-        known_until: a copy from another world has lived up to and including this instant already.
+        checkpoint_at: the instant of the checkpoint from which it resumes; None if it runs from the start.
     """
 
     key: str
@@ -51,23 +51,23 @@ class Place:
     same_node: tuple[str, ...] = ()
     ignored: list[str] = attrs.field(factory=list)
     memory: Memory = attrs.field(factory=Memory)
-    known_until: datetime | None = None
+    checkpoint_at: datetime | None = None
     _waits_for: str = ""
 
-    def copy(self, now: datetime) -> "Place":
-        """Return a copy that can go on after this instant. No event of Cluster API may be under way."""
+    def checkpoint(self, now: datetime) -> "Place":
+        """Return a copy that another world can resume after `now`. No event of Cluster API may be pending."""
         return attrs.evolve(
             self,
             fake=attrs.evolve(self.fake),
             history=self.history.copy(),
             ignored=[*self.ignored],
             memory=attrs.evolve(self.memory, heartbeat=attrs.evolve(self.memory.heartbeat)),
-            known_until=now,
+            checkpoint_at=now,
         )
 
-    def is_known(self, now: datetime) -> bool:
-        """Return whether it has lived through this instant in another world."""
-        return self.known_until is not None and now <= self.known_until
+    def has_simulated(self, now: datetime) -> bool:
+        """Return whether its checkpoint includes this instant, so that the world must skip it."""
+        return self.checkpoint_at is not None and now <= self.checkpoint_at
 
     def stored(self, now: datetime, before: ScheduledMachineStatus, decision: Decision) -> None:
         """Record the notice and the change of phase of a decision whose status was written."""

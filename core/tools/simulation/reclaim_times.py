@@ -2,7 +2,7 @@
 
 Take an early and a late reclaim. If the machine does nothing between them, and each change of its history has
 the same time in both or the same delay after the reclaim, then that holds for each reclaim between them.
-Until its reclaim, each machine has the same life. So a simulation goes on from a copy of an earlier one.
+All members have the same history until their reclaim, so each further simulation resumes from a checkpoint.
 """
 
 from bisect import bisect_left, bisect_right
@@ -24,25 +24,27 @@ class ReclaimSeries:
         self._times, self._end = sorted(set(times)), end
         self._known: dict[datetime, tuple[Place, Shift | None]] = {}
         self._open = [(self._times[0], self._times[-1])]
-        self._rests: dict[int, Place] = {}
-        """The last copy of the machine before each time, by the index of that time."""
+        self._checkpoints: dict[int, Place] = {}
+        """The last checkpoint before each time, by the index of that time."""
         self.next: datetime | None = None
 
     def __getitem__(self, at: datetime) -> tuple[Place, Shift | None]:
         """Return a simulated machine, and what a reclaim at this time changes in its history."""
         return self._known[at]
 
-    def rests(self, place: Place, now: datetime) -> None:
-        """Take the machine as it rests before its reclaim."""
+    def add_checkpoint(self, place: Place, now: datetime) -> None:
+        """Store a checkpoint of a machine that is not reclaimed yet."""
         index = bisect_right(self._times, now)
-        if index not in self._rests or not self._rests[index].is_known(now):
-            self._rests[index] = place.copy(now)
+        if index not in self._checkpoints or not self._checkpoints[index].has_simulated(now):
+            self._checkpoints[index] = place.checkpoint(now)
 
-    def before(self, at: datetime) -> Place | None:
-        """Return the machine at its last known rest before a reclaim at this time."""
+    def checkpoint_before(self, at: datetime) -> Place | None:
+        """Return a copy of the last checkpoint before a reclaim at this time; None without one."""
         last = bisect_left(self._times, at)
-        found = self._rests.get(max((index for index in self._rests if index <= last), default=-1))
-        return found.copy(found.known_until) if found and found.known_until else None
+        found = self._checkpoints.get(
+            max((index for index in self._checkpoints if index <= last), default=-1)
+        )
+        return found.checkpoint(found.checkpoint_at) if found and found.checkpoint_at else None
 
     def add(self, at: datetime, place: Place) -> None:
         """Take the simulation for a reclaim at this time."""

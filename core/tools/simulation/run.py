@@ -73,18 +73,18 @@ def simulate(
         if is_one_reclaim(group.events) and len(group.members) > 1
     }
 
-    def keep_rest(place: Place, now: datetime) -> None:
+    def add_checkpoint(place: Place, now: datetime) -> None:
         if place.key in series:
-            series[place.key].rests(place, now)
+            series[place.key].add_checkpoint(place, now)
 
     def run_world(scripts: Sequence[tuple[MachineGroup, Sequence[ScriptEvent]]]) -> World:
         representatives = attrs.evolve(fleet, machines=tuple(group.representative for group, _ in scripts))
         world = World.of(representatives, start, policy=policy, delays=delays or pace)
-        world.on_rest = keep_rest
+        world.on_settled = add_checkpoint
         for group, own in scripts:
             key = group.representative.key
-            if key in series and (known := series[key].before(own[0].at)):
-                world.places[key] = known
+            if key in series and (checkpoint := series[key].checkpoint_before(own[0].at)):
+                world.places[key] = checkpoint
             world.places[key].shares_host = group.shares_host
         world.run(end, [*scripted.get("", ()), *(event for _, own in scripts for event in own)])
         return world

@@ -43,7 +43,7 @@ class World:
     """A fleet in virtual time. Only `run` advances `now`.
 
     Attributes:
-        on_rest: gets each machine that has come to rest at an instant, before its last event of the script.
+        on_settled: called at the end of an instant, for each reconciled machine that allows a checkpoint.
     """
 
     start: datetime
@@ -53,7 +53,7 @@ class World:
     providers: Providers
     places: dict[str, Place]
     references: dict[ProviderKey, list[str]]
-    on_rest: Callable[[Place, datetime], None] = lambda _place, _at: None
+    on_settled: Callable[[Place, datetime], None] = lambda _place, _at: None
     _queue: list[tuple[datetime, int, str, Any, str]] = attrs.field(factory=list)
     _count: int = 0
     _views: dict[str, MachineView] = attrs.field(factory=dict)
@@ -127,7 +127,7 @@ class World:
             self._index(place)
         self._due.clear()
         self._begin_up()
-        self._settle(key for key, place in self.places.items() if not place.is_known(self.now))
+        self._settle(key for key, place in self.places.items() if not place.has_simulated(self.now))
         for event in script:
             self._at(event.at, "script", event)
         while self._queue and self._queue[0][0] < end:
@@ -137,9 +137,10 @@ class World:
         self.now = end
 
     def _end_instant(self) -> None:
+        """Report the machines that await an event of the script, but none of Cluster API."""
         for key, place in self._reconciled.items():
             if self._unplayed[key] and not place.under_way:
-                self.on_rest(place, self.now)
+                self.on_settled(place, self.now)
         self._reconciled.clear()
 
     def _begin_up(self) -> None:
@@ -240,7 +241,7 @@ class World:
             machine
             for provider in changed
             for machine in self.references.get(provider, ())
-            if not self.places[machine].is_known(self.now)
+            if not self.places[machine].has_simulated(self.now)
             and not self.places[machine].repeats(
                 self.now,
                 self.providers[provider],
@@ -318,7 +319,7 @@ class World:
     def _note_start(self, place: Place) -> None:
         """Record the stored phase, and continue what Cluster API was doing when the status was stored."""
         status, capi = place.fake.machine.status, place.fake.capi
-        if place.is_known(self.now):
+        if place.has_simulated(self.now):
             if place.wake is not None:
                 self._at(place.wake, "wake", place.key)
             return

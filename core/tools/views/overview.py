@@ -105,7 +105,7 @@ def of_run(fleet: Fleet, run: Run) -> Overview:
 
 
 def _reported_causes(fleet: Fleet) -> Iterator[tuple[str, tuple[str | None, ...]]]:
-    """Yield why each machine waits, as it is true of its whole group. A machine at rest has no entry."""
+    """Yield each waiting or paused machine with its cause. Machines with equal causes may share a row."""
     waiting = (
         each
         for each in fleet.machines

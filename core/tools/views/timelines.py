@@ -194,7 +194,7 @@ def _of_provider(story: ProviderStory) -> Timeline:
 def short_cause(change: Change, provider: str) -> str:
     """Return the cause of a change, without what its line or heading has already.
 
-    Scripts read `its schedule` in the table of `simulate`. It stands for `Kind/name`, in any wording.
+    The provider's `Kind/name` is replaced by `its schedule`. Scripts read this in the table of `simulate`.
     """
     text = _label(provider).sub("its schedule", _said(change))
     return f"{text} [{change.verdict}]" if change.verdict.startswith("Unresolved") else text

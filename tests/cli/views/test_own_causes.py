@@ -75,7 +75,7 @@ def test_answer_of_explain_is_repeated_if_it_scrolls(
     assert run(*command).out.count("should be down") == 1
 
 
-def test_table_says_its_schedule_for_the_machines_provider_and_for_no_other() -> None:
+def test_table_shortens_only_the_machines_own_schedule() -> None:
     cause = "Kind/nights could not be read: timeout; the last answer still counts: active from Kind/nights-2"
     change = Change(
         at=EVENING, machine="a/b", before=None, after=None, cause=cause, decided_by="", verdict=""

@@ -48,7 +48,7 @@ def test_limit_never_makes_the_kubelet_report_pressure() -> None:
             assert limit - pods.held - pods.active > 100 * MIB
 
 
-def test_limit_falls_only_when_the_kubelet_has_seen_the_end_of_a_pod() -> None:
+def test_limit_stays_above_the_use_of_an_ended_pod() -> None:
     """A kubelet has compared the 553 MiB before the end with the limit after it, and evicted a DaemonSet."""
     room, rest, limits = Room(1400 * MIB, Usage(850 * MIB)), Usage(33 * MIB), {}
     recent = RecentUse().after(Usage(560 * MIB), 0).after(Usage(553 * MIB), 9)

@@ -133,8 +133,8 @@ def test_reclaims_at_other_times_equal_their_own_simulation(seed):
 
 
 @pytest.mark.parametrize("seed", seeds(2, 24))
-def test_simulation_that_goes_on_from_a_copy_equals_one_from_the_start(seed):
-    """The reclaims are at the instants at which the machine comes to rest, and just around them."""
+def test_resumed_simulation_equals_a_complete_one(seed):
+    """The reclaims are at and around changes of phase and notices, where the checkpoints are taken."""
     chance, names = random.Random(seed), [f"desk-{n}" for n in range(8)]
     spec = {"reclaim": {"rejoinAfter": "3h"}, **chance.choice([{}, {"notice": "2h"}])}
     make = plain_desk if seed % 2 else builders.scheduled_machine

@@ -13,10 +13,10 @@ _WHOLE_DAY: Final = (0, DAY)
 _OTHER_WAY: Final = "or keep the closed dates in a schedule of their own, and combine both with allOf"
 
 
-def open_closed_dates(spec: ScheduleSpec, line: Line, today: int | None) -> Iterator[tuple[str, str, str]]:
-    """Yield field, value and advice for the first such date of `holidays`, and of `overrides`.
+def dates_still_open(spec: ScheduleSpec, line: Line, today: int | None) -> Iterator[tuple[str, str, str]]:
+    """Yield field, value and advice for closed dates that are still open.
 
-    Dates before `today` do not count.
+    `holidays` and `overrides` each yield only their first one. Dates before `today` do not count.
     """
     for entries in (_holidays(spec), _overrides(spec)):
         found = (
