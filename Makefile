@@ -103,7 +103,7 @@ format: $(VENV)/.ready ## rewrite the sources as lint wants them
 generate: $(VENV)/.installed ## the committed files that are made from the models, and the copies of deploy/
 	$(BIN)/5spot crds --output deploy/crds
 	$(BIN)/5spot docs api --output docs/api.md
-	$(BIN)/python -m tests.docs.command_reference > docs/commands.md
+	$(BIN)/python -m tests.docs.command_reference
 	$(BIN)/python -m deploy.copies
 
 install: $(VENV)/.installed ## the commands 5spot and 5spot-agent, in .venv/bin
@@ -128,8 +128,8 @@ image: $(VENV)/.ready ## the image of 5spot and 5spot-agent; its packages come f
 DIST ?= dist
 save-image = $(if $(findstring buildah,$(BUILDER)),push $(IMAGE) docker-archive:$(1):$(IMAGE),save --output $(1) $(IMAGE))
 
-release: $(VENV)/.ready tools ## all files of a release in dist/, signed with COSIGN_KEY (docs/releases.md)
-	@test -n "$(COSIGN_KEY)" || { echo "name the signing key: make release COSIGN_KEY=FILE (docs/releases.md)" >&2; exit 1; }
+release: $(VENV)/.ready tools ## all files of a release in dist/, signed with COSIGN_KEY (CONTRIBUTING.md)
+	@test -n "$(COSIGN_KEY)" || { echo "name the signing key: make release COSIGN_KEY=FILE (CONTRIBUTING.md)" >&2; exit 1; }
 ifndef IMAGE_ARCHIVE
 	$(MAKE) image
 	rm -f build/release-image.tar

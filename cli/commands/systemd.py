@@ -12,7 +12,7 @@ from fivespot.core.tools.systemd import UNIT
 def command() -> None:
     """Print the files for a controller that runs as a systemd service, without an image.
 
-    Apply `5spot manifests --systemd` first. docs/trial.md has all steps.
+    Apply `5spot manifests --systemd` first. docs/installing.md has all steps.
     """
 
 

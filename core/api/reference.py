@@ -39,9 +39,9 @@ boolean: whether machines that refer to this provider should be in their cluster
 | `status.observedGeneration` | recommended | \
 if it is lower than `metadata.generation`, `active` is stale and is ignored |
 | `status.lastTransitionTime`, `status.nextTransitionTime` | recommended | an announced change \
-never makes a provider [unsteady](providers.md#a-provider-that-changes-its-answer-too-often); \
+never makes a provider [unsteady](schedules.md#unsteady-schedules); \
 a host that is still lent 5 minutes after the announced end is reported |
-| `status.activeAtLeastUntil` | optional | gives the label [`hours-left`](notice.md#which-end-counts) \
+| `status.activeAtLeastUntil` | optional | gives the label [`hours-left`](borrowers.md#notice) \
 if no end is announced |
 
 While a machine's provider has no valid answer, the last valid answer counts. The providers of 5-Spot publish:
@@ -128,7 +128,7 @@ def api_reference() -> str:
     parts.append("## Conditions of a ScheduledMachine")
     parts.append(_terms(reasons.CONDITION_TYPES.items()))
     parts.append("## Reasons of conditions and Events")
-    parts.append("[troubleshooting.md](troubleshooting.md#severities) says what each severity does.")
+    parts.append("[The runbook](runbook.md#severities) says what each severity does.")
     rows = [*map(_reason, reasons.REASONS)]
     parts.append(_table(("reason", "severity", "meaning", "remedy"), [row for row in rows if row[3]]))
     parts.append("These reasons are routine, and need no remedy:")

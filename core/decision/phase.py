@@ -1,4 +1,4 @@
-"""The phase machine. docs/architecture.md has it as a diagram.
+"""The phase machine. docs/concepts.md has it as a diagram.
 
 A phase only reports. Each reconcile derives it from two things, and chooses no action by it: the `Goal` of
 the machine, and the `Presence` of its objects. So a machine cannot get stuck in a phase. `_PHASES` is the

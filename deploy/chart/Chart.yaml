@@ -1,6 +1,6 @@
 apiVersion: v2
 name: 5spot
-description: Lend people's own machines to a Kubernetes cluster when they are not needed
+description: Lend people's own computers to Kubernetes while they are idle, as plain Nodes or through Cluster API
 type: application
 version: 0.4.0
 appVersion: 0.4.0

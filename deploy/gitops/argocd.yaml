@@ -1,4 +1,4 @@
-# A patch for the ConfigMap of Argo CD (docs/gitops.md). Do not apply it: that would remove your other settings.
+# A patch for the ConfigMap of Argo CD (docs/installing.md). Do not apply it: that would remove your other settings.
 # Argo CD runs Lua 5.1 without the string library. A key cannot contain a wildcard.
 apiVersion: v1
 kind: ConfigMap

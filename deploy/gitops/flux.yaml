@@ -1,4 +1,4 @@
-# A patch for the Flux Kustomization that applies your fleet (docs/gitops.md).
+# A patch for the Flux Kustomization that applies your fleet (docs/installing.md).
 # Flux compares status.observedGeneration itself. Then the first true one of inProgress, failed and current decides.
 apiVersion: kustomize.toolkit.fluxcd.io/v1
 kind: Kustomization

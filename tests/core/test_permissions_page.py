@@ -1,24 +1,17 @@
-"""docs/permissions.md and the RBAC manifests say the same."""
+"""The permissions in docs/threat-model.md and the RBAC manifests say the same."""
 
 import re
-from pathlib import Path
 
 import pytest
 import yaml
 
-ROOT = Path(__file__).parents[2]
+from tests.cli.running import ROOT
+from tests.docs.sections import section
 
 
 def table(heading: str) -> dict[str, set[str]]:
-    """Return the verbs of each resource in the first table below a heading of the page."""
-    page = (ROOT / "docs" / "permissions.md").read_text()
-    text = (
-        page.partition(f"\n## {heading}\n")[2]
-        .partition("\n## ")[0]
-        .strip()
-        .partition("\n\n|")[2]
-        .partition("\n\n")[0]
-    )
+    """Return the verbs of each resource in the table below a heading of the page."""
+    text = section("threat-model.md", heading)
     return {
         name: set(verbs.split(", "))
         for name, verbs in re.findall(r"^\| `(.+?)` \| (.+?) \|", text, re.MULTILINE)
@@ -30,7 +23,7 @@ def table(heading: str) -> dict[str, set[str]]:
     [
         ("Controller", "controller"),
         ("Controller in a child cluster", "child-cluster"),
-        ("Providers", "providers"),
+        ("Provider", "providers"),
     ],
 )
 def test_page_lists_exactly_what_is_granted(heading: str, folder: str) -> None:

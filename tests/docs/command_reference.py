@@ -1,4 +1,4 @@
-"""Print docs/commands.md, from the help of both programs.
+"""Write the options in docs/commands.md, from the help of both programs.
 
 Neither program may import the other, so this is no command.
 """
@@ -12,6 +12,10 @@ import click
 
 from fivespot.agent.main import cli as agent
 from fivespot.cli.main import cli
+from tests.cli.running import ROOT
+
+PAGE = ROOT / "docs" / "commands.md"
+_MARK = "<!-- `make generate` writes the rest from the help of the commands. -->"
 
 
 class Option(NamedTuple):
@@ -21,17 +25,15 @@ class Option(NamedTuple):
 
 
 def command_reference() -> str:
+    """Return the page: its text above the mark as it is, and then the options."""
     programs = {
         name: list(_leaves(click.Context(command, info_name=name, **command.context_settings)))
         for name, command in (("5spot", cli), ("5spot-agent", agent))
     }
     parts = [
-        "<!-- Made from the help of the commands; change that and run `make generate`. -->",
-        "# Commands and options",
-        (
-            "`COMMAND --help` says more about each command. "
-            "[command-line.md](command-line.md) explains names, times, kubeconfigs and exit statuses."
-        ),
+        PAGE.read_text().partition(_MARK)[0] + _MARK,
+        "## All commands",
+        "`COMMAND --help` says more about each one.",
         "\n".join(f"* `{name}`: {', '.join(map(_link, found))}" for name, found in programs.items()),
     ]
     for name, found in programs.items():
@@ -96,4 +98,4 @@ def _meaning(option: Option) -> str:
 
 
 if __name__ == "__main__":
-    print(command_reference(), end="")
+    PAGE.write_text(command_reference())

@@ -10,7 +10,7 @@ from tests.docs import pages
 
 
 def section(page: str, heading: str) -> str:
-    """Return the text between a heading and the next one."""
+    """Return the text between a heading and the next one. `page` is a path from docs/."""
     sections = re.split(r"^##+ (.*)\n", (ROOT / "docs" / page).read_text(), flags=re.MULTILINE)
     return sections[sections.index(heading) + 1]
 

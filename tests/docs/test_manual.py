@@ -27,9 +27,12 @@ def links(page):
             yield (page.parent / path).resolve() if path else page, anchor
 
 
+def anchor_of(heading):
+    return re.sub(r"[^\w -]", "", heading.lower()).strip().replace(" ", "-")
+
+
 def anchors(page):
-    headings = re.findall(r"^#+ (.*)", prose(page.read_text()), re.MULTILINE)
-    return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
+    return set(map(anchor_of, re.findall(r"^#+ (.*)", prose(page.read_text()), re.MULTILINE)))
 
 
 def simple_commands(page):
@@ -77,6 +80,54 @@ def test_links_and_paths_lead_somewhere():
         )
         broken += [(page.name, path) for path in paths if not any(ROOT.glob(f"{path}*"))]
     assert broken == []
+
+
+def test_pages_that_the_product_names_exist():
+    """Messages, help, alerts and the comments in code and manifests."""
+    named = {
+        found
+        for folder in ("core", "adapters", "cli", "agent", "deploy", "src")
+        for file in (ROOT / folder).rglob("*")
+        if file.is_file() and file.suffix != ".pyc"
+        for found in re.findall(r"\bdocs/([\w-]+\.md)(?:#([\w-]+))?", file.read_text(errors="replace"))
+    }
+    assert {("owners.md", ""), ("runbook.md", "fivespotdrainblocked")} <= named
+    docs = ROOT / "docs"
+    assert {name for name, _ in named if not (docs / name).exists()} == set()
+    assert {(name, anchor) for name, anchor in named if anchor not in {"", *anchors(docs / name)}} == set()
+
+
+def test_pages_in_messages_of_releases_keep_their_paths():
+    names = ("agent", "api", "borrowers", "migrating", "owner-first", "owners", "runbook", "simulating")
+    assert [name for name in (*names, "uninstalling") if not (ROOT / "docs" / f"{name}.md").exists()] == []
+
+
+@pytest.mark.parametrize(
+    ("task", "answer"),
+    [
+        ("lend one host", "5spot init --nodes"),
+        ("end the trial", "5spot uninstall --yes"),
+        ("keep a floor out tonight", "5spot override -l floor=2 off --until"),
+        ("write a Job that survives", "podFailurePolicy"),
+        ("find why a host is out", "5spot explain"),
+        ("upgrade", "| installation | upgrade |"),
+        ("roll back", "helm rollback"),
+    ],
+)
+def test_readme_links_a_task_to_its_answer(task, answer):
+    (target,) = re.findall(rf"\[{task}\]\((.*?)\)", (ROOT / "README.md").read_text())
+    path, _, anchor = target.partition("#")
+    parts = re.split(r"(?m)^(?=##+ )", (ROOT / (path or "README.md")).read_text())
+    (part,) = (
+        (part for part in parts if anchor_of(part.partition("\n")[0]) == anchor) if anchor else parts[:1]
+    )
+    assert answer in part
+
+
+def test_manual_calls_a_host_a_host():
+    for page in (ROOT / "README.md", *ROOT.glob("docs/*.md")):
+        words = re.sub("`.*?`", "", prose(page.read_text()))
+        assert re.findall(r".{0,30}(?<![=\w])[Dd]esks?\b(?!-).{0,30}", words) == [], page.name
 
 
 def test_readme_leads_to_every_page():

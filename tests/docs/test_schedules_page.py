@@ -17,13 +17,13 @@ SECTIONS = [
 
 
 def with_machine(text):
-    """Add the machine of the first example, with the last object of this one as its schedule."""
-    *_, machine = yaml.safe_load_all(*blocks(SECTIONS[0], "yaml"))
+    """Add the first example, with the last object of this one as the schedule of its machine."""
+    nights, machine = yaml.safe_load_all(*blocks(SECTIONS[0], "yaml"))
     *_, last = documents = list(yaml.safe_load_all(text))
     if last == machine:
         return documents
     machine["spec"]["schedule"] |= {"kind": last["kind"], "name": last["metadata"]["name"]}
-    return [*documents, machine]
+    return [*[nights] * ("name: nights}" in text), *documents, machine]
 
 
 @pytest.mark.parametrize("section", SECTIONS, ids=lambda text: text.partition("\n")[0])
@@ -35,7 +35,8 @@ def test_fleet_is_lent_as_the_page_says(section):
     ] == []
     rows = re.findall(r"^\| (2\S+) \| (yes|no) \|", section, re.MULTILINE)
     assert rows or "query:" in text
+    zone_name = next(iter(re.findall(r"timezone: (\S+)", text)), "Europe/London")
     for local, lent in rows:
-        at = datetime.fromisoformat(local).replace(tzinfo=zone(re.search(r"timezone: (\S+)", text)[1]))
+        at = datetime.fromisoformat(local).replace(tzinfo=zone(zone_name))
         (story,) = simulate(fleet, start=at - timedelta(hours=6), end=at).machines
         assert story.intervals[-1].phase.value == {"yes": "Active", "no": "Inactive"}[lent], local

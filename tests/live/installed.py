@@ -113,7 +113,7 @@ def requests(plane: ControlPlane, user: str) -> set[tuple[str, str, str]]:
 
 
 def _named(target: dict[str, Any]) -> str:
-    """Return the resource as in docs/permissions.md, such as `scheduledmachines/status.5spot.finos.org`."""
+    """Return the resource as the manual does, such as `scheduledmachines/status.5spot.finos.org`."""
     resource = "/".join(filter(None, (target["resource"], target.get("subresource"))))
     return ".".join(filter(None, (resource, target.get("apiGroup"))))
 

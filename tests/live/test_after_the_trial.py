@@ -1,4 +1,4 @@
-"""The commands of docs/trial.md, typed for the installed wheel against a real control plane.
+"""The commands that keep or end a trial, typed for the installed wheel against a real control plane.
 
 The desk is only a Node object: the test writes its agent's heartbeat. test_plain_node.py has a real desk.
 The server is a container with systemd, which `sudo` enters. Its /opt/5spot is a copy of the installed wheel.
@@ -19,7 +19,7 @@ import yaml
 
 from fivespot.core import names
 from fivespot.core.agent.heartbeat import file_digest, heartbeat
-from tests.docs import pages, sections
+from tests.docs import sections
 from tests.live import product
 from tests.live.installed import ACCOUNTS
 from tests.live.product import ROOT, Process
@@ -49,8 +49,8 @@ MACHINE = {
 }
 
 
-def commands(heading: str) -> list[str]:
-    return sections.script("trial.md", heading)[-1].splitlines()
+def commands(page: str, heading: str) -> list[str]:
+    return sections.script(page, heading)[-1].splitlines()
 
 
 @attrs.frozen
@@ -187,7 +187,7 @@ def test_service_takes_over_and_leaves_nothing(trial: Trial, server: SystemdHost
     terminal.start()
     try:
         trial.reach("Inactive")
-        trial.type(*commands("Keep it on a server")[1:])
+        trial.type(*commands("installing.md", "As a systemd service")[1:])
         wait_until(lambda: journal(server).count("standby") >= 2, seconds=120, what="both Leases are seen")
         terminal.popen.send_signal(signal.SIGINT)
         assert terminal.popen.wait(timeout=240) == 0
@@ -196,9 +196,13 @@ def test_service_takes_over_and_leaves_nothing(trial: Trial, server: SystemdHost
     check_confinement(trial, server)
 
     (trial.folder / "first-pod.yaml").write_text(*sections.blocks("trial.md", "Run a first pod", "yaml"))
-    *first_pod, clear, release = commands("Run a first pod")
+    *first_pod, clear, release = commands("trial.md", "Run a first pod")
     trial.type(*first_pod)
     trial.reach("Active")
+    status, explain, doctor, _on_the_host = commands("trial.md", "See that it works")
+    assert "1 lent" in trial.type(status)
+    assert "should be up" in trial.type(explain)
+    trial.type(doctor)
     # There is no scheduler.
     binding = {"kind": "Binding", "apiVersion": "v1", "metadata": {"name": "first"}, "target": {"name": DESK}}
     trial.plane.kubectl("create", "-f", "-", input=json.dumps(binding))
@@ -218,16 +222,16 @@ def test_service_takes_over_and_leaves_nothing(trial: Trial, server: SystemdHost
 
     requests = [each for each in trial.plane.audit_events() if each["user"].get("username") == ACCOUNTS[0]]
     assert [each["requestURI"] for each in requests if each["responseStatus"]["code"] == 403] == []
-    trial.type(commands("Remove it")[1], *commands("Remove the service"))
+    trial.type(commands("trial.md", "End the trial")[1], *commands("uninstalling.md", "The systemd service"))
     assert (trial.left(), server.run("find", "/etc", "/opt", "-name", "*5spot*")) == ([], "")
 
 
 @pytest.mark.parametrize("version", ["helm3", "tools"], ids=["helm3", "helm4"])
 def test_helm_takes_over_and_may_lend_the_desk(trial: Trial, tools: Path, version: str) -> None:
     helm = f"PATH={tools.parents[1] / version / 'bin'}:$PATH"
-    (install,) = (line for line in pages.commands((ROOT / "README.md").read_text()) if "helm install" in line)
-    (of_the_page,) = commands("Keep it with Helm")
-    assert of_the_page.split() == [*install.split(), "--set", "lendNodes=true"]
+    (of_the_page,) = commands("installing.md", "After a trial")
+    # The default of the chart has to find the Node by itself.
+    install = of_the_page.replace("--set lendNodes=true", "")
     trial.begin()
     trial.consent()
     uids = ("crd,sm,tbss,validatingadmissionpolicy", "-o", "jsonpath={.items[*].metadata.uid}")

@@ -187,7 +187,7 @@ def test_uninstalled_cluster_api_removes_no_machine(world: World, api: ClusterAp
     managed.require_nothing_left(world, namespace, name)
 
 
-# Restore a fleet from a backup, in the order that docs/backup.md describes
+# Restore a fleet from a backup, in the order that docs/uninstalling.md describes
 
 
 @pytest.fixture

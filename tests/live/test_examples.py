@@ -26,9 +26,7 @@ def of_k0smotron() -> Iterator[dict[str, Any]]:
     assert examples[-1]["metadata"]["name"] == "b"
     for document in (
         *examples,
-        *on_page("quickstart.md"),
-        *on_page("k0smotron.md"),
-        *on_page("schedules.md"),
+        *on_page("cluster-api.md"),
     ):
         spec = document.get("spec", document)
         for part in (document, spec.get("bootstrapSpec", {}), spec.get("infrastructureSpec", {})):
@@ -49,6 +47,6 @@ def test_k0smotron_accepts_examples_without_warning(start_control_plane: StartCo
     plane.stop()
 
 
-def test_quick_start_has_no_lint_warning(tmp_path: Path) -> None:
-    done = run("lint", "--strict", written(tmp_path, *on_page("quickstart.md")))
+def test_cluster_api_page_has_no_lint_warning(tmp_path: Path) -> None:
+    done = run("lint", "--strict", written(tmp_path, *on_page("cluster-api.md")))
     assert done.status == 0, done.out

@@ -90,7 +90,7 @@ def test_machines_outlive_upgrade_and_uninstall(plane: ControlPlane, follow: Fol
     crds.install(plane)
     remove_field(tmp_path / CRD, "priority")
     follow("installing.md", "With Helm")
-    follow("installing.md", "The node agent")
+    follow("agent.md", "With a DaemonSet")
     plane.wait_for_definitions()
     other_secret = ("auth", "can-i", "get", "secret/other", "-n", FLOOR, f"--as={ACCOUNTS[0]}")
     assert plane.kubectl(*other_secret, check=False).strip() == "no"
@@ -144,9 +144,9 @@ def test_takeover_upgrade_and_rollback(
     old, new = (f"sha256:{digit * 64}" for digit in "01")
     values.write_text(values.read_text().replace("image:\n", f"image:\n  digest: {old}\n"))
     flags = " --take-ownership" + (" --server-side=false" if "v4." in shell("helm version --short") else "")
-    takeover = script("upgrading.md", "From kustomize to Helm")[-1]
+    takeover = script("installing.md", "From kustomize to Helm")[-1]
     shell(takeover.replace(" --take-ownership --server-side=false", flags))
-    shell(script("installing.md", "The node agent")[-1] + flags)
+    shell(script("agent.md", "With a DaemonSet")[-1] + flags)
     assert "- --max-draining=10" in plane.kubectl("get", "deployment", "-n", "5spot-system", "-o", "yaml")
     assert images(plane) == {f"{IMAGE}:{VERSION}@{old}"}
 

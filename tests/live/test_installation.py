@@ -73,7 +73,7 @@ def test_rack_is_lent_for_a_day(world: World) -> None:
     assert "5spot" not in world.plane.kubectl("get", "crd,clusterrole,clusterrolebinding", "-o", "name")
     for plane, user, heading in (
         (world.plane, ACCOUNTS[0], "Controller"),
-        (world.plane, ACCOUNTS[1], "Providers"),
+        (world.plane, ACCOUNTS[1], "Provider"),
         (world.child, IN_CHILD, "Controller in a child cluster"),
     ):
         asked = installed.requests(plane, user)
@@ -83,4 +83,4 @@ def test_rack_is_lent_for_a_day(world: World) -> None:
         )
         for verb, resource, group in asked:
             listed = explained.get(resource, set()) | explained.get(f"*.{group}", set())
-            assert verb in listed, f"docs/permissions.md does not explain why {user} may {verb} {resource}"
+            assert verb in listed, f"docs/threat-model.md does not explain why {user} may {verb} {resource}"

@@ -135,7 +135,7 @@ def test_moved_fleet_keeps_its_hosts_and_holds(
 
 
 def _move(clusterctl: Path, source: World, target: World) -> None:
-    """Follow docs/backup.md, but grant the kubeconfig first: then both controllers could harm the Node."""
+    """Move as the manual says, but grant the kubeconfig first: then both controllers could harm the Node."""
     target.plane.kubectl("create", "namespace", FLEET)
     target.apply(*kubeconfig_roles([(FLEET, "for-5spot")], {"kind": "User", "name": CONTROLLER}))
     kubectl = source.plane.kubectl

@@ -1,4 +1,4 @@
-"""Build and verify a release with the commands of docs/releases.md, with a throwaway key, offline."""
+"""Build and verify a release with the documented commands, with a throwaway key, offline."""
 
 import json
 import re
@@ -14,12 +14,13 @@ import yaml
 from deploy.release.vex import VULNERABLE_MODULES
 from fivespot._version import VERSION
 from tests.cli.running import ROOT
-from tests.docs.sections import environment_with, script
+from tests.docs.sections import environment_with, script, section
 from tests.support.shipped import output_of
 
 pytestmark = pytest.mark.xdist_group("release")
 
-VERIFY = script("releases.md", "Verify")
+VERIFY = script("threat-model.md", "Verify a release")
+CONTRIBUTING = "../CONTRIBUTING.md"
 Run = Callable[..., str]
 
 
@@ -46,7 +47,7 @@ def built(offline: Run, tmp_path_factory: pytest.TempPathFactory) -> Path:
         "--output-append-mode",
         "--output=trace",
     )
-    offline(*traced, *script("releases.md", "Build"), cwd=folder)
+    offline(*traced, *script(CONTRIBUTING, "Building a release"), cwd=folder)
     offline(*traced, *VERIFY, cwd=folder)
     return folder
 
@@ -70,7 +71,7 @@ def test_checksums_cover_the_files_of_the_manual(built: Path) -> None:
     files = {file.name for file in (built / "dist").iterdir()}
     signed = set(one(built, "SHA256SUMS").read_text().split()[1::2])
     assert files - signed == {"SHA256SUMS", "SHA256SUMS.sigstore.json"}
-    table = (ROOT / "docs" / "releases.md").read_text().partition("## ")[0]
+    table = section(CONTRIBUTING, "The files of a release")
     named = {one(built, name.replace("amd64", "*")).name for name in re.findall("`(5spot-.*?)`", table)}
     assert named == {name for name in signed if not name.endswith(".cdx.json")}
 
@@ -99,7 +100,7 @@ def test_other_key_is_refused(offline: Run, download: Path) -> None:
 
 
 def test_agent_of_the_tarball_reads_its_sample(offline: Run, download: Path) -> None:
-    offline(*script("releases.md", "Unpack the agent"), cwd=download)
+    offline(*script(CONTRIBUTING, "The files of a release"), cwd=download)
     assert (download / f"5spot-agent-{VERSION}" / "5spot-reclaim-agent.service").is_file()
 
 

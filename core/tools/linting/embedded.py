@@ -1,6 +1,6 @@
 """Warnings about bootstrap and infrastructure objects that pass their schemas, but fail or harm the host.
 
-The rules come from the sources of the providers. docs/k0smotron.md describes those of k0smotron.
+The rules come from the sources of the providers. docs/cluster-api.md describes those of k0smotron.
 """
 
 from collections.abc import Iterator

@@ -41,5 +41,6 @@ def _shown() -> set[str]:
 
 
 def test_docs_name_every_metric_and_no_other() -> None:
-    said = set(re.findall(r"`(fivespot_\w+)`", PAGE.read_text()))
+    page = PAGE.read_text().partition("### Metrics of the node agent")[0]
+    said = set(re.findall(r"`(fivespot_\w+)`", page))
     assert said == _shown()

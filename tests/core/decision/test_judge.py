@@ -1,6 +1,5 @@
 """AsWanted, Events, the gauges, `status` and `doctor` agree on what is wrong with a machine."""
 
-import re
 from datetime import datetime, timedelta
 from typing import Any
 
@@ -19,7 +18,6 @@ from fivespot.core.tools.doctor.checks import Grade
 from fivespot.core.tools.doctor.fleet_health import problems
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.views.attention import needs_attention
-from tests.cli.running import ROOT
 from tests.model.scenarios import Told
 from tests.model.situations import SITUATIONS
 from tests.releases.stored import RELEASES, objects_of
@@ -108,12 +106,6 @@ def test_events_follow_the_severity_with_few_exceptions() -> None:
 def test_every_reason_but_a_routine_one_has_a_remedy() -> None:
     assert all(bool(row.remedy) is bool(row.severity) for row in REASONS.values())
     assert all(of_type in CONDITION_TYPES for row in REASONS.values() for of_type in row.on)
-
-
-def test_runbook_has_the_remedies_of_the_table() -> None:
-    rows = re.findall(r"^\| `(\w+)` \| (.*) \|$", (ROOT / "docs/runbook.md").read_text(), re.MULTILINE)
-    assert rows
-    assert rows == [(name, REASONS[name].remedy) for name, _ in rows]
 
 
 @pytest.mark.parametrize("situation", SITUATIONS)
