@@ -1,6 +1,9 @@
 """Which manifests of `5spot init --nodes` can be applied without a change to anything that the cluster has.
 
 An object that the cluster has exactly so is printed again: `kubectl apply` fails on an empty input.
+New machines follow the cluster's schedule if it has another one of that name. A Node is left out if it has
+a machine already. A machine of another namespace does not count if the Node consents to this one. If the
+user may not list other namespaces, a Node that consents to another one is left out.
 """
 
 from collections import defaultdict

@@ -17,7 +17,10 @@ def reserves_memory(bootstrap: object) -> bool:
 
 
 def memory_advice(spec: ScheduledMachineSpec) -> str:
-    """Return the note for a machine that has an owner and no protection; empty for all others."""
+    """Return the note for a machine that has an owner and no protection; empty for all others.
+
+    A reservation in a worker profile of k0s, or in a file on the host, is not seen.
+    """
     if not spec.accepts_reclaims or (spec.reclaim and spec.reclaim.owner_first):
         return ""
     if reserves_memory(spec.bootstrap_spec.spec):

@@ -45,6 +45,7 @@ def simulate(
         policy: the operator's bounds.
         delays: how long hosts take to start and stop.
         script: events such as `{"at": "tuesday 22:00", "reclaim": "desk-7"}`; see docs/simulating.md.
+            Times may also be aware datetimes, and durations `timedelta`.
         pace: deprecated name of `delays`.
 
     Raises:
