@@ -1,4 +1,7 @@
-"""Slow down a write that another program undoes each time. The two would write hundreds of times a second."""
+"""Slow down a write that another program undoes each time. The two would write hundreds of times a second.
+
+The counts are only in memory, so a new leader begins again at zero.
+"""
 
 import math
 from collections.abc import Iterable, Mapping
