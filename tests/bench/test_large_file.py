@@ -1,4 +1,7 @@
-"""The commands on files with 10,000 machines, against the time that PyYAML takes to load the file."""
+"""The commands on files with 10,000 machines, against the time that PyYAML takes to load the file.
+
+Both are processor time. `yaml.load_all` with `CSafeLoader` runs just before and after each command.
+"""
 
 import json
 import subprocess

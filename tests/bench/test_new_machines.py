@@ -1,6 +1,7 @@
 """New machines in an open window, by our controller and by a bare one, which take turns.
 
-Both run while the objects are created: one after another as by `kubectl apply`, or eight at once.
+Both run while the objects are created: one after another as by `kubectl apply`, or eight at once. The bare
+one sends only a finalizer and three creates. The target for the last Machine is 1.5 times its time.
 """
 
 import asyncio

@@ -2,6 +2,10 @@
 
 Measured are the time from the provider's change to the CAPI Machines, the time from the kill switch to the
 deletion request, the requests of a machine's whole day, and the load of a thousand idle machines.
+
+A bare client sends the same creates. For kill switches and reclaims, a bare controller does the same work; in
+a reclaim, both cordon the Node and list its pods live. Times and ratios are each the median of the rounds, so
+a ratio need not be that of the two times.
 """
 
 import asyncio

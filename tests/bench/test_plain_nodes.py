@@ -1,4 +1,8 @@
-"""Plain Nodes: a hundred open, against a bare client; and a reclaim, against Cluster API."""
+"""Plain Nodes: a hundred open, against a bare client; and a reclaim, against Cluster API.
+
+The figures are medians of three turns. The Nodes should open in at most 1.5 times the bare client's time. The
+containers of ten busy pods should end no later than with Cluster API.
+"""
 
 import asyncio
 import json

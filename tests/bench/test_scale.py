@@ -2,6 +2,9 @@
 
 This takes about half an hour, most of which the API server needs for a hundred thousand writes. No test fails
 because of a time. They fail if an idle controller writes, or if a machine is not handled.
+
+The API server shares the cores, so the times are processor time. They include the benchmark's scrapes. A MB
+has 2^20 bytes.
 """
 
 import asyncio

@@ -1,6 +1,8 @@
 """Runs experiment.sh in a limited control group of this machine, or in a guest. `make test-memory` calls it.
 
 A guest needs qemu-system-x86, cpio, busybox-static and Debian's kernel. It needs no KVM.
+
+Each case runs ten times with `ownerFirst`, and once without. `BUSY=2` adds two busy loops.
 """
 
 import argparse
