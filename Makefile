@@ -79,7 +79,10 @@ build/kubernetes-%/.ready:
 	$(call from-conda-forge,kubernetes-server=$* kubernetes-client=$* etcd)
 
 tools: build/tools/.ready ## helm, cosign, syft and actionlint, in build/tools/bin
-tools: build/helm3/.ready
+tools: build/helm3/.ready build/uv/.ready
+
+build/uv/.ready:
+	$(call from-conda-forge,uv=0.12)
 
 build/helm3/.ready:
 	$(call from-conda-forge,kubernetes-helm=3.19)

@@ -217,7 +217,7 @@ def _install(new: Installation, program: bytes, *, may_wait: bool) -> None:
         click.echo(f"the agent waits for the next join: {missing}")
 
 
-@click.command("uninstall")
+@click.command("uninstall", short_help="Remove the services, and undo their changes.")
 @_host_root
 def uninstall_command(host_root: str) -> None:
     """Stop the agent's services, restore weights and limits, and delete their files."""

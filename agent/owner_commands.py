@@ -30,7 +30,7 @@ socket_option = setting(
 )
 
 
-@click.command("status")
+@click.command("status", short_help="Say whether this machine is lent, and why.")
 @socket_option
 @proc_root_option
 def status_command(socket: Path, proc_root: str) -> None:

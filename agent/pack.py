@@ -32,7 +32,7 @@ def own_command() -> list[str]:
     return [sys.executable, "-Pc", "from fivespot.agent.main import main; main()"]
 
 
-@click.command("pack")
+@click.command("pack", short_help="Write this agent as one archive, for other hosts.")
 @click.argument("file", type=click.Path(dir_okay=False, readable=False, path_type=Path))
 def command(file: Path) -> None:
     """Write this agent to FILE, as one archive for any Linux with Python 3.11 or later.

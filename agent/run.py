@@ -40,7 +40,7 @@ _HUNG: Final = 30
 """Seconds without a step of the watcher after which the agent ends."""
 
 
-@click.command("run")
+@click.command("run", short_help="Watch for the owner, and request this machine back.")
 @shared_options
 @click.option("--dry-run", is_flag=True, help="Only log the programs that match. This needs no cluster.")
 @click.option(

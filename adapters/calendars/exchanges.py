@@ -6,6 +6,7 @@ from typing import Any
 
 import attrs
 
+from fivespot.adapters.extras import how_to_install
 from fivespot.core import zones
 from fivespot.core.errors import FivespotError, InvalidSpec
 from fivespot.core.tools.calendar.intervals import Interval, days
@@ -40,8 +41,7 @@ def exchange_calendar(
         import exchange_calendars  # type: ignore[import-untyped]  # noqa: PLC0415 - half a second, and an extra
     except ImportError as error:
         raise NoExchanges(
-            "calendars of exchanges need the package exchange_calendars; in the folder of 5-Spot's sources, "
-            "run: pip install '.[exchanges]'"
+            f"calendars of exchanges need the package exchange_calendars; {how_to_install('exchanges')}"
         ) from error
     names = exchange_calendars.get_calendar_names(include_aliases=True)
     if name not in names:

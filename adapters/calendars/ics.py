@@ -16,6 +16,7 @@ from fivespot.adapters.calendars.home_zone import common_home, has_dates, has_fl
 from fivespot.adapters.calendars.ics_lines import prepared
 from fivespot.adapters.calendars.limits import MAX_BYTES, refuse_too_many
 from fivespot.adapters.calendars.mixed_types import unify_types
+from fivespot.adapters.extras import how_to_install
 from fivespot.core import zones
 from fivespot.core.errors import FivespotError, InvalidSpec
 from fivespot.core.text import one_line
@@ -73,8 +74,7 @@ def event_file(path: Path, zone: ZoneInfo | None, first: date, last: date) -> Ev
         import recurring_ical_events  # type: ignore[import-untyped]  # noqa: PLC0415
     except ImportError as error:
         raise NoICalendar(
-            "iCalendar files need the packages icalendar and recurring-ical-events; "
-            "in the folder of 5-Spot's sources, run: pip install '.[ical]'"
+            f"iCalendar files need the packages icalendar and recurring-ical-events; {how_to_install('ical')}"
         ) from error
     # One day more on either side, for zones that are a day apart, and another for what is counted from there.
     begin, end = first - 2 * _DAY, last + 3 * _DAY

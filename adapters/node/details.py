@@ -6,11 +6,12 @@ from typing import Final
 
 import attrs
 
+from fivespot.adapters.extras import how_to_install
+
 MISSING: Final = (
     ""
     if find_spec("psutil")
-    else "psutil is not installed; "
-    "run `pip install '.[agent]'` in the folder of 5-Spot's sources to see user and start"
+    else f"psutil is not installed; to see user and start, {how_to_install('agent')}"
 )
 """Why there are no details; empty if there are."""
 

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 
 import attrs
 
+from fivespot.adapters.extras import how_to_install
 from fivespot.adapters.node.errors import DetectorUnavailable
 from fivespot.adapters.node.polling import Polling
 from fivespot.adapters.node.proc_connector import open_netlink
@@ -52,8 +53,7 @@ def open_detector(choice: Choice, procfs: Procfs, poll_interval: float) -> Detec
     if choice is Choice.PYROUTE2:
         if find_spec("pyroute2") is None:
             raise DetectorUnavailable(
-                "pyroute2 is not installed; use --detector netlink, "
-                "or run `pip install '.[agent]'` in the folder of 5-Spot's sources"
+                f"pyroute2 is not installed; use --detector netlink, or {how_to_install('agent')}"
             )
         # The single-file agent has no pyroute2, and the package takes 25 MB of memory.
         from fivespot.adapters.node.pyroute2_connector import open_pyroute2  # noqa: PLC0415

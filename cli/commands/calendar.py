@@ -136,8 +136,8 @@ def command(
     With --name, too, it prints a complete TimeBasedSpotSchedule. That is exact to the minute: combine it with
     yours in the `allOf` of a CompositeSpotSchedule.
 
-    Exchanges need `pip install '.[exchanges]'`, and files `pip install '.[ical]'`, in the folder of 5-Spot's
-    sources.
+    Exchanges need the extra `exchanges`, and files the extra `ical`. If one is missing, the command says how
+    to install it.
 
     With --check, the command compares each schedule in MANIFEST that was made from an exchange with the
     present calendar of that exchange. With --check and --ics, it compares each schedule that was made from a

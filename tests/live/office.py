@@ -32,6 +32,7 @@ from tests.support.controlplane.waiting import wait_until
 from tests.support.desktop import Desktop
 from tests.support.node.node import Node
 from tests.support.nodeagent.systemd_host import SystemdHost
+from tests.support.shipped import copy_sources
 
 NAME = "desk-7"
 STEAM = "/usr/games/steam"
@@ -181,13 +182,7 @@ def prepare_desk(host: SystemdHost, node: Node) -> None:
 
 def prepare_terminal(folder: Path, plane: ControlPlane, kubectl: Path, host: SystemdHost) -> dict[str, str]:
     """Make `clone` in the folder, and return the environment of a shell that has nothing of this checkout."""
-    ignored = (product.ROOT / ".gitignore").read_text().split()
-    names = [pattern.strip("/") for pattern in ignored if "/" not in pattern.strip("/")]
-    shutil.copytree(
-        product.ROOT, folder / "clone", symlinks=True, ignore=shutil.ignore_patterns(".git", *names)
-    )
-    for link in filter(Path.is_symlink, (folder / "clone/src/fivespot").iterdir()):
-        link.unlink()
+    copy_sources(folder / "clone")
     (programs := folder / "bin").mkdir()
     as_owner = f"nsenter --target={host.pid} --all -- /usr/sbin/runuser --login owner --command"
     for name, script in (

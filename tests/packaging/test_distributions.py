@@ -13,7 +13,7 @@ import pytest
 
 from deploy.release.distributions import ROOT, build
 from tests.releases.printed import INPUTS, ORDER, Printed, recorded, results
-from tests.support.shipped import install, output_of
+from tests.support.shipped import copy_sources, install, output_of
 
 VERSIONS = ("3.11", "3.12", "3.13", "3.14")
 
@@ -61,13 +61,7 @@ def test_wheel_installs_and_runs(wheel: Path, tmp_path: Path, version: str) -> N
 
 @pytest.mark.parametrize("way", ["zip", "editable"])
 def test_checkout_without_links_installs(tmp_path: Path, way: str) -> None:
-    checkout, home = tmp_path / "5-spot", tmp_path / "venv"
-    for name in ("adapters", "agent", "cli", "core", "deploy", "src"):
-        shutil.copytree(ROOT / name, checkout / name, symlinks=True, ignore=shutil.ignore_patterns("*.pyc"))
-    for link in [path for path in checkout.rglob("*") if path.is_symlink()]:
-        link.unlink()
-    for name in ("pyproject.toml", "README.md", "LICENSE"):
-        shutil.copy(ROOT / name, checkout)
+    checkout, home = copy_sources(tmp_path / "5-spot"), tmp_path / "venv"
     output_of(sys.executable, "-m", "venv", "--without-pip", home)
     # The dependencies are those of this process. Python does not read the .pth files of that folder.
     (packages,) = home.glob("lib/*/site-packages")

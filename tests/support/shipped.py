@@ -1,6 +1,7 @@
 """Fixtures: the wheel, its installations, and the tools that install and verify a release."""
 
 import re
+import shutil
 import subprocess
 import sys
 import tomllib
@@ -21,6 +22,17 @@ def output_of(*command: str | Path, **options: Any) -> str:
     done = subprocess.run(command, check=False, capture_output=True, text=True, **options)
     assert done.returncode == 0, f"{command}: {done.stdout}{done.stderr}"
     return done.stdout
+
+
+def copy_sources(checkout: Path) -> Path:
+    """Copy what an installation needs, as a ZIP of the repository has it: without the links of `make`."""
+    for name in ("adapters", "agent", "cli", "core", "deploy", "src"):
+        shutil.copytree(ROOT / name, checkout / name, symlinks=True, ignore=shutil.ignore_patterns("*.pyc"))
+    for link in [path for path in checkout.rglob("*") if path.is_symlink()]:
+        link.unlink()
+    for name in ("pyproject.toml", "README.md", "LICENSE"):
+        shutil.copy(ROOT / name, checkout)
+    return checkout
 
 
 def install(

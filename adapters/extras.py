@@ -1,0 +1,21 @@
+"""How to add an optional package to this installation of 5-Spot."""
+
+import sys
+from importlib.util import find_spec
+from pathlib import Path
+from typing import Final
+
+_MODULES: Final = {"agent": "psutil", "exchanges": "exchange_calendars", "ical": "recurring_ical_events"}
+"""Each extra, and a module that shows that it is installed."""
+_TOOLS: Final = {
+    "pipx_metadata.json": "pipx install --force",
+    "uv-receipt.toml": "uv tool install --reinstall",
+}
+"""The file that a tool leaves in its environments. There, `pip` would install into another one."""
+
+
+def how_to_install(extra: str) -> str:
+    """Return the advice for a missing extra. It names the installed ones too, or uv would remove them."""
+    tool = next((tool for file, tool in _TOOLS.items() if Path(sys.prefix, file).exists()), "pip install")
+    extras = ",".join(name for name, module in _MODULES.items() if name == extra or find_spec(module))
+    return f"in the folder of 5-Spot's sources, run: {tool} '.[{extras}]'"

@@ -1,0 +1,36 @@
+"""The first commands of the README, typed in a copy of the checkout with the real pipx and uv."""
+
+import os
+import re
+import shutil
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from tests.cli.running import ROOT
+from tests.docs.pages import commands
+from tests.support.shipped import copy_sources, output_of
+
+INSTALL, SIMULATE, SANDBOX = commands((ROOT / "README.md").read_text().partition("\n## ")[0])
+FREEZE = ROOT / "tests/releases/printed/inputs/lectures.ics"
+
+
+@pytest.mark.parametrize("install", INSTALL.split("# or:"), ids=["pipx", "uv"])
+def test_demo_runs_and_an_extra_can_be_added(install: str, tools: Path, tmp_path: Path) -> None:
+    checkout, home = copy_sources(tmp_path / "5-spot"), tmp_path / "home"
+    shutil.copy(FREEZE, checkout / "freeze.ics")
+    path = os.pathsep.join(map(str, (home / ".local/bin", tools.parents[1] / "uv/bin", "/usr/bin", "/bin")))
+    own = {name: value for name, value in os.environ.items() if not name.startswith(("XDG_", "PYTHON"))}
+    shell = {"cwd": checkout, "env": own | {"HOME": str(home), "PATH": path, "UV_PYTHON_DOWNLOADS": "never"}}
+
+    output_of("bash", "-c", install, **shell)
+    assert "floor-2/desk-7" in output_of("bash", "-c", SIMULATE, **shell)
+    assert "EmergencyRemove" in output_of("bash", "-c", SANDBOX, **shell)
+
+    (calendar,) = (line for line in commands((ROOT / "docs/schedules.md").read_text()) if "--ics" in line)
+    calendar = calendar.replace("2027", "2026")
+    refused = subprocess.run(("bash", "-c", calendar), capture_output=True, text=True, check=False, **shell)
+    (advice,) = re.findall("run: (.*)", refused.stderr)
+    output_of("bash", "-c", advice, **shell)
+    output_of("bash", "-c", f"{calendar} && 5spot lint no-freeze.yaml", **shell)
