@@ -268,7 +268,7 @@ def processes(
         folder,
         ours(users[0], "fivespot", "controller", "run", "--allow-local-child"),
         ours(users[1], "fivespot", "provider", "run", "time-based"),
-        stand_in or _stand_in(plane, child, folder, hosts),
+        stand_in or stand_in_for(plane, child, folder, hosts),
         child,
     )
     all_of_them = (running.controller, running.provider, running.stand_in)
@@ -281,9 +281,10 @@ def processes(
             process.stop()
 
 
-def _stand_in(
+def stand_in_for(
     plane: ControlPlane, child: ControlPlane, folder: Path, hosts: ProviderHosts | None
 ) -> Process | InThread:
+    """Return the stand-in for all of Cluster API, not yet started."""
     identities = [cluster.kubeconfig(STAND_IN, ADMINS) for cluster in (plane, child)]
     if hosts is not None:
         # Run it in this process, because it needs the tests' host objects.

@@ -14,8 +14,10 @@ from typing import Any
 import pytest
 
 from tests.cli.running import EXAMPLES, manifests
+from tests.docs import sections
 from tests.live.product import DIES_WITH_US
 from tests.support.controlplane.waiting import wait_until
+from tests.support.shipped import output_of
 
 START = "2026-03-02T18:31:00Z"
 """A minute after the window of the trading floor has opened."""
@@ -122,3 +124,17 @@ def test_kubectl_works_with_the_sandbox(kubectl: Kubectl, speed: str) -> None:
         # kubectl waits until the controller has removed the machine and its finalizer.
         kubectl("delete", "sm", "desk-99", "-n", "floor-2", "--timeout=300s")
         assert "not found" in kubectl("get", "node", "desk-99", fails=True)
+
+
+@pytest.mark.parametrize("speed", ["60"])
+def test_commands_of_the_page_run(
+    kubeconfig: Path, kubectl: Kubectl, control_plane_programs: Path, tmp_path: Path
+) -> None:
+    environment = sections.environment_with(control_plane_programs.resolve())
+    shell = {"cwd": tmp_path, "env": environment | {"KUBECONFIG": str(kubeconfig), "HOME": str(tmp_path)}}
+    assert "Next changes" in output_of(*sections.script("sandbox.md", "Five things to try"), **shell)
+    kubectl("wait", "pod/web", "--for=jsonpath={.status.phase}=Running", "--timeout=300s")
+    kubectl("wait", "pdb/web", "--for=jsonpath={.status.currentHealthy}=1", "--timeout=300s")
+
+    (tmp_path / "fleet.yaml").symlink_to(EXAMPLES / "trading-floor.yaml")
+    assert "desk-7" in output_of(*sections.script("sandbox.md", "Your own manifests"), **shell)
