@@ -321,7 +321,7 @@ class Fleet:
     def suggest_names(self, name: str) -> str:
         """Return the remedy for a name that no machine has."""
         require("name", name, str, _A_NAME)
-        known = sorted(machine.key for machine in self.machines)
+        known = sorted({machine.key for machine in self.machines})
         near = difflib.get_close_matches(name, [*known, *(key.partition("/")[2] for key in known)], n=1)
         if near:
             return f"no machine is called so; did you mean {near[0]}?"

@@ -48,6 +48,10 @@ def test_exit_status_is_that_of_kubectl_diff(tmp_path: Path, subtests: pytest.Su
     assert run("diff", tmp_path / "missing", tmp_path / "old.yaml").status == 2
 
 
+def test_unknown_name_lists_each_machine_once(tmp_path: Path) -> None:
+    assert diff(tmp_path, FLOOR, FLOOR, "--only", "x").err.endswith("are default/desk-01, default/desk-02\n")
+
+
 def test_json_has_every_machine_and_span(tmp_path: Path) -> None:
     found = json.loads(diff(tmp_path, [nights("19:00"), *desks(2)], FLOOR, "-o", "json", "--to", "1h").out)
     machines = ["default/desk-01", "default/desk-02"]
