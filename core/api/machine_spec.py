@@ -55,10 +55,10 @@ class TaintEffect(TextEnum):
 
 @attrs.frozen(kw_only=True)
 class ScheduleReference:
-    """A schedule, or another provider, in the same namespace."""
+    """A schedule in the same namespace."""
 
     api_version: str = prop(
-        "Group and version of the provider.",
+        "Group and version of the schedule.",
         bounds=Bounds(
             pattern=f"^{PROVIDER_GROUP.replace('.', '[.]')}/v[0-9][a-z0-9]{{0,62}}$",
             max_length=253,
@@ -75,10 +75,10 @@ class ScheduleReference:
         ),
     )
     kind: str = prop(
-        "Kind of the provider.",
+        "Kind of the schedule.",
         bounds=attrs.evolve(KIND_NAME, remedy="write the kind in PascalCase, such as TimeBasedSpotSchedule"),
     )
-    name: str = prop("Name of the provider.", bounds=OBJECT_NAME)
+    name: str = prop("Name of the schedule.", bounds=OBJECT_NAME)
 
     @property
     def label(self) -> str:
@@ -210,7 +210,7 @@ class ReclaimPolicy:
         default=None,
     )
     rejoin: Rejoin | None = prop(
-        "NextWindow: a reclaimed machine joins again when its provider turns active after at least an hour "
+        "NextWindow: a reclaimed machine joins again when its schedule turns active after at least an hour "
         "of being inactive.",
         default=None,
     )
@@ -313,9 +313,7 @@ _TO_CREATE: Final = ("clusterName", "bootstrapSpec", "infrastructureSpec")
 class ScheduledMachineSpec:
     """The desired state of a machine."""
 
-    schedule: ScheduleReference = prop(
-        "The schedule, or other provider, that says when this machine may join its cluster."
-    )
+    schedule: ScheduleReference = prop("The schedule that says when this host is lent.")
     enabled: bool = prop(
         "false takes the machine out of its cluster, whatever its schedule says.",
         default=True,
@@ -362,7 +360,9 @@ class ScheduledMachineSpec:
         server_default="5m",
     )
     node_drain_timeout: Duration = prop(
-        "Longest time of the drain.", default=Duration.parse("5m"), server_default="5m"
+        "Longest time of the drain. A shorter gracefulShutdownTimeout ends it earlier.",
+        default=Duration.parse("5m"),
+        server_default="5m",
     )
     on_drain_timeout: DrainTimeout = prop(
         "After nodeDrainTimeout, if pods are left: end them and give the host back (Force), or wait (Hold).",

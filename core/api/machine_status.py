@@ -41,23 +41,23 @@ class Taint:
 
 @attrs.frozen(kw_only=True)
 class SpotScheduleStatus:
-    """The provider's last answer that could be read. It counts until the next one can be read."""
+    """The schedule's last answer that could be read. It counts until the next one can be read."""
 
-    resolved: bool = prop("Whether the provider could be read.", default=False)
+    resolved: bool = prop("Whether the schedule could be read.", default=False)
     active: bool | None = prop("The last answer that could be read.", default=None)
     reason: str | None = prop("Resolved, or why the answer could not be read.", default=None)
     message: str | None = prop("An explanation for people.", default=None)
-    held_from: str | None = prop("The provider (kind/name) that gave this answer.", default=None)
+    held_from: str | None = prop("The schedule (kind/name) that gave this answer.", default=None)
     last_transition_time: datetime | None = prop("When `active` last changed.", default=None)
     ignored_answer: bool | None = prop(
-        "The present answer of a provider that changes it too often. Only true is ignored.", default=None
+        "The present answer of a schedule that changes it too often. Only true is ignored.", default=None
     )
     changed_at: tuple[datetime, ...] | None = prop(
         "When the answer last changed without an announcement or an edit. At most three instants.",
         default=None,
     )
     generation: int | None = prop(
-        "The provider's `metadata.generation` when the answer changed.", default=None
+        "The schedule's `metadata.generation` when the answer changed.", default=None
     )
 
 
@@ -136,7 +136,7 @@ class Reclaim:
     history: tuple[ReclaimRecord, ...] = prop("The last ten reclaims.", default=())
     hold_until: datetime | None = prop("When the machine may join again without a release.", default=None)
     inactive_since: datetime | None = prop(
-        "For `rejoin: NextWindow`: since when the provider is inactive.", default=None
+        "For `rejoin: NextWindow`: since when the schedule is inactive.", default=None
     )
     window_opened_at: datetime | None = prop(
         "For `rejoin: NextWindow`: when the window opened that ends the hold.", default=None
@@ -239,20 +239,20 @@ class ScheduledMachineStatus:
         "How often the machine was created since then without joining.", default=None
     )
     next_activation: datetime | None = prop(
-        "When the provider becomes active next, as it announces.", default=None
+        "When the schedule becomes active next, as it announces.", default=None
     )
     next_cleanup: datetime | None = prop(
-        "When the provider becomes inactive next, as it announces.", default=None
+        "When the schedule becomes inactive next, as it announces.", default=None
     )
     next_transition: datetime | None = prop(
         "When the machine will next be created or removed: at the end of an override, "
-        "or when the provider changes its answer.",
+        "or when the schedule changes its answer.",
         default=None,
     )
     return_deadline: datetime | None = prop(
         "From when a host that should be leaving is reported as lent too long.", default=None
     )
-    spot_schedule: SpotScheduleStatus | None = prop("The provider's answer.", default=None)
+    spot_schedule: SpotScheduleStatus | None = prop("The schedule's answer.", default=None)
     spec_check: SpecCheck | None = prop("The dry run of the spec.", default=None)
     shutdown: Shutdown | None = prop("A removal in progress.", default=None)
     reclaim: Reclaim | None = prop("An emergency reclaim.", default=None)

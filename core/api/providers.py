@@ -66,22 +66,22 @@ _COMPOSITIONS: Final = ("allOf", "anyOf", "not", "firstOf")
 )
 @attrs.frozen(kw_only=True)
 class CompositeSpec:
-    """Combines the answers of other providers."""
+    """Combines the answers of other schedules."""
 
     all_of: tuple[ScheduleReference, ...] | None = prop(
-        "Active when all of these providers are.", default=None, bounds=_MEMBERS
+        "Active when all of these schedules are.", default=None, bounds=_MEMBERS
     )
     any_of: tuple[ScheduleReference, ...] | None = prop(
-        "Active when at least one of these providers is.", default=None, bounds=_MEMBERS
+        "Active when at least one of these schedules is.", default=None, bounds=_MEMBERS
     )
     not_: tuple[ScheduleReference, ...] | None = prop(
-        "Active when this provider is not.",
+        "Active when this schedule is not.",
         default=None,
         wire="not",
         bounds=Bounds(min_items=1, max_items=1, remedy="write one provider reference"),
     )
     first_of: tuple[ScheduleReference, ...] | None = prop(
-        "The answer of the first of these providers that does not abstain.", default=None, bounds=_MEMBERS
+        "The answer of the first of these schedules that does not abstain.", default=None, bounds=_MEMBERS
     )
 
 
@@ -132,7 +132,7 @@ class ProviderStatus:
     """The fields that 5-Spot reads from any provider."""
 
     active: bool | None = prop(
-        "Whether machines that refer to this provider should be in their cluster now.", default=None
+        "Whether machines that refer to this schedule should be in their cluster now.", default=None
     )
     observed_generation: int | None = prop(
         "The generation of the spec that this answer is for.", default=None

@@ -24,27 +24,28 @@ and null means the same as a missing field.
 
 A duration is a whole number and one of `s`, `m`, `h`, at most `24h`, such as `90s`. \
 An instant is written as in RFC 3339, with an offset.
+In the names and texts of reasons, "provider" means the schedule.
 """
 
 _CONTRACT: Final = f"""\
 Machines can refer to any object of the group `{names.PROVIDER_GROUP}`. The kinds above come with 5-Spot. \
-The CRD of a provider must have a status
+The CRD of a schedule must have a status
 subresource. 5-Spot reads only these fields:
 
 | field | need | meaning |
 | --- | --- | --- |
 | `status.active` | required | \
-boolean: whether machines that refer to this provider should be in their cluster now |
+boolean: whether machines that refer to this schedule should be in their cluster now |
 | `status.conditions[type=Ready].status` | recommended | if it exists and is not `True`, `active` is ignored |
 | `status.observedGeneration` | recommended | \
 if it is lower than `metadata.generation`, `active` is stale and is ignored |
 | `status.lastTransitionTime`, `status.nextTransitionTime` | recommended | an announced change \
-never makes a provider [unsteady](schedules.md#unsteady-schedules); \
+never makes a schedule [unsteady](schedules.md#unsteady-schedules); \
 a host that is still lent 5 minutes after the announced end is reported |
 | `status.activeAtLeastUntil` | optional | gives the label [`hours-left`](borrowers.md#notice) \
 if no end is announced |
 
-While a machine's provider has no valid answer, the last valid answer counts. The providers of 5-Spot publish:
+While a machine's schedule has no valid answer, the last valid answer counts. Our provider publishes:
 """
 
 _NAMES: Final[Sequence[tuple[str, str]]] = (
@@ -62,6 +63,14 @@ _NAMES: Final[Sequence[tuple[str, str]]] = (
         "annotation on a Machine: the labels and annotations that come from `machineTemplate`",
     ),
     (f"{names.AGENT_LABEL}={names.AGENT_LABEL_VALUE}", "label on a Node: the node agent runs here"),
+    (names.LENT, "label on each lent Node, and the taint of `5spot init --taint`"),
+    (names.CONSENT, "label on a plain Node: the namespace whose machines may lend it"),
+    (names.CLOSED_TAINT, "taint on a plain Node: it is not lent"),
+    (names.CLAIMED_BY, "annotation on a plain Node: the machine that opens and closes it"),
+    (names.LENT_SINCE, "annotation on a plain Node, from its opening to the end of its drain"),
+    (names.AGENT_HEARTBEAT, "annotation on a Node: its agent renews it every two minutes"),
+    (names.AGENT_TAINT, "taint on a Node with `requireAgent`: its agent is not ready"),
+    (names.MEMORY_TAINT, "taint on a Node with `ownerFirst`: its owner needs the memory"),
     (names.AGENT_CONFIG, "annotation on a Node: the list for a node agent that has none of its own"),
     (
         names.RECLAIM_REQUESTED,
@@ -73,6 +82,7 @@ _NAMES: Final[Sequence[tuple[str, str]]] = (
     ),
     (names.RECLAIM_REQUESTED_AT, "annotation on a Node: the time of the request"),
     (names.APPLIED_TAINTS, "annotation on a Node: the taints that 5-Spot has set, as JSON"),
+    (names.HOURS_LEFT, "label on a Node with `spec.notice`: the whole hours that its loan still lasts"),
     (names.LEAVES_AT, "label on a Node with `spec.notice`: its announced end, in Unix seconds"),
     (names.LEAVING_TAINT, "taint on a Node with `spec.notice`: it leaves soon"),
     (names.AWAY_FOR, "annotation on a plain Node: the value of `spec.reclaim.awayFor`"),
@@ -80,6 +90,7 @@ _NAMES: Final[Sequence[tuple[str, str]]] = (
     (names.KEPT_UNTIL, "annotation on a plain Node: its owner keeps it closed until then"),
     (names.AWAKE_UNTIL, "label on a lent Node: its agent holds the sleep lock until then, in Unix seconds"),
     (names.CORDONED_BY, "annotation on a Node: 5-Spot has cordoned it"),
+    (names.RECLAIM_HOLD, "annotation on a ScheduledMachine and its plain Node: a copy of the hold"),
     (
         names.RECLAIM_RELEASE,
         (
@@ -95,7 +106,7 @@ _NAMES: Final[Sequence[tuple[str, str]]] = (
         ),
     ),
     (names.PAUSED, "annotation on a ScheduledMachine or Machine: nothing is created, drained or deleted"),
-    (names.DRAIN, "label on a pod: with `skip`, a drain does not evict it"),
+    (names.DRAIN, "label on a pod: with `skip` or `wait-completed`, a drain does not evict it"),
     (names.UNPAUSED, "annotation on a Machine: makes Cluster API reconcile it after a pause"),
     (names.FINALIZER, "finalizer of a ScheduledMachine"),
     (

@@ -40,7 +40,7 @@ spec:
       jsonPath: .metadata.creationTimestamp
     schema:
       openAPIV3Schema:
-        description: Combines the answers of other providers.
+        description: Combines the answers of other schedules.
         type: object
         properties:
           apiVersion:
@@ -57,14 +57,14 @@ spec:
             type: object
             properties:
               allOf:
-                description: Active when all of these providers are.
+                description: Active when all of these schedules are.
                 type: array
                 items:
-                  description: A schedule, or another provider, in the same namespace.
+                  description: A schedule in the same namespace.
                   type: object
                   properties:
                     apiVersion:
-                      description: Group and version of the provider.
+                      description: Group and version of the schedule.
                       type: string
                       pattern: ^spotschedules[.]5spot[.]finos[.]org/v[0-9][a-z0-9]{0,62}$
                       maxLength: 253
@@ -72,13 +72,13 @@ spec:
                       - rule: self.startsWith('spotschedules.5spot.finos.org/')
                         message: the group must be spotschedules.5spot.finos.org
                     kind:
-                      description: Kind of the provider.
+                      description: Kind of the schedule.
                       type: string
                       pattern: ^[A-Z][A-Za-z0-9]{0,62}$
                       minLength: 1
                       maxLength: 63
                     name:
-                      description: Name of the provider.
+                      description: Name of the schedule.
                       type: string
                       pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$
                       minLength: 1
@@ -90,14 +90,14 @@ spec:
                 minItems: 1
                 maxItems: 32
               anyOf:
-                description: Active when at least one of these providers is.
+                description: Active when at least one of these schedules is.
                 type: array
                 items:
-                  description: A schedule, or another provider, in the same namespace.
+                  description: A schedule in the same namespace.
                   type: object
                   properties:
                     apiVersion:
-                      description: Group and version of the provider.
+                      description: Group and version of the schedule.
                       type: string
                       pattern: ^spotschedules[.]5spot[.]finos[.]org/v[0-9][a-z0-9]{0,62}$
                       maxLength: 253
@@ -105,13 +105,13 @@ spec:
                       - rule: self.startsWith('spotschedules.5spot.finos.org/')
                         message: the group must be spotschedules.5spot.finos.org
                     kind:
-                      description: Kind of the provider.
+                      description: Kind of the schedule.
                       type: string
                       pattern: ^[A-Z][A-Za-z0-9]{0,62}$
                       minLength: 1
                       maxLength: 63
                     name:
-                      description: Name of the provider.
+                      description: Name of the schedule.
                       type: string
                       pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$
                       minLength: 1
@@ -123,14 +123,14 @@ spec:
                 minItems: 1
                 maxItems: 32
               not:
-                description: Active when this provider is not.
+                description: Active when this schedule is not.
                 type: array
                 items:
-                  description: A schedule, or another provider, in the same namespace.
+                  description: A schedule in the same namespace.
                   type: object
                   properties:
                     apiVersion:
-                      description: Group and version of the provider.
+                      description: Group and version of the schedule.
                       type: string
                       pattern: ^spotschedules[.]5spot[.]finos[.]org/v[0-9][a-z0-9]{0,62}$
                       maxLength: 253
@@ -138,13 +138,13 @@ spec:
                       - rule: self.startsWith('spotschedules.5spot.finos.org/')
                         message: the group must be spotschedules.5spot.finos.org
                     kind:
-                      description: Kind of the provider.
+                      description: Kind of the schedule.
                       type: string
                       pattern: ^[A-Z][A-Za-z0-9]{0,62}$
                       minLength: 1
                       maxLength: 63
                     name:
-                      description: Name of the provider.
+                      description: Name of the schedule.
                       type: string
                       pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$
                       minLength: 1
@@ -156,14 +156,14 @@ spec:
                 minItems: 1
                 maxItems: 1
               firstOf:
-                description: The answer of the first of these providers that does not abstain.
+                description: The answer of the first of these schedules that does not abstain.
                 type: array
                 items:
-                  description: A schedule, or another provider, in the same namespace.
+                  description: A schedule in the same namespace.
                   type: object
                   properties:
                     apiVersion:
-                      description: Group and version of the provider.
+                      description: Group and version of the schedule.
                       type: string
                       pattern: ^spotschedules[.]5spot[.]finos[.]org/v[0-9][a-z0-9]{0,62}$
                       maxLength: 253
@@ -171,13 +171,13 @@ spec:
                       - rule: self.startsWith('spotschedules.5spot.finos.org/')
                         message: the group must be spotschedules.5spot.finos.org
                     kind:
-                      description: Kind of the provider.
+                      description: Kind of the schedule.
                       type: string
                       pattern: ^[A-Z][A-Za-z0-9]{0,62}$
                       minLength: 1
                       maxLength: 63
                     name:
-                      description: Name of the provider.
+                      description: Name of the schedule.
                       type: string
                       pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$
                       minLength: 1
@@ -196,7 +196,7 @@ spec:
             type: object
             properties:
               active:
-                description: Whether machines that refer to this provider should be in their cluster now.
+                description: Whether machines that refer to this schedule should be in their cluster now.
                 type: boolean
               observedGeneration:
                 description: The generation of the spec that this answer is for.

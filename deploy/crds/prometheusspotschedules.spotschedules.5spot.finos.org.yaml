@@ -145,7 +145,7 @@ spec:
             type: object
             properties:
               active:
-                description: Whether machines that refer to this provider should be in their cluster now.
+                description: Whether machines that refer to this schedule should be in their cluster now.
                 type: boolean
               observedGeneration:
                 description: The generation of the spec that this answer is for.

@@ -113,7 +113,7 @@ def test_kubectl_works_with_the_sandbox(kubectl: Kubectl, speed: str) -> None:
     header, row = kubectl("get", "sm", "desk-99", "-n", "floor-2").splitlines()
     assert header.split()[:4] == ["NAME", "PHASE", "READY", "INSCHEDULE"]
     assert row.startswith("desk-99")
-    assert "The schedule, or other provider" in kubectl("explain", "sm.spec.schedule")
+    assert "The schedule that says when" in kubectl("explain", "sm.spec.schedule")
     if speed == "60":
         joined = "--for=jsonpath={.status.phase}=Active"
         kubectl("wait", "sm/desk-99", "-n", "floor-2", joined, "--timeout=300s")

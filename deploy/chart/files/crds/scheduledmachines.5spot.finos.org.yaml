@@ -83,11 +83,11 @@ spec:
             type: object
             properties:
               schedule:
-                description: The schedule, or other provider, that says when this machine may join its cluster.
+                description: The schedule that says when this host is lent.
                 type: object
                 properties:
                   apiVersion:
-                    description: Group and version of the provider.
+                    description: Group and version of the schedule.
                     type: string
                     pattern: ^spotschedules[.]5spot[.]finos[.]org/v[0-9][a-z0-9]{0,62}$
                     maxLength: 253
@@ -95,13 +95,13 @@ spec:
                     - rule: self.startsWith('spotschedules.5spot.finos.org/')
                       message: the group must be spotschedules.5spot.finos.org
                   kind:
-                    description: Kind of the provider.
+                    description: Kind of the schedule.
                     type: string
                     pattern: ^[A-Z][A-Za-z0-9]{0,62}$
                     minLength: 1
                     maxLength: 63
                   name:
-                    description: Name of the provider.
+                    description: Name of the schedule.
                     type: string
                     pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$
                     minLength: 1
@@ -321,7 +321,7 @@ spec:
                   message: write a whole number and one of s, m, h, at most 24h, such as 90s, 5m or 2h
                 default: 5m
               nodeDrainTimeout:
-                description: Longest time of the drain.
+                description: Longest time of the drain. A shorter gracefulShutdownTimeout ends it earlier.
                 type: string
                 pattern: ^[0-9]{1,8}[smh]$
                 maxLength: 9
@@ -362,7 +362,7 @@ spec:
                     - rule: '!self.matches(''^[0-9]{1,8}[smh]$'') || duration(self) <= duration(''24h'')'
                       message: write a whole number and one of s, m, h, at most 24h, such as 90s, 5m or 2h
                   rejoin:
-                    description: 'NextWindow: a reclaimed machine joins again when its provider turns active after at least an hour of being inactive.'
+                    description: 'NextWindow: a reclaimed machine joins again when its schedule turns active after at least an hour of being inactive.'
                     type: string
                     enum:
                     - NextWindow
@@ -724,19 +724,19 @@ spec:
                 description: How often the machine was created since then without joining.
                 type: integer
               nextActivation:
-                description: When the provider becomes active next, as it announces.
+                description: When the schedule becomes active next, as it announces.
                 type: string
                 pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                 format: date-time
                 maxLength: 35
               nextCleanup:
-                description: When the provider becomes inactive next, as it announces.
+                description: When the schedule becomes inactive next, as it announces.
                 type: string
                 pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                 format: date-time
                 maxLength: 35
               nextTransition:
-                description: 'When the machine will next be created or removed: at the end of an override, or when the provider changes its answer.'
+                description: 'When the machine will next be created or removed: at the end of an override, or when the schedule changes its answer.'
                 type: string
                 pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                 format: date-time
@@ -748,11 +748,11 @@ spec:
                 format: date-time
                 maxLength: 35
               spotSchedule:
-                description: The provider's answer.
+                description: The schedule's answer.
                 type: object
                 properties:
                   resolved:
-                    description: Whether the provider could be read.
+                    description: Whether the schedule could be read.
                     type: boolean
                   active:
                     description: The last answer that could be read.
@@ -764,7 +764,7 @@ spec:
                     description: An explanation for people.
                     type: string
                   heldFrom:
-                    description: The provider (kind/name) that gave this answer.
+                    description: The schedule (kind/name) that gave this answer.
                     type: string
                   lastTransitionTime:
                     description: When `active` last changed.
@@ -773,7 +773,7 @@ spec:
                     format: date-time
                     maxLength: 35
                   ignoredAnswer:
-                    description: The present answer of a provider that changes it too often. Only true is ignored.
+                    description: The present answer of a schedule that changes it too often. Only true is ignored.
                     type: boolean
                   changedAt:
                     description: When the answer last changed without an announcement or an edit. At most three instants.
@@ -784,7 +784,7 @@ spec:
                       format: date-time
                       maxLength: 35
                   generation:
-                    description: The provider's `metadata.generation` when the answer changed.
+                    description: The schedule's `metadata.generation` when the answer changed.
                     type: integer
               specCheck:
                 description: The dry run of the spec.
@@ -937,7 +937,7 @@ spec:
                     format: date-time
                     maxLength: 35
                   inactiveSince:
-                    description: 'For `rejoin: NextWindow`: since when the provider is inactive.'
+                    description: 'For `rejoin: NextWindow`: since when the schedule is inactive.'
                     type: string
                     pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                     format: date-time
