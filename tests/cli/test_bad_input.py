@@ -558,7 +558,4 @@ def test_unknown_context_is_refused_with_the_existing_ones(tmp_path: Path) -> No
     (tmp_path / "kubeconfig").write_text(_KUBECONFIG)
     done = run("provider", "run", "--kubeconfig", tmp_path / "kubeconfig", "--context", "prod")
     assert done.status == 1
-    assert (
-        done.err == f"Error: {tmp_path / 'kubeconfig'} has no context 'prod'; "
-        "choose one of these with --context: there\n"
-    )
+    assert done.err == f"Error: {tmp_path / 'kubeconfig'} has no context 'prod'; choose one of these: there\n"

@@ -156,9 +156,9 @@ def resolve(merged: Merged, choice: ContextChoice) -> Context:
         raise NoCluster(f"{origin} has no contexts; name another kubeconfig with --kubeconfig")
     if name not in merged.contexts:
         missing = f"context {name!r}" if name else "current-context"
-        raise NoCluster(
-            f"{origin} has no {missing}; choose one of these with --context: {listed(merged.contexts, 20)}"
-        )
+        # The user may have named it with another flag, such as --child-context.
+        how = "" if choice.context else " with --context"
+        raise NoCluster(f"{origin} has no {missing}; choose one of these{how}: {listed(merged.contexts, 20)}")
     entry = merged.contexts[name]
     cluster = merged.clusters.get(entry.text("cluster"))
     if cluster is None:
