@@ -73,7 +73,7 @@ def installed(
             bound = (f"--{role}=5spot-controller-in-child", f"--user={IN_CHILD}", "-n", "5spot-system")
             child.kubectl("create", binding, "5spot-controller-in-child", *bound)
         pods = (Pods(node, "5spot-controller"), Pods(node, "5spot-provider"))
-        stand_in = product._stand_in(management, child, folder, None)
+        stand_in = product.stand_in_for(management, child, folder, None)
         stand_in.start()
         try:
             yield World(management, folder, *pods, stand_in, child)  # type: ignore[arg-type]
