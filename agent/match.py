@@ -9,7 +9,8 @@ from typing import Any
 import attrs
 import click
 
-from fivespot.adapters.node.details import MISSING, Details, details_of
+from fivespot.adapters.extras import how_to_install
+from fivespot.adapters.node.details import HAS_PSUTIL, Details, details_of
 from fivespot.adapters.node.procfs import Procfs
 from fivespot.adapters.options import setting
 from fivespot.agent.lists import service_follows_node
@@ -176,8 +177,8 @@ def _notes(config: str, settings: AgentConfig, surveyed: Survey) -> Iterator[str
             f"The executable of {counted(surveyed.unreadable, 'process', 'processes')} may not be read; "
             f"root, or CAP_SYS_PTRACE, sees more."
         )
-    if surveyed.found and MISSING:
-        yield f"{MISSING}."
+    if surveyed.found and not HAS_PSUTIL:
+        yield f"psutil is not installed; to see user and start, {how_to_install('agent')}."
 
 
 def _as_json(config: str, settings: AgentConfig, surveyed: Survey) -> dict[str, Any]:

@@ -6,14 +6,7 @@ from typing import Final
 
 import attrs
 
-from fivespot.adapters.extras import how_to_install
-
-MISSING: Final = (
-    ""
-    if find_spec("psutil")
-    else f"psutil is not installed; to see user and start, {how_to_install('agent')}"
-)
-"""Why there are no details; empty if there are."""
+HAS_PSUTIL: Final = find_spec("psutil") is not None
 
 
 @attrs.frozen
@@ -26,7 +19,7 @@ class Details:
 
 def details_of(pid: int, proc_root: str) -> Details | None:
     """Return the details of a process; None without psutil, or if the process has ended."""
-    if MISSING:
+    if not HAS_PSUTIL:
         return None
     import psutil  # noqa: PLC0415 - only `match` and `check` need it
 
