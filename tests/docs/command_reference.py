@@ -15,7 +15,7 @@ from fivespot.cli.main import cli
 from tests.cli.running import ROOT
 
 PAGE = ROOT / "docs" / "commands.md"
-_MARK = "<!-- `make generate` writes the rest from the help of the commands. -->"
+_GENERATED_FROM_HERE = "<!-- `make generate` writes the rest from the help of the commands. -->"
 
 
 class Option(NamedTuple):
@@ -25,13 +25,13 @@ class Option(NamedTuple):
 
 
 def command_reference() -> str:
-    """Return the page: its text above the mark as it is, and then the options."""
+    """Return docs/commands.md with a new list of commands and options. Keep its handwritten sections."""
     programs = {
         name: list(_leaves(click.Context(command, info_name=name, **command.context_settings)))
         for name, command in (("5spot", cli), ("5spot-agent", agent))
     }
     parts = [
-        PAGE.read_text().partition(_MARK)[0] + _MARK,
+        PAGE.read_text().partition(_GENERATED_FROM_HERE)[0] + _GENERATED_FROM_HERE,
         "## All commands",
         "`COMMAND --help` says more about each one.",
         "\n".join(f"* `{name}`: {', '.join(map(_link, found))}" for name, found in programs.items()),

@@ -10,7 +10,7 @@ from tests.docs import pages
 
 
 def section(page: str, heading: str) -> str:
-    """Return the text between a heading and the next one. `page` is a path from docs/."""
+    """Return the text between a heading and the next one. `page` is relative to docs/."""
     sections = re.split(r"^##+ (.*)\n", (ROOT / "docs" / page).read_text(), flags=re.MULTILINE)
     return sections[sections.index(heading) + 1]
 
@@ -20,11 +20,21 @@ def blocks(page: str, heading: str, language: str) -> list[str]:
     return pages.blocks(section(page, heading), language)
 
 
+def commands(page: str, heading: str) -> list[str]:
+    """Return the commands between a heading and the next one."""
+    found = pages.commands(section(page, heading))
+    assert found, f"{page} has no commands below {heading}"
+    return found
+
+
+def bash(*lines: str) -> tuple[str, ...]:
+    """Return a shell command that runs these lines, and stops at the first failure."""
+    return ("bash", "-euo", "pipefail", "-c", "\n".join(lines))
+
+
 def script(page: str, heading: str) -> tuple[str, ...]:
-    """Return a shell command that runs the commands below a heading, and stops at the first failure."""
-    commands = pages.commands(section(page, heading))
-    assert commands, f"{page} has no commands below {heading}"
-    return ("bash", "-euo", "pipefail", "-c", "\n".join(commands))
+    """Return a shell command that runs the commands below a heading."""
+    return bash(*commands(page, heading))
 
 
 def environment_with(*folders: Path) -> dict[str, str]:

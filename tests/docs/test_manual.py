@@ -17,6 +17,10 @@ from tests.docs.command_reference import command_reference
 from tests.docs.pages import PAGES, blocks, commands, prose
 
 PROGRAMS = {"5spot": cli, "5spot-agent": agent}
+IN_RELEASED_MESSAGES = {
+    "agent", "api", "borrowers", "migrating", "owner-first", "owners", "runbook", "simulating",
+    "uninstalling",
+}  # fmt: skip
 OFFLINE = {"init", "lint", "simulate", "explain", "diff", "calendar", "crds", "manifests", "migrate"}
 
 
@@ -33,6 +37,15 @@ def anchor_of(heading):
 
 def anchors(page):
     return set(map(anchor_of, re.findall(r"^#+ (.*)", prose(page.read_text()), re.MULTILINE)))
+
+
+def section_at(page, anchor):
+    """Return the section that a link opens. Without an anchor, that is the text above the first section."""
+    top, *sections = re.split(r"(?m)^##+ ", page.read_text())
+    if not anchor:
+        return top
+    (found,) = (text for text in sections if anchor_of(text.partition("\n")[0]) == anchor)
+    return found
 
 
 def simple_commands(page):
@@ -98,8 +111,7 @@ def test_pages_that_the_product_names_exist():
 
 
 def test_pages_in_messages_of_releases_keep_their_paths():
-    names = ("agent", "api", "borrowers", "migrating", "owner-first", "owners", "runbook", "simulating")
-    assert [name for name in (*names, "uninstalling") if not (ROOT / "docs" / f"{name}.md").exists()] == []
+    assert {page.stem for page in ROOT.glob("docs/*.md")} >= IN_RELEASED_MESSAGES
 
 
 @pytest.mark.parametrize(
@@ -117,11 +129,7 @@ def test_pages_in_messages_of_releases_keep_their_paths():
 def test_readme_links_a_task_to_its_answer(task, answer):
     (target,) = re.findall(rf"\[{task}\]\((.*?)\)", (ROOT / "README.md").read_text())
     path, _, anchor = target.partition("#")
-    parts = re.split(r"(?m)^(?=##+ )", (ROOT / (path or "README.md")).read_text())
-    (part,) = (
-        (part for part in parts if anchor_of(part.partition("\n")[0]) == anchor) if anchor else parts[:1]
-    )
-    assert answer in part
+    assert answer in section_at(ROOT / (path or "README.md"), anchor)
 
 
 def test_manual_calls_a_host_a_host():

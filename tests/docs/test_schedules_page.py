@@ -17,26 +17,29 @@ SECTIONS = [
 
 
 def with_machine(text):
-    """Add the first example, with the last object of this one as the schedule of its machine."""
+    """Return an example with the first example's machine, whose schedule is now the last object."""
     nights, machine = yaml.safe_load_all(*blocks(SECTIONS[0], "yaml"))
     *_, last = documents = list(yaml.safe_load_all(text))
     if last == machine:
         return documents
     machine["spec"]["schedule"] |= {"kind": last["kind"], "name": last["metadata"]["name"]}
-    return [*[nights] * ("name: nights}" in text), *documents, machine]
+    if "name: nights}" in text:
+        documents.append(nights)
+    return [*documents, machine]
 
 
 @pytest.mark.parametrize("section", SECTIONS, ids=lambda text: text.partition("\n")[0])
 def test_fleet_is_lent_as_the_page_says(section):
     (text,) = blocks(section, "yaml")
-    fleet = Fleet.from_documents(with_machine(text))
+    documents = with_machine(text)
+    fleet = Fleet.from_documents(documents)
     assert [
         str(one) for one in lint(fleet, at=datetime(2027, 1, 1, tzinfo=UTC)) if one.level.value != "note"
     ] == []
     rows = re.findall(r"^\| (2\S+) \| (yes|no) \|", section, re.MULTILINE)
     assert rows or "query:" in text
-    zone_name = next(iter(re.findall(r"timezone: (\S+)", text)), "Europe/London")
     for local, lent in rows:
+        (zone_name,) = {each["spec"]["timezone"] for each in documents if "timezone" in each["spec"]}
         at = datetime.fromisoformat(local).replace(tzinfo=zone(zone_name))
         (story,) = simulate(fleet, start=at - timedelta(hours=6), end=at).machines
         assert story.intervals[-1].phase.value == {"yes": "Active", "no": "Inactive"}[lent], local

@@ -20,6 +20,7 @@ import yaml
 from fivespot.core import names
 from fivespot.core.agent.heartbeat import file_digest, heartbeat
 from tests.docs import sections
+from tests.docs.sections import commands
 from tests.live import product
 from tests.live.installed import ACCOUNTS
 from tests.live.product import ROOT, Process
@@ -49,10 +50,6 @@ MACHINE = {
 }
 
 
-def commands(page: str, heading: str) -> list[str]:
-    return sections.script(page, heading)[-1].splitlines()
-
-
 @attrs.frozen
 class Trial:
     """A cluster with a desk, and its administrator's shell."""
@@ -63,7 +60,7 @@ class Trial:
 
     def type(self, *lines: str) -> str:
         script = "\n".join(lines).replace("/opt/5spot/bin/5spot ", "5spot ")
-        return output_of("bash", "-euo", "pipefail", "-c", script, cwd=self.folder, env=self.environment)
+        return output_of(*sections.bash(script), cwd=self.folder, env=self.environment)
 
     def get(self, *what: str) -> Any:
         return json.loads(self.plane.kubectl("get", *what, "-o", "json"))
@@ -230,8 +227,9 @@ def test_service_takes_over_and_leaves_nothing(trial: Trial, server: SystemdHost
 def test_helm_takes_over_and_may_lend_the_desk(trial: Trial, tools: Path, version: str) -> None:
     helm = f"PATH={tools.parents[1] / version / 'bin'}:$PATH"
     (of_the_page,) = commands("installing.md", "After a trial")
-    # The default of the chart has to find the Node by itself.
-    install = of_the_page.replace("--set lendNodes=true", "")
+    assert of_the_page.endswith(" --set lendNodes=true")
+    # Test the default `auto`: the chart grants the permissions because a Node consents.
+    install = of_the_page.removesuffix(" --set lendNodes=true")
     trial.begin()
     trial.consent()
     uids = ("crd,sm,tbss,validatingadmissionpolicy", "-o", "jsonpath={.items[*].metadata.uid}")

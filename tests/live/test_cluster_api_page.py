@@ -8,6 +8,7 @@ import json
 import re
 import signal
 from collections.abc import Iterator
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -39,7 +40,8 @@ SCRIPTS = {
 
 @pytest.fixture
 def plane(start_control_plane: StartControlPlane) -> Iterator[ControlPlane]:
-    """A cluster after the first step. The shared control plane must keep storing these kinds in v1beta1."""
+    """A cluster with the CRDs that the first step of the page installs."""
+    # The shared control plane must keep storing these kinds in v1beta1.
     with start_control_plane() as started:
         crds.install(started, crds.CLUSTER_API)
         kinds = [crd(group, "v1beta2", kind, plural, older=("v1beta1",)) for group, _, kind, plural in KINDS]
@@ -59,13 +61,12 @@ def test_host_of_the_page_is_lent_and_reclaimed(
     environment = sections.environment_with(tmp_path, control_plane_programs.resolve())
     environment |= {"KUBECONFIG": str(plane.admin_kubeconfig), "FIVESPOT_ALLOW_LOCAL_CHILD": "true"}
 
-    def step(number: int) -> list[str]:
-        return pages.commands(PAGE.partition(f"\n## {number}. ")[2].partition("\n## ")[0])
+    step = partial(sections.commands, "cluster-api.md")
 
     def typed(*lines: str) -> str:
-        return output_of("bash", "-euo", "pipefail", "-c", "\n".join(lines), cwd=tmp_path, env=environment)
+        return output_of(*sections.bash(*lines), cwd=tmp_path, env=environment)
 
-    create_cluster, *use_cluster = step(2)
+    create_cluster, *use_cluster = step("2. The child cluster")
     typed(create_cluster)
     # k0smotron creates this Secret.
     kubeconfig = base64.b64encode(plane.kubeconfig_text(product.IN_CHILD, product.ADMINS).encode()).decode()
@@ -73,20 +74,21 @@ def test_host_of_the_page_is_lent_and_reclaimed(
     plane.kubectl(
         "create", "-n", "rack", "-f", "-", input=json.dumps(secret | {"data": {"value": kubeconfig}})
     )
-    *install, run = step(4)
-    typed(*use_cluster, *step(3), *install)
+    *install, run = step("4. The machine and its schedule")
+    typed(*use_cluster, *step("3. The host"), *install)
 
     controller = product.Process(("bash", "-c", f"exec {run}"), tmp_path / "controller.log", environment)
     stand_in = product.stand_in_for(plane, plane, tmp_path, None)
     controller.start()
     stand_in.start()
     try:
-        assert "rack/desk-7 should be up" in typed(*step(5))
+        assert "rack/desk-7 should be up" in typed(*step("5. Lend it now"))
         wait = "kubectl wait sm/desk-7 -n rack --timeout=2m"
         typed(f"{wait} --for=condition=AgentProjected")
         typed(f"kubectl annotate node desk-7 {names.RECLAIM_REQUESTED}=true")
         typed(f"{wait} --for=jsonpath={{.status.phase}}=Disabled")
         typed(*re.findall("`(5spot reclaim release .*?)`", PAGE), f"{wait} --for=condition=Ready")
+        typed("5spot override desk-7 off -n rack", f"{wait} --for=jsonpath={{.status.phase}}=Inactive")
         controller.popen.send_signal(signal.SIGINT)
         assert controller.popen.wait(timeout=240) == 0
     finally:

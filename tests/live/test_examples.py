@@ -27,6 +27,7 @@ def of_k0smotron() -> Iterator[dict[str, Any]]:
     for document in (
         *examples,
         *on_page("cluster-api.md"),
+        *on_page("schedules.md"),
     ):
         spec = document.get("spec", document)
         for part in (document, spec.get("bootstrapSpec", {}), spec.get("infrastructureSpec", {})):

@@ -12,7 +12,7 @@ import pytest
 import yaml
 
 from fivespot._version import VERSION
-from tests.docs.sections import blocks, environment_with, script
+from tests.docs.sections import bash, blocks, environment_with, script
 from tests.live import managed, product
 from tests.live.installed import ACCOUNTS
 from tests.live.product import ROOT, World, machine
@@ -51,7 +51,7 @@ def shell(plane: ControlPlane, helm: Path, control_plane_programs: Path, tmp_pat
     environment = environment_with(helm, control_plane_programs.resolve())
     environment |= {"KUBECONFIG": str(plane.admin_kubeconfig), "HOME": str(tmp_path)}
     assert (helm / "helm").exists()
-    return lambda text: output_of("bash", "-euo", "pipefail", "-c", text, cwd=tmp_path, env=environment)
+    return lambda text: output_of(*bash(text), cwd=tmp_path, env=environment)
 
 
 @pytest.fixture

@@ -53,7 +53,7 @@ from tests.support.nodeagent.systemd_host import SystemdHost
 pytestmark = pytest.mark.xdist_group("node")
 
 _INSTALL = pages.commands((product.ROOT / "README.md").read_text())[0]
-README = [_INSTALL, *pages.commands(sections.section("../README.md", "Lend one host"))]
+README = [_INSTALL, *sections.commands("../README.md", "Lend one host")]
 _OUTAGE = 30
 
 
@@ -347,7 +347,7 @@ def _has(status: Object, condition: str) -> bool:
 @pytest.mark.timeout(1200)
 def test_readme_lends_a_desk_night_after_night(office: Office) -> None:
     assert len(README) <= 8
-    *leave, delete = pages.commands(sections.section("trial.md", "End the trial"))
+    *leave, delete = sections.commands("trial.md", "End the trial")
     session = office.desktop.log_in(user="owner", seat="seat0")
     with trial(office):
         owners_day(office)

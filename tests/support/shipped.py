@@ -25,13 +25,12 @@ def output_of(*command: str | Path, **options: Any) -> str:
 
 
 def copy_sources(checkout: Path) -> Path:
-    """Copy what an installation needs, as a ZIP of the repository has it: without the links of `make`."""
-    for name in ("adapters", "agent", "cli", "core", "deploy", "src"):
-        shutil.copytree(ROOT / name, checkout / name, symlinks=True, ignore=shutil.ignore_patterns("*.pyc"))
+    """Copy the checkout as a fresh clone has it: without ignored files, and without the links of `make`."""
+    ignored = (ROOT / ".gitignore").read_text().split()
+    names = [pattern.strip("/") for pattern in ignored if "/" not in pattern.strip("/")]
+    shutil.copytree(ROOT, checkout, symlinks=True, ignore=shutil.ignore_patterns(".git", *names))
     for link in [path for path in checkout.rglob("*") if path.is_symlink()]:
         link.unlink()
-    for name in ("pyproject.toml", "README.md", "LICENSE"):
-        shutil.copy(ROOT / name, checkout)
     return checkout
 
 
