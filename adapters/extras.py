@@ -11,11 +11,14 @@ _TOOLS: Final = {
     "pipx_metadata.json": "pipx install --force",
     "uv-receipt.toml": "uv tool install --reinstall",
 }
-"""The file that a tool leaves in its environments. There, `pip` would install into another one."""
+"""pipx and uv mark their environments with these files. A plain `pip install` does not reach them."""
 
 
 def how_to_install(extra: str) -> str:
-    """Return the advice for a missing extra. It names the installed ones too, or uv would remove them."""
+    """Return the advice for a missing extra.
+
+    The command also names the installed extras, because uv removes the extras that are not named.
+    """
     tool = next((tool for file, tool in _TOOLS.items() if Path(sys.prefix, file).exists()), "pip install")
     extras = ",".join(name for name, module in _MODULES.items() if name == extra or find_spec(module))
     return f"in the folder of 5-Spot's sources, run: {tool} '.[{extras}]'"

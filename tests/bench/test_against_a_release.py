@@ -2,7 +2,7 @@
 
 Without the variable, this measures what the condition DisruptionTarget costs. In each turn, a new controller
 process reclaims a scripted Node with forty pods. The times are from the audit log. The target for the
-deletion of the Node is 1.1 times that of a commit without the condition; the last result was 1.07.
+deletion of the Node is 1.1 times that of a commit without the condition.
 """
 
 import os

@@ -156,7 +156,7 @@ def resolve(merged: Merged, choice: ContextChoice) -> Context:
         raise NoCluster(f"{origin} has no contexts; name another kubeconfig with --kubeconfig")
     if name not in merged.contexts:
         missing = f"context {name!r}" if name else "current-context"
-        # The user may have named it with another flag, such as --child-context.
+        # A chosen context may come from another flag, such as --child-context.
         how = "" if choice.context else " with --context"
         raise NoCluster(f"{origin} has no {missing}; choose one of these{how}: {listed(merged.contexts, 20)}")
     entry = merged.contexts[name]
