@@ -202,12 +202,7 @@ def test_touching_intervals_are_merged() -> None:
 # The independent oracle: what the exchanges published, and specs that were found to say the same.
 
 
-@pytest.mark.parametrize(
-    "row",
-    # The sessions of CMES touch, and the vectors have them merged: its days cannot be told apart.
-    [row for row in SPECS if row["exchange"] != "CMES"],
-    ids=lambda row: row["exchange"],
-)
+@pytest.mark.parametrize("row", SPECS, ids=lambda row: row["exchange"])
 def test_published_spec_of_an_exchange_is_reproduced(row: dict[str, Any]) -> None:
     (truth,) = [
         found
