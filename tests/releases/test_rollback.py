@@ -38,6 +38,7 @@ HEADINGS = {
     "3cd6df6": "Back to 0.1.0",
     "16b439c": "Back to 0.2.0",
     "a92d013": "Back to 0.3.0",
+    "02f304d": "Back to 0.4.0",
 }
 """The part of "Rolling back" that leads from the successor of a release back to it."""
 

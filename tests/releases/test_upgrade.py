@@ -27,7 +27,7 @@ from fivespot.core.provider.kinds import PROVIDER_KINDS
 from fivespot.core.tools.selection import Selection
 from tests.releases.printed import ORDER
 from tests.releases.stored import AGE, FIRST, RELEASES, objects_of, restore
-from tests.releases.stored.story import PLAIN_NODES, disturbances, refer_to, stored, take_over
+from tests.releases.stored.story import KEPT_END, PLAIN_NODES, answer_away, disturbances, refer_to, stored, take_over
 from tests.support.faultyapi.server import DRY_RUN
 from tests.support.site.lab import Lab, lab
 from tests.support.site.plain_node import CLOSED
@@ -60,12 +60,25 @@ SINCE_A92D013 = {
     "plain-killed": "Terminated",
     "plain-refused": "Error",
 }
+SINCE_02F304D = {
+    "short": "Active",
+    "plain-in-use": "Inactive",
+    "plain-played": "Disabled",
+    "plain-away": "Active",
+    "plain-kept": "Inactive",
+    "plain-taken": "Disabled",
+}
+ADDED = {FIRST: PHASES, "16b439c": SINCE_16B439C, "a92d013": SINCE_A92D013, "02f304d": SINCE_02F304D}
+"""The machines that each release has added to the story, with their phases."""
+
+
+def _since(release: str) -> tuple[str, ...]:
+    return ORDER[ORDER.index(release) :]
 
 
 def _stored_phases(release: str) -> dict[str, str]:
-    if release in (FIRST, "3cd6df6"):
-        return PHASES
-    return PHASES | SINCE_16B439C | ({} if release == "16b439c" else SINCE_A92D013)
+    known = (phases for first, phases in ADDED.items() if release in _since(first))
+    return {name: phase for phases in known for name, phase in phases.items()}
 
 
 @asynccontextmanager
@@ -203,16 +216,16 @@ def _open(nodes: dict[str, Any]) -> set[str]:
 
 
 @pytest.mark.quick(0)
-@pytest.mark.parametrize("release", ORDER[ORDER.index("a92d013") :])
+@pytest.mark.parametrize("release", _since("a92d013"))
 def test_plain_nodes_go_on_after_an_upgrade(release: str) -> None:
     async def story(clock: VirtualClock) -> None:
         async with upgraded(release, clock) as here:
             nodes = _plain_nodes(here)
-            assert _open(nodes) == {"plain-open", "plain-own", "plain-opening"}
+            assert _open(nodes) == {"plain-open", "plain-own", "plain-opening", "plain-away"} & nodes.keys()
             for name in _open(nodes) | {"plain-draining"}:
                 assert nodes[name]["metadata"]["annotations"][LENT_SINCE] == since[name]
             here.budget("web", 3)
-            closed = PLAIN_NODES.keys() - _open(nodes) - {"plain-left"}
+            closed = nodes.keys() - _open(nodes) - {"plain-left"}
             for name in _open(nodes) | closed:
                 refer_to(here, name, "open" if name in closed else "closed")
             await here.rest(120)
@@ -228,6 +241,26 @@ def test_plain_nodes_go_on_after_an_upgrade(release: str) -> None:
 
     machines = (item for item in objects_of(release) if item["kind"] == "ScheduledMachine")
     since = {item["metadata"]["name"]: item["status"].get("lentSince") for item in machines}
+    run_virtually(story)
+
+
+@pytest.mark.quick(0)
+@pytest.mark.parametrize("release", _since("02f304d"))
+def test_owner_keeps_the_host_until_its_stored_end(release: str) -> None:
+    async def story(clock: VirtualClock) -> None:
+        def are_open() -> set[str]:
+            return _open(_plain_nodes(here)) & {*present, *kept}
+
+        present, kept = ("plain-in-use", "plain-played"), ("plain-kept", "plain-taken")
+        async with upgraded(release, clock) as here:
+            assert are_open() == set()
+            await answer_away(here, *present)
+            assert are_open() == {*present}
+            await here.rest((KEPT_END - clock.now()).total_seconds() - 10)
+            assert are_open().isdisjoint(kept)
+            await here.rest(60)
+            assert are_open() >= {*kept}
+
     run_virtually(story)
 
 
@@ -268,4 +301,4 @@ def test_heartbeat_notice_and_dry_run_still_count() -> None:
 def test_story_for_the_next_release_reaches_every_state() -> None:
     machines = [item for item in run_virtually(stored) if item["kind"] == "ScheduledMachine"]
     phases = {item["metadata"]["name"]: item["status"]["phase"] for item in machines}
-    assert phases == PHASES | SINCE_16B439C | SINCE_A92D013
+    assert phases == _stored_phases(ORDER[-1])

@@ -10,10 +10,14 @@ from fivespot.adapters.kube.control.provider.controller import ProviderControlle
 from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.cli.commands.override import replace_override
 from fivespot.core.agent.config import AgentConfig
-from fivespot.core.agent.heartbeat import heartbeat, list_digest, marked
+from fivespot.core.agent.duties import KEEP_AWAKE
+from fivespot.core.agent.heartbeat import heartbeat, list_digest, marked, memory_words
+from fivespot.core.agent.keeping import KEEP_REASON
 from fivespot.core.agent.node import request_patch
+from fivespot.core.agent.presence import answer
 from fivespot.core.decision.want.override import Override
-from fivespot.core.names import AGENT_HEARTBEAT, SYSTEM_NAMESPACE
+from fivespot.core.instant import format_instant
+from fivespot.core.names import AGENT_HEARTBEAT, KEPT_UNTIL, SYSTEM_NAMESPACE
 from fivespot.core.provider.kinds import PROVIDER_KINDS
 from fivespot.core.tools.selection import Selection
 from tests.releases.stored import OWN, put
@@ -46,9 +50,13 @@ MACHINES = {
     "watched": ("open", JAVA | {"reclaim": {"requireAgent": True, "ownerFirst": True}}),
     "waiting": ("noons", {"reclaim": {"rejoin": "NextWindow"}}),
     "unlocked": ("open", {"reclaim": {"onUnlock": True, "ownerFirst": True}}),
+    "short": ("open", JAVA | {"reclaim": {"ownerFirst": True, "keepAwake": True}}),
     "pending": ("open", {}),
 }
 GAME = {"killIfCommands": [PROGRAM]}
+AWAY_FOR = GAME | {"reclaim": {"awayFor": "10m"}}
+AWAY, THERE = answer(away=True), answer(away=False)
+KEPT_END = NOON.replace(hour=18)
 PLAIN_NODES = {
     "plain-closed": ("closed", GAME),
     "plain-open": ("noons", GAME | {"notice": "2h", "nodeTaints": [TAINT]}),
@@ -61,6 +69,11 @@ PLAIN_NODES = {
     "plain-killed": ("open", {}),
     "plain-refused": ("open", {}),
     "plain-left": ("open", {}),
+    "plain-in-use": ("open", AWAY_FOR),
+    "plain-played": ("open", AWAY_FOR),
+    "plain-away": ("open", GAME | {"reclaim": {"awayFor": "10m", "keepAwake": True}}),
+    "plain-kept": ("closed", GAME),
+    "plain-taken": ("open", GAME),
     "plain-opening": ("open", GAME),
 }
 
@@ -107,6 +120,8 @@ def _add_plain(here: Lab, name: str) -> PlainNode:
     # A real cluster removes the taint `not-ready` of a new Node.
     node.change(taints=[CLOSED])
     node.employs, node.scans = False, "killIfCommands" in spec and name != "plain-opening"
+    # `_owners_come_and_go` plays the agents that are asked about their owners.
+    node.scans &= "reclaim" not in spec
     node.add_machine(schedule=_reference(provider), **spec)
     return node
 
@@ -115,6 +130,41 @@ def _add_pod(here: Lab, name: str, node: str, grace: int = 30) -> None:
     here.pod(name, owner="ReplicaSet", grace=grace)
     pod = here.child.world.store.get("pods", ("default", name)) or {}
     here.child.world.store.put("pods", ("default", name), {**pod, "spec": {**pod["spec"], "nodeName": node}})
+
+
+def _request(here: Lab, name: str, reason: str) -> dict[str, str]:
+    """Return the annotations with which an agent requests its host."""
+    patch = request_patch(here.node(name)["metadata"]["uid"], reason, here.clock.now())
+    return patch["metadata"]["annotations"]
+
+
+def _heartbeat(here: Lab, program: str, *words: str, owner_first: bool = False) -> dict[str, str]:
+    digest = marked(list_digest(AgentConfig(match_commands=(program,))), *words, owner_first=owner_first)
+    return {AGENT_HEARTBEAT: heartbeat(digest, here.clock.now())}
+
+
+async def answer_away(here: Lab, *names: str) -> None:
+    """Report for 10 seconds that the owners are away. The first answer begins a loan, the second opens."""
+    for _ in range(2):
+        for name in names:
+            here.change_node(name, annotations=_heartbeat(here, PROGRAM, *AWAY, KEEP_AWAKE.word))
+        await here.rest(5)
+
+
+async def _owners_come_and_go(here: Lab) -> None:
+    """Do in 60 seconds what owners do with `awayFor` and `request --until`."""
+    await answer_away(here, "plain-played", "plain-away")
+    for name in ("plain-played", "plain-away"):
+        here.change_node(name, annotations=_request(here, name, f"process-match: {PROGRAM}"))
+    kept = {KEPT_UNTIL: format_instant(KEPT_END)}
+    here.change_node("plain-kept", annotations=kept)
+    here.change_node("plain-taken", annotations=kept | _request(here, "plain-taken", KEEP_REASON))
+    await here.rest(20)
+    refer_to(here, "plain-kept", "open")
+    for name in ("plain-played", "plain-in-use"):
+        here.change_node(name, annotations=_heartbeat(here, PROGRAM, *THERE))
+    await answer_away(here, "plain-away")
+    await here.rest(20)
 
 
 async def _use(here: Lab) -> None:
@@ -142,11 +192,11 @@ async def _use(here: Lab) -> None:
     closed = {**closing, "metadata": {**closing["metadata"], "generation": 2}, "spec": {"active": False}}
     here.management.world.store.put(label, (NAMESPACE, "closing"), closed)
     for name in ("held", "waiting"):
-        request = request_patch(here.node(name)["metadata"]["uid"], "process-match: java", here.clock.now())
-        here.change_node(name, annotations=request["metadata"]["annotations"])
-    await here.rest(60)
-    digest = marked(list_digest(AgentConfig(match_commands=("java",))), owner_first=True)
-    here.change_node("watched", annotations={AGENT_HEARTBEAT: heartbeat(digest, here.clock.now())})
+        here.change_node(name, annotations=_request(here, name, "process-match: java"))
+    await _owners_come_and_go(here)
+    here.change_node("watched", annotations=_heartbeat(here, "java", owner_first=True))
+    short = (KEEP_AWAKE.word, *memory_words((), short=True))
+    here.change_node("short", annotations=_heartbeat(here, "java", *short, owner_first=True))
     here.others.joins = False
     _add(here, "pending")
     await here.rest(20)
