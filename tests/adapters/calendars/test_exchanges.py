@@ -16,7 +16,7 @@ from fivespot.core.tools.calendar.sessions import spec_of_sessions
 GOLDEN = Path(__file__).parents[2] / "golden"
 FIRST, LAST = date(2025, 1, 1), date(2027, 12, 31)
 # Their holidays are announced for one year at a time.
-UNTIL_2026 = {"XBOM", "XSES", "XSHG"}
+UNTIL_2026 = {"XBOM", "XDFM", "XSES", "XSHG"}
 
 
 def rows(name: str) -> list[dict[str, Any]]:
