@@ -215,7 +215,7 @@ def test_last_release_keeps_and_ends_each_loan(objects: list[Object], checkout: 
             assert disturbances(here) == []
             assert {name: here.phase(name) for name in phases} == phases | {"plain-opening": "Active"}
             assert [name for name in phases if here.condition("StatusStored", name)] == []
-            assert not here.node("plain-visited")["spec"].get("unschedulable")
+            assert here.node("plain-visited")["spec"]["unschedulable"]
             assert here.node("plain-cordoned")["spec"]["unschedulable"]
 
             here.budget("web", 9)

@@ -27,7 +27,15 @@ from fivespot.core.provider.kinds import PROVIDER_KINDS
 from fivespot.core.tools.selection import Selection
 from tests.releases.printed import ORDER
 from tests.releases.stored import AGE, FIRST, RELEASES, objects_of, restore
-from tests.releases.stored.story import KEPT_END, PLAIN_NODES, answer_away, disturbances, refer_to, stored, take_over
+from tests.releases.stored.story import (
+    KEPT_END,
+    PLAIN_NODES,
+    answer_away,
+    disturbances,
+    refer_to,
+    stored,
+    take_over,
+)
 from tests.support.faultyapi.server import DRY_RUN
 from tests.support.site.lab import Lab, lab
 from tests.support.site.plain_node import CLOSED
