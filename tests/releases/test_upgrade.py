@@ -228,12 +228,12 @@ def _open(nodes: dict[str, Any]) -> set[str]:
 def test_plain_nodes_go_on_after_an_upgrade(release: str) -> None:
     async def story(clock: VirtualClock) -> None:
         async with upgraded(release, clock) as here:
-            nodes = _plain_nodes(here)
-            assert _open(nodes) == {"plain-open", "plain-own", "plain-opening", "plain-away"} & nodes.keys()
+            nodes, recorded = _plain_nodes(here), PLAIN_NODES.keys() & _stored_phases(release)
+            assert _open(nodes) == {"plain-open", "plain-own", "plain-opening", "plain-away"} & recorded
             for name in _open(nodes) | {"plain-draining"}:
                 assert nodes[name]["metadata"]["annotations"][LENT_SINCE] == since[name]
             here.budget("web", 3)
-            closed = nodes.keys() - _open(nodes) - {"plain-left"}
+            closed = recorded - _open(nodes)
             for name in _open(nodes) | closed:
                 refer_to(here, name, "open" if name in closed else "closed")
             await here.rest(120)

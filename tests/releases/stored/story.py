@@ -119,9 +119,9 @@ def _add_plain(here: Lab, name: str) -> PlainNode:
     node = PlainNode(here, name, own=name == OWN, consent="" if name == "plain-refused" else NAMESPACE)
     # A real cluster removes the taint `not-ready` of a new Node.
     node.change(taints=[CLOSED])
-    node.employs, node.scans = False, "killIfCommands" in spec and name != "plain-opening"
-    # `_owners_come_and_go` plays the agents that are asked about their owners.
-    node.scans &= "reclaim" not in spec
+    node.employs = False
+    # With `reclaim.awayFor`, `_owners_come_and_go` writes the heartbeats.
+    node.scans = "killIfCommands" in spec and "reclaim" not in spec and name != "plain-opening"
     node.add_machine(schedule=_reference(provider), **spec)
     return node
 
