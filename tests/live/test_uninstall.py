@@ -23,20 +23,13 @@ def world(control_plane: ControlPlane, tmp_path_factory: pytest.TempPathFactory)
         yield running
 
 
-def _await_garbage_collector(world: World) -> None:
-    """Wait until it notices the new kinds, which takes up to 30 s. Before that, it orphans no dependents."""
-    probe = product.closed_now(NAMESPACE)
-    owner = {"apiVersion": "5spot.finos.org/v1beta1", "kind": "ScheduledMachine", "name": "x", "uid": "x"}
-    probe["metadata"] |= {"name": "probe", "ownerReferences": [owner]}
-    world.apply(probe)
-    wait_until(lambda: world.get(NAMESPACE, "tbss", "probe") is None, seconds=60, what="the probe is deleted")
-
-
 def test_machines_outlive_their_uninstallation(world: World) -> None:
     product.namespace_with_cluster(world, NAMESPACE, "grid")
     world.apply(product.open_now(NAMESPACE), *(machine(NAMESPACE, name) for name in NAMES + DELETED))
     world.wait_for_phases(NAMESPACE, dict.fromkeys(NAMES + DELETED, "Active"))
-    _await_garbage_collector(world)
+    # The garbage collector orphans only dependents of kinds that it knows, and deletes the others later.
+    # It looks for new kinds at its start, and then every 30 seconds.
+    world.plane.restart("kube-controller-manager")
     orphan = ("delete", "sm", "-n", NAMESPACE, "--cascade=orphan")
     world.plane.kubectl(*orphan, NAMES[0])
     world.controller.stop()
