@@ -74,7 +74,11 @@ def serve(run: Run, options: ProcessOptions, *, restart: bool, at_end: "AtEnd | 
     try:
         asyncio.run(_until_signal(run, options, at_end, restart=restart))
     except* FivespotError as group:
-        raise click.ClickException(_told(_first(group))) from None
+        message = _told(_first(group))
+    else:
+        return
+    # Before 3.11.4, as on Debian 12, Python wraps an error that `except*` raises in a group.
+    raise click.ClickException(message)
 
 
 def _first(error: BaseException) -> BaseException:

@@ -1,5 +1,6 @@
 """The docstrings of all packages, the copies of the manifests, and the exact versions in constraints.txt."""
 
+import ast
 import subprocess
 import tomllib
 from pathlib import Path
@@ -50,3 +51,12 @@ def test_constraints_have_exact_versions_with_hashes() -> None:
 def test_manifests_name_the_image_of_this_version() -> None:
     named = (ROOT / "deploy" / "image" / "kustomization.yaml").read_text()
     assert f"newTag: {VERSION}\n" in named
+
+
+def test_no_except_star_raises_a_new_error() -> None:
+    """Python wraps that error in a group before 3.11.4, and Debian 12 has 3.11.2."""
+    sources = (path for top in FOLDERS for path in (ROOT / top).rglob("*.py"))
+    for path in (path for path in sources if "except*" in path.read_text()):
+        blocks = (node for node in ast.walk(ast.parse(path.read_text())) if isinstance(node, ast.TryStar))
+        inside = (node for block in blocks for handler in block.handlers for node in ast.walk(handler))
+        assert [node.lineno for node in inside if isinstance(node, ast.Raise) and node.exc] == [], path
