@@ -1,6 +1,7 @@
 """Standard output and error of both commands: a terminal shows control characters, and obeys none."""
 
 import contextlib
+import os
 import sys
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any, TextIO
@@ -44,6 +45,11 @@ def escaped_streams(before_write: Callable[[TextIO], None] = lambda _: None) -> 
         yield
     finally:
         sys.stdout, sys.stderr = before
+
+
+def drop_output() -> None:
+    """Redirect standard output to /dev/null, so that Python's flush at exit does not fail again."""
+    os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
 
 
 def lay_out(stream: Any, layout: Callable[[str], str]) -> None:

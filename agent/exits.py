@@ -1,12 +1,11 @@
 """Turns the end of a command into a message and an exit status."""
 
-import os
 import sys
-from typing import Final
+from typing import Final, TextIO
 
 import click
 
-from fivespot.adapters.streams import escaped_streams
+from fivespot.adapters.streams import drop_output, escaped_streams
 from fivespot.core.errors import FivespotError
 
 SETTINGS: Final = {"help_option_names": ["-h", "--help"]}
@@ -15,6 +14,8 @@ SETTINGS: Final = {"help_option_names": ["-h", "--help"]}
 @escaped_streams()
 def execute(commands: click.Group) -> None:
     """Run the command of this process's arguments: 0 done, 1 failed with one message, 2 usage."""
+    # After a closed pipe, click exits with 1, and replaces the stream with one that hides the error.
+    output = sys.stdout
     try:
         commands(prog_name="5spot-agent", standalone_mode=False)
     except click.exceptions.Exit as end:
@@ -25,10 +26,17 @@ def execute(commands: click.Group) -> None:
     except click.Abort:
         click.echo("Aborted!", err=True)
         sys.exit(130)
-    except BrokenPipeError:
-        # The reader has closed the pipe, as `head` does. Python's flush at exit must not fail again.
-        os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
-        sys.exit(0)
     except FivespotError as error:
         click.echo(f"Error: {error}", err=True)
         sys.exit(1)
+    finally:
+        _flush(output)
+
+
+def _flush(output: TextIO | None) -> None:
+    """Write the rest, or drop it if the reader has gone, as `head` does. Python would report that at exit."""
+    try:
+        if output is not None:
+            output.flush()
+    except BrokenPipeError:
+        drop_output()

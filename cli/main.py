@@ -8,8 +8,9 @@ import click
 
 from fivespot._version import VERSION
 from fivespot.adapters.help import keep_words_whole
+from fivespot.adapters.streams import drop_output
 from fivespot.cli.lazy import Lazy, LazyGroup
-from fivespot.cli.terminal import drop_output, escaped_output
+from fivespot.cli.terminal import escaped_output
 
 _NAME = "5spot"
 _COMPLETION = "_5SPOT_COMPLETE"

@@ -71,11 +71,6 @@ def _clear_terminal(stream: TextIO) -> None:
         _stop_spinner()
 
 
-def drop_output() -> None:
-    """Redirect standard output to /dev/null, so that Python's flush at exit does not fail again."""
-    os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
-
-
 def console(*, stderr: bool = False, **options: Any) -> "Console":
     """Return a Console of rich that reads no markup, and drops control characters from text."""
     from rich.console import Console  # noqa: PLC0415 - most commands do not need rich

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Final
 import attrs
 import click
 
+from fivespot.adapters.streams import drop_output
 from fivespot.cli.fleets import load_documents, path_arguments, require_no_problems, require_sound
 from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
 from fivespot.cli.options.election import lease_options
@@ -19,7 +20,7 @@ from fivespot.cli.options.objects import MACHINE
 from fivespot.cli.options.selection import selection_options
 from fivespot.cli.options.time_range import range_options, time_range
 from fivespot.cli.output import echo_json, output_option
-from fivespot.cli.terminal import console, drop_output, folded_text, progress, terminal_width
+from fivespot.cli.terminal import console, folded_text, progress, terminal_width
 from fivespot.cli.views.difference import as_json, as_markdown, as_text
 from fivespot.cli.views.words import warn_unchecked
 from fivespot.core.api.allowed import AllowedGroups
