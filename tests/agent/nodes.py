@@ -24,6 +24,8 @@ from tests.support.faultyapi import FakeApi, fake_api
 from tests.support.faultyapi.faults import Answer
 
 HOST = HostIdentity(machine_id="m1", system_uuid="ABC", boot_id="b1")
+NO_UNIT = Path("/nonexistent")
+"""In place of the folder of `owner-first`, which this computer may run."""
 NO_NODE = Answer(404, "NotFound", details={"name": "desk-7", "kind": "nodes"})
 ANNOTATIONS = (RECLAIM_REQUESTED, RECLAIM_REASON, RECLAIM_REQUESTED_AT)
 
@@ -105,7 +107,8 @@ async def scene(folder: Path, host: HostIdentity | None = HOST) -> AsyncIterator
         client = NodeClient("desk-7", functools.partial(find_access, str(kubeconfig)))
         clock = VirtualClock(datetime.now(UTC))
         with closing(client):
-            yield Scene(api, kubeconfig, status, Reporter(client, host, status, clock.monotonic), clock)
+            reporter = Reporter(client, host, status, clock.monotonic, unit=NO_UNIT)
+            yield Scene(api, kubeconfig, status, reporter, clock)
 
 
 def run(story: Callable[[Scene], Awaitable[None]], folder: Path, **options: Any) -> None:

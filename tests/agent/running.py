@@ -8,7 +8,7 @@ import signal
 import subprocess
 import sys
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager, suppress
+from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from threading import Thread
@@ -71,17 +71,19 @@ def agent(
         dry: whether it writes to no Node.
     """
     source = ("--from-node",) if config is None else ("--config", config)
-    command = [*inside, *program, "run", *source, "--log-format", "json", *options]
-    with (
-        TemporaryDirectory() as folder,
-        subprocess.Popen(
-            [*command, *(["--dry-run"] if dry else [])],
-            stderr=subprocess.PIPE,
-            text=True,
-            start_new_session=True,
-            env={**os.environ, "FIVESPOT_AGENT_SOCKET": f"{folder}/socket"},
-        ) as process,
-    ):
+    with TemporaryDirectory() as folder, ExitStack() as stack:
+        # This computer may have a real agent, with state in the default places. Old releases lack the flags.
+        state = ("--list-copy", f"{folder}/list", "--owner-first-dir", folder) if AGENT in program else ()
+        command = [*inside, *program, "run", *source, "--log-format", "json", *state, *options]
+        process = stack.enter_context(
+            subprocess.Popen(
+                [*command, *(["--dry-run"] if dry else [])],
+                stderr=subprocess.PIPE,
+                text=True,
+                start_new_session=True,
+                env={**os.environ, "FIVESPOT_AGENT_SOCKET": f"{folder}/socket"},
+            )
+        )
         try:
             yield RunningAgent(process, Path(folder, "socket"))
         finally:

@@ -21,7 +21,7 @@ from fivespot.core.agent.keeping import KEEP_REASON
 from fivespot.core.agent.presence import AWAY, Sign
 from fivespot.core.instant import format_instant, parse_instant
 from tests.adapters.node.started import program, running, unique
-from tests.agent.nodes import HOST, NO_NODE, Scene, run
+from tests.agent.nodes import HOST, NO_NODE, NO_UNIT, Scene, run
 from tests.agent.test_closed_node import close, lend, scan, until
 from tests.agent.test_owner_commands import ask
 from tests.support.faultyapi.faults import Answer
@@ -35,6 +35,7 @@ def started(scene: Scene, **more: object) -> Iterator[OwnerPresence]:
     """Give the scene a new reporter with its parts, as after a start of the agent."""
     presence, keeper = OwnerPresence(scene.clock.monotonic), Keeper(scene.list_copy, scene.status)
     with closing(NodeClient("desk-7", functools.partial(find_access, str(scene.kubeconfig)))) as client:
+        more.setdefault("unit", NO_UNIT)
         scene.reporter = Reporter(
             client, HOST, scene.status, scene.clock.monotonic, duties=[presence], keeper=keeper, **more
         )

@@ -24,7 +24,7 @@ from fivespot.core.agent.node_list import listed_in
 from fivespot.core.agent.units import agent_unit, follows_node
 from fivespot.core.names import AGENT_CONFIG, AGENT_HEARTBEAT, LENT_SINCE, RECLAIM_REASON
 from tests.adapters.node.started import fake_process
-from tests.agent.nodes import HOST, Scene, run
+from tests.agent.nodes import HOST, NO_UNIT, Scene, run
 from tests.agent.test_closed_node import close, lend, says, scan, until
 from tests.support.faultyapi.faults import Answer
 
@@ -43,7 +43,7 @@ def follow(scene: Scene, host: HostIdentity) -> tuple[NodeList, NodeClient]:
     """Give the scene a reporter that feeds a list."""
     listed = node_list(scene.list_copy)
     client = NodeClient("desk-7", functools.partial(find_access, str(scene.kubeconfig)))
-    scene.reporter = Reporter(client, host, scene.status, scene.clock.monotonic, listed.take)
+    scene.reporter = Reporter(client, host, scene.status, scene.clock.monotonic, listed.take, unit=NO_UNIT)
     return listed, client
 
 

@@ -139,23 +139,24 @@ def test_zombie_has_only_its_name(tmp_path: Path) -> None:
     assert PROC.examine(process.pid, looking_for(name)) is None
 
 
-def test_processes_are_read_as_psutil_reads_them() -> None:
-    compared = 0
-    for facts in read_all(PROC):
-        try:
-            process = psutil.Process(facts.pid)
-            with process.oneshot():
-                ppid, cmdline = process.ppid(), process.cmdline()
-        except psutil.Error:
-            continue
-        again = PROC.read(facts.pid)
-        # We drop empty arguments at the end, and psutil keeps them.
-        if again == facts and facts.argv and b"" not in facts.argv and "" not in cmdline:
-            assert facts.ppid == ppid
-            assert [os.fsdecode(argument) for argument in facts.argv] == cmdline
-            compared += 1
-        assert not facts.is_kernel_thread or facts.exe is None
-    assert compared
+@pytest.mark.parametrize("arguments", [[], ["two words", "", "a\nb"], [b"\xff\xfe", "ü"]])
+def test_processes_are_read_as_psutil_reads_them(tmp_path: Path, arguments: list[str | bytes]) -> None:
+    with running([script(tmp_path, unique()), *arguments]) as pid:
+        settled(PROC, pid, looking_for("nothing"))
+        (facts,) = (found for found in read_all(PROC) if found.pid == pid)
+        process = psutil.Process(pid)
+        assert facts.ppid == process.ppid()
+        assert [os.fsdecode(argument) for argument in facts.argv] == process.cmdline()
+
+
+def test_title_of_a_server_is_one_argument() -> None:
+    """psutil would split it at its blanks."""
+    title = "sshd: /usr/sbin/sshd -D [listener] 0 of 10-100 startups"
+    with running([title], executable=shutil.which("cat")) as pid:
+        settled(PROC, pid, looking_for("nothing"))
+        found = PROC.read(pid)
+    assert found is not None
+    assert found.argv == (title.encode(),)
 
 
 def test_processes_that_start_and_end_cause_no_error() -> None:
