@@ -4,35 +4,55 @@
 PYTHON ?= python3
 VENV := .venv
 comma := ,
+VERSION = $(shell sed -n 's/^VERSION = "\(.*\)"/\1/p' src/fivespot/_version.py)
 BIN := $(VENV)/bin
 PYTEST := $(BIN)/python -m pytest -p no:cacheprovider --durations=10 --ignore=tests/bench
+FAST := -n logical --dist loadgroup -m "not slow and not release"
+LIVE := $(PYTEST) --dist loadgroup
 # Tests on real servers mostly wait. Each worker starts its own control plane: 700 MB.
 LIVE_WORKERS ?= 4
 # The tests start hundreds of commands. Without stored byte code, each of them compiles the sources again.
 export PYTHONDONTWRITEBYTECODE :=
 
+# CONTRIBUTING.md says where these CRDs come from.
+export FIVESPOT_PROVIDER_CRDS ?= $(abspath ../shared/crds)
 # With this, Go's compiler and the API servers need a third less processor time, and a third more memory.
-test-all test-long test-oldest: export GOGC ?= 400
+programs test-slow test-oldest test-heavy: export GOGC ?= 400
 
-.PHONY: demo test test-fast test-all test-long test-packaging test-oldest test-memory lint bench format generate install agent image release tools clean
+.PHONY: demo test test-fast crds programs test-slow test-oldest test-release test-heavy test-newest test-packaging test-memory
+.PHONY: lint bench format generate install agent image tag release tools clean
 .DELETE_ON_ERROR:
 
 demo: $(VENV)/.installed ## a day of the examples, on a cluster in this process; on a terminal, a live table
 	$(BIN)/5spot sandbox
 
-test: $(VENV)/.installed ## lint, and the tests that need no real server, in their quick sizes: two minutes
+test: $(VENV)/.installed ## lint, and the tests that need no real server, in their quick sizes: a minute
 	@$(MAKE) --no-print-directory --jobs 2 lint test-fast
 
 test-fast: $(VENV)/.installed ## these tests without lint; tests/support/sizes.py has the sizes
-	$(PYTEST) -n logical --dist loadgroup -m "not slow"
+	$(PYTEST) $(FAST)
 
-test-all: export FIVESPOT_SIZE := full
-test-all: test ## the same in full sizes; then what takes a real Kubernetes, Cluster API, node or Prometheus, or minutes
+crds: $(VENV)/.installed ## fail if the CRDs of providers are missing
+	@$(BIN)/python -m tests.support.provider_crds
+
+programs: crds tools ## build what the slow tests run: Kubernetes, Cluster API, containerd, the image; cached
 	$(BIN)/python -m tests.support.gobuild
-	$(PYTEST) -n $(LIVE_WORKERS) --dist loadgroup --timeout 1200 -m slow
 
-test-long: $(VENV)/.installed ## thirty nights and a hundred reclaims; `test-all` runs them shortened
-	FIVESPOT_SIZE=long $(PYTEST) -n 2 --dist loadgroup -m long tests/live
+test-slow: programs ## what takes a real Kubernetes, Cluster API, node or Prometheus, as far as CI runs it
+	FIVESPOT_SIZE=full $(LIVE) -n $(LIVE_WORKERS) --timeout 1200 -m "slow and not release"
+
+test-release: export FIVESPOT_REQUIRE_LIVE := 1
+test-release: programs ## what is too long or heavy for CI; a release requires it
+	@$(MAKE) --no-print-directory --jobs 2 --keep-going --output-sync=target test-heavy test-newest
+
+test-heavy: programs ## the cases that CI leaves out, and the long tests at their whole length
+	FIVESPOT_SIZE=long $(LIVE) -n $(LIVE_WORKERS) --timeout 3600 -m "release or long"
+
+test-newest: $(VENV)/.installed ## the fast tests with the newest dependencies, as `pipx install` chooses them
+	$(PYTHON) -m venv --clear build/newest
+	build/newest/bin/python -m pip install --quiet --upgrade pip
+	build/newest/bin/python -m pip install --quiet --no-compile --group dev --editable '.[agent,exchanges,ical]'
+	FIVESPOT_SIZE=full $(PYTEST:$(BIN)/%=build/newest/bin/%) $(FAST)
 
 test-packaging: $(VENV)/.installed ## of the slow tests, only those of wheel, chart, image, agent and release
 	$(PYTEST) -n $(LIVE_WORKERS) --dist loadgroup --timeout 2400 tests/packaging
@@ -41,8 +61,7 @@ test-packaging: $(VENV)/.installed ## of the slow tests, only those of wheel, ch
 OLDEST := 1.30
 
 test-oldest: $(VENV)/.installed build/kubernetes-$(OLDEST)/.ready ## installation, admission, a day and a reclaim on that Kubernetes
-	FIVESPOT_CONTROL_PLANE=build/kubernetes-$(OLDEST)/bin \
-	  $(PYTEST) -n 2 --dist loadgroup --timeout 1200 -m oldest tests/live
+	FIVESPOT_CONTROL_PLANE=build/kubernetes-$(OLDEST)/bin $(LIVE) -n 2 --timeout 1200 -m oldest tests/live
 
 # `group` is a limited control group of this machine. `v1` and `v2` are guests in qemu.
 PLACES ?= group v1 v2
@@ -118,7 +137,7 @@ build/5spot-agent: $(VENV)/.ready $(shell find adapters agent core deploy/node-a
 
 # BUILDER may also be docker or podman. BASE replaces both base images (deploy/image/base.sh).
 BUILDER ?= buildah
-IMAGE ?= localhost/5spot:$(shell sed -n 's/^VERSION = "\(.*\)"/\1/p' src/fivespot/_version.py)
+IMAGE ?= localhost/5spot:$(VERSION)
 pip-setting = $(shell $(BIN)/python -m pip config list | sed -n "s/^[^.]*[.]$(1)='\(.*\)'$$/\1/p" | head -n 1)
 
 image: $(VENV)/.ready ## the image of 5spot and 5spot-agent; its packages come from the index that pip uses here
@@ -126,6 +145,12 @@ image: $(VENV)/.ready ## the image of 5spot and 5spot-agent; its packages come f
 	  $(if $(BASE),--build-arg BASE=$(BASE) --build-arg DEBIAN=$(BASE)) \
 	  $(addprefix --build-arg PIP_INDEX_URL=,$(call pip-setting,index-url)) \
 	  $(addprefix --build-arg PIP_CERT=/run/secrets/ca --secret id=ca$(comma)src=,$(call pip-setting,cert)) .
+
+# The workflow builds a release only from a tag with this message.
+tag: ## run all three tiers of tests, and tag the commit if they pass
+	@test -z "$$(git status --porcelain)" || { echo "commit your changes first: the tag must name what was tested" >&2; exit 1; }
+	commit=$$(git rev-parse HEAD) && .ci/run && .ci/run test-release && \
+	  git tag --message "Passed all three tiers" v$(VERSION) $$commit
 
 # IMAGE_ARCHIVE names an image that is already built from this checkout, as `docker save` writes it.
 DIST ?= dist

@@ -1,19 +1,22 @@
-"""Settings and fixtures of every test, and the marker `slow`."""
+"""Settings and fixtures of every test, and the markers `slow` and `release`."""
 
 from __future__ import annotations
 
 import gc
 import signal
 from collections import Counter
-from collections.abc import Generator, Iterator
-from itertools import filterfalse, groupby
+from collections.abc import Generator
+from contextlib import nullcontext
+from itertools import filterfalse
 from pathlib import Path
 
 import pytest
 
-from tests.support.site.choice import WAYS, alternating, chosen_for, is_excepted, twins
+from tests.support.environment import forget_settings, without_home
+from tests.support.site.choice import WAYS, chosen_for, is_excepted
 from tests.support.site.way import Way
 from tests.support.sizes import FULL, SEED
+from tests.support.tiers import left_to_release, quick_cases
 
 pytest_plugins = [
     "tests.support.gobuild.pytest_plugin",
@@ -29,7 +32,7 @@ pytest_plugins = [
 pytest.register_assert_rewrite("tests.live.k0smotron.cases")
 
 SLOW_FOLDERS = {"crashes", "live", "packaging", "models"}
-FIRST_GROUPS = ("node", "test_cases", "test_thirty_nights", "contract", "test_objects")
+FIRST_GROUPS = ("node", "test_thirty_nights", "test_cases", "walks", "contract", "test_objects")
 """These long groups start first. `test_objects` is short: xdist queues it behind the real nodes."""
 
 # A shell makes its background jobs ignore SIGINT. Child processes inherit that, and tests interrupt them.
@@ -38,12 +41,22 @@ signal.signal(signal.SIGINT, signal.default_int_handler)
 # A worker holds all modules and thousands of tests. By default, the collector walks them too often.
 gc.set_threshold(50_000, 10, 100)
 
+forget_settings()
+
+
+def _is_fast_run(config: pytest.Config) -> bool:
+    return config.option.markexpr.startswith("not slow")
+
+
+def _is_slow_run(config: pytest.Config) -> bool:
+    return config.option.markexpr.startswith(("slow", "release"))
+
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_configure(config: pytest.Config) -> None:
     if SEED:
         config.option.hypothesis_seed = SEED
-    if config.option.markexpr == "slow":
+    if _is_slow_run(config):
         # xdist would sort the groups by their number of tests alone.
         config.option.loadscopereorder = False
 
@@ -56,21 +69,24 @@ def way(request: pytest.FixtureRequest) -> type[Way]:
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object]:
-    with chosen_for(item):
+    with chosen_for(item), nullcontext() if item.get_closest_marker("slow") else without_home():
         return (yield)
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
     """Do not import the slow folders only to deselect their tests: each worker would pay for it."""
-    return (config.option.markexpr == "not slow" and collection_path.name in SLOW_FOLDERS) or None
+    return (_is_fast_run(config) and collection_path.name in SLOW_FOLDERS) or None
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    """Mark the slow folders, and run each live file on one worker: its tests share servers."""
+    """Choose the cases, and mark the slow folders. Each live file has one worker: it shares servers."""
     items[:] = filterfalse(is_excepted, items)
-    if config.option.markexpr == "not slow" and not FULL:
-        items[:] = _quick_cases(items)
+    if _is_fast_run(config) and not FULL:
+        items[:] = quick_cases(items)
+    else:
+        for item in left_to_release(items):
+            item.add_marker(pytest.mark.release)
     tests = Path(__file__).parent
     for item in items:
         folders = item.path.relative_to(tests).parts
@@ -78,8 +94,13 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
             item.add_marker(pytest.mark.slow)
         if folders[0] == "live" and item.get_closest_marker("xdist_group") is None:
             item.add_marker(pytest.mark.xdist_group(item.path.stem))
-    if config.option.markexpr == "slow":
+    if _is_slow_run(config):
         _start_long_groups_first(items)
+
+
+def pytest_collection_finish() -> None:
+    """Keep the collector from walking the modules and items again and again."""
+    gc.freeze()
 
 
 def _start_long_groups_first(items: list[pytest.Item]) -> None:
@@ -91,15 +112,3 @@ def _start_long_groups_first(items: list[pytest.Item]) -> None:
 
     sizes, ranks = Counter(map(group, items)), {name: rank for rank, name in enumerate(FIRST_GROUPS)}
     items.sort(key=lambda item: (ranks.get(group(item), len(ranks)), -sizes[group(item)]))
-
-
-def _quick_cases(items: list[pytest.Item]) -> Iterator[pytest.Item]:
-    """Yield the items, but of a test with the marker `quick(n)` only n cases, from the first to the last.
-
-    Of a case that runs for both ways of lending, yield one way.
-    """
-    for _, group in groupby(items, lambda item: item.nodeid.partition("[")[0]):
-        cases = twins(list(group))
-        if (marker := cases[0][0].get_closest_marker("quick")) and (count := marker.args[0]) < len(cases):
-            cases = [cases[n * (len(cases) - 1) // max(count - 1, 1)] for n in range(count)]
-        yield from alternating(cases)

@@ -50,6 +50,8 @@ jobs:
         GH_TOKEN: ${{ github.token }}
     - name: Compare the tag with the version
       run: grep -Fx "VERSION = \"${GITHUB_REF_NAME#v}\"" src/fivespot/_version.py
+    - name: Require a tag of `make tag`
+      run: git tag --list --format='%(subject)' "$GITHUB_REF_NAME" | grep -Fx "Passed all three tiers"
     - name: Install micromamba with the runner's conda
       run: |
         "$CONDA/bin/conda" create --yes --prefix /tmp/mamba --override-channels --channel conda-forge micromamba=2.9

@@ -197,6 +197,7 @@ REFUSED = [
 ]  # fmt: skip
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("case", REFUSED, ids=ids(REFUSED))
 def test_invalid_file_is_refused_with_line_field_and_remedy(
     case: Case, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
@@ -342,6 +343,7 @@ USAGE = [
 ]
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("case", USAGE, ids=ids(USAGE))
 def test_wrong_command_line_gives_one_message(case: Usage, tmp_path: Path) -> None:
     good = written(tmp_path, MACHINE, builders.time_based())

@@ -41,15 +41,18 @@ def test_calendar_prints_a_valid_manifest_with_its_source(tmp_path: Path) -> Non
     assert '- "2026-12-25"' in text
 
 
+@pytest.mark.quick(0)
 def test_same_input_gives_the_same_bytes() -> None:
     assert run("CMES", "--years", "2026").stdout == run("CMES", "--years", "2026").stdout
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(("exchange", "name"), [("24/7", "24-7"), ("us_futures", "us-futures")])
 def test_exchange_name_becomes_a_valid_object_name(exchange: str, name: str) -> None:
     assert yaml.safe_load(run(exchange, "--years", "2026").stdout)["metadata"]["name"] == name
 
 
+@pytest.mark.quick(0)
 def test_check_accepts_an_unchanged_schedule(tmp_path: Path) -> None:
     path = made(tmp_path, "XLON", "--years", "2026")
     done = run("--check", str(path))
@@ -57,6 +60,7 @@ def test_check_accepts_an_unchanged_schedule(tmp_path: Path) -> None:
     assert done.stdout.startswith("CapitalMarketsSchedule default/xlon: as XLON by exchange_calendars 4.")
 
 
+@pytest.mark.quick(0)
 def test_check_lists_each_difference(tmp_path: Path) -> None:
     path = made(tmp_path, "XLON", "--years", "2026")
     path.write_text(path.read_text().replace('"2026-12-28"', '"2026-12-29"'))
@@ -76,6 +80,7 @@ def test_check_shortens_a_long_list_of_differences(tmp_path: Path) -> None:
     assert done.stdout.splitlines()[-1].startswith("  and 23")
 
 
+@pytest.mark.quick(0)
 def test_check_refuses_a_schedule_without_its_source(tmp_path: Path) -> None:
     path = made(tmp_path, "XLON", "--years", "2026")
     path.write_text(path.read_text().replace("5spot.finos.org/calendar: XLON", "example.com/x: z"))
@@ -106,6 +111,7 @@ def test_invalid_arguments_are_refused(arguments: tuple[str, ...], status: int, 
     assert words in done.output
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     "arguments",
     [

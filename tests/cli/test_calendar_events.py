@@ -102,6 +102,7 @@ def test_ics_file_gives_overrides_for_an_existing_schedule(freeze: Path) -> None
     ]
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("during", ["closed", "open"])
 def test_ics_file_gives_a_valid_schedule(freeze: Path, during: str) -> None:
     with_lunch(freeze)
@@ -117,6 +118,7 @@ def test_ics_file_gives_a_valid_schedule(freeze: Path, during: str) -> None:
     )
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("during", ["closed", "open"])
 def test_check_accepts_an_unchanged_schedule_of_events(freeze: Path, during: str) -> None:
     path = schedule(freeze, "--during", during)
@@ -152,6 +154,7 @@ def test_check_of_an_event_schedule_needs_its_file(freeze: Path) -> None:
     assert "was made from other.ics; they were made from freeze.ics" in done.err
 
 
+@pytest.mark.quick(0)
 def test_check_compares_each_schedule_with_its_own_source(freeze: Path) -> None:
     path = schedule(freeze)
     path.write_text(f"{path.read_text()}---\n{printed('XNYS', '--years', '2026')}")
@@ -172,6 +175,7 @@ def test_check_names_an_edited_annotation(freeze: Path) -> None:
     assert (done.status, "calendar-during" in done.err) == (1, True)
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("days", ["2026-12-31/2026-01-01", "0001-01-01/9999-12-31", "2026", "all/of them"])
 def test_check_names_an_edited_range_of_days(freeze: Path, days: str) -> None:
     path = schedule(freeze)

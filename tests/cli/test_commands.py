@@ -30,6 +30,7 @@ def test_version_names_the_time_zone_data() -> None:
     assert run("--version") == f"5spot {VERSION} (tzdata {tzdata_version()})\n"
 
 
+@pytest.mark.quick(0)
 def test_help_lists_every_command_and_imports_none() -> None:
     program = (
         "import sys\n"
@@ -45,6 +46,7 @@ def test_help_lists_every_command_and_imports_none() -> None:
     assert done.stdout.endswith("['fivespot.core', 'fivespot.core.text']\n")
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("name", COMMANDS)
 def test_every_command_has_its_name_in_the_table(name: str) -> None:
     assert COMMANDS[name].load().name == name
@@ -75,6 +77,7 @@ def test_crds_prints_every_definition() -> None:
     assert list(yaml.safe_load_all(run("crds"))) == [crd(kind) for kind in KINDS]
 
 
+@pytest.mark.quick(0)
 def test_crds_writes_one_file_for_each_kind(tmp_path: Path) -> None:
     folder = tmp_path / "deploy" / "crds"
     done = CliRunner().invoke(cli, ["crds", "--output", str(folder)], catch_exceptions=False)
@@ -117,6 +120,7 @@ def _commands() -> list[tuple[str, ...]]:
     return found
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("words", _commands(), ids=" ".join)
 def test_help_explains_every_option_within_80_columns(words: tuple[str, ...]) -> None:
     told = CliRunner().invoke(cli, [*words, "--help"], terminal_width=80).output

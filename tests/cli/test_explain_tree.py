@@ -4,6 +4,7 @@ import json
 from pathlib import Path
 
 import attrs
+import pytest
 
 from fivespot.core.api.kinds import COMPOSITE, MANUAL, TIME_BASED, crd
 from tests.cli.floors import Floors, on_floors, provider, reference
@@ -56,6 +57,7 @@ def test_stored_objects_with_invalid_specs_are_explained(floors: Floors) -> None
     assert done.out.startswith("tokyo/desk-7 should be down"), done
 
 
+@pytest.mark.quick(0)
 def test_shared_members_and_cycles_are_listed_once(tmp_path: Path) -> None:
     def layer(number: int) -> list[dict[str, str]]:
         return [reference(COMPOSITE.name, f"{name}{number}") for name in "abcd"]

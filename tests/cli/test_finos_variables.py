@@ -6,6 +6,7 @@ from fivespot.agent.run import command as agent
 from fivespot.cli.commands.controller import run
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     ("variables", "option", "expected"),
     [

@@ -40,6 +40,7 @@ def test_foreign_files_are_skipped_unless_they_are_named(repo: Path) -> None:
     assert run("lint", repo / "fleet.yaml", repo / ".sops.yaml").status == 1
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     ("name", "data"),
     [

@@ -60,6 +60,7 @@ def test_cluster_commands_take_every_form_of_a_name(floors: Floors) -> None:
         assert floors.run(f"{command} tokyo/desk-9").status == 1
 
 
+@pytest.mark.quick(0)
 def test_file_commands_take_every_form_of_a_name(tmp_path: Path) -> None:
     machine = builders.scheduled_machine("desk-3")
     machine["metadata"]["namespace"] = "tokyo"

@@ -31,6 +31,7 @@ def test_environment_variable_adds_api_groups(fleet: Path, monkeypatch: pytest.M
     assert run("lint", fleet).status == 0
 
 
+@pytest.mark.quick(0)
 def test_printed_crds_accept_the_added_api_groups() -> None:
     assert "infra[.]example[.]com" in run("crds", *INFRASTRUCTURE).out
     assert "infrastructure[.]cluster" not in run("crds", *INFRASTRUCTURE).out

@@ -29,6 +29,7 @@ def assert_passes_lint(folder, done):
     assert linted.status == 0, linted.out
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     ("text", "encoding"),
     [
@@ -113,6 +114,7 @@ def test_file_without_hosts_is_refused(tmp_path, text, words):
     assert words in init(tmp_path, text).err
 
 
+@pytest.mark.quick(0)
 def test_like_copies_the_machine_and_its_schedule(tmp_path):
     done = init(tmp_path, PLAIN, "--like", EXAMPLES / "trading-floor.yaml")
     assert_passes_lint(tmp_path, done)
@@ -156,6 +158,7 @@ def tainted_like(folder, kind, spec, taints=(GPU,)):
     return init(folder, PLAIN, "--like", pattern, "--taint")
 
 
+@pytest.mark.quick(0)
 def test_taint_joins_those_of_the_pattern_once(tmp_path, subtests):
     def kubeadm(*taints):
         return {"joinConfiguration": {"nodeRegistration": {"taints": [*taints]}}}
@@ -206,6 +209,7 @@ def test_taint_with_another_value_is_refused(tmp_path):
         assert (done.status, done.out, "with another value" in done.err) == (1, "", True)
 
 
+@pytest.mark.quick(0)
 def test_reservation_is_the_only_change_of_its_options(tmp_path):
     plain = init(tmp_path, PLAIN, "--taint")
     reserved = init(tmp_path, PLAIN, "--taint", "--reserve-memory", "8Gi", "--reserve-disk", "0.5Ti")
@@ -272,6 +276,7 @@ def test_like_copies_no_state_of_an_export(tmp_path):
     assert ("status" in first, set(first["metadata"])) == (False, {"name"})
 
 
+@pytest.mark.quick(0)
 @examples(40)
 @given(
     st.lists(

@@ -4,6 +4,7 @@ import json
 from pathlib import Path
 from typing import Any
 
+import pytest
 from anyio.from_thread import start_blocking_portal
 
 from fivespot.core.names import CLAIMED_BY, CONSENT, LAST_APPLIED
@@ -34,6 +35,7 @@ def live(floors: Floors, name: str, resource: str = MACHINES) -> Any:
     return floors.server.world.store.get(resource, ("default", name))
 
 
+@pytest.mark.quick(0)
 @on_floors
 def test_second_run_prints_only_what_changes_nothing(floors: Floors) -> None:
     add_node(floors, "desk-7")
@@ -143,6 +145,7 @@ def test_unreadable_objects_are_no_all_clear(floors: Floors) -> None:
         assert names(floors.run(INIT, "--overwrite")) == [HOURS, "desk-7"]
 
 
+@pytest.mark.quick(0)
 @on_floors
 def test_crd_that_is_not_served_yet_is_awaited(floors: Floors) -> None:
     add_node(floors, "desk-7")

@@ -48,6 +48,7 @@ def test_each_lendable_node_gets_a_machine(floors: Floors) -> None:
     assert not [word for word in ("k0s", "SSH", "--reserve") if word in ended.err]
 
 
+@pytest.mark.quick(0)
 @on_floors
 def test_consent_names_the_namespace_of_the_machines(floors: Floors) -> None:
     add_node(floors, "desk-7", (CONSENT, "tokyo"), annotations={CLAIMED_BY: "tokyo/older"})
@@ -73,6 +74,7 @@ def test_selector_without_a_lendable_node_is_an_error(floors: Floors) -> None:
     assert (refused.status, refused.out, "control plane" in refused.err) == (1, "", True)
 
 
+@pytest.mark.quick(0)
 @on_floors
 def test_words_are_names_unless_a_node_has_the_label(floors: Floors) -> None:
     add_node(floors, "desk-7", ("gpu", ""), ("row", "a"))
@@ -109,6 +111,7 @@ def test_one_misspelt_name_prints_nothing(floors: Floors) -> None:
         assert (ended.status, ended.out, said in ended.err) == (1, "", True), ended
 
 
+@pytest.mark.quick(0)
 @on_floors
 def test_rejoin_replaces_only_that_of_the_pattern(floors: Floors) -> None:
     add_node(floors, "desk-7")

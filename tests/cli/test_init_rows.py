@@ -94,6 +94,7 @@ def random_sheet(chance):
     return lines, hosts
 
 
+@pytest.mark.quick(0)
 def test_init_accounts_for_each_row(tmp_path, subtests):
     printed = 0
     for seed in seeds(25, 120):

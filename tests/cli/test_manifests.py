@@ -8,6 +8,7 @@ import pytest
 from tests.cli.running import run
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     "name", ["5spot", "registry.example.com:5000/a/b-c:v1.0_x", f"a/b@sha256:{'0' * 64}"]
 )
@@ -15,6 +16,7 @@ def test_pods_get_the_image(name: str) -> None:
     assert f"image: {name}\n" in run("manifests", "--image", name, "--node-agent", "pod").out
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("name", ["", "a b", "a:", "a/B:1", "https://example.com/a", "a@sha256:0", "a:1\n"])
 def test_invalid_image_is_refused(name: str) -> None:
     done = run("manifests", "--image", name)
@@ -28,6 +30,7 @@ def test_trial_has_no_pod_and_no_permission() -> None:
     assert kinds == {"CustomResourceDefinition", "Namespace", policy, f"{policy}Binding"}
 
 
+@pytest.mark.quick(0)
 def test_service_has_the_roles_of_the_pods_and_no_pod() -> None:
     def printed(*options: str) -> dict[tuple[str, str], Any]:
         line = ("manifests", *options, "--lend-nodes", "--bootstrap-group", "example.com", "-o", "json")

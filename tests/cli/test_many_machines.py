@@ -2,12 +2,15 @@
 
 import json
 
+import pytest
+
 from fivespot.cli.machines import MachineResult, merged_messages
 from fivespot.core.names import OVERRIDE, RECLAIM_RELEASE, RECLAIM_REQUESTED
 from tests.cli.floors import Floors, on_floors
 from tests.cli.running import lines
 
 
+@pytest.mark.quick(0)
 @on_floors
 def test_floor_stays_out_until_a_time_in_its_zone(floors: Floors) -> None:
     done = floors.run("override -n tokyo -l row=a off --until 2999-03-02T08:00")
@@ -33,6 +36,7 @@ def test_mistake_changes_no_machine(floors: Floors) -> None:
         assert (done.status, said in done.err, floors.annotated(OVERRIDE)) == (status, True, {}), done
 
 
+@pytest.mark.quick(0)
 @on_floors
 def test_patch_is_enough_unless_the_zone_is_missing(floors: Floors) -> None:
     floors.server.authorizer = lambda _, asked: asked.verb == "patch"
@@ -40,6 +44,7 @@ def test_patch_is_enough_unless_the_zone_is_missing(floors: Floors) -> None:
     assert floors.run("override tokyo/desk-1 delhi/desk-2 off --until", "08:00 Asia/Tokyo").status == 0
 
 
+@pytest.mark.quick(0)
 @on_floors
 def test_refused_machine_does_not_stop_the_others(floors: Floors) -> None:
     floors.server.authorizer = lambda _, asked: (asked.verb, asked.name) != ("patch", "desk-1")
@@ -48,6 +53,7 @@ def test_refused_machine_does_not_stop_the_others(floors: Floors) -> None:
     assert (done.status, set(floors.annotated(OVERRIDE))) == (1, {"tokyo/desk-2", "tokyo/desk-3"})
 
 
+@pytest.mark.quick(0)
 @on_floors
 def test_dry_run_lists_machines_and_writes_nothing(floors: Floors) -> None:
     for command, count in (("override off", 6), ("reclaim request", 4), ("reclaim release", 2)):
@@ -56,6 +62,7 @@ def test_dry_run_lists_machines_and_writes_nothing(floors: Floors) -> None:
     assert not floors.server.writes
 
 
+@pytest.mark.quick(0)
 @on_floors
 def test_request_for_many_needs_yes(floors: Floors) -> None:
     for chosen in ("--all", "-l row=a", "desk-1 sm/desk-2"):
@@ -66,6 +73,7 @@ def test_request_for_many_needs_yes(floors: Floors) -> None:
     assert set(floors.annotated(RECLAIM_REQUESTED, "nodes")) == {"tokyo-desk-1", "tokyo-desk-2"}
 
 
+@pytest.mark.quick(0)
 @on_floors
 def test_release_takes_the_names_that_status_prints(floors: Floors) -> None:
     names = [one["machine"] for one in json.loads(floors.run("reclaim status -o json").out)["machines"]]
@@ -73,6 +81,7 @@ def test_release_takes_the_names_that_status_prints(floors: Floors) -> None:
     assert sorted(floors.annotated(RECLAIM_RELEASE)) == names == ["delhi/desk-3", "tokyo/desk-3"]
 
 
+@pytest.mark.quick(0)
 @on_floors
 def test_commands_that_change_name_context_and_server(floors: Floors) -> None:
     for line in ("override desk-1 on", "reclaim request desk-1", "reclaim release desk-3", "uninstall --yes"):
@@ -102,6 +111,7 @@ def test_equal_outcomes_share_a_sentence() -> None:
     ]
 
 
+@pytest.mark.quick(0)
 @on_floors
 def test_off_for_many_never_shortens_an_off(floors: Floors) -> None:
     early, late = "2998-01-01T00:00:00Z", "2999-01-01T00:00:00Z"
@@ -118,6 +128,7 @@ def test_off_for_many_never_shortens_an_off(floors: Floors) -> None:
     assert floors.annotated(OVERRIDE)["tokyo/desk-1"] == f"off until {early}"
 
 
+@pytest.mark.quick(0)
 @on_floors
 def test_repeated_option_is_not_dropped_silently(floors: Floors) -> None:
     assert floors.run("override -n tokyo -l row -l", "", "on").status == 2

@@ -18,6 +18,7 @@ def daily(*windows: str) -> dict[str, Any]:
     return builders.provider("TimeBasedSpotSchedule", "nights", windows=spans)
 
 
+@pytest.mark.quick(0)
 def test_simulate_and_explain_show_each_notice(tmp_path: Path) -> None:
     path = written(tmp_path, builders.scheduled_machine("desk", notice="30m"), daily("09:00-18:00"))
     rows = lines(run("simulate", path, "--from", MONDAY).out, "(notice)", "30m")
@@ -38,6 +39,7 @@ def test_simulate_and_explain_agree_on_the_next_window(tmp_path: Path) -> None:
     assert "should be up" in run("explain", "sm/desk", "-f", path, "--at", opens).out
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     ("spec", "provider", "warning"),
     [

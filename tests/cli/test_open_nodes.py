@@ -56,6 +56,7 @@ def test_lent_node_ends_with_nothing_of_ours(floors: Floors) -> None:
     assert "kubectl taint" not in done.out
 
 
+@pytest.mark.quick(0)
 @on_floors
 def test_only_ours_goes_also_without_machines(floors: Floors) -> None:
     others = {

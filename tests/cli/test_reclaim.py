@@ -93,6 +93,7 @@ def test_request_without_effect_is_refused(
     assert said in done.ended.err
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     ("status", "spec", "said"),
     [

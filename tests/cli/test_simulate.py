@@ -80,6 +80,7 @@ def test_local_times_follow_the_zone_of_the_provider(tmp_path: Path) -> None:
     assert "LOCAL (Asia/Kathmandu)" in elsewhere
 
 
+@pytest.mark.quick(0)
 def test_machines_and_providers_are_sorted_in_every_format(tmp_path: Path) -> None:
     names = [("zoo", "a"), ("lab", "b"), ("lab", "a"), ("zoo", "b")]
     documents = []
@@ -156,6 +157,7 @@ def test_disabled_machine_has_no_until(tmp_path: Path) -> None:
     )
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("arguments", [WEEK, AT], ids=["a run", "one instant"])
 def test_json_output_matches_its_schema_and_the_yaml(arguments: tuple[str, ...]) -> None:
     for path in (EXAMPLES, DUMP):
@@ -164,6 +166,7 @@ def test_json_output_matches_its_schema_and_the_yaml(arguments: tuple[str, ...])
         assert yaml.safe_load(simulated(*arguments, "-o", "yaml", path)) == found
 
 
+@pytest.mark.quick(0)
 def test_schema_refuses_an_incomplete_run() -> None:
     found = as_json(*WEEK, EXAMPLES)
     del found["machines"][0]["name"]
@@ -255,6 +258,7 @@ def test_output_of_kubectl_can_be_piped_in(form: str) -> None:
     ]
 
 
+@pytest.mark.quick(0)
 def test_simulation_of_a_dump_starts_with_its_status() -> None:
     found = as_json("--from", "2026-11-30T11:05:00Z", "--to", "5h", DUMP)
     phases = {
@@ -275,6 +279,7 @@ def test_delay_options_change_the_simulated_times() -> None:
     assert one_line(told, "2026-03-02T07:30:00Z", "Inactive")
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     ("start", "end"),
     [("0001-01-01T00:00:00Z", "0001-01-03T00:00:00Z"), ("9999-12-30T00:00:00Z", "9999-12-31T23:59:59Z")],
@@ -287,12 +292,14 @@ def test_first_and_last_instants_cause_no_traceback(start: str, end: str, tmp_pa
         assert run("simulate", "--at", end, *more, path).status == 0
 
 
+@pytest.mark.quick(0)
 def test_run_without_from_begins_now() -> None:
     done: Ended = run("simulate", "--to", "1d", str(EXAMPLES))
     assert done.status == 0
     assert done.out.splitlines()[-1].startswith("4 machines, 3 providers, 2")
 
 
+@pytest.mark.quick(0)
 def test_grouped_machines_keep_their_names_in_yaml(tmp_path: Path) -> None:
     names = ["007", "desk", "no"]
     path = written(tmp_path, builders.time_based(), *map(builders.scheduled_machine, names))

@@ -55,6 +55,7 @@ def _eighty_columns(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("LINES", "500")
 
 
+@pytest.mark.quick(0)
 def test_help_of_each_command_breaks_no_word(subtests: pytest.Subtests) -> None:
     for name, program in (("5spot", cli), ("5spot-agent", agent)):
         for context in list(contexts(click.Context(program, info_name=name, **program.context_settings))):
@@ -67,7 +68,7 @@ def test_help_of_each_command_breaks_no_word(subtests: pytest.Subtests) -> None:
                 assert max(map(len, narrow.splitlines())) <= 80
 
 
-@pytest.mark.quick(3)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     "line",
     [

@@ -184,6 +184,7 @@ async def test_all_installed_kinds_are_served(given: Given) -> None:
             assert (resource.version, resource.plural) == (version, spec["names"]["plural"])
 
 
+@pytest.mark.quick(0)
 @contract
 async def test_shipped_examples_are_stored_with_defaults(given: Given) -> None:
     for path in sorted(_EXAMPLES.glob("*.yaml")):

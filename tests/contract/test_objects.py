@@ -298,6 +298,7 @@ async def test_new_node_has_the_not_ready_taint(given: Given) -> None:
     ]
 
 
+@pytest.mark.quick(0)
 @contract
 async def test_string_data_of_a_secret_is_encoded(given: Given) -> None:
     made = await given.create(SECRETS, "a", stringData={"k": "v"})

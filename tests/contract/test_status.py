@@ -76,6 +76,7 @@ async def test_status_is_patched_in_every_version(given: Given) -> None:
     assert (read.json()["apiVersion"], read.json()["status"]) == (WIDGETS.api_version, {"k": 1})
 
 
+@pytest.mark.quick(0)
 @contract
 async def test_status_without_a_sub_resource_is_a_normal_field(given: Given) -> None:
     made = await given.create(BEACONS, given.unique, status={"k": 1})

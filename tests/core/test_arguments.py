@@ -113,6 +113,7 @@ def test_wrong_script_or_spec_is_still_invalid_spec() -> None:
             core.compile_schedule(kind, spec)
 
 
+@pytest.mark.quick(0)
 def test_one_item_or_any_iterable_is_a_list(tmp_path: Path) -> None:
     (path := tmp_path / "desk.json").write_text(json.dumps(DESK))
     for form in (lambda it: it, lambda it: [it], lambda it: (it,), lambda it: iter([it])):

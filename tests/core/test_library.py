@@ -21,6 +21,7 @@ NAIVE = datetime(2026, 3, 2)  # noqa: DTZ001 - what must be refused
 FLEET = Fleet.from_documents([builders.scheduled_machine("desk-1"), builders.time_based()])
 
 
+@pytest.mark.quick(0)
 def test_readme_snippet_works_as_written() -> None:
     from fivespot import load
     from fivespot.core import Fleet, compile_schedule, decide, explain, simulate
@@ -81,6 +82,7 @@ def test_naive_datetime_is_a_type_error_with_the_remedy(door: Callable[[], objec
         door()
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("name", fivespot.core.__all__)
 def test_every_public_name_is_documented(name: str) -> None:
     found = getattr(fivespot.core, name)

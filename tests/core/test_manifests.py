@@ -3,6 +3,7 @@
 import re
 from pathlib import Path
 
+import pytest
 import yaml
 
 from fivespot.core.api.kinds import KINDS, crd
@@ -14,6 +15,7 @@ RESERVED_IN_CEL = (
 )
 
 
+@pytest.mark.quick(0)
 def test_names_of_services_begin_with_a_letter() -> None:
     files = (
         path

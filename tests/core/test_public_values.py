@@ -67,6 +67,7 @@ def _below(value: object) -> Iterator[Any]:
         yield from _below(getattr(value, field.name))
 
 
+@pytest.mark.quick(0)
 def test_each_value_is_short_and_can_be_copied(tmp_path: Path, subtests: pytest.Subtests) -> None:
     results = _results(tmp_path)
     values = [

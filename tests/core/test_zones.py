@@ -6,6 +6,7 @@ from fivespot.core import zones
 from fivespot.core.errors import InvalidSpec
 
 
+@pytest.mark.quick(0)
 def test_every_name_has_a_zone_that_is_loaded_once():
     for name in zones.names():
         assert zones.zone(name).key == name

@@ -68,6 +68,7 @@ def _left_to_the_kernel() -> Iterator[None]:
     gc.collect()
 
 
+@pytest.mark.ci(16)
 @pytest.mark.usefixtures("way")
 @pytest.mark.parametrize("name", CASES)
 def test_crash_at_any_request_leads_to_the_same_end(name: str) -> None:

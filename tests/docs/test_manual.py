@@ -157,6 +157,7 @@ def test_cluster_would_accept_the_manifests():
             assert Fleet.from_documents(whole).problems == (), page.name
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     "page", [page for page in PAGES if commands(page.read_text())], ids=lambda page: page.name
 )

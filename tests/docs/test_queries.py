@@ -92,6 +92,7 @@ def test_each_query_has_cases() -> None:
     assert {query for query in QUERIES if not any(re.fullmatch(it, query) for it in CASES)} == set()
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("pattern", CASES)
 def test_query_returns_what_its_page_says(pattern, tmp_path) -> None:
     (query,) = (query for query in QUERIES if re.fullmatch(pattern, query))

@@ -71,6 +71,7 @@ def warned(here: Lab) -> list[str]:
     return [event["reason"] for event in events if event["type"] == "Warning"]
 
 
+@pytest.mark.quick(0)
 def test_list_on_the_node_is_restored_and_follows_the_spec() -> None:
     async def story(here: Lab) -> None:
         def listed() -> tuple[str, ...]:

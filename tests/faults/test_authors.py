@@ -52,7 +52,7 @@ def test_pods_are_marked_and_their_owner_gets_one_event() -> None:
     run_virtually(story)
 
 
-@pytest.mark.quick(1)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     "fault", [Delay(3600), Answer(403), Answer(500)], ids=["hangs", "forbidden", "fails"]
 )

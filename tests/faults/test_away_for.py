@@ -69,6 +69,7 @@ def state(here: Lab) -> tuple[str, str, str]:
     return here.phase(), here.condition("Ready")["reason"], here.condition("AsWanted")["status"]
 
 
+@pytest.mark.quick(0)
 @plain_only
 def test_desk_is_lent_between_two_visits_of_its_owner() -> None:
     async def story(here: Lab, desk: PlainNode) -> None:
@@ -143,7 +144,7 @@ def test_node_that_is_found_open_waits_for_its_agent() -> None:
 
 
 @plain_only
-@pytest.mark.quick(1)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     "reason", ["trading starts", "owner-request: uid 0", "process-match: x", KEEP_REASON]
 )
@@ -158,7 +159,7 @@ def test_absence_ends_no_hold_of_a_person(reason: str) -> None:
 
 
 @plain_only
-@pytest.mark.quick(1)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("lent", [True, False])
 def test_kept_desk_is_lent_only_after_the_owners_time(lent: bool) -> None:
     async def story(here: Lab, desk: PlainNode) -> None:

@@ -47,6 +47,7 @@ def test_answer_follows_a_clock_that_is_set_by_an_hour() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     ("asleep", "answer", "since", "told"),
     [
@@ -145,7 +146,7 @@ FAILING = {
 }
 
 
-@pytest.mark.quick(2)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("effect", FAILING.values(), ids=FAILING)
 def test_transition_is_published_once_writes_work_again(
     effect: RequestEffect,
@@ -166,7 +167,7 @@ def test_transition_is_published_once_writes_work_again(
     run(scenario())
 
 
-@pytest.mark.quick(2)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("effect", FAILING.values(), ids=FAILING)
 def test_window_missed_during_an_outage_is_not_replayed(
     effect: RequestEffect,
@@ -250,6 +251,7 @@ def test_clock_before_the_build_date_keeps_the_answer() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_statuses_are_written_before_events() -> None:
     """Other controllers wait for a status, but not for an Event.
 

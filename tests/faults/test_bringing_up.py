@@ -25,6 +25,7 @@ def _host(address: str) -> dict[str, Any]:
     }
 
 
+@pytest.mark.quick(0)
 @pytest.mark.one_way("a plain Node has no infrastructureSpec")
 def test_corrected_address_replaces_interrupted_create() -> None:
     async def story(clock: VirtualClock) -> None:
@@ -45,6 +46,7 @@ def test_corrected_address_replaces_interrupted_create() -> None:
     run_virtually(story)
 
 
+@pytest.mark.quick(0)
 @pytest.mark.one_way("a plain Node has no infrastructureSpec")
 def test_corrected_address_replaces_machine_without_node() -> None:
     async def story(clock: VirtualClock) -> None:
@@ -63,6 +65,7 @@ def test_corrected_address_replaces_machine_without_node() -> None:
     run_virtually(story)
 
 
+@pytest.mark.quick(0)
 @pytest.mark.one_way("only a Machine can be lent without its cluster")
 def test_expired_child_kubeconfig_does_not_close_windows() -> None:
     async def story(clock: VirtualClock) -> None:
@@ -86,6 +89,7 @@ def test_expired_child_kubeconfig_does_not_close_windows() -> None:
     run_virtually(story)
 
 
+@pytest.mark.quick(0)
 @pytest.mark.one_way("the orphan is a Machine")
 def test_orphaned_machine_keeps_running_and_is_adopted() -> None:
     """After 5-Spot was reinstalled, the new ScheduledMachine with the same name adopts the Machine."""
@@ -204,6 +208,7 @@ def test_unserved_version_is_named_with_the_remedy() -> None:
     run_virtually(story)
 
 
+@pytest.mark.quick(0)
 @pytest.mark.one_way("spec.node cannot change, and its second machine is refused")
 def test_machines_of_one_host_name_each_other() -> None:
     async def story(clock: VirtualClock) -> None:

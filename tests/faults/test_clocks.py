@@ -98,7 +98,7 @@ def test_throttled_write_waits_as_long_as_the_server_asks() -> None:
 
 
 @pytest.mark.usefixtures("way")
-@pytest.mark.quick(1)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("step", [HOUR, -HOUR])
 def test_back_off_does_not_follow_the_wall_clock(step: float) -> None:
     async def scenario() -> None:
@@ -129,7 +129,7 @@ def test_back_off_does_not_follow_the_wall_clock(step: float) -> None:
 
 
 @pytest.mark.usefixtures("way")
-@pytest.mark.quick(1)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("step", [HOUR, -HOUR])
 def test_removal_happens_once_although_the_clock_is_set(step: float) -> None:
     async def scenario() -> None:
@@ -171,6 +171,7 @@ def test_override_moves_a_machine_and_ends_at_its_instant() -> None:
     run_virtually(story)
 
 
+@pytest.mark.quick(0)
 @pytest.mark.usefixtures("way")
 def test_controller_suspended_for_an_hour_continues() -> None:
     """When the controller wakes, its connections are dead, its schedule is inactive, and a Node is gone."""

@@ -154,6 +154,7 @@ def test_server_that_refuses_everything_gets_fewer_requests(effect: RequestEffec
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_unreachable_child_is_reported_and_blocks_nothing_else() -> None:
     async def scenario() -> None:
         async with site() as here:
@@ -170,6 +171,7 @@ def test_unreachable_child_is_reported_and_blocks_nothing_else() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 @story_of_a_lab
 async def test_slow_first_list_of_nodes_is_no_error(here: Lab) -> None:
     here.child.faults.add(Delay(8), verb="list", resource="nodes", times=None)
@@ -178,6 +180,7 @@ async def test_slow_first_list_of_nodes_is_no_error(here: Lab) -> None:
     assert here.phases() == ["Pending", "Active"]
 
 
+@pytest.mark.quick(0)
 def test_pods_of_a_reclaimed_node_are_deleted_first() -> None:
     """When the request comes, the pods are not listed yet. The child cluster is still reachable."""
 
@@ -204,6 +207,7 @@ def test_pods_of_a_reclaimed_node_are_deleted_first() -> None:
     run_virtually(story)
 
 
+@pytest.mark.quick(0)
 def test_kubeconfig_renewal_does_not_interrupt_a_drain() -> None:
     """Evictions in flight must complete and receive their answers."""
 
@@ -236,6 +240,7 @@ def renewed(child: FakeApi) -> bool:
     return asked_for == 2 and sum(what.resource == "nodes" for what in child.streams) == 1
 
 
+@pytest.mark.quick(0)
 def test_deleted_kubeconfig_does_not_remove_a_machine() -> None:
     async def scenario() -> None:
         async with site() as here:
@@ -325,7 +330,7 @@ def test_forbidden_create_is_reported_and_repeated() -> None:
     run(scenario())
 
 
-@pytest.mark.quick(1)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     "plural",
     [*STREAMS, *(pytest.param(plural, marks=OF_CLUSTER_API) for plural in CAPI_STREAMS), "secrets"],
@@ -347,6 +352,7 @@ def test_forbidden_watch_is_reported_and_repeated(plural: str) -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_throttled_status_waits_as_long_as_the_server_asks() -> None:
     async def scenario() -> None:
         async with site() as here:
@@ -394,6 +400,7 @@ def test_stopped_controller_finishes_its_work_and_its_watches() -> None:
     run_virtually(story)
 
 
+@pytest.mark.quick(0)
 @pytest.mark.one_way("a plain Node needs only some of these watches")
 def test_every_watch_of_the_controller_has_fault_tests() -> None:
     """Fail if the controller watches a kind that WATCHED, and so the stream tests, do not cover."""

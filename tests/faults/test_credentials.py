@@ -149,6 +149,7 @@ async def an_open_stream(serving: Server, gateway: Gateway) -> AsyncIterator[Cal
         yield following
 
 
+@pytest.mark.quick(0)
 def test_replaced_certificate_is_used_after_a_refusal(
     tmp_path: Path,
 ) -> None:
@@ -170,6 +171,7 @@ def test_replaced_certificate_is_used_after_a_refusal(
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_old_connection_ends_with_its_last_watch(tmp_path: Path) -> None:
     async def scenario() -> None:
         async with connected(tmp_path) as (serving, files, gateway, _):
@@ -203,7 +205,7 @@ def test_replaced_certificate_is_used_without_a_refusal(tmp_path: Path) -> None:
     run(scenario())
 
 
-@pytest.mark.quick(2)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("name", ["client.crt", "client.key", "kubeconfig", "ca.crt"])
 @pytest.mark.parametrize("share", [0.0, 0.5], ids=["empty", "half"])
 def test_half_written_file_keeps_the_earlier_credentials(tmp_path: Path, name: str, share: float) -> None:
@@ -245,6 +247,7 @@ def test_certificate_without_its_key_keeps_the_earlier_one(tmp_path: Path) -> No
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_missing_kubeconfig_keeps_the_earlier_credentials(tmp_path: Path) -> None:
     async def scenario() -> None:
         async with connected(tmp_path) as (serving, files, gateway, _):
@@ -263,6 +266,7 @@ def test_missing_kubeconfig_keeps_the_earlier_credentials(tmp_path: Path) -> Non
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_replaced_inline_kubeconfig_is_used(tmp_path: Path) -> None:
     async def scenario() -> None:
         async with (
@@ -320,6 +324,7 @@ def test_new_certificate_of_an_exec_plugin_is_used(tmp_path: Path) -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("nonsense", [None, b"", b"{", b"[]", b'{"status": {}}'])
 def test_failing_exec_plugin_keeps_the_earlier_credentials(tmp_path: Path, nonsense: bytes | None) -> None:
     def user(files: Files) -> dict[str, Any]:

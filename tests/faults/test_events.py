@@ -185,6 +185,7 @@ def test_missing_permission_for_events_is_logged_once(
     run(scenario())
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     "effect",
     [
@@ -214,6 +215,7 @@ def test_failed_event_does_not_affect_the_next_one(effect: RequestEffect, verb: 
     run(scenario())
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     "effect", [Answer(504, "Timeout", after=True), Cut(after=True)], ids=["504", "a cut"]
 )
@@ -230,6 +232,7 @@ def test_event_with_a_lost_response_is_counted_once(effect: RequestEffect, verb:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("text", ["ä" * 1000, "€" * 1000, "\U0001f984" * 1000, "a" + "é" * 1000, "x" * 5000])
 def test_long_note_is_cut_between_characters(text: str) -> None:
     async def scenario() -> None:

@@ -162,6 +162,7 @@ def test_slow_handler_loses_no_change() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_failing_handler_loses_no_change() -> None:
     async def check(here: Following) -> None:
         def changed(*_: object) -> None:

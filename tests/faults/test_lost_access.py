@@ -61,7 +61,7 @@ LOSSES: dict[str, Callable[[Lab], None]] = {
 }
 
 
-@pytest.mark.quick(2)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("loss", LOSSES)
 @story_of_a_lab
 async def test_loan_ends_after_a_loss_and_none_begins(here: Lab, *, loss: str) -> None:
@@ -97,7 +97,7 @@ async def test_kept_connection_lends_no_other_host(here: Lab) -> None:
     assert here.way.lent() == [DESK]
 
 
-@pytest.mark.quick(1)
+@pytest.mark.quick(0)
 @story_of_a_lab
 async def test_standby_answers_a_reclaim_after_the_loss(here: Lab) -> None:
     async with aclosing(Deployment(here, 2)) as deployment:
@@ -115,7 +115,7 @@ async def test_standby_answers_a_reclaim_after_the_loss(here: Lab) -> None:
         assert (here.status()["reclaim"]["state"], here.way.lent()) == ("Held", [])
 
 
-@pytest.mark.quick(3)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("lent", [True, False], ids=["lent", "not lent"])
 @pytest.mark.parametrize("first", [None, _delete_secret, _delete_role])
 @story_of_a_lab

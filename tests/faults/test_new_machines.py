@@ -36,6 +36,7 @@ def left(here: Lab) -> list[str]:
     return [label for label in MADE if here.there(label)]
 
 
+@pytest.mark.quick(0)
 @story_of_a_lab
 async def test_new_machines_take_four_requests_each(here: Lab) -> None:
     """They arrive so slowly that the controller has time for statuses. Only the first one gets its own."""

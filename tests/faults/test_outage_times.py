@@ -24,7 +24,7 @@ async def _annotate_node(here: Lab, manager: str, annotations: dict[str, str]) -
         await gateway.merge_patch(NODES, None, DESK, patch, field_manager=manager)
 
 
-@pytest.mark.quick(1)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("outage", [50, 0])
 def test_reclaim_latency_counts_from_the_request(outage: int) -> None:
     async def story(clock: VirtualClock) -> None:
@@ -49,7 +49,7 @@ def test_reclaim_latency_counts_from_the_request(outage: int) -> None:
     run_virtually(story)
 
 
-@pytest.mark.quick(1)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     ("edit", "minutes"),
     [

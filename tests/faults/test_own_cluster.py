@@ -35,6 +35,7 @@ def _says(here: Lab) -> list[bool]:
     return [any(remedy in message for message in messages) for remedy in _REMEDIES]
 
 
+@pytest.mark.quick(0)
 @story_of_a_lab
 async def test_controller_needs_no_cluster_api(here: Lab) -> None:
     for (_, label), _ in here.management.world.store.items("customresourcedefinitions.apiextensions.k8s.io"):
@@ -88,7 +89,7 @@ async def test_mixed_fleet_works_and_is_silent_at_rest(here: Lab) -> None:
     assert here.created(CAPI) == 2
 
 
-@pytest.mark.quick(1)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     ("verb", "resource"), [("list", "nodes"), ("list", "pods"), ("patch", "nodes"), ("create", "pods")]
 )
@@ -128,6 +129,7 @@ async def test_other_refusals_do_not_name_the_remedy(here: Lab, own: bool) -> No
     assert _says(here) == [False, False]
 
 
+@pytest.mark.quick(0)
 @story_of_a_lab
 async def test_lists_of_closed_nodes_delay_no_reclaim(here: Lab) -> None:
     count, server = sized(20, 100), here.management

@@ -11,6 +11,7 @@ from tests.support.site.virtual_time import run_virtually
 pytestmark = pytest.mark.one_way("the permanent worker is a Machine with the name of ours")
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("phase", ["Terminated", "Disabled"], ids=["killed", "held"])
 def test_plain_machine_of_the_same_name_keeps_its_work(phase):
     async def story(clock):

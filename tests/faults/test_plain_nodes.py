@@ -17,6 +17,7 @@ def _events(here: Lab) -> list[tuple[str, str]]:
     return [(event["reason"], event["note"]) for _, event in found]
 
 
+@pytest.mark.quick(0)
 @story_of_a_lab
 async def test_pods_on_a_closed_node_are_ended_and_reported(here: Lab) -> None:
     node, neighbour = PlainNode(here), PlainNode(here, "server", consent="", closed=False)

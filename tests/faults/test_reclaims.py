@@ -71,6 +71,7 @@ def test_pods_are_deleted_after_a_single_status_write() -> None:
     run_virtually(story)
 
 
+@pytest.mark.quick(0)
 def test_pods_of_a_cordoned_node_are_deleted_without_delay() -> None:
     """Without a cordon, no answer of the server requeues the machine."""
 
@@ -90,6 +91,7 @@ def test_pods_of_a_cordoned_node_are_deleted_without_delay() -> None:
     run_virtually(story)
 
 
+@pytest.mark.quick(0)
 @pytest.mark.one_way("the annotation is on the Machine")
 def test_machine_is_annotated_after_the_reclaim_is_stored() -> None:
     async def story(clock: VirtualClock) -> None:
@@ -109,7 +111,7 @@ def test_machine_is_annotated_after_the_reclaim_is_stored() -> None:
     run_virtually(story)
 
 
-@pytest.mark.quick(2)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("fault", [Answer(500), Answer(403, "Forbidden"), Silence()], ids=repr)
 @pytest.mark.parametrize("killed", [False, True])
 def test_work_stops_while_the_management_cluster_refuses(fault, killed: bool) -> None:
@@ -132,7 +134,7 @@ def test_work_stops_while_the_management_cluster_refuses(fault, killed: bool) ->
     run_virtually(story)
 
 
-@pytest.mark.quick(1)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("code", [500, 403, pytest.param(422, marks=NODE_STAYS)])
 @story_of_a_lab
 async def test_reclaim_stops_the_pods_without_a_status(here: Lab, code: int) -> None:
@@ -156,6 +158,7 @@ async def test_reclaim_stops_the_pods_without_a_status(here: Lab, code: int) -> 
     assert {"lentSince", "nodeRef", "shutdown"}.isdisjoint(here.status())
 
 
+@pytest.mark.quick(0)
 def test_next_window_ends_a_hold_across_a_restart() -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:

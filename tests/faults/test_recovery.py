@@ -44,6 +44,7 @@ def test_kill_switch_resumes_after_a_long_fault(effect: RequestEffect, verb: str
     run_virtually(story)
 
 
+@pytest.mark.quick(0)
 def test_work_stops_on_a_node_that_status_never_recorded() -> None:
     async def story(clock: VirtualClock) -> None:
         async with lab(clock) as here:
@@ -92,7 +93,7 @@ def test_kill_switch_preempts_a_hanging_reconcile() -> None:
 
 
 @pytest.mark.one_way("nothing is created for a plain Node")
-@pytest.mark.quick(1)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("verb", ["create", DRY_RUN])
 def test_hanging_creations_delay_no_removal(verb: str) -> None:
     async def story(clock: VirtualClock) -> None:
@@ -109,7 +110,7 @@ def test_hanging_creations_delay_no_removal(verb: str) -> None:
     run_virtually(story)
 
 
-@pytest.mark.quick(1)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("state", ["in a reclaim", "back", "joining", "lent", "in a drain", "held"])
 @story_of_a_lab
 async def test_second_replica_goes_on_from_each_state(here: Lab, state: str) -> None:

@@ -45,7 +45,7 @@ async def all_watched(every: list[Following], but: Watched | None = None) -> Non
 # 403
 
 
-@pytest.mark.quick(2)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("watched", WATCHED, ids=str)
 def test_forbidden_kind_does_not_block_the_others(
     watched: Watched,
@@ -71,6 +71,7 @@ def test_forbidden_kind_does_not_block_the_others(
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_objects_stay_cached_after_a_lost_permission() -> None:
     async def check(here: Following) -> None:
         before = here.cache()
@@ -96,6 +97,7 @@ def test_objects_stay_cached_after_a_lost_permission() -> None:
 # 429
 
 
+@pytest.mark.quick(0)
 def test_watch_waits_as_long_as_the_server_asks() -> None:
     async def check(here: Following) -> None:
         here.server.faults.add(
@@ -180,6 +182,7 @@ async def known_by_a_token(folder: Path) -> AsyncIterator[tuple[FakeApi, Gateway
             yield server, gateway, account
 
 
+@pytest.mark.quick(0)
 def test_watches_outlive_their_token(tmp_path: Path) -> None:
     async def scenario() -> None:
         async with (
@@ -205,6 +208,7 @@ def test_watches_outlive_their_token(tmp_path: Path) -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_missing_token_is_logged_and_slows_requests_down(tmp_path: Path) -> None:
     async def scenario() -> None:
         async with (

@@ -57,7 +57,7 @@ async def require_quiet(here: Site) -> None:
 
 
 @pytest.mark.one_way("the CRD of finos/5-spot has no spec.node")
-@pytest.mark.quick(2)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("remove", [close, kill, delete, reclaim])
 def test_removal_under_an_old_crd_ends(remove: Callable[[Site], Awaitable[None]]) -> None:
     async def scenario() -> None:
@@ -70,6 +70,7 @@ def test_removal_under_an_old_crd_ends(remove: Callable[[Site], Awaitable[None]]
     run(scenario())
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("change", ["enum", "subresources"])
 def test_removal_ends_although_every_status_is_refused(change: str) -> None:
     async def scenario() -> None:
@@ -93,6 +94,7 @@ def test_removal_ends_although_every_status_is_refused(change: str) -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 @pytest.mark.one_way("the CRD of finos/5-spot has no spec.node")
 def test_dropped_fields_are_kept_if_the_watch_is_first() -> None:
     """Otherwise, the controller would write the same status again and again."""
@@ -118,6 +120,7 @@ def test_dropped_fields_are_kept_if_the_watch_is_first() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 @pytest.mark.one_way("the CRD of finos/5-spot has no spec.node")
 def test_old_crd_is_reported_until_it_is_upgraded() -> None:
     async def scenario() -> None:
@@ -138,6 +141,7 @@ def test_old_crd_is_reported_until_it_is_upgraded() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_status_cannot_have_objects_of_others_deleted() -> None:
     """A user with the right to patch the status claims that a control plane node is the machine's own."""
 
@@ -201,6 +205,7 @@ def test_renamed_node_is_drained_before_its_machine_is_deleted() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 @pytest.mark.one_way("a plain Node is never removed")
 def test_node_that_joins_after_its_machine_is_gone_is_removed() -> None:
     async def scenario() -> None:
@@ -220,6 +225,7 @@ def test_node_that_joins_after_its_machine_is_gone_is_removed() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 @pytest.mark.one_way("a plain Node is found by its name")
 def test_node_without_a_provider_id_yet_is_drained() -> None:
     """k0smotron labels a Node when it joins, and sets its provider id later."""
@@ -286,6 +292,7 @@ def test_returning_pods_are_evicted_at_growing_intervals() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 @pytest.mark.one_way("a plain Node is never removed")
 def test_node_of_a_killed_machine_goes_despite_returning_pods() -> None:
     async def scenario() -> None:

@@ -143,6 +143,7 @@ async def _begin(here: Lab) -> None:
         server.authorizer = authorizer(cluster)
 
 
+@pytest.mark.ci(20)
 @pytest.mark.slow
 @pytest.mark.parametrize("right", [_case(r) for r in rights() if _word(r) not in FOR_OTHERS], ids=str)
 def test_missing_right_is_named_and_works_after_the_grant(

@@ -15,6 +15,7 @@ HOST = machine()["spec"]["infrastructureSpec"]
 NO_TURNS = pytest.mark.one_way("the first machine keeps a plain Node, and the second is refused")
 
 
+@pytest.mark.quick(0)
 @NO_TURNS
 def test_machines_that_are_wanted_at_once_take_turns() -> None:
     async def story(clock: VirtualClock) -> None:
@@ -39,6 +40,7 @@ def test_machines_that_are_wanted_at_once_take_turns() -> None:
     run_virtually(story)
 
 
+@pytest.mark.quick(0)
 @pytest.mark.one_way("spec.node cannot change")
 def test_hold_keeps_the_host_from_the_other_machine() -> None:
     async def story(clock: VirtualClock) -> None:
@@ -76,6 +78,7 @@ def test_other_namespace_neither_sees_nor_blocks() -> None:
     run_virtually(story)
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     "killed",
     [pytest.param(DESK, id="the lent one", marks=NO_TURNS), pytest.param("other", id="the waiting one")],
@@ -101,6 +104,7 @@ def test_kill_switch_belongs_to_the_host(killed) -> None:
     run_virtually(story)
 
 
+@pytest.mark.quick(0)
 @pytest.mark.one_way("spec.node cannot change")
 @pytest.mark.parametrize(("killed", "machines"), [("old", 2), ("new", 1)])
 def test_lent_machine_keeps_its_host_through_an_edit_and_a_restart(killed, machines) -> None:

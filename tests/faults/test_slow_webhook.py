@@ -35,7 +35,7 @@ def _deletions(here: Lab, *, done: bool = False) -> Counter[str]:
     return Counter(entry.asked.name for entry in found if entry.done or not done)
 
 
-@pytest.mark.quick(1)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(("seconds", "elected"), [(4, False), (12, True)])
 def test_slow_deletions_go_on_after_the_wait(seconds: float, elected: bool) -> None:
     async def story(clock: VirtualClock) -> None:

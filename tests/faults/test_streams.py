@@ -49,6 +49,7 @@ async def goes_on(here: Following, streams: int = 2) -> None:
     assert here.count("watch") == streams
 
 
+@pytest.mark.quick(0)
 def test_server_is_found_when_it_starts_late() -> None:
     async def scenario() -> None:
         async with fake_api() as server, gateway_to(server) as gateway, AsyncExitStack() as stack:
@@ -70,6 +71,7 @@ def test_server_is_found_when_it_starts_late() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_watch_cut_inside_an_event_resumes() -> None:
     async def check(here: Following) -> None:
         before = len(here.told)
@@ -95,7 +97,7 @@ def test_watch_that_ended_normally_resumes() -> None:
     everywhere(check)
 
 
-@pytest.mark.quick(2)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("code", [429, 500, 502, 503, 504])
 def test_watch_refused_for_a_moment_resumes(code: int) -> None:
     async def check(here: Following) -> None:
@@ -113,6 +115,7 @@ def test_watch_refused_for_a_moment_resumes(code: int) -> None:
     everywhere(check)
 
 
+@pytest.mark.quick(0)
 def test_reset_connection_is_opened_again() -> None:
     async def check(here: Following) -> None:
         resetting = here.server.faults.add(Cut(), times=1, verb="watch", **here.match)
@@ -128,6 +131,7 @@ def test_reset_connection_is_opened_again() -> None:
     everywhere(check)
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("caught_up", [False, True])
 def test_cache_follows_a_restore_of_etcd(caught_up: bool) -> None:
     """Either the reflector misses the outage, or the versions have passed its own when the server is back."""
@@ -148,6 +152,7 @@ def test_cache_follows_a_restore_of_etcd(caught_up: bool) -> None:
     everywhere(check)
 
 
+@pytest.mark.quick(0)
 def test_version_too_old_for_a_watch_causes_a_list() -> None:
     async def check(here: Following) -> None:
         here.server.faults.on_streams(EndStream(), **here.match)
@@ -162,6 +167,7 @@ def test_version_too_old_for_a_watch_causes_a_list() -> None:
     everywhere(check)
 
 
+@pytest.mark.quick(0)
 def test_status_410_causes_a_list() -> None:
     async def check(here: Following) -> None:
         here.server.faults.add(Answer(410, "Expired"), times=1, verb="watch", **here.match)
@@ -175,6 +181,7 @@ def test_status_410_causes_a_list() -> None:
     everywhere(check)
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("reason", ["Expired", "Gone"])
 def test_error_410_inside_a_watch_causes_a_list_at_once(reason: str) -> None:
     async def check(here: Following) -> None:
@@ -188,6 +195,7 @@ def test_error_410_inside_a_watch_causes_a_list_at_once(reason: str) -> None:
     everywhere(check)
 
 
+@pytest.mark.quick(0)
 def test_repeated_410_responses_are_followed_by_back_off() -> None:
     async def check(here: Following) -> None:
         here.server.faults.add(Answer(410, "Expired"), verb="watch", times=None, **here.match)
@@ -197,6 +205,7 @@ def test_repeated_410_responses_are_followed_by_back_off() -> None:
     everywhere(check)
 
 
+@pytest.mark.quick(0)
 def test_repeated_410_after_a_bookmark_is_followed_by_back_off() -> None:
     async def check(here: Following) -> None:
 
@@ -223,7 +232,7 @@ async def rarely_asked(here: Following) -> None:
     assert here.count("list") <= 12
 
 
-@pytest.mark.quick(1)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     "error",
     [
@@ -250,7 +259,7 @@ def test_other_error_inside_a_watch_changes_no_cache(error: dict[str, Any]) -> N
     everywhere(check)
 
 
-@pytest.mark.quick(3)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     "said",
     [
@@ -274,6 +283,7 @@ def test_malformed_frame_only_restarts_the_watch(said: bytes) -> None:
     everywhere(check)
 
 
+@pytest.mark.quick(0)
 def test_event_split_at_any_byte_is_one_event() -> None:
     async def check(here: Following) -> None:
         length = len(encode({"type": "MODIFIED", "object": here.put(here.one, changed="x" * 8)})) + 1
@@ -289,6 +299,7 @@ def test_event_split_at_any_byte_is_one_event() -> None:
     everywhere(check)
 
 
+@pytest.mark.quick(0)
 def test_event_sent_byte_by_byte_is_one_event() -> None:
     async def check(here: Following) -> None:
         here.server.faults.on_streams(Pieces(1), **here.match)
@@ -299,7 +310,7 @@ def test_event_sent_byte_by_byte_is_one_event() -> None:
     everywhere(check)
 
 
-@pytest.mark.quick(2)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("character", ["\x85", "\u2028", "\u2029", "\x0b", "\x1c", "\U0001f984"], ids=ascii)
 def test_unicode_line_separator_does_not_split_an_event(character: str) -> None:
     async def check(here: Following) -> None:
@@ -311,6 +322,7 @@ def test_unicode_line_separator_does_not_split_an_event(character: str) -> None:
     everywhere(check)
 
 
+@pytest.mark.quick(0)
 def test_bookmark_advances_the_version_without_a_change() -> None:
     async def check(here: Following) -> None:
         told = list(here.told)
@@ -328,6 +340,7 @@ def test_bookmark_advances_the_version_without_a_change() -> None:
     everywhere(check)
 
 
+@pytest.mark.quick(0)
 def test_back_off_of_watches_ignores_the_wall_clock() -> None:
     async def check(here: Following) -> None:
         here.server.faults.add(Answer(503), verb="watch", times=None, **here.match)

@@ -31,7 +31,7 @@ async def _remove(here: Site, removal: str) -> None:
     REMOVALS[removal](here)
 
 
-@pytest.mark.quick(1)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("removal", REMOVALS)
 def test_host_is_returned_and_its_volume_stays_attached(removal: str) -> None:
     async def scenario(clock: VirtualClock) -> None:
@@ -51,7 +51,7 @@ def test_host_is_returned_and_its_volume_stays_attached(removal: str) -> None:
 
 
 @WAIT_OF_CLUSTER_API
-@pytest.mark.quick(1)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("removal", REMOVALS)
 def test_stuck_volume_is_awaited_for_thirty_seconds(removal: str) -> None:
     async def scenario(clock: VirtualClock) -> None:

@@ -59,6 +59,7 @@ def _create_as_finos(here: Lab) -> None:
         here.management.create(f"{group}/{version}", plural, body, NAMESPACE)
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("recreated", [False, True], ids=["in place", "with a new ScheduledMachine"])
 def test_machine_of_finos_stays_and_leaves_on_schedule(recreated: bool) -> None:
     async def story(clock: VirtualClock) -> None:

@@ -100,7 +100,7 @@ def merged(one: Any, other: Any) -> Any:
     return {key: merged(one[key], other.get(key)) if key in one else other[key] for key in {**other, **one}}
 
 
-@pytest.mark.quick(3)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("watched", WATCHED, ids=str)
 def test_any_value_of_a_field_is_read_or_reported(watched: Watched, caplog: pytest.LogCaptureFixture) -> None:
     """An exception here would end the list of the whole kind, again after each retry."""
@@ -144,6 +144,7 @@ def test_object_with_invalid_metadata_affects_no_other(
     assert all(record.levelno == logging.ERROR for record in unread)
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     ("kind", "wrong"),
     [
@@ -186,6 +187,7 @@ def test_unreadable_object_is_unknown_until_it_is_corrected(
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_list_with_an_unreadable_object_is_read() -> None:
     async def check(here: Following) -> None:
         *_, last = here.watched.names

@@ -81,7 +81,7 @@ def _requests(here: Lab) -> int:
     return len(here.management.writes) + len(here.child.writes)
 
 
-@pytest.mark.quick(2)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     "what",
     [
@@ -140,7 +140,7 @@ async def test_pods_are_evicted_while_the_cordon_waits(here: Lab) -> None:
     assert (here.evicted(), len(tool.times)) == (["late"], before)
 
 
-@pytest.mark.quick(2)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("kill", [False, True], ids=["reclaim", "kill switch"])
 @story_of_a_lab
 async def test_owner_does_not_wait_for_a_paced_write(here: Lab, *, kill: bool) -> None:

@@ -14,7 +14,7 @@ UNSERVED = Answer(404, body=b"404 page not found")
 
 
 @pytest.mark.usefixtures("way")
-@pytest.mark.quick(1)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("times", [1, 2, 5])
 def test_reclaim_is_stored_and_finished(times: int) -> None:
     async def story(clock: VirtualClock) -> None:
@@ -44,6 +44,7 @@ def test_schedule_publishes_its_transition(answer: Answer) -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 @pytest.mark.usefixtures("way")
 def test_candidate_becomes_leader() -> None:
     async def story(clock: VirtualClock) -> None:

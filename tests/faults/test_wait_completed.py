@@ -44,7 +44,7 @@ async def test_drain_ends_when_the_pod_has_completed(here: Lab) -> None:
     assert (here.way.lent(), here.evicted()) == ([], ["web"])
 
 
-@pytest.mark.quick(1)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("asleep", [False, True])
 @story_of_a_lab
 async def test_time_out_deletes_the_pod(here: Lab, asleep: bool) -> None:
@@ -59,7 +59,7 @@ async def test_time_out_deletes_the_pod(here: Lab, asleep: bool) -> None:
     await here.until(lambda: not here.way.lent())
 
 
-@pytest.mark.quick(1)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("by", ["reclaim", "kill switch"])
 @story_of_a_lab
 async def test_hold_waits_longer_but_not_for_an_emergency(here: Lab, by: str) -> None:

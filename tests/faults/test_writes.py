@@ -97,13 +97,14 @@ def once_each(here: Site) -> None:
     assert not idle, "a status is not written twice"
 
 
+@pytest.mark.quick(0)
 @pytest.mark.usefixtures("way")
 def test_day_without_faults_gives_the_expected_result() -> None:
     run_virtually(lambda clock: a_day(clock, Cut()))
 
 
 @pytest.mark.usefixtures("way")
-@pytest.mark.quick(2)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     "write", [*MANAGED, *(pytest.param(write, marks=NO_MACHINE) for write in OF_A_MACHINE), *IN_CHILD]
 )
@@ -143,7 +144,7 @@ def test_object_created_with_a_lost_response_is_ours(label: str) -> None:
 
 
 @pytest.mark.usefixtures("way")
-@pytest.mark.quick(2)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("effect", LOST.values(), ids=LOST)
 def test_day_with_lost_responses_gives_the_same_result(
     effect: RequestEffect,
@@ -152,7 +153,7 @@ def test_day_with_lost_responses_gives_the_same_result(
 
 
 @pytest.mark.usefixtures("way")
-@pytest.mark.quick(2)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("effect", REFUSED.values(), ids=REFUSED)
 def test_day_with_refused_writes_gives_the_same_result(effect: RequestEffect) -> None:
     run_virtually(lambda clock: a_day(clock, effect, *MANAGED, *OF_A_MACHINE, *IN_CHILD))
@@ -204,7 +205,7 @@ def test_stale_request_with_a_lost_response_is_cleared_once(
 # The Lease is renewed by PUT
 
 
-@pytest.mark.quick(1)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("effect", LOST.values(), ids=LOST)
 def test_renewal_with_a_lost_response_keeps_leadership(effect: RequestEffect) -> None:
     async def scenario() -> None:
@@ -237,6 +238,7 @@ def test_renewal_with_a_lost_response_keeps_leadership(effect: RequestEffect) ->
 # The answer to an eviction does not contain the pod
 
 
+@pytest.mark.quick(0)
 @pytest.mark.usefixtures("way")
 def test_pods_are_evicted_once_without_a_watch() -> None:
     """The pods' watch is silent, so only the answers show which pods are evicted.

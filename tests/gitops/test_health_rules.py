@@ -92,6 +92,7 @@ def test_every_kind_has_both_rules() -> None:
     assert SCRIPTS.keys() == {_key(*kind) for kind in ours}
 
 
+@pytest.mark.quick(0)
 def test_argo_cd_rates_each_situation() -> None:
     lua = shutil.which("lua5.4") or skip_or_fail("no Lua: install the distribution's package lua5.4")
     cases = list(_cases())

@@ -85,11 +85,6 @@ class Office:
         asked = f"ssh {NAME} 5spot-agent status || true"
         until(f"the desk {text}", lambda: text in self.type(asked).stdout)
 
-    def get(self, *what: str) -> Any:
-        """Return an object, or the objects of a kind."""
-        found = json.loads(self.plane.kubectl("get", *what, "-o", "json"))
-        return found.get("items", found)
-
     def create(self, manifest: Object) -> None:
         self.plane.kubectl("create", "-f", "-", input=json.dumps(manifest))
 
@@ -99,11 +94,11 @@ class Office:
 
     def status(self) -> Object:
         """Return the status of the machine."""
-        return self.get("sm", NAME).get("status", {})
+        return self.plane.get("sm", NAME).get("status", {})
 
     def versions(self) -> list[Object]:
         """Return each version of the Node since `watch_nodes`, up to the present one at least."""
-        present = self.get("node", NAME)["metadata"]["resourceVersion"]
+        present = self.plane.get("node", NAME)["metadata"]["resourceVersion"]
 
         def complete() -> list[Object]:
             # The last line may be incomplete.
@@ -141,7 +136,7 @@ class Office:
     def reach(self, phase: str) -> None:
         """Wait for a phase, and then check that the Node is open or closed accordingly."""
         until(f"the phase is {phase}", lambda: self.status().get("phase") == phase)
-        node = self.get("node", NAME)
+        node = self.plane.get("node", NAME)
         assert is_open(node) if phase == "Active" else is_closed(node), node
         assert not node["spec"].get("unschedulable")
 
@@ -149,7 +144,7 @@ class Office:
         """Wait for an Event, and return its message."""
 
         def message() -> str:
-            found = self.get("events", f"--field-selector=reason={reason}")
+            found = self.plane.get("events", fields=f"reason={reason}")
             return next((event["message"] for event in found if containing in event["message"]), "")
 
         return wait_until(message, seconds=60, what=f"the Event {reason} {containing}", every=0.5)

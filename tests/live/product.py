@@ -103,21 +103,7 @@ class World:
 
     def get(self, namespace: str, kind: str, name: str | None = None) -> Any:
         """Return an object, or None if it does not exist. Without a name, return all objects of a kind."""
-        arguments = [
-            "get",
-            kind,
-            *([name] if name else []),
-            "-n",
-            namespace,
-            "-o",
-            "json",
-            "--ignore-not-found",
-        ]
-        text = self.plane.kubectl(*arguments)
-        found = json.loads(text) if text.strip() else None
-        if name is None:
-            return found["items"] if found else []
-        return found
+        return self.plane.get(kind, name, namespace=namespace)
 
     def patch(self, namespace: str, kind: str, name: str, patch: Mapping[str, Any]) -> None:
         """Apply a merge patch, as a user would."""

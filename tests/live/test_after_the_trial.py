@@ -11,7 +11,6 @@ import sys
 from collections.abc import Iterator
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import Any
 
 import attrs
 import pytest
@@ -62,9 +61,6 @@ class Trial:
         script = "\n".join(lines).replace("/opt/5spot/bin/5spot ", "5spot ")
         return output_of(*sections.bash(script), cwd=self.folder, env=self.environment)
 
-    def get(self, *what: str) -> Any:
-        return json.loads(self.plane.kubectl("get", *what, "-o", "json"))
-
     def begin(self) -> None:
         """Do what the README does to the cluster, by day. The consent is left to the test."""
         self.type(TRIAL)
@@ -79,15 +75,16 @@ class Trial:
         """Wait for a phase, and check that the Node is open only in Active."""
 
         def reached() -> bool:
-            config = ("configmap", f"{names.AGENT_CONFIG_PREFIX}{DESK}", "-n", names.SYSTEM_NAMESPACE)
-            if phase == "Active" and (text := self.plane.kubectl("get", *config, "-o", "json", check=False)):
-                digest = file_digest(json.loads(text)["data"][names.AGENT_CONFIG_KEY])
+            agents_list = f"{names.AGENT_CONFIG_PREFIX}{DESK}"
+            config = self.plane.get("configmap", agents_list, namespace=names.SYSTEM_NAMESPACE)
+            if phase == "Active" and config:
+                digest = file_digest(config["data"][names.AGENT_CONFIG_KEY])
                 beat = f"{names.AGENT_HEARTBEAT}={heartbeat(digest, datetime.now(UTC))}"
                 self.plane.kubectl("annotate", "node", DESK, "--overwrite", beat)
-            return self.get("sm", DESK).get("status", {}).get("phase") == phase
+            return self.plane.get("sm", DESK).get("status", {}).get("phase") == phase
 
         wait_until(reached, seconds=120, what=f"the phase {phase}", every=0.2)
-        assert (names.CLOSED_TAINT in str(self.get("node", DESK)["spec"])) is (phase != "Active")
+        assert (names.CLOSED_TAINT in str(self.plane.get("node", DESK)["spec"])) is (phase != "Active")
 
     def may(self, question: str) -> bool:
         """Whether the controller's ServiceAccount has a permission."""
@@ -176,6 +173,7 @@ def check_confinement(trial: Trial, server: SystemdHost) -> None:
     assert not any(map(trial.may, refused))
 
 
+@pytest.mark.ci(0)
 def test_service_takes_over_and_leaves_nothing(trial: Trial, server: SystemdHost) -> None:
     trial.begin()
     trial.consent()
@@ -205,7 +203,7 @@ def test_service_takes_over_and_leaves_nothing(trial: Trial, server: SystemdHost
     trial.plane.kubectl("create", "-f", "-", input=json.dumps(binding))
     trial.type(f"5spot reclaim request {DESK}")
     wait_until(
-        lambda: trial.get("pod", "first")["metadata"].get("deletionGracePeriodSeconds") == 1,
+        lambda: trial.plane.get("pod", "first")["metadata"].get("deletionGracePeriodSeconds") == 1,
         seconds=60,
         what="the reclaim ends the pod",
     )
@@ -223,7 +221,8 @@ def test_service_takes_over_and_leaves_nothing(trial: Trial, server: SystemdHost
     assert (trial.left(), server.run("find", "/etc", "/opt", "-name", "*5spot*")) == ([], "")
 
 
-@pytest.mark.parametrize("version", ["helm3", "tools"], ids=["helm3", "helm4"])
+@pytest.mark.ci(1)
+@pytest.mark.parametrize("version", ["tools", "helm3"], ids=["helm4", "helm3"])
 def test_helm_takes_over_and_may_lend_the_desk(trial: Trial, tools: Path, version: str) -> None:
     helm = f"PATH={tools.parents[1] / version / 'bin'}:$PATH"
     (of_the_page,) = commands("installing.md", "After a trial")
@@ -238,7 +237,10 @@ def test_helm_takes_over_and_may_lend_the_desk(trial: Trial, tools: Path, versio
         assert "It lends Nodes of this cluster" in trial.type(helm, install)
         product.wait_until_allowed(trial.plane, ACCOUNTS[0], "patch", "nodes")
         assert trial.plane.kubectl("get", *uids) == before
-        assert "restricted" in trial.get("namespace", names.SYSTEM_NAMESPACE)["metadata"]["labels"].values()
+        assert (
+            "restricted"
+            in trial.plane.get("namespace", names.SYSTEM_NAMESPACE)["metadata"]["labels"].values()
+        )
 
         # A machine alone gets the controller no permission.
         trial.consent("lab")

@@ -398,7 +398,7 @@ def test_installation_by_hand_serves_each_join(
             kubeconfig.parent.mkdir(parents=True)
             kubeconfig.write_text(plane.kubeconfig_text(f"system:node:{node}", ["system:nodes"]))
             wait_until(
-                lambda node=node: RECLAIM_REASON in plane.kubectl("get", "node", node, "-o", "json"),
+                lambda node=node: RECLAIM_REASON in str(plane.get("node", node)),
                 seconds=60,
                 what=f"the request on {node}",
                 every=0.5,

@@ -92,7 +92,7 @@ def bound_token(plane: ControlPlane, name: str, folder: Path) -> Path:
 
 
 def stored(plane: ControlPlane, name: str) -> dict[str, Any]:
-    found: dict[str, Any] = json.loads(plane.kubectl("get", "node", name, "-o", "json"))
+    found: dict[str, Any] = plane.get("node", name)
     return found["metadata"]
 
 

@@ -205,6 +205,7 @@ def lost(world: World, request: pytest.FixtureRequest) -> tuple[str, Backup, dic
     return namespace, backup, nodes
 
 
+@pytest.mark.ci(0)
 @pytest.mark.parametrize("lost", ["restored"], indirect=True)
 def test_fleet_is_restored_below_existing_owners(
     world: World, lost: tuple[str, Backup, dict[str, Any]]
@@ -223,6 +224,7 @@ def test_fleet_is_restored_below_existing_owners(
     managed.close_schedule(world, namespace, *nodes)
 
 
+@pytest.mark.ci(0)
 @pytest.mark.parametrize("lost", ["rescued"], indirect=True)
 def test_outdated_owners_are_corrected_after_a_restore(
     world: World, lost: tuple[str, Backup, dict[str, Any]]

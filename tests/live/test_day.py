@@ -13,7 +13,7 @@ import pytest
 
 from fivespot.core.instant import parse_instant
 from tests.live import product
-from tests.live.product import CONTROLLER, IN_CHILD, PROVIDER, World, machine
+from tests.live.product import CONTROLLER, IN_CHILD, World, machine
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.waiting import wait_until
 
@@ -306,6 +306,7 @@ def _about(world: World, namespace: str, since: datetime) -> list[dict[str, Any]
     return [e for e in world.writes(CONTROLLER, since=since) if e["objectRef"].get("namespace") == namespace]
 
 
+@pytest.mark.ci(0)
 def test_live_machines_follow_the_simulation(
     world: World, story: tuple[list[dict[str, Any]], datetime, datetime], tmp_path: Path
 ) -> None:
@@ -343,17 +344,6 @@ def test_live_machines_follow_the_simulation(
             assert boundary <= datetime.fromisoformat(seen) <= boundary + LATE
             (start,) = [i["from"] for i in entry["intervals"] if i["phase"] == phase]
             assert parse_instant(start) == boundary
-
-
-def test_idle_processes_write_nothing(world: World) -> None:
-    """They write only their Leases."""
-    ours = (CONTROLLER, IN_CHILD, PROVIDER)
-    wait_until(
-        lambda: not world.writes(*ours, since=datetime.now(UTC) - timedelta(seconds=20)),
-        seconds=60,
-        what="twenty seconds without a write",
-        every=0.5,
-    )
 
 
 def test_both_processes_end_normally_on_sigterm(world: World) -> None:

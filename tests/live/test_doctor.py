@@ -471,7 +471,7 @@ def test_plain_node_from_trial_to_installation(
         """Wait for a reason of the condition Ready, and return the gauges that then count the machine."""
 
         def stored() -> MachineView | None:
-            view = read_machine(json.loads(plane.kubectl("get", "sm", "desk-7", "-o", "json")))
+            view = read_machine(plane.get("sm", "desk-7"))
             ready = condition(view.status.conditions, "Ready")
             return view if ready is not None and ready.reason == reason else None
 

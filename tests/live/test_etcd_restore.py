@@ -3,11 +3,15 @@
 from contextlib import ExitStack
 from pathlib import Path
 
+import pytest
+
 from fivespot.core.names import RECLAIM_REQUESTED
 from tests.live import product
 from tests.live.product import PATIENCE, Process, machine
 from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.controlplane.waiting import wait_until
+
+pytestmark = pytest.mark.ci(0)
 
 NAMESPACE = "restored"
 

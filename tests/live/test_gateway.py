@@ -20,7 +20,6 @@ from fivespot.adapters.kube.client.errors import (
     ApiError,
     Conflict,
     Forbidden,
-    Gone,
     Invalid,
     KindNotServed,
     NotFound,
@@ -47,7 +46,6 @@ from fivespot.adapters.kube.runtime.watch_state import whole
 from tests.live.following import tried, until
 from tests.support.applying import apply
 from tests.support.controlplane.controlplane import ControlPlane
-from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.resources import NAMESPACES
 
 PDBS = Resource("policy", "v1", "poddisruptionbudgets", "PodDisruptionBudget", namespaced=True)
@@ -494,35 +492,6 @@ def test_unserved_kind_is_never_a_deletion(control_plane: ControlPlane) -> None:
                 await gateway.resolve(group, "Oddity")
 
     run(scenario())
-
-
-def test_reflector_survives_a_killed_server(start_control_plane: StartControlPlane) -> None:
-    with start_control_plane(controllers=["serviceaccount-controller"]) as plane:
-
-        async def scenario() -> None:
-            async with world(plane) as (gateway, ns):
-                await gateway.create(CONFIG_MAPS, ns, config_map("a"))
-                seen = Seen()
-                reflector = seen.reflector(gateway, CONFIG_MAPS, namespace=ns)
-                async with running(reflector):
-                    await asyncio.to_thread(plane.kill, "kube-apiserver")
-                    await until(lambda: reflector.failing is not None, "the stream breaks")
-                    with pytest.raises(Unavailable) as write:
-                        await gateway.delete(CONFIG_MAPS, ns, "a")
-                    assert not write.value.outcome_unknown
-                    assert reflector.get(ns, "a") is not None
-                    await asyncio.to_thread(plane.restart, "kube-apiserver")
-                    await gateway.create(CONFIG_MAPS, ns, config_map("b"))
-                    await gateway.delete(CONFIG_MAPS, ns, "a")
-                    await until(lambda: reflector.get(ns, "b") is not None, "b")
-                    await until(lambda: reflector.get(ns, "a") is None, "a goes")
-                    assert reflector.restart_reasons.total() >= 1
-                    assert reflector.failing is None
-                    # The restarted server has no events from before.
-                    with pytest.raises(Gone):
-                        await watched(gateway, ns, "1")
-
-        run(scenario())
 
 
 def test_audit_log_has_our_field_manager(control_plane: ControlPlane) -> None:

@@ -79,12 +79,16 @@ def identities(world: World) -> dict[str, object]:
             found["metadata"].get("deletionTimestamp"),
             found["spec"].get("unschedulable"),
         )
-        for found in world.get(FLOOR, ",".join(("crd", "sm", "tbss", "node", *managed.CREATED)))
+        for kind in ("crd", "sm", "tbss", "node", *managed.CREATED)
+        for found in world.get(FLOOR, kind)
     }
 
 
 @pytest.mark.parametrize(
-    "helm", ["helm3", pytest.param("tools", marks=pytest.mark.oldest)], ids=["helm3", "helm4"], indirect=True
+    "helm",
+    [pytest.param("helm3", marks=[pytest.mark.oldest, pytest.mark.ci(0)]), "tools"],
+    ids=["helm3", "helm4"],
+    indirect=True,
 )
 def test_machines_outlive_upgrade_and_uninstall(plane: ControlPlane, follow: Follow, tmp_path: Path) -> None:
     crds.install(plane)
@@ -132,7 +136,8 @@ def images(plane: ControlPlane) -> set[str]:
     return set(plane.kubectl("get", "deployment,daemonset", "-A", "-o", "jsonpath={..image}").split())
 
 
-@pytest.mark.parametrize("helm", ["helm3", "tools"], ids=["helm3", "helm4"], indirect=True)
+@pytest.mark.ci(1)
+@pytest.mark.parametrize("helm", ["tools", "helm3"], ids=["helm4", "helm3"], indirect=True)
 def test_takeover_upgrade_and_rollback(
     plane: ControlPlane, follow: Follow, shell: Shell, tmp_path: Path
 ) -> None:

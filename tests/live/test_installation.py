@@ -15,7 +15,7 @@ from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.node.binaries import NodePrograms
 
 # Run these tests one after the other, because `test_node.py` compares the state of the whole machine.
-pytestmark = pytest.mark.xdist_group("node")
+pytestmark = [pytest.mark.xdist_group("node"), pytest.mark.ci(0)]
 
 RACK = "rack"
 NAMES = [f"box-{number}" for number in range(10)]

@@ -153,7 +153,7 @@ def test_stopped_node_leaves_nothing_behind(
     assert {name: names.count(name) for name in sorted(set(names))} == {
         "containerd": 1, "containerd-shim-runc-v2": 2, "kubelet": 1, "sh": 2, "sleep": 4,
     }  # fmt: skip
-    info = json.loads(control_plane.kubectl("get", "node", node.name, "-o", "json"))
+    info = control_plane.get("node", node.name)
     assert info["spec"]["providerID"] == "test://real-1"
     during = traces()
     assert {kind for kind, _ in during - before} == PASSING

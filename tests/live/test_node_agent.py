@@ -63,11 +63,11 @@ class Site:
         wait_until(lambda: not self.pods(), seconds=60, what="the pod is gone")
 
     def pods(self) -> list[str]:
-        return self.plane.kubectl("get", "pods", "-n", NAMESPACE, "-o", "name").split()
+        return [f"pod/{pod['metadata']['name']}" for pod in self.plane.get("pods", namespace=NAMESPACE)]
 
     def await_request(self, node: str, program: str) -> None:
         def reason() -> str | None:
-            found = json.loads(self.plane.kubectl("get", "node", node, "-o", "json"))
+            found = self.plane.get("node", node)
             stored: str | None = found["metadata"].get("annotations", {}).get(RECLAIM_REASON)
             return stored
 

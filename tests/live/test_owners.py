@@ -100,6 +100,7 @@ def target(
             yield running
 
 
+@pytest.mark.ci(0)
 def test_moved_fleet_keeps_its_hosts_and_holds(
     world: World, target: World, cluster_api_programs: Found
 ) -> None:
@@ -118,7 +119,7 @@ def test_moved_fleet_keeps_its_hosts_and_holds(
     _move(cluster_api_programs.clusterctl, world, target)
     target.wait_for_phases(FLEET, phases)
     managed.wait_for_pause(target, FLEET, "lent", paused=False)
-    assert world.get(FLEET, ",".join(("sm", "tbss", *CREATED))) == []
+    assert [found for kind in ("sm", "tbss", *CREATED) for found in world.get(FLEET, kind)] == []
     assert target.get(FLEET, "tbss", "nights")
     assert lent.service is service, "neither reset nor installed again"
     assert held.is_reset

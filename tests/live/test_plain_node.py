@@ -148,15 +148,15 @@ def owners_day(office: Office) -> None:
 
         office.create(pod("default", "intruder", NAME))
         office.event(reasons.PODS_ON_CLOSED_NODE, "default/intruder")
-        until("the intruder is gone", lambda: not office.get("pods"))
+        until("the intruder is gone", lambda: not office.plane.get("pods"))
         # The intruder has caused a cordon. Without it, the taint alone keeps the Job out.
-        assert office.get("node", NAME)["spec"].get("unschedulable")
+        assert office.plane.get("node", NAME)["spec"].get("unschedulable")
         office.plane.kubectl("uncordon", NAME)
-        until("our mark is gone", lambda: CORDONED_BY not in annotations(office.get("node", NAME)))
+        until("our mark is gone", lambda: CORDONED_BY not in annotations(office.plane.get("node", NAME)))
 
         submit_job(office)
         office.event("FailedScheduling", "untolerated taint")
-        assert [waiting["spec"].get("nodeName") for waiting in office.get("pods")] == [None]
+        assert [waiting["spec"].get("nodeName") for waiting in office.plane.get("pods")] == [None]
         office.agent_says("is not lent")
     office.agent_says("is not lent")
     for node in office.versions()[begun:]:
@@ -310,17 +310,17 @@ def morning(office: Office) -> None:
 
 def await_results(office: Office) -> None:
     def has_ended() -> bool:
-        return any(_has(office.get("job", "sums")["status"], end) for end in ("Complete", "Failed"))
+        return any(_has(office.plane.get("job", "sums")["status"], end) for end in ("Complete", "Failed"))
 
     until("the Job has ended", has_ended)
-    assert _has(office.get("job", "sums")["status"], "Complete")
+    assert _has(office.plane.get("job", "sums")["status"], "Complete")
     results = [int((office.work / f"sums-{index}.result").read_text()) for index in range(2)]
     assert results == [sum(range(1, STEPS + 1)) + STEPS * index for index in range(2)]
     assert (office.work / "sums-1.steps").read_text().split() == [str(step) for step in range(STEPS)]
 
 
 def assert_nothing_is_left(office: Office) -> None:
-    node = office.get("node", NAME)
+    node = office.plane.get("node", NAME)
     node["metadata"].pop("managedFields", None)
     assert "5spot" not in json.dumps([node["metadata"], node["spec"]])
     assert not node["spec"].get("unschedulable")
@@ -333,7 +333,7 @@ def assert_nothing_is_left(office: Office) -> None:
 
 
 def _unfinished_pods(office: Office) -> list[Object]:
-    return office.get("pods", "--field-selector=status.phase!=Succeeded,status.phase!=Failed")
+    return office.plane.get("pods", fields="status.phase!=Succeeded,status.phase!=Failed")
 
 
 def _condition(status: Object, name: str) -> Object:

@@ -24,6 +24,7 @@ from fivespot.adapters.kube.client.errors import (
     AlreadyExists,
     ApiError,
     Forbidden,
+    Gone,
     NotFound,
     Unauthorized,
     Unavailable,
@@ -615,6 +616,10 @@ def test_cache_is_correct_after_a_killed_server(
                 await until(lambda: len(reflector) >= count // 4, "a quarter is there")
                 await asyncio.to_thread(plane.kill, "kube-apiserver")
                 await until(lambda: reflector.failing is not None, "the stream breaks")
+                with pytest.raises(Unavailable) as write:
+                    await gateway.delete(SCHEDULED, here.namespace, "m1")
+                assert not write.value.outcome_unknown
+                assert len(reflector) >= count // 5
                 await asyncio.to_thread(plane.restart, "kube-apiserver")
                 back = time.monotonic()
                 await asyncio.gather(*changing)
@@ -627,6 +632,11 @@ def test_cache_is_correct_after_a_killed_server(
                     f"{right - written:.1f} s after the last write"
                 )
                 assert len(reflector) == count - count // 10
+                assert (reflector.failing, reflector.restart_reasons.total() >= 1) == (None, True)
+                # The restarted server has no events from before.
+                stream = gateway.watch(SCHEDULED, here.namespace, resource_version="1", timeout_seconds=240)
+                with pytest.raises(Gone):
+                    await anext(stream)
                 last = {name: versions[-1] for name, versions in told.versions().items()}
                 cached = {item["metadata"]["name"]: version_of(item) for item in reflector.items()}
                 assert {name: version for name, version in last.items() if version != GONE} == cached

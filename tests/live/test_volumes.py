@@ -28,7 +28,7 @@ from tests.support.node.pods import NEVER_ENDS, pod
 from tests.support.node.scheduler import Scheduler
 
 # Run this test apart from `test_node.py`, which compares the state of the whole machine.
-pytestmark = pytest.mark.xdist_group("node")
+pytestmark = [pytest.mark.xdist_group("node"), pytest.mark.ci(0)]
 
 NAMESPACE: Final = "stores"
 SPARE: Final = "spare"

@@ -13,6 +13,7 @@ from tests.support.prometheus.shipped import ALERTS, FOLDER, panel_queries
 CASES = Path(__file__).with_name("alert_cases.yaml").read_text()
 
 
+@pytest.mark.quick(0)
 def test_each_alert_fires_and_keeps_quiet(tmp_path: Path) -> None:
     assert set(re.findall(r"alertname: (\w+)", CASES)) == ALERTS.keys()
     promtool(tmp_path, CASES)
@@ -34,6 +35,7 @@ def test_manual_has_the_query_of_the_dashboard() -> None:
     assert query in (ROOT / "docs" / "monitoring.md").read_text()
 
 
+@pytest.mark.quick(0)
 def test_machine_hours_survive_changes_of_leader(tmp_path: Path) -> None:
     """Each namespace lends 3 machines for 2 hours."""
     leaders = {
@@ -53,6 +55,7 @@ def test_machine_hours_survive_changes_of_leader(tmp_path: Path) -> None:
     promtool(tmp_path, yaml.safe_dump({"tests": [test]}))
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("file", ["servicemonitor.yaml", "servicemonitor-finos.yaml"])
 def test_monitors_select_our_services(file: str) -> None:
     monitors = yaml.safe_load_all((FOLDER / file).read_text())

@@ -48,6 +48,7 @@ def _python(version: str) -> str | None:
     return None
 
 
+@pytest.mark.ci(1)
 @pytest.mark.parametrize("version", VERSIONS)
 def test_wheel_installs_and_runs(wheel: Path, tmp_path: Path, version: str) -> None:
     """Both console scripts, `python -m fivespot`, and the library, with the versions of constraints.txt."""
@@ -59,6 +60,7 @@ def test_wheel_installs_and_runs(wheel: Path, tmp_path: Path, version: str) -> N
     _use(home, tmp_path)
 
 
+@pytest.mark.ci(0)
 @pytest.mark.parametrize("way", ["zip", "editable"])
 def test_checkout_without_links_installs(tmp_path: Path, way: str) -> None:
     checkout, home = copy_sources(tmp_path / "5-spot"), tmp_path / "venv"
@@ -92,6 +94,7 @@ MAIN_COMMANDS = (
 )
 
 
+@pytest.mark.ci(0)
 def test_lowest_versions_run_the_main_commands(lowest_wheel: Path) -> None:
     def run(words: list[str]) -> Printed:
         command = [lowest_wheel / words[0], *words[1:]]
@@ -105,6 +108,7 @@ def test_lowest_versions_run_the_main_commands(lowest_wheel: Path) -> None:
     assert statuses == {line: released[line] for line in MAIN_COMMANDS}
 
 
+@pytest.mark.ci(0)
 def test_lowest_versions_run_the_sandbox_and_the_extras(lowest_wheel: Path, tmp_path: Path) -> None:
     _use(lowest_wheel.parent, tmp_path)
     assert "Every machine did what" in output_of(lowest_wheel / "5spot", "sandbox", "--for", "20m")

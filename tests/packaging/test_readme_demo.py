@@ -12,6 +12,8 @@ from tests.cli.running import ROOT
 from tests.docs.pages import commands
 from tests.support.shipped import copy_sources, output_of
 
+pytestmark = pytest.mark.ci(0)
+
 INSTALL, SIMULATE, SANDBOX = commands((ROOT / "README.md").read_text().partition("\n## ")[0])
 FREEZE = ROOT / "tests/releases/printed/inputs/lectures.ics"
 

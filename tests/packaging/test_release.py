@@ -17,7 +17,7 @@ from tests.cli.running import ROOT
 from tests.docs.sections import environment_with, script, section
 from tests.support.shipped import output_of
 
-pytestmark = pytest.mark.xdist_group("release")
+pytestmark = [pytest.mark.xdist_group("release"), pytest.mark.ci(0)]
 
 VERIFY = script("threat-model.md", "Verify a release")
 CONTRIBUTING = "../CONTRIBUTING.md"

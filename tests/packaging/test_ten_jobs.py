@@ -5,9 +5,13 @@ import signal
 import subprocess
 from pathlib import Path
 
+import pytest
+
 from tests.cli.running import lines, one_line
 from tests.live.product import DIES_WITH_US
 from tests.support.controlplane.waiting import wait_until
+
+pytestmark = pytest.mark.ci(0)
 
 MONDAY = ("--from", "2027-03-01")
 

@@ -4,6 +4,7 @@ from datetime import timedelta
 from typing import Any
 
 import attrs
+import pytest
 
 from fivespot.core import Delays, Fleet, MachineStory, Pace, Policy, Run, simulate
 from tests.model.observations import NOW, SECOND, kinds, leaving, look, shutdown
@@ -16,6 +17,7 @@ def _run(**arguments: Any) -> Run:
     return simulate(FLEET, start=NOW, end=NOW + timedelta(days=3), **arguments)
 
 
+@pytest.mark.quick(0)
 def test_pace_sets_the_delays() -> None:
     paced = _run(pace=Pace(join=600 * SECOND)).changes
     assert paced == _run(delays=Delays(join=600 * SECOND)).changes != _run().changes

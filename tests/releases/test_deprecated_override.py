@@ -53,6 +53,7 @@ def override(
     return asyncio.run(scenario())
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     ("line", "annotation"), [("--clear --yes", None), ("off -y --even-if-reverted", "off")]
 )
@@ -98,6 +99,7 @@ OBSTACLES: dict[str, Callable[[FakeApi], object]] = {
 }
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("why", OBSTACLES)
 def test_clear_fails_if_the_override_stays(why: str, tmp_path: Path) -> None:
     done, state = override(tmp_path, "--clear", OBSTACLES[why])

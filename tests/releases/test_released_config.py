@@ -43,6 +43,7 @@ def with_every_field(*programs: str) -> ScheduledMachineSpec:
 SPECS = [with_every_field("java", "idea -b"), with_every_field("exact:nocase:code", "except:Gradle")]
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("agent", AGENTS, ids=lambda it: it.stem)
 def test_released_agent_accepts_a_spec_with_every_field(agent: Path) -> None:
     maps = json.dumps([data_for(agent_file(spec)) for spec in SPECS])

@@ -141,6 +141,7 @@ def test_stored_objects_lose_no_field(release: str) -> None:
     run_virtually(story)
 
 
+@pytest.mark.quick(0)
 @every_release
 def test_upgrade_touches_no_machine(release: str) -> None:
     async def story(clock: VirtualClock) -> None:
@@ -166,7 +167,7 @@ def test_upgrade_touches_no_machine(release: str) -> None:
     run_virtually(story)
 
 
-@pytest.mark.quick(1)
+@pytest.mark.quick(0)
 @every_release
 def test_join_and_drain_finish_after_an_upgrade(release: str) -> None:
     async def story(clock: VirtualClock) -> None:
@@ -272,6 +273,7 @@ def test_owner_keeps_the_host_until_its_stored_end(release: str) -> None:
     run_virtually(story)
 
 
+@pytest.mark.quick(0)
 def test_hold_survives_the_loss_of_its_status() -> None:
     """A backup has only the annotation."""
 

@@ -108,6 +108,7 @@ async def play(event, gateway, actions):
     return True
 
 
+@pytest.mark.ci(4)
 @pytest.mark.parametrize("seed", seeds(1, 16))
 def test_simulation_and_controllers_lend_alike(seed):
     chance = random.Random(seed)

@@ -106,6 +106,7 @@ def test_examples_have_the_same_phases_in_sandbox_and_simulation() -> None:
     check(read_documents([EXAMPLES])[0])
 
 
+@pytest.mark.ci(2)
 @pytest.mark.parametrize("name", fleets())
 def test_fleet_has_the_same_phases_in_sandbox_and_simulation(name: str) -> None:
     check([Document(body) for body in fleets()[name]])

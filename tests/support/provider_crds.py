@@ -1,9 +1,11 @@
 """The real CRDs of Cluster API's providers, from the folder FIVESPOT_PROVIDER_CRDS (see CONTRIBUTING.md).
 
 They have no conversion webhooks here, so write their objects in the version that is stored.
+As a program, this module fails if some are missing.
 """
 
 import os
+import sys
 from pathlib import Path
 from typing import Final
 
@@ -29,13 +31,25 @@ def real_crds() -> None:
     folder(K0SMOTRON_2)
 
 
+def _find(provider: str) -> Path | None:
+    root = os.environ.get(_VARIABLE)
+    files = sorted(Path(root).resolve().glob(f"{provider}*/*.yaml")) if root else []
+    return files[-1].parent if files else None
+
+
+def _missing() -> str:
+    """Return which CRDs are missing, and what to do; empty if none is."""
+    absent = [f"{name}*/" for name in (K0SMOTRON_1, K0SMOTRON_2, METAL3, TINKERBELL) if not _find(name)]
+    root = os.environ.get(_VARIABLE)
+    why = (
+        f"{_VARIABLE}={root} has no YAML files in {', '.join(absent)}" if root else f"{_VARIABLE} is not set"
+    )
+    return f'{why}. "The CRDs of providers" in CONTRIBUTING.md says where to get them' if absent else ""
+
+
 def folder(provider: str) -> Path:
     """Return the folder with a provider's CRDs. Without it, skip, or fail if FIVESPOT_REQUIRE_LIVE=1."""
-    root = os.environ.get(_VARIABLE)
-    if root and (found := sorted(Path(root).resolve().glob(f"{provider}*"))):
-        return found[-1]
-    why = f"{_VARIABLE}={root} has no folder {provider}*" if root else f"{_VARIABLE} is not set"
-    return skip_or_fail(f"not with the real CRDs of providers: {why}; see CONTRIBUTING.md")
+    return _find(provider) or skip_or_fail(f"not with the real CRDs of providers: {_missing()}")
 
 
 def install(plane: ControlPlane, *providers: str) -> None:
@@ -47,3 +61,8 @@ def install(plane: ControlPlane, *providers: str) -> None:
         if labels := _CONTRACTS.get(provider):
             plane.kubectl("label", "--overwrite", *names, *labels)
         plane.wait_for_definitions(*names)
+
+
+if __name__ == "__main__":
+    if problem := _missing():
+        sys.exit(f"The slow tests need the CRDs of providers: {problem}. `make test` needs none.")

@@ -1,4 +1,4 @@
-"""How much a test tries, and its seeds. `make test` uses the quick sizes, and `make test-all` the full ones.
+"""How much a test tries, and its seeds. `make test` uses the quick sizes, and `.ci/run` the full ones.
 
 Both are the same in every run. FIVESPOT_SEED=7 chooses other examples and other seeds.
 """
@@ -16,7 +16,7 @@ T = TypeVar("T")
 FULL, LONG = {"quick": (False, False), "full": (True, False), "long": (True, True)}[
     os.environ.get("FIVESPOT_SIZE") or "quick"
 ]
-"""LONG is for `make test-long`: the tests with the marker `long`, at a length that CI has no time for."""
+"""LONG is for `make test-release`: the tests with the marker `long`, at a length that CI has no time for."""
 SEED = int(os.environ.get("FIVESPOT_SEED") or 0)
 
 

@@ -7,6 +7,8 @@ import warnings
 from datetime import UTC, datetime
 from urllib.parse import urlsplit
 
+import pytest
+
 from fivespot.adapters.apiserver.server import ApiServer
 
 
@@ -21,6 +23,7 @@ async def stop_during_a_connect(turns: int) -> None:
             await asyncio.sleep(0)
 
 
+@pytest.mark.quick(0)
 def test_connection_that_is_being_accepted_is_closed() -> None:
     with warnings.catch_warnings(record=True) as seen:
         warnings.simplefilter("always", ResourceWarning)

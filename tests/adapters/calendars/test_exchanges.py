@@ -23,6 +23,7 @@ def rows(name: str) -> list[dict[str, Any]]:
     return [json.loads(line) for line in (GOLDEN / name).read_text().splitlines()]
 
 
+@pytest.mark.ci(4)
 @pytest.mark.slow
 @pytest.mark.parametrize("name", sorted(exchange_calendars.get_calendar_names(include_aliases=False)))
 def test_schedule_matches_the_exchange_at_every_minute(name: str) -> None:
@@ -44,14 +45,14 @@ def test_schedule_matches_the_exchange_at_every_minute(name: str) -> None:
     assert len(open_minutes ^ wanted) == 0
 
 
-@pytest.mark.quick(2)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("row", rows("exchange_specs.jsonl"), ids=lambda row: row["exchange"])
 def test_published_spec_is_reproduced(row: dict[str, Any]) -> None:
     found = spec_of_sessions(exchange_calendar(row["exchange"], FIRST, LAST).calendar)
     assert found == {key: value for key, value in row["spec"].items() if value != []}
 
 
-@pytest.mark.quick(2)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("row", rows("exchange_truth.jsonl"), ids=lambda row: row["exchange"])
 def test_published_opening_seconds_are_reproduced(row: dict[str, Any]) -> None:
     schedule = compile_schedule(
@@ -72,6 +73,7 @@ def test_alias_is_replaced_by_the_name_of_the_exchange() -> None:
     assert exchange_calendar("NYSE", FIRST, LAST).name == "XNYS"
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     ("name", "first", "last", "field"),
     [

@@ -126,6 +126,7 @@ def utc(*parts: int) -> datetime:
     return datetime(*parts, tzinfo=UTC)  # type: ignore[misc, arg-type]
 
 
+@pytest.mark.quick(0)
 def test_outlook_file_is_read(tmp_path: Path) -> None:
     """The event is at 18:00 local time, before and after the clocks changed on 29 March."""
     assert found(tmp_path, OUTLOOK) == [
@@ -308,6 +309,7 @@ END:VEVENT
 }
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(("body", "expected"), DIALECTS.values(), ids=DIALECTS)
 def test_file_of_another_program_is_read(
     tmp_path: Path, body: str, expected: list[tuple[str, object, object]]
@@ -423,6 +425,7 @@ GUESSES = {
 }
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(("body", "words"), GUESSES.values(), ids=GUESSES)
 def test_ambiguous_event_is_refused(tmp_path: Path, body: str, words: str) -> None:
     path = written(tmp_path, f"BEGIN:VEVENT\nSUMMARY:freeze\n{body}END:VEVENT\n")

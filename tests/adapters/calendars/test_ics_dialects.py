@@ -22,6 +22,7 @@ def days(found):
     return [event.start.astimezone(BERLIN).day for event in found]
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     "body",
     [
@@ -60,6 +61,7 @@ def test_until_of_a_series_in_utc_is_in_the_files_zone(tmp_path):
     assert days(events(tmp_path, body, "X-WR-TIMEZONE:Europe/Berlin\n")) == [1, 2, 3]
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     ("series", "line"),
     [
@@ -80,6 +82,7 @@ def test_exclusion_and_change_find_their_occurrence(tmp_path, series, line):
     assert days(events(tmp_path, f"{series}COUNT=3\n{moved}")) == [1, 3]
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     "body",
     [
@@ -131,6 +134,7 @@ def test_old_event_that_reaches_the_years_counts(tmp_path, body):
     assert len(events(tmp_path, f"DTSTART:20240601\n{body}")) == 1
 
 
+@pytest.mark.quick(0)
 def test_truncated_file_is_refused(tmp_path):
     path = written(tmp_path, GOOGLE)
     whole = path.read_bytes()
@@ -141,7 +145,7 @@ def test_truncated_file_is_refused(tmp_path):
                 read(path)
 
 
-@pytest.mark.quick(3)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     ("rule", "words"),
     [

@@ -28,6 +28,7 @@ def test_sleep_until_a_past_instant_returns_at_once(clock: Clock) -> None:
     asyncio.run(asyncio.wait_for(clock.sleep_until(clock.monotonic() - 1), 1))
 
 
+@pytest.mark.quick(0)
 def test_system_clock_sleeps_until_an_instant_or_a_reading() -> None:
     clock = SystemClock()
 

@@ -7,6 +7,7 @@ from pathlib import Path
 from random import Random
 from typing import Any
 
+import pytest
 import yaml
 
 from fivespot import load
@@ -71,6 +72,7 @@ def check_script(path: Path, seed: int) -> None:
     assert refusal is None or re.match(rf"{re.escape(str(path))}:[1-9]\d*: ", refusal), (seed, refusal)
 
 
+@pytest.mark.quick(0)
 def test_damaged_manifests_are_simulated_or_refused(tmp_path: Path) -> None:
     for seed in seeds(15, 80):
         check_manifests(tmp_path / "a.yaml", seed)

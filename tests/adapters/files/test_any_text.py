@@ -39,6 +39,7 @@ def check(path: Path) -> None:
         json.dumps(document.body, allow_nan=False).encode()
 
 
+@pytest.mark.quick(0)
 @IN_A_FOLDER
 @given(TEXTS)
 @example("%YAML 1.3\n--- a")
@@ -101,6 +102,7 @@ def test_json_is_read_as_it_was_written(
     assert [document.body for document in documents] == bodies
 
 
+@pytest.mark.quick(0)
 @IN_A_FOLDER
 @given(JSON)
 def test_truncated_json_is_refused(tmp_path: Path, spec: Any) -> None:

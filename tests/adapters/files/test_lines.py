@@ -40,6 +40,7 @@ def read(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Read:
     return run
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     ("field", "line"),
     [
@@ -95,6 +96,7 @@ def test_items_of_json_lists_keep_their_lines(read: Read) -> None:
     assert documents[1].origin.line_of("x[1]") == 8
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     ("text", "said"),
     [

@@ -119,6 +119,7 @@ def test_nesting_is_bounded(opening: str, closing: str) -> None:
     assert read(opening * 100_000 + "1" + closing * 100_000) == REFUSED
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("start", ["a: 😀\r\nb: ", '{"a": "😀", "b": '], ids=["yaml", "json"])
 def test_emoji_does_not_multiply_the_memory_of_a_refusal(start: str) -> None:
     data = start.encode() + b"[" * 2**22
@@ -147,6 +148,7 @@ def test_aliases_of_long_texts_are_bounded_for_the_file() -> None:
         assert read(document * 2) == REFUSED
 
 
+@pytest.mark.quick(0)
 def test_nesting_through_aliases_is_bounded() -> None:
     assert (
         read("a0: &a0 1\n" + "".join(f"a{n + 1}: &a{n + 1} [*a{n}]\n" for n in range(MAX_DEPTH))) == REFUSED

@@ -20,6 +20,7 @@ from fivespot.adapters.kube.client.errors import (
 GET = ApiRequest("get", "pods", "ns", "p")
 
 
+@pytest.mark.quick(0)
 @given(st.integers(0, 10**9), st.integers(), st.sampled_from([REQUEST, STREAM, WORK]))
 def test_delay_is_positive_and_bounded(failures: int, seed: int, backoff: Backoff) -> None:
     assert backoff.first / 2 <= backoff.delay(failures, Random(seed)) <= backoff.most

@@ -82,6 +82,7 @@ async def scene() -> AsyncIterator[Scene]:
             await asyncio.gather(*made.started, return_exceptions=True)
 
 
+@pytest.mark.quick(0)
 def test_elector_takes_and_renews_the_lease() -> None:
     async def scenario() -> None:
         async with scene() as it:
@@ -143,6 +144,7 @@ def test_standby_takes_a_released_lease_at_once() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_standby_takes_over_only_after_the_lease_duration() -> None:
     async def scenario() -> None:
         async with scene() as it:
@@ -178,6 +180,7 @@ def test_another_holder_ends_leadership_and_is_named() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_failing_renewals_end_leadership_at_the_deadline() -> None:
     async def scenario() -> None:
         async with scene() as it:
@@ -276,6 +279,7 @@ def test_missing_namespace_ends_the_elector_with_the_remedy() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_missing_permission_is_logged_once_and_can_be_granted(caplog: pytest.LogCaptureFixture) -> None:
     async def scenario() -> None:
         async with scene() as it:

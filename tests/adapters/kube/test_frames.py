@@ -15,6 +15,7 @@ from fivespot.adapters.kube.client.frames import (
 from fivespot.adapters.kube.client.resources import CONFIG_MAPS
 
 
+@pytest.mark.quick(0)
 @given(st.lists(st.binary(min_size=1).filter(lambda b: b"\n" not in b and b.strip())), st.data())
 def test_lines_do_not_depend_on_the_chunks(lines: list[bytes], data: st.DataObject) -> None:
     stream = b"".join(line + b"\n" for line in lines)

@@ -141,6 +141,7 @@ def test_broken_watch_delivers_the_events_before_the_break(rest: bytes) -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_silent_watch_is_ended() -> None:
     async def handler(_: Request, reply: Reply) -> None:
         await reply.begin()
@@ -155,6 +156,7 @@ def test_silent_watch_is_ended() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_endless_response_is_cut_off() -> None:
     async def handler(_: Request, reply: Reply) -> None:
         await reply.begin()
@@ -246,7 +248,7 @@ echo '{{"apiVersion": "client.authentication.k8s.io/v1beta1",
     run(scenario())
 
 
-@pytest.mark.quick(1)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(("code", "reason"), [(500, "InternalError"), (429, "TooManyRequests")])
 def test_reads_are_repeated_and_writes_are_not(code: int, reason: str) -> None:
     failures = 2

@@ -1,5 +1,6 @@
 """The indexes, compared with simple references."""
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, rule
@@ -39,6 +40,7 @@ class Both(RuleBasedStateMachine):
 TestReverseIndex = Both.TestCase
 
 
+@pytest.mark.quick(0)
 @given(st.lists(st.tuples(KEYS, THINGS)))
 def test_index_is_empty_after_all_keys_are_removed(puts: list[tuple[str, frozenset[int]]]) -> None:
     index: ReverseIndex[str, int] = ReverseIndex()

@@ -109,6 +109,7 @@ def test_forbidden_cluster_field_is_refused_by_name(field: str, value: object) -
     assert error.remedy
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     ("field", "value"),
     [
@@ -163,6 +164,7 @@ LOCAL = [
 ]
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("server", LOCAL)
 def test_local_server_needs_the_option(server: str) -> None:
     error = rejected(variant(cluster={"server": server}))
@@ -261,6 +263,7 @@ FIELDS = (
 )
 
 
+@pytest.mark.quick(0)
 @given(st.data())
 def test_changed_kubeconfig_is_accepted_or_refused(data: st.DataObject) -> None:
     config: Any = copy.deepcopy(GOOD)
@@ -277,6 +280,7 @@ def test_changed_kubeconfig_is_accepted_or_refused(data: st.DataObject) -> None:
         inline_kubeconfig(yaml.safe_dump(config), allow_local=False)
 
 
+@pytest.mark.quick(0)
 @given(st.text())
 def test_any_text_is_refused_with_our_error(text: str) -> None:
     with pytest.raises(KubeconfigRejected):

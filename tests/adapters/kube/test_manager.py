@@ -67,6 +67,7 @@ def led(
     asyncio.run(asyncio.wait_for(whole(), 240))
 
 
+@pytest.mark.quick(0)
 def test_leader_releases_the_lease_after_its_work_has_ended() -> None:
     async def scenario(leases: LeaseServer, work: Work, stop: asyncio.Event, leader: Any) -> None:
         await work.working.wait()
@@ -85,6 +86,7 @@ def test_leader_releases_the_lease_after_its_work_has_ended() -> None:
     led(scenario)
 
 
+@pytest.mark.quick(0)
 def test_work_that_does_not_end_leaves_the_lease_to_expire(
     caplog: pytest.LogCaptureFixture,
 ) -> None:

@@ -31,6 +31,7 @@ async def asked(port: int | None, path: str) -> httpx.Response:
         return await client.get(f"http://127.0.0.1:{port}{path}")
 
 
+@pytest.mark.quick(0)
 def test_each_port_serves_its_paths() -> None:
     async def scenario() -> None:
         async with serving(
@@ -85,6 +86,7 @@ def test_port_in_use_is_named_with_the_remedy() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_verbose_readyz_lists_each_check() -> None:
     async def scenario() -> None:
         async with serving(
@@ -100,6 +102,7 @@ def test_verbose_readyz_lists_each_check() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_failed_check_is_shown_without_verbose() -> None:
     checks = [*WELL, Check("watch Machine.cluster.x-k8s.io", "the kind is not served")]
 
@@ -116,6 +119,7 @@ def test_failed_check_is_shown_without_verbose() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_openmetrics_format_is_served_on_request() -> None:
     async def scenario() -> None:
         async with (

@@ -4,6 +4,8 @@ import contextlib
 import io
 from pathlib import Path
 
+import pytest
+
 from fivespot.cli import main
 from fivespot.cli.views.symbols import SYMBOLS
 from fivespot.cli.views.words import name_ranges
@@ -19,6 +21,7 @@ class Terminal(io.StringIO):
         return True
 
 
+@pytest.mark.quick(0)
 def test_sixty_desks_with_own_labels_fit_one_screen(tmp_path: Path) -> None:
     floor = [changed(desk, {"metadata.labels.seat": str(n)}) for n, desk in enumerate(desks(60))]
     out = run(

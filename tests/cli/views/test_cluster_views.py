@@ -33,6 +33,7 @@ def server(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[FakeApi]
         assert not found.writes
 
 
+@pytest.mark.quick(0)
 def test_status_has_totals_then_attention_then_changes(server: FakeApi) -> None:
     done = run("status", "-A")
     parts = (
@@ -46,6 +47,7 @@ def test_status_has_totals_then_attention_then_changes(server: FakeApi) -> None:
     assert (done.status, "\x1b" in done.out) == (0, False)
 
 
+@pytest.mark.quick(0)
 def test_status_selects_by_namespace_and_name(server: FakeApi) -> None:
     found = json.loads(run("status", "-o", "json").out)
     assert {key: count for key, count in found["totals"].items() if count} == {"lent": 2, "reclaimed": 1}
@@ -54,6 +56,7 @@ def test_status_selects_by_namespace_and_name(server: FakeApi) -> None:
     assert "add -A" in run("status", "-n", "empty", "-o", "html").err
 
 
+@pytest.mark.quick(0)
 def test_page_says_when_it_was_made_and_has_no_spec(server: FakeApi) -> None:
     page = run("status", "-A", "-o", "html").out
     assert one_line(page, "Made ", "from all namespaces")
@@ -66,6 +69,7 @@ def test_page_says_when_it_was_made_and_has_no_spec(server: FakeApi) -> None:
         assert embedded not in page
 
 
+@pytest.mark.quick(0)
 def test_forbidden_schedule_is_not_taken_for_a_missing_one(server: FakeApi, tmp_path: Path) -> None:
     server.authorizer = lambda _, asked: not asked.resource.startswith("manual")
     attention = json.loads(run("status", "-o", "json").out)["attention"]
@@ -81,6 +85,7 @@ def test_diff_needs_only_the_namespace_of_its_manifests(server: FakeApi, tmp_pat
     assert run("diff", written(tmp_path, *placed("lab", [nights()]))).status == 2
 
 
+@pytest.mark.quick(0)
 def test_diff_puts_manifests_into_the_given_namespace(server: FakeApi, tmp_path: Path) -> None:
     found = json.loads(run("diff", written(tmp_path, nights("19:30")), "-n", "lab", "-o", "json").out)
     assert found["edited"] == ["TimeBasedSpotSchedule lab/nights"]
@@ -104,6 +109,7 @@ def test_watch_outlasts_a_failure_and_ends_on_ctrl_c(server: FakeApi) -> None:
     assert watch.returncode == 130
 
 
+@pytest.mark.quick(0)
 def test_diff_without_a_dry_run_names_its_guesses(server: FakeApi, tmp_path: Path) -> None:
     done = run("diff", written(tmp_path, builders.manual(active=False), *FLOOR))
     assert one_line(done.out, "the result for ManualSpotSchedule default/toggle is a guess")

@@ -17,6 +17,7 @@ def diff(folder: Path, old: list[Manifest], new: list[Manifest], *options: str) 
     return run("diff", *paths, "--from", EVENING.isoformat(), *options)
 
 
+@pytest.mark.quick(0)
 def test_one_line_edit_for_sixty_desks_fits_twenty_lines(tmp_path: Path) -> None:
     done = diff(tmp_path, [nights(), *desks(60)], [nights("19:00"), *desks(60)])
     assert done.out.startswith("60 machines would leave right now:\n  default/desk-01..60: ")
@@ -25,6 +26,7 @@ def test_one_line_edit_for_sixty_desks_fits_twenty_lines(tmp_path: Path) -> None
     assert len(done.out.splitlines()) <= 20
 
 
+@pytest.mark.quick(0)
 def test_exit_status_is_that_of_kubectl_diff(tmp_path: Path, subtests: pytest.Subtests) -> None:
     for case, old, new, options, status in (
         ("equal", FLOOR, FLOOR[::-1], (), 0),
@@ -61,6 +63,7 @@ def test_json_has_every_machine_and_span(tmp_path: Path) -> None:
     assert found["groups"] == [{"machines": machines, "gained": gained, "lost": []}]
 
 
+@pytest.mark.quick(0)
 def test_reason_stays_text_in_markdown_and_on_a_terminal(tmp_path: Path) -> None:
     new = [*FLOOR[:2], reclaimed(FLOOR[2], "[red]\x1b[2J\n# ``<b>@all`")]
     line = one_line(diff(tmp_path, FLOOR, new, "-o", "markdown").out, "@all")
@@ -69,6 +72,7 @@ def test_reason_stays_text_in_markdown_and_on_a_terminal(tmp_path: Path) -> None
     assert "[red] [2J # ``<b>@all`" in diff(tmp_path, FLOOR, new).out
 
 
+@pytest.mark.quick(0)
 def test_both_answers_of_a_query_are_compared(tmp_path: Path, subtests: pytest.Subtests) -> None:
     idle, theirs = reference("idle", "PrometheusSpotSchedule"), reference("theirs", "ThirdSpotSchedule")
     fleet = [
@@ -93,6 +97,7 @@ def test_changed_labels_are_listed(tmp_path: Path) -> None:
     assert (done.status, one_line(done.out, "Labels")) == (0, "Labels of default/desk-02: -floor=2 +floor=3")
 
 
+@pytest.mark.quick(0)
 def test_host_of_two_machines_is_named(tmp_path: Path) -> None:
     twin = changed(FLOOR[1], {"metadata.name": "twin"})
     done = diff(tmp_path, FLOOR, [*FLOOR, twin], "--only", "twin")

@@ -49,6 +49,7 @@ def effects(*arguments: object) -> dict[str, str]:
     return dict(pairs)
 
 
+@pytest.mark.quick(0)
 def test_drain_depends_on_the_state_of_the_node(server: FakeApi, tmp_path: Path) -> None:
     new = written(tmp_path, nights(), *(plain_desk(name) for name in (*NODES, "missing")))
     why = "the Node is drained, because TimeBasedSpotSchedule/nights is inactive"
@@ -68,6 +69,7 @@ def test_drain_depends_on_the_state_of_the_node(server: FakeApi, tmp_path: Path)
     assert one_line(out, "default/silent lends nothing", "kubectl label node silent")
 
 
+@pytest.mark.quick(0)
 def test_each_cause_of_a_first_drain_is_named(
     server: FakeApi, tmp_path: Path, subtests: pytest.Subtests
 ) -> None:
@@ -101,6 +103,7 @@ def test_away_for_drains_an_open_node_in_its_hours(server: FakeApi, tmp_path: Pa
     assert one_line(out, "(Europe/London), if the owners are away")
 
 
+@pytest.mark.quick(0)
 def test_unread_node_may_be_drained(server: FakeApi, tmp_path: Path) -> None:
     server.authorizer = lambda _, asked: asked.resource != "nodes"
     old = written(tmp_path, nights(), plain_desk("before", "same"), name="old.yaml")

@@ -33,6 +33,7 @@ def subjects(*options: str) -> tuple[list[str], ...]:
     return tuple([each["subject"] for each in found[key]] for key in ("attention", "unchecked"))
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     "dead", [lease(-HOUR, name="mine"), lease(HOUR, "", "mine")], ids=["expired", "released"]
 )
@@ -47,6 +48,7 @@ def test_missing_leader_is_named(server: FakeApi, tmp_path: Path, dead: builders
     assert ALL_CLEAR in run("status", "--lease-name", "mine").out
 
 
+@pytest.mark.quick(0)
 def test_controller_without_a_lease_is_unknown(server: FakeApi) -> None:
     assert subjects("--lease-name", "none") == ([], ["leader (Lease 5spot-system/none)"])
     assert "--no-leader-elect" in run("status", "--lease-name", "none", "-o", "html").out
@@ -57,6 +59,7 @@ def test_permission_for_the_one_lease_is_enough(server: FakeApi) -> None:
     assert subjects() == ([], [])
 
 
+@pytest.mark.quick(0)
 def test_forbidden_read_is_no_all_clear_and_no_error(server: FakeApi, tmp_path: Path) -> None:
     server.authorizer = lambda _, asked: asked.resource not in ("leases", "clusters", "machines")
     unknown = ["pause of Clusters", "pause of Machines", f"leader (Lease {SYSTEM_NAMESPACE}/{LEADER_LEASE})"]
@@ -68,6 +71,7 @@ def test_forbidden_read_is_no_all_clear_and_no_error(server: FakeApi, tmp_path: 
         assert all(each in done.err for each in unknown)
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     ("plural", "body", "words", "leaving"),
     [
@@ -98,6 +102,7 @@ def test_pause_is_named_before_a_status_reports_it(
     assert (done.status, len(found["leaveNow"]), len(found["afterPause"])) == (1, leaving, 2 - leaving)
 
 
+@pytest.mark.quick(0)
 def test_diff_of_a_manifest_that_ends_the_pause(server: FakeApi, tmp_path: Path) -> None:
     grid = {"apiVersion": CAPI, "kind": "Cluster", "metadata": {"name": "grid"}}
     server.create(CAPI, "clusters", {**grid, "spec": {"paused": True}}, "default")

@@ -23,6 +23,7 @@ class Terminal(io.StringIO):
         return True
 
 
+@pytest.mark.quick(0)
 def test_each_machine_waits_for_its_own_host() -> None:
     twins = [changed(each, {"metadata.name": f"twin-{n}"}) for n, each in enumerate(desks(2), 1)]
     fleet = Fleet.from_documents([nights(), *desks(2), *twins])
@@ -33,6 +34,7 @@ def test_each_machine_waits_for_its_own_host() -> None:
     assert ("desk-01", "desk-02") in causes
 
 
+@pytest.mark.quick(0)
 def test_reason_and_not_message_marks_a_stored_wait() -> None:
     twins = [changed(each, {"metadata.name": f"twin-{n}"}) for n, each in enumerate(desks(3), 1)]
     *others, one, two, three = stored([nights(), *desks(3), *twins])
@@ -45,6 +47,7 @@ def test_reason_and_not_message_marks_a_stored_wait() -> None:
     assert [causes[f"twin-{n}"] for n in (1, 2, 3)] == ["in other words", "in other words", ""]
 
 
+@pytest.mark.quick(0)
 def test_machines_share_a_row_only_with_the_same_cause() -> None:
     schedule, *machines = stored([nights(), *desks(3)])
     ready = {"type": "Ready", "status": "False", "reason": "MachineCreationFailed"}

@@ -101,6 +101,7 @@ def test_markup_in_a_status_stays_text(browser: Browser, tmp_path: Path) -> None
     assert browser.texts("em") == []
 
 
+@pytest.mark.ci(0)
 def test_thousand_different_machines_take_less_than_3_mb(browser: Browser, tmp_path: Path) -> None:
     page = page_of(tmp_path, all_different(1000))
     assert page.stat().st_size < 3_000_000

@@ -28,6 +28,7 @@ def server(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[FakeApi]
         yield found
 
 
+@pytest.mark.quick(0)
 def test_views_say_nothing_of_cluster_api(server: FakeApi, tmp_path: Path) -> None:
     off = written(tmp_path, builders.manual(active=False))
     for command, status, said in (
@@ -45,6 +46,7 @@ def test_views_say_nothing_of_cluster_api(server: FakeApi, tmp_path: Path) -> No
     assert "desk-1 should be lent (Node pc-1)." in run("status", "-o", "html").out
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("reason", ["PodsWaitForHost", "NodeOutOfService"])
 def test_views_repeat_the_report_on_a_closed_node(
     reason: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch

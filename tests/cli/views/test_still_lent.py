@@ -52,6 +52,7 @@ CASES: dict[str, tuple[dict[str, Any], dict[str, Any], set[tuple[str, str]]]] = 
 }  # fmt: skip
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("case", CASES)
 def test_status_page_and_doctor_agree(case: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     schedule, changes, expected = CASES[case]

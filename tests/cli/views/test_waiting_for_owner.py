@@ -94,6 +94,7 @@ def server(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[FakeApi]
         yield found
 
 
+@pytest.mark.quick(0)
 def test_only_an_agent_without_an_answer_needs_a_person(subtests: pytest.Subtests) -> None:
     for name in (*HEALTHY, *FAULTY):
         with subtests.test(name):
@@ -174,6 +175,7 @@ def test_explain_of_a_manifest_opens_no_node(tmp_path: Path) -> None:
     assert all(one_line(out, said) for said in ("an unlock or a login", "awayFor:", "keepAwake:"))
 
 
+@pytest.mark.quick(0)
 def test_changes_say_that_the_owner_comes_first(server: FakeApi, subtests: pytest.Subtests) -> None:
     first = "Its owner still comes first: the "
     for line, status, said in (

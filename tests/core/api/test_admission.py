@@ -33,6 +33,7 @@ def test_validator_refuses_the_fields_of_the_table(subtests: pytest.Subtests) ->
             assert _refused_fields(row) == ([row.refused_at] if row.refused_by("ours") else [])
 
 
+@pytest.mark.quick(0)
 def test_provider_controller_refuses_what_the_validator_refuses(subtests: pytest.Subtests) -> None:
     """A server with another CRD may have stored the spec."""
     for kind in BY_KIND:

@@ -35,6 +35,7 @@ MODELS = (
 slow_builds = examples(60, quick=5)
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("model", MODELS, ids=lambda model: model.__name__)
 @pytest.mark.parametrize("nulls", [False, True], ids=["absent", "null"])
 @slow_builds
@@ -44,6 +45,7 @@ def test_encoded_value_decodes_to_the_same(model: Any, nulls: bool, data: st.Dat
     assert decode(encode(value, nulls=nulls), model) == value
 
 
+@pytest.mark.quick(0)
 @slow_builds
 @given(status=instances(ScheduledMachineStatus))
 def test_status_with_nulls_has_exactly_the_keys_of_the_schema(status: ScheduledMachineStatus) -> None:
@@ -156,7 +158,7 @@ def test_refusal_names_the_field(field: str, value: Any) -> None:
     assert refusal.value.remedy
 
 
-@pytest.mark.quick(3)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("kind", KINDS, ids=lambda kind: kind.name)
 @given(value=JSON | st.fixed_dictionaries({"metadata": JSON, "spec": JSON, "status": JSON}))
 def test_random_value_is_decoded_or_refused(kind: Kind, value: Any) -> None:
@@ -179,6 +181,7 @@ def test_value_that_is_not_json_is_refused(value: Any) -> None:
     assert str(refusal.value)
 
 
+@pytest.mark.quick(0)
 def test_deeply_nested_value_is_refused() -> None:
     deep: Any = []
     for _ in range(100_000):

@@ -22,6 +22,7 @@ def test_more_than_a_day_is_refused(text: str) -> None:
         Duration.parse(text)
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     "value", ["", "5", "+5m", "5 m", "1h30m", "1.5h", "\u0665m", "5m\n", 5, None, [], {}, True]
 )

@@ -92,6 +92,7 @@ def test_every_rule_has_a_message_of_one_line(kind: Kind) -> None:
             assert "\n" not in rule["message"]
 
 
+@pytest.mark.quick(0)
 @each_kind
 def test_server_defaults_match_the_models(kind: Kind) -> None:
     for path, node in walk(kind.schema):
@@ -109,6 +110,7 @@ def openapi_at(kind: Kind, path: str) -> dict[str, Any]:
     return found
 
 
+@pytest.mark.quick(0)
 @each_kind
 def test_every_field_is_in_the_reference(kind: Kind) -> None:
     rows = reference_rows(kind.name)

@@ -74,7 +74,7 @@ def test_value_that_is_no_manifest_is_refused(value: Any) -> None:
     assert len(messages(value)) == 1
 
 
-@pytest.mark.quick(3)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("kind", KINDS, ids=lambda kind: kind.name)
 @given(parts=st.fixed_dictionaries({"metadata": JSON, "spec": JSON}, optional={"status": JSON, "x": JSON}))
 def test_random_document_is_refused_with_a_message(kind: Kind, parts: dict[str, Any]) -> None:
@@ -83,6 +83,7 @@ def test_random_document_is_refused_with_a_message(kind: Kind, parts: dict[str, 
     assert all(isinstance(problem, InvalidSpec) and str(problem) for problem in problems)
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("name", list(builders.scheduled_machine()["spec"]))
 @given(value=JSON)
 def test_random_field_is_accepted_or_refused_by_name(name: str, value: Any) -> None:

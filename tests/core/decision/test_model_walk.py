@@ -21,13 +21,20 @@ from tests.model.plain_node import owner_worlds
 from tests.model.plain_node import worlds as plain
 from tests.model.walk import Walk, walk
 from tests.model.worlds import PLENTY
-from tests.support.sizes import FULL, sized
+from tests.support.sizes import LONG, sized
 
 # The tests share the walks, so one worker runs them all.
-pytestmark = pytest.mark.xdist_group("walks")
-only_full = pytest.mark.skipif(not FULL, reason="needs the full size")
+pytestmark = [pytest.mark.xdist_group("walks"), pytest.mark.long]
 
-QUICK = 12
+
+def whole_walk(test):
+    """Mark a test that needs walks of the whole length, which only `make test-release` has."""
+    skip = pytest.mark.skipif(not LONG, reason="needs FIVESPOT_SIZE=long")
+    return pytest.mark.quick(0)(pytest.mark.ci(0)(skip(test)))
+
+
+SHORTENED = sized(12, 300)
+"""The number of states that a walk visits, except in `make test-release`."""
 WORLDS = worlds.WORLDS | {f"a Node: {name}": world for name, world in plain.WORLDS.items()}
 WORLDS |= {f"an owner: {name}": world for name, world in owner_worlds.WORLDS.items()}
 CLOSED = [name for name, world in WORLDS.items() if world.limit == PLENTY]
@@ -36,7 +43,8 @@ CLOSED = [name for name, world in WORLDS.items() if world.limit == PLENTY]
 @functools.cache
 def walked(name: str) -> Walk:
     world = WORLDS[name]
-    return walk(world.lives, world.all_moves, crashes=world.crashes, limit=sized(QUICK, world.limit))
+    limit = world.limit if LONG else min(world.limit, SHORTENED)
+    return walk(world.lives, world.all_moves, crashes=world.crashes, limit=limit)
 
 
 @pytest.mark.parametrize("world", WORLDS)
@@ -55,13 +63,13 @@ def test_machine_reaches_its_target_from_every_state(world):
     assert walked(world).stranded[:3] == []
 
 
-@only_full
+@whole_walk
 @pytest.mark.parametrize("world", CLOSED)
 def test_walk_visits_every_state(world):
     assert walked(world).complete
 
 
-@only_full
+@whole_walk
 @pytest.mark.parametrize("world", WORLDS)
 def test_walk_visits_many_states(world):
     found, limit = walked(world), WORLDS[world].limit
@@ -98,7 +106,7 @@ def _met() -> dict[Phase | None, set[Phase]]:
     return met
 
 
-@only_full
+@whole_walk
 def test_every_allowed_phase_change_is_reachable_or_argued():
     """The table of phase changes allows nothing that cannot happen."""
     met = _met()

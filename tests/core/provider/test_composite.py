@@ -56,6 +56,7 @@ def kleene_or(*answers: bool | None) -> bool | None:
     return max(answers, key=order.index)
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(("operator", "table"), [("allOf", kleene_and), ("anyOf", kleene_or)])
 @pytest.mark.parametrize("count", [1, 2, 3, 4])
 def test_operator_follows_its_truth_table(
@@ -199,6 +200,7 @@ def test_answer_begins_when_an_override_has_ended() -> None:
 _HOURS = st.sets(st.integers(0, 23), min_size=1, max_size=23)
 
 
+@pytest.mark.quick(0)
 @given(st.sampled_from(["allOf", "anyOf", "firstOf"]), st.lists(_HOURS, min_size=1, max_size=3))
 def test_composite_of_schedules_finds_both_ends_of_its_answer(operator: str, members: list[set[int]]) -> None:
     composite, found, known = over_specs(operator, *map(opened, members))
@@ -279,6 +281,7 @@ def test_eight_levels_of_composites_are_allowed(depth: int, reason: str) -> None
     assert over("c1").answer(NOW, Inputs(members=below(**edges))).reason == reason
 
 
+@pytest.mark.quick(0)
 def test_long_chains_and_wide_references_are_answered_fast() -> None:
     chain = {f"c{n}": (f"c{n + 1}",) for n in range(5000)}
     assert over("c0").answer(NOW, Inputs(members=below(**chain))).reason == "ReferencesTooDeep"

@@ -35,7 +35,7 @@ def calls(use: str, fleet: Fleet) -> int:
     return sum(entry.callcount for entry in profile.getstats())
 
 
-@pytest.mark.quick(3)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("use", USES)
 @pytest.mark.parametrize(("width", "layers"), [(4, 4), (2, 25)])
 def test_twice_the_layers_cost_twice_the_calls(use: str, width: int, layers: int) -> None:

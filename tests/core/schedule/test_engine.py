@@ -125,6 +125,7 @@ def test_integer_methods_agree_with_datetime_methods():
 # Schedules that never change
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("timezone", ["UTC", "America/New_York", "Antarctica/Troll", "Africa/Monrovia"])
 @pytest.mark.parametrize(
     ("spec", "answer"),

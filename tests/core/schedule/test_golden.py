@@ -22,6 +22,7 @@ def compiled(spec: dict[str, Any]) -> Schedule:
     return compile_schedule(kind_of(spec), spec)
 
 
+@pytest.mark.quick(0)
 def test_schedule_gives_the_answer_of_every_vector(subtests):
     newest = tzdata_version() >= RELEASE
     for row in instants():
@@ -40,6 +41,7 @@ def _check_answer(row):
         assert found == parse_instant(row["next_transition"]), row["why"]
 
 
+@pytest.mark.quick(0)
 def test_transitions_are_the_same_backwards(subtests):
     for row in list(instants())[:: sized(7, 1)]:
         with subtests.test(row["id"]):
@@ -82,6 +84,7 @@ def test_transitions_of_a_year_match_the_vector(row):
     )
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("row", rows("exchange_specs"), ids=lambda row: row["exchange"])
 def test_three_years_of_a_real_exchange_match_to_the_second(row):
     truth = next(other for other in rows("exchange_truth") if other["exchange"] == row["exchange"])

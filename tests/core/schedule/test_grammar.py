@@ -25,6 +25,7 @@ def read(**fields: Any) -> Any:
     return read_spec(TIME_BASED, {"daysOfWeek": [], "hoursOfDay": [], **fields})
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("row", VECTORS, ids=lambda row: f"{row['kind']}-{row['input']}")
 def test_token_means_what_the_vector_says(row):
     field = FIELDS[row["kind"]]

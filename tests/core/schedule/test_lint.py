@@ -151,6 +151,7 @@ def test_invalid_spec_is_refused_by_lint():
         lint_schedule(TIME_BASED, {})
 
 
+@pytest.mark.quick(0)
 @given(strategies.schedules())
 def test_only_schedules_without_intervals_are_never_active(
     schedule,

@@ -20,6 +20,7 @@ def by_zoneinfo(timezone: str, second: int) -> int:
     return int(local.utcoffset().total_seconds())
 
 
+@pytest.mark.quick(0)
 def test_offset_equals_zoneinfo_in_every_zone(subtests):
     """It tests random instants, and both sides of every change."""
     for timezone in sorted(zones.names())[:: sized(12, 1)]:
@@ -57,6 +58,7 @@ def test_offset_change_is_found_to_the_second(timezone, at, before, after):
     assert offsets(timezone).at(second)[2] == after
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     "timezone", ["UTC", "America/New_York", "Pacific/Apia", "Pacific/Kiritimati", "Asia/Tokyo"]
 )

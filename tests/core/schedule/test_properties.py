@@ -23,6 +23,7 @@ def year(kind, spec):
     return list(compile_schedule(kind, spec).intervals_s(*RANGE))
 
 
+@pytest.mark.quick(0)
 @given(strategies.schedules(), st.lists(strategies.instants(), min_size=1, max_size=20))
 def test_answer_matches_the_local_clock(schedule, instants):
     kind, spec = schedule
@@ -51,6 +52,7 @@ def test_answer_changes_exactly_at_the_next_transition(asked):
         probe += QUARTER
 
 
+@pytest.mark.quick(0)
 @given(strategies.schedules(), strategies.instants(datetime(1850, 1, 1, tzinfo=UTC), 550 * 365), st.randoms())
 def test_answer_holds_up_to_the_next_transition_in_any_century(schedule, at, chance):
     kind, spec = schedule
@@ -71,6 +73,7 @@ def test_answer_holds_up_to_the_next_transition_in_any_century(schedule, at, cha
         assert oracle.active(spec, first + chance.randrange(seconds or 1) * SECOND) is now
 
 
+@pytest.mark.quick(0)
 @given(strategies.asked())
 def test_transitions_before_and_after_agree(asked):
     kind, spec, at = asked
@@ -87,6 +90,7 @@ def test_transitions_before_and_after_agree(asked):
         assert compiled.next_transition(before) == after
 
 
+@pytest.mark.quick(0)
 @given(strategies.asked(), st.integers(0, 40 * 86400))
 def test_intervals_are_the_active_seconds_of_the_range(asked, length):
     kind, spec, start = asked
@@ -102,6 +106,7 @@ def test_intervals_are_the_active_seconds_of_the_range(asked, length):
     assert [(interval.start, interval.end) for interval in compiled.intervals(start, end)] == expected
 
 
+@pytest.mark.quick(0)
 @given(strategies.asked())
 def test_next_open_and_next_close_are_the_next_transitions(asked):
     kind, spec, at = asked
@@ -113,6 +118,7 @@ def test_next_open_and_next_close_are_the_next_transitions(asked):
     assert compiled.next_close(at) == closes
 
 
+@pytest.mark.quick(0)
 @given(strategies.asked(), st.lists(st.integers(-200, 200), min_size=2, max_size=30))
 def test_earlier_calls_do_not_change_an_answer(asked, quarters):
     kind, spec, middle = asked
@@ -135,6 +141,7 @@ def merged(intervals):
     return found
 
 
+@pytest.mark.quick(0)
 @examples(60)
 @given(
     strategies.timezones(),
@@ -163,6 +170,7 @@ def test_range_of_hours_over_midnight_is_its_two_halves(timezone, days, ends):
     assert year(TIME_BASED, {**spec, "hoursOfDay": [f"{first}-{last}"]}) == halves
 
 
+@pytest.mark.quick(0)
 @examples(60)
 @given(
     strategies.timezones(),
@@ -177,6 +185,7 @@ def test_touching_windows_are_one_window(timezone, days, times):
     assert year(TIME_BASED, {**spec, "windows": two}) == year(TIME_BASED, {**spec, "windows": one})
 
 
+@pytest.mark.quick(0)
 def test_windows_equal_their_hours_in_every_zone(subtests):
     window = {"days": ["mon-sun"], "start": "09:00", "end": "18:00"}
     for timezone in sorted(zones.names())[:: sized(12, 1)]:
@@ -186,6 +195,7 @@ def test_windows_equal_their_hours_in_every_zone(subtests):
             assert year(TIME_BASED, windows) == year(TIME_BASED, hours)
 
 
+@pytest.mark.quick(0)
 @examples(60)
 @given(
     strategies.timezones(),
@@ -203,6 +213,7 @@ def test_hours_equal_windows_with_the_same_ends(timezone, days, first, last, add
     assert year(TIME_BASED, hours) == year(TIME_BASED, windows)
 
 
+@pytest.mark.quick(0)
 @examples(60)
 @given(strategies.timezones(), strategies.day_lists(), strategies.hour_lists(), strategies.additions())
 def test_both_kinds_give_the_same_answers_for_the_same_hours(timezone, days, hours, additions):

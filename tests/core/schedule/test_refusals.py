@@ -127,7 +127,7 @@ def refusal(kind: Any, spec: Any) -> InvalidSpec:
     return error
 
 
-@pytest.mark.quick(6)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("path", [*places(TIME_BASED_SPEC), *places(MARKETS_SPEC)[:11]], ids=written)
 def test_invalid_value_at_any_path_is_refused_by_field(path):
     kind, spec = (
@@ -140,6 +140,7 @@ def test_invalid_value_at_any_path_is_refused_by_field(path):
     assert len(errors) > len(GARBAGE) - 7
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("name", GARBAGE)
 def test_value_that_is_no_spec_is_refused(name):
     error = refusal(TIME_BASED, GARBAGE[name])
@@ -163,6 +164,7 @@ json_values = st.recursive(
 )
 
 
+@pytest.mark.quick(0)
 @examples(120)
 @given(strategies.schedules(), st.data())
 def test_random_value_is_accepted_or_refused_by_field(schedule, data):
@@ -174,6 +176,7 @@ def test_random_value_is_accepted_or_refused_by_field(schedule, data):
     assert error is None or error.field.partition("[")[0].partition(".")[0] in ("", *changed)
 
 
+@pytest.mark.quick(0)
 @examples(120)
 @given(
     st.sampled_from(KINDS),
@@ -279,6 +282,7 @@ def test_invalid_spec_is_refused_with_field_and_remedy(kind, spec, field, remedy
     assert remedy in error.remedy
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     ("name", "entry"),
     [

@@ -146,6 +146,7 @@ async def night(clock: VirtualClock, seed: int) -> tuple[Night, NightLaws]:
     return world, laws
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("seed", _seeds(seeds(2, max(len(MISHAPS), len(PLAIN_NODE_MISHAPS))), one_in=3))
 def test_mishaps_of_a_night_break_no_law(seed: int) -> None:
     world, laws = run_virtually(lambda clock: night(clock, seed))

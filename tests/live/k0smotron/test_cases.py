@@ -18,7 +18,9 @@ from tests.support.k0smotron.releases import V1, V2
 pytestmark = pytest.mark.timeout(1200)
 
 
-@pytest.fixture(scope="module", params=[V1, V2], ids=lambda release: release.crds)
+@pytest.fixture(
+    scope="module", params=[pytest.param(V1, marks=pytest.mark.ci(0)), V2], ids=lambda release: release.crds
+)
 def floor(
     request: pytest.FixtureRequest,
     start_control_plane: StartControlPlane,

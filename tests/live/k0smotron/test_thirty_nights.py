@@ -22,6 +22,8 @@ from tests.support.k0smotron.releases import V2
 from tests.support.sizes import LONG
 from tests.support.standins.kubelets import JOIN
 
+pytestmark = pytest.mark.ci(0)
+
 NIGHTS, HOSTS = (30, 10) if LONG else (5, 4)
 SEED = int(os.environ.get("FIVESPOT_NIGHTS_SEED", "1"))
 

@@ -27,9 +27,9 @@ def cluster_api_programs(pytestconfig: pytest.Config) -> Found:
     return _PROGRAMS.require(pytestconfig)
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def make_cluster_api(cluster_api_programs: Found, real_crds: None) -> Iterator[MakeClusterApi]:
-    """Creates a ClusterApi. It stops at the end of the session, unless a test stops it before."""
+    """Creates a ClusterApi. It stops at the end of the module, unless a test stops it before."""
     with ExitStack() as started:
         yield lambda *planes, **options: started.enter_context(
             ClusterApi(cluster_api_programs, *planes, **options)

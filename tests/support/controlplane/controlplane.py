@@ -23,6 +23,7 @@ from tests.support.controlplane.health import answers
 from tests.support.controlplane.kubeconfig import render
 from tests.support.controlplane.ports import free_ports
 from tests.support.controlplane.processes import StoppedAtTheEnd, SupervisedProcesses
+from tests.support.controlplane.reading import Reader
 from tests.support.controlplane.waiting import wait_until
 
 _START_SECONDS = 90.0
@@ -145,14 +146,24 @@ class ControlPlane(StoppedAtTheEnd):
             raise KubectlFailed(shlex.join(["kubectl", *args]), done.stderr)
         return done.stdout
 
+    def get(self, kind: str, name: str | None = None, *, namespace: str = "default", fields: str = "") -> Any:
+        """Return an object, or None if it does not exist. Without a name, return all objects of a kind.
+
+        `kind` is written as for kubectl, and `fields` is a field selector.
+
+        Raises:
+            ControlPlaneFailed: the server does not know the kind, or refuses the request.
+        """
+        return self._reader.get(kind, name, namespace, fields)
+
     def wait_for_definitions(self, *names: str) -> None:
         """Wait until these CRDs, or all, are served. `kubectl wait` fails if one has no conditions yet."""
 
         def established() -> bool:
-            found = json.loads(self.kubectl("get", *(names or ["crd"]), "-o", "json"))
+            found = [self.get("crd", name.rpartition("/")[2]) for name in names] or self.get("crd")
             return all(
                 any((it["type"], it["status"]) == ("Established", "True") for it in conditions or ())
-                for conditions in (crd["status"].get("conditions") for crd in found.get("items", [found]))
+                for conditions in (crd["status"].get("conditions") for crd in found)
             )
 
         wait_until(established, seconds=300, what="the CRDs are established")
@@ -252,6 +263,7 @@ class ControlPlane(StoppedAtTheEnd):
     def _start(self, for_apiserver: Sequence[str], for_manager: Sequence[str]) -> None:
         self.admin_kubeconfig = self.kubeconfig("admin", ["system:masters"])
         """The kubeconfig of the administrator, whose requests are always allowed."""
+        self._reader = Reader(self._ports.apiserver, self._tls)
         manager = self.kubeconfig("system:kube-controller-manager")
         self._argv = {
             "etcd": self._commands.etcd(self._ports),

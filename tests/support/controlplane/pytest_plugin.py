@@ -28,14 +28,15 @@ def control_plane_programs(pytestconfig: pytest.Config) -> Path:
     return _PROGRAMS.require(pytestconfig)
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def start_control_plane(control_plane_programs: Path) -> Iterator[StartControlPlane]:
-    """Starts another control plane, such as a child cluster. It stops with the session, if not before."""
+    """Starts another control plane, such as a child cluster. It stops with the module, if not before."""
     with ExitStack() as started:
         yield lambda **options: started.enter_context(ControlPlane(control_plane_programs, **options))
 
 
 @pytest.fixture(scope="session")
-def control_plane(start_control_plane: StartControlPlane) -> ControlPlane:
+def control_plane(control_plane_programs: Path) -> Iterator[ControlPlane]:
     """The control plane that all tests share. Each test uses its own namespaces."""
-    return start_control_plane()
+    with ControlPlane(control_plane_programs) as started:
+        yield started

@@ -161,8 +161,7 @@ class Node(StoppedAtTheEnd):
         self._await("kubelet", self._registered)
 
     def _registered(self) -> bool:
-        asked = ("get", "node", self.name, "--ignore-not-found", "-o", "name")
-        return bool(self._plane.kubectl(*asked).strip())
+        return self._plane.get("node", self.name) is not None
 
     def _await(self, name: str, ready: Callable[[], bool]) -> None:
         def ready_or_dead() -> bool:

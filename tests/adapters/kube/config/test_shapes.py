@@ -99,6 +99,7 @@ def test_kubectl_follows_the_table(each: Each, control_plane_programs: Path) -> 
     each(SHAPES, check)
 
 
+@pytest.mark.quick(0)
 def test_context_without_a_user_is_anonymous(each: Each) -> None:
     """With TLS, kubectl asks for a password here."""
 

@@ -160,6 +160,7 @@ async def world() -> AsyncIterator[World]:
             await here.until_streams(0, 0)
 
 
+@pytest.mark.quick(0)
 def test_silent_child_and_its_return_are_reported() -> None:
     """Neither causes a change of a Node."""
 
@@ -181,6 +182,7 @@ def test_silent_child_and_its_return_are_reported() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_pods_of_a_node_requeue_only_their_machine() -> None:
     async def scenario() -> None:
         async with world() as here:
@@ -191,6 +193,7 @@ def test_pods_of_a_node_requeue_only_their_machine() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_machine_that_leaves_a_child_stops_its_pod_watch() -> None:
     async def scenario() -> None:
         async with world() as here:
@@ -204,6 +207,7 @@ def test_machine_that_leaves_a_child_stops_its_pod_watch() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_child_that_is_wanted_again_gets_a_new_connection() -> None:
     async def scenario() -> None:
         async with world() as here:
@@ -238,6 +242,7 @@ def test_invalid_secret_name_is_reported(secret: str, why: str) -> None:
 # The Secret
 
 
+@pytest.mark.quick(0)
 def test_rotated_kubeconfig_is_used_while_the_nodes_stay_known() -> None:
     async def scenario() -> None:
         async with world() as here:
@@ -260,6 +265,7 @@ def test_rotated_kubeconfig_is_used_while_the_nodes_stay_known() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_unchanged_kubeconfig_in_a_changed_secret_is_ignored() -> None:
     async def scenario() -> None:
         async with world() as here:
@@ -274,6 +280,7 @@ def test_unchanged_kubeconfig_in_a_changed_secret_is_ignored() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_last_of_many_rotations_counts_and_leaves_no_connection() -> None:
     async def scenario() -> None:
         async with world() as here:
@@ -349,6 +356,7 @@ def test_deleted_secret_is_reported_until_it_returns() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_connection_stays_while_a_machine_needs_it() -> None:
     async def scenario() -> None:
         async with world() as here:
@@ -385,7 +393,7 @@ def test_late_secret_is_used_at_once() -> None:
     run(scenario())
 
 
-@pytest.mark.quick(3)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     ("data", "reason"),
     [
@@ -413,6 +421,7 @@ def test_invalid_kubeconfig_replaces_the_earlier_one(data: dict[str, str], reaso
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_secret_is_read_as_soon_as_it_is_permitted() -> None:
     async def scenario() -> None:
         async with world() as here:
@@ -466,6 +475,7 @@ def test_machines_with_one_secret_share_its_connection() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_entries_of_one_secret_are_separate_clusters() -> None:
     async def scenario() -> None:
         async with world() as here:
@@ -483,6 +493,7 @@ def test_entries_of_one_secret_are_separate_clusters() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_unchanged_invalid_kubeconfig_is_not_tried_again() -> None:
     async def scenario() -> None:
         async with world() as here:

@@ -18,6 +18,7 @@ LARGE = builders.changed(
 )
 
 
+@pytest.mark.quick(0)
 def test_cached_spec_is_smaller_than_its_json() -> None:
     text = json.dumps(LARGE)
     MACHINES.read(LARGE, None)  # the first read builds the decoders

@@ -127,6 +127,7 @@ async def _let_time_pass(clock: FakeClock) -> None:
         clock.advance(0.1)
 
 
+@pytest.mark.quick(0)
 def test_first_reads_delay_a_machine_by_five_seconds_once() -> None:
     async def scenario() -> None:
         serving = Server(FakeClock(NOON), silent="clusters")
@@ -139,6 +140,7 @@ def test_first_reads_delay_a_machine_by_five_seconds_once() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_outdated_status_write_is_decided_again() -> None:
     """The watch has not reported the other write yet."""
 
@@ -153,6 +155,7 @@ def test_outdated_status_write_is_decided_again() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_machine_that_changes_at_every_step_is_not_forgotten() -> None:
     """There are more edits than steps that a worker takes in a row for one machine."""
 

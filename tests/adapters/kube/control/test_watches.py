@@ -218,6 +218,7 @@ def test_closed_watches_start_no_new_watch() -> None:
     run(scenario())
 
 
+@pytest.mark.quick(0)
 def test_lost_permission_is_reported_until_it_returns() -> None:
     async def scenario() -> None:
         clock, told = HandClock(), Told()

@@ -161,6 +161,7 @@ MOMENTS = st.integers(0, 60 * 24).map(
 )
 
 
+@pytest.mark.quick(0)
 @given(st.lists(st.tuples(MOMENTS, st.integers(1, 400)), min_size=1, max_size=5))
 def test_schedule_is_open_only_during_the_events(spans: list[tuple[datetime, int]]) -> None:
     """The dates are in winter, so no clock changes. The schedule has no other windows."""
@@ -184,6 +185,7 @@ def odd(begins: str, ends: str) -> CalendarEvent:
     return CalendarEvent(name="odd", start=edges[0], end=edges[1])
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("active", [True, False])
 @pytest.mark.parametrize("make", [overrides_of, spec_of_events])
 @pytest.mark.parametrize(
@@ -293,6 +295,7 @@ SPANS = st.lists(
 )
 
 
+@pytest.mark.quick(0)
 @given(SPANS, st.booleans())
 def test_schedule_of_events_alone_follows_them(
     spans: list[tuple[datetime, timedelta]],

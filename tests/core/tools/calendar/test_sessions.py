@@ -107,6 +107,7 @@ def test_breaks_and_special_weekdays_have_their_own_windows() -> None:
     ]
 
 
+@pytest.mark.quick(0)
 def test_many_equal_days_are_split_into_several_overrides() -> None:
     """An override has at most 300 dates."""
     last = date(2028, 12, 31)
@@ -152,6 +153,7 @@ HOURS = st.tuples(st.integers(-1440, 1439), st.integers(1, 1440)).map(
 )
 
 
+@pytest.mark.quick(0)
 @given(
     st.dictionaries(st.sampled_from(list(weekdays(last=date(2026, 2, 28)))), HOURS, min_size=1),
     st.sampled_from([0, 1]),
@@ -202,6 +204,7 @@ def test_touching_intervals_are_merged() -> None:
 # The independent oracle: what the exchanges published, and specs that were found to say the same.
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("row", SPECS, ids=lambda row: row["exchange"])
 def test_published_spec_of_an_exchange_is_reproduced(row: dict[str, Any]) -> None:
     (truth,) = [

@@ -112,6 +112,7 @@ def test_each_taint_of_ours_is_named_with_its_toleration(subtests: pytest.Subtes
             assert after.level is Grade.OK
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("folder", ["node-agent", "node-agent-pod"])
 def test_our_own_daemon_set_needs_no_change(folder: str) -> None:
     (agent,) = (each for each in shipped_objects(folder) if each["kind"] == "DaemonSet")

@@ -166,6 +166,7 @@ def test_advised_entries_have_no_mistake(entry: str) -> None:
         assert all(mistakes(("steam", better)) == () for better in advised(text))
 
 
+@pytest.mark.quick(0)
 def test_advised_zone_has_the_offset_that_was_meant(subtests: pytest.Subtests) -> None:
     meant = {f"Etc/GMT{hours:+}": hours for hours in range(-11, 13) if hours}
     meant |= {"GMT+8": 8, "utc-5": -5, "UTC+0100": 1, "UTC+14": 14, "etc/gmt+10": 10, "eastern": -5, "cet": 1}
@@ -190,6 +191,7 @@ def test_calendar_is_reported_from_30_days_before_its_end(end: dict[str, Any]) -
         assert f"{word} on 2026-12-31" in found.text
 
 
+@pytest.mark.quick(0)
 def test_cycles_and_long_chains_are_reported() -> None:
     machine = scheduled_machine(schedule=reference("c0", COMPOSITE), notice="5m")
     for length, last, text in ((1, "c0", "cycle"), (2, "c0", "cycle"), (400, "c400", "8 levels")):

@@ -48,6 +48,7 @@ def on_host(machine, address):
     return builders.changed(machine, {"spec.infrastructureSpec.spec.address": address})
 
 
+@pytest.mark.quick(0)
 def test_exported_machines_share_a_simulation():
     bodies = [it.body for it in read_documents([ROOT / "tests/cli/dump.yaml"])[0]]
     machines = json.dumps([body for body in bodies if body["kind"] == "ScheduledMachine"])
@@ -57,6 +58,7 @@ def test_exported_machines_share_a_simulation():
     assert ["desk-11", "pc-11"] in groups_of(Fleet.from_documents([*bodies, *twins]))
 
 
+@pytest.mark.quick(0)
 def test_passed_dry_runs_and_node_names_split_no_group():
     schedule, *machines = stored([nights(), *desks(4)])
     edits = [
@@ -73,6 +75,7 @@ def test_passed_dry_runs_and_node_names_split_no_group():
     )
 
 
+@pytest.mark.quick(0)
 def test_each_state_has_a_group_of_its_own():
     edits = [
         {},
@@ -103,12 +106,14 @@ def test_only_metadata_that_decides_splits_a_group():
     assert groups_of(Fleet.from_documents([*machines, builders.time_based()])) == [["a", "b"], ["c"]]
 
 
+@pytest.mark.quick(0)
 def test_hosts_are_grouped_with_all_their_machines():
     hosts = {"a1": "a", "a2": "a", "a3": "a", "b1": "b", "b2": "b", "c": "c"}
     machines = [on_host(builders.scheduled_machine(name), f"{host}.invalid") for name, host in hosts.items()]
     assert groups_of(Fleet.from_documents([*machines, nights()])) == [["a1", "b1"], ["a2", "a3", "b2"], ["c"]]
 
 
+@pytest.mark.quick(0)
 def test_edited_address_waits_for_the_machine_that_has_it():
     fleet = Fleet.from_documents([*map(builders.scheduled_machine, "abcd"), nights()])
     edit = {"at": "1h", "edit": "d", "spec": {"infrastructureSpec": {"spec": {"address": "b.invalid"}}}}
@@ -116,6 +121,7 @@ def test_edited_address_waits_for_the_machine_that_has_it():
     assert [story.hours_active > 0 for story in run.machines] == [True, True, True, False]
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("seed", seeds(3, 30))
 def test_reclaims_at_other_times_equal_their_own_simulation(seed):
     chance = random.Random(seed)
@@ -132,6 +138,7 @@ def test_reclaims_at_other_times_equal_their_own_simulation(seed):
     assert len({id(story._source.history) for story in run.machines}) < len(names)
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("seed", seeds(2, 24))
 def test_resumed_simulation_equals_a_complete_one(seed):
     """The reclaims are at and around changes of phase and notices, where the checkpoints are taken."""

@@ -67,6 +67,7 @@ def test_machine_that_moves_to_another_cluster_leaves_the_pause():
     assert "a pause keeps 1 machine of Cluster default/grid" in run.warnings[0]
 
 
+@pytest.mark.quick(0)
 def test_diff_counts_only_machines_that_really_join_or_leave():
     first, second = (on_host(machine, "192.0.2.7") for machine in desks(2, clusterName="grid"))
     one, two = (Fleet.from_documents([nights(), *machines]) for machines in ([first], [first, second]))

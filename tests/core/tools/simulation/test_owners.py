@@ -71,6 +71,7 @@ EVENINGS = {
 }  # fmt: skip
 
 
+@pytest.mark.quick(0)
 def test_presence_decides_when_the_node_is_lent(subtests):
     for name, (spec, script, lent, count) in EVENINGS.items():
         with subtests.test(name):
@@ -78,6 +79,7 @@ def test_presence_decides_when_the_node_is_lent(subtests):
             assert (loans(story), reclaims(story)) == (lent, count)
 
 
+@pytest.mark.quick(0)
 def test_fridays_game_costs_its_own_time_and_away_for():
     windows = [
         {"days": ["mon-fri"], "start": "19:00", "end": "07:00"},
@@ -173,6 +175,7 @@ def test_verdict_waits_only_if_the_stored_status_does():
     assert [explain(fleet, name, EVENING).target.up for name in ("new", "old")] == [True, False]
 
 
+@pytest.mark.quick(0)
 def test_windows_within_one_absence_are_not_copied():
     windows = [{"days": ["mon-sun"], "start": f"{n:02}:00", "end": f"{n:02}:30"} for n in range(13, 23)]
     schedule = builders.provider("TimeBasedSpotSchedule", "nights", timezone="UTC", windows=windows)
@@ -181,6 +184,7 @@ def test_windows_within_one_absence_are_not_copied():
     assert loans(story)[0] == "19:00-19:30"
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("seed", seeds(2, 40))
 def test_node_is_never_lent_while_its_owner_counts(seed):
     chance, names = random.Random(seed), ["desk-1", "desk-2"]

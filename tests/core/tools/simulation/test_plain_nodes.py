@@ -34,6 +34,7 @@ def refused(machine, reason):
     return machine | {"status": {"phase": "Error", "message": "as reported", "conditions": [ready]}}
 
 
+@pytest.mark.quick(0)
 def test_node_opens_and_closes_without_a_delay():
     plain, joining = checked(fleet_of(plain_desk("desk-1"), scheduled_machine("other")), NOON).machines
     assert phases(plain)[:3] == [("12:00:00", "Inactive"), ("18:30:00", "Active"), ("06:30:00", "Inactive")]
@@ -63,6 +64,7 @@ def test_node_that_is_out_of_service_stays_closed():
     assert ([it.hours_active for it in run.machines], len(run.groups)) == ([0, 0, 24], 2)
 
 
+@pytest.mark.quick(0)
 def test_script_acts_on_each_machine_of_a_group():
     names = ["desk-1", "desk-2"]
     script = [
@@ -86,6 +88,7 @@ def test_edit_of_the_node_or_the_way_is_refused(spec):
         checked(fleet_of(plain_desk("desk-1"), plain_desk("desk-2")), NOON, script)
 
 
+@pytest.mark.quick(0)
 def test_first_machine_of_a_node_stays():
     machines = [plain_desk(f"{name}{n}", f"pc-{n}") for name in "ab" for n in (1, 2)]
     elsewhere = placed("lab", [plain_desk("c", "pc-3"), plain_desk("d", "pc-4"), nights()])
@@ -112,6 +115,7 @@ def test_stored_machine_keeps_its_node_until_it_is_deleted():
         assert [story.hours_active for story in run.machines] == hours
 
 
+@pytest.mark.quick(0)
 def test_stored_refusal_and_hold_last():
     kinds = (reasons.NO_CONSENT, reasons.NODE_REFUSED, reasons.NODE_NOT_FOUND, reasons.PATCH_FAILED)
     machines = [refused(plain_desk(f"desk-{n}"), reason) for n, reason in enumerate(kinds * 2)]

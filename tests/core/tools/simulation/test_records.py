@@ -61,6 +61,7 @@ def test_csv_has_the_records(tmp_path: Path) -> None:
     ]
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(
     "text", ["=1+1", "+1+1,=2", "-1+1", "@SUM(1)", " =1+1", "\t=1+1", 'a;=1+1;"=2', "a\n=1+1"]
 )

@@ -26,7 +26,7 @@ WINDOWS = {
 """Summer time begins on 29 March in Zurich."""
 
 
-@pytest.mark.quick(1)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("windows", WINDOWS.values(), ids=WINDOWS)
 def test_day_of_a_long_run_equals_the_day_of_a_short_run(windows: list[dict[str, object]]) -> None:
     schedule = builders.provider("TimeBasedSpotSchedule", "nights", timezone="Europe/Zurich", windows=windows)

@@ -60,7 +60,7 @@ HOURS: dict[str, tuple[list[Any], dict[str, Any], list[int]]] = {
 }  # fmt: skip
 
 
-@pytest.mark.quick(3)
+@pytest.mark.quick(0)
 @pytest.mark.parametrize(("script", "spec", "hours"), HOURS.values(), ids=HOURS)
 def test_events_change_the_hours(script: list[Any], spec: dict[str, Any], hours: list[int]) -> None:
     run = week(*script, **spec)
@@ -68,12 +68,14 @@ def test_events_change_the_hours(script: list[Any], spec: dict[str, Any], hours:
     assert run.warnings == ()
 
 
+@pytest.mark.quick(0)
 def test_reclaim_happens_in_the_zone_of_the_schedule() -> None:
     run = week({**RECLAIM, "reason": "java"}, timezone="Asia/Tokyo")
     (change,) = (it for it in run.changes if it.after is Phase.EMERGENCY_REMOVE)
     assert (change.at, change.cause[-4:]) == (datetime(2026, 3, 5, 3, tzinfo=UTC), "java")
 
 
+@pytest.mark.quick(0)
 def test_provider_has_no_answer_during_its_outage() -> None:
     (nights,) = (it for it in week({**OUTAGE, "for": "3h"}).providers if it.name == "nights")
     assert [(it.start.hour, it.end.hour) for it in nights.intervals if it.active is None] == [(17, 20)]

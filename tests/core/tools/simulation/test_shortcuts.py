@@ -119,6 +119,8 @@ def test_each_field_has_a_sample_that_a_way_accepts():
     assert set(SAME_FOR_EACH_MACHINE) <= set(FIELDS)
 
 
+@pytest.mark.quick(0)
+@pytest.mark.ci(2)
 @pytest.mark.parametrize("seed", seeds(1, 2))
 @pytest.mark.parametrize("way", WAYS)
 def test_weeks_with_each_field_equal_their_reconciles(way, seed, subtests):
@@ -139,6 +141,7 @@ def test_weeks_with_each_field_equal_their_reconciles(way, seed, subtests):
             checked(Fleet.from_documents(documents), start, length=length, delays=delays)
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("seed", seeds(2, 40))
 def test_copies_after_a_script_equal_their_reconciles(seed):
     chance = random.Random(seed)
@@ -170,6 +173,7 @@ def test_copies_after_a_script_equal_their_reconciles(seed):
     )
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("way", WAYS)
 def test_field_that_is_not_listed_prevents_the_shortcut(way):
     for field in (it for it in SAMPLES if way in ways_with(it)):
@@ -180,6 +184,7 @@ def test_field_that_is_not_listed_prevents_the_shortcut(way):
         assert not others.covers_edit({field.partition(".")[0]: {}}), field
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("way", WAYS)
 def test_listed_fields_keep_the_shortcuts(way):
     for field in (it for it in SAME_IN_EACH_WINDOW if way in ways_with(it)):

@@ -19,6 +19,7 @@ def difference(old: list[Manifest], new: list[Manifest], *, prune: bool = False)
     return compare(before, after, EVENING, EVENING + WEEK)
 
 
+@pytest.mark.quick(0)
 def test_moved_window_gains_and_loses_equal_hours() -> None:
     found = difference(stored([nights(), *desks(3)]), [nights("19:30", "07:30")])
     assert (found.hours_gained, found.hours_lost, found.hours_before, found.hours_after) == (21, 21, 252, 252)
@@ -32,6 +33,7 @@ def test_renamed_machine_leaves_and_joins() -> None:
     assert tuple(found.joining) == found.added == ("default/new-01",)
 
 
+@pytest.mark.quick(0)
 def test_edit_without_an_effect_is_named_but_no_difference() -> None:
     found = difference(stored([nights(), *desks(2)]), [nights(), *desks(1, priority=7)])
     assert (found.differs, found.edited) == (False, ("ScheduledMachine default/desk-01",))
@@ -50,6 +52,7 @@ def test_unchanged_query_keeps_its_stored_answer() -> None:
     assert (found.differs, found.hours_after) == (False, 168)
 
 
+@pytest.mark.quick(0)
 def test_apply_undoes_only_what_a_manifest_has_set(subtests: pytest.Subtests) -> None:
     (desk,) = desks(1)
     killed, off = {"spec.killSwitch": True}, {"metadata.annotations": {OVERRIDE: "off"}}

@@ -50,6 +50,7 @@ def named_by(fix: str) -> set[str]:
     return {f"{home}/{name.removeprefix('sm/')}" for names, home in commands for name in names.split()}
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("seed", seeds(6, 60))
 def test_each_statement_holds_for_each_member(seed: int) -> None:
     rng = random.Random(seed)
@@ -117,6 +118,7 @@ def test_wording_of_a_routine_message_changes_no_group() -> None:
     assert [each.text for each in statements(remarks, reasons.PROVISIONING)] == ["waiting for the Node"]
 
 
+@pytest.mark.quick(0)
 def test_row_of_the_page_has_one_reclaim_reason() -> None:
     machines = map(reclaimed, desks(6), ["java"] * 5 + ["disk is failing"])
     many, one = of_cluster(Fleet.from_documents(stored([nights(), *machines])), EVENING).groups

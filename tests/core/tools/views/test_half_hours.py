@@ -14,6 +14,7 @@ from tests.support.desks import MONDAY, WEEK, desks, nights
 LETTERS = {Activity.LENT: "#", Activity.NOT_LENT: ".", Mark.PARTLY_LENT: "p", None: " "}
 
 
+@pytest.mark.quick(0)
 def test_cells_follow_the_wall_clock(subtests: pytest.Subtests) -> None:
     for timezone, day, window, cells, hours, minutes in (
         ("Europe/London", "2026-03-03", ("01:00", "03:00"), "..####..", 2, 0),

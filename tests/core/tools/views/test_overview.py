@@ -2,6 +2,8 @@
 
 from datetime import timedelta
 
+import pytest
+
 from fivespot.core import Fleet
 from fivespot.core.tools.views.activity import Activity
 from fivespot.core.tools.views.overview import Overview, of_cluster
@@ -25,6 +27,7 @@ def test_totals_are_those_of_the_statuses_not_of_the_forecast() -> None:
     assert "should have changed at 2026-03-03T06:30:00Z" in noon.attention[0].message
 
 
+@pytest.mark.quick(0)
 def test_next_changes_include_the_end_of_a_hold() -> None:
     found = overview_of(*desks(2), reclaimed(desks(1, "held", reclaim={"rejoinAfter": "20h"})[0]))
     changes = [(f"{each.at:%a %H:%M}", each.joins, len(each.machines)) for each in found.next_changes()]

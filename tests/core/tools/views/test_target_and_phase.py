@@ -73,6 +73,7 @@ def test_host_is_late_from_the_end_of_its_override() -> None:
         assert ("LentTooLong" in {each.subject for each in needs_attention(fleet, now)}) is late
 
 
+@pytest.mark.quick(0)
 @pytest.mark.parametrize("by", PAUSES)
 def test_paused_machine_is_not_promised_to_leave(by: str) -> None:
     others, changes = PAUSES[by]

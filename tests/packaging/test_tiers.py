@@ -1,0 +1,65 @@
+"""The three tiers of tests lose no case, and a release requires them."""
+
+import os
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+import yaml
+
+from fivespot._version import VERSION
+from tests.cli.running import ROOT
+from tests.support.shipped import output_of
+
+SAMPLED = "tests/sandbox/test_random_fleets.py"
+
+
+def selected(size: str, *options: str) -> set[str]:
+    command = [sys.executable, "-m", "pytest", "-p", "no:cacheprovider", "--collect-only", "-q", SAMPLED]
+    printed = output_of(*command, *options, cwd=ROOT, env=os.environ | {"FIVESPOT_SIZE": size})
+    return {line for line in printed.splitlines() if "::" in line}
+
+
+def test_release_tier_has_the_cases_that_ci_leaves_out() -> None:
+    in_ci = selected("full", "-m", "not slow and not release")
+    in_release = selected("long", "-m", "release or long")
+    assert len(in_ci) == 4
+    assert in_release == selected("full") - in_ci != set()
+
+
+def test_missing_crds_are_named_with_their_remedy(tmp_path: Path) -> None:
+    (tmp_path / "metal3").mkdir()
+    (tmp_path / "metal3" / "machines.yaml").touch()
+    with pytest.raises(AssertionError, match=r"in k0smotron-v1.*tinkerbell.*CONTRIBUTING.md") as refused:
+        output_of("make", "crds", f"FIVESPOT_PROVIDER_CRDS={tmp_path}", cwd=ROOT)
+    assert "metal3" not in str(refused.value)
+
+
+@pytest.mark.parametrize(
+    ("ci", "edited", "released"),
+    [
+        ("true", False, True),
+        ("true", True, False),
+        ("test $# = 0", False, False),
+        ("test $# = 1", False, False),
+    ],
+    ids=["all pass", "not committed", "test-release fails", "CI fails"],
+)
+def test_release_requires_every_tier(tmp_path: Path, ci: str, edited: bool, released: bool) -> None:
+    for name in ("Makefile", "src/fivespot/_version.py", ".ci/run"):
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(ROOT / name, tmp_path / name)
+    (tmp_path / ".ci/run").write_text(f"#!/bin/sh\n{ci}\n")
+    steps = yaml.safe_load((ROOT / ".github/workflows/build.yaml").read_text())["jobs"]["release"]["steps"]
+    (check,) = (step["run"] for step in steps if "make tag" in step.get("name", ""))
+    script = f"""
+        git init && git config user.name tests && git config user.email tests@example.org
+        git add . && git commit --message first && {"touch new" if edited else "true"} || exit 9
+        make tag || git tag v{VERSION}
+        {check}
+    """
+    variables = {"PATH": os.environ["PATH"], "GITHUB_REF_NAME": f"v{VERSION}"}
+    done = subprocess.run(["sh", "-c", script], cwd=tmp_path, env=variables, capture_output=True, check=False)
+    assert done.returncode == (0 if released else 1), done.stderr

@@ -1,0 +1,41 @@
+"""Keeps the settings of this computer's user from the tests: clusters, options, zone, locale and terminal."""
+
+from __future__ import annotations
+
+import os
+import re
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+import pytest
+
+_OF_THE_PRODUCT = re.compile(
+    r"FIVESPOT_(?!(SIZE|SEEDS?|NIGHTS_SEED|REQUIRE_LIVE|CONTROL_PLANE|PROVIDER_CRDS)$).*"
+    r"|KUBECONFIG|KUBERNETES_.*|RECLAIM_.*|OPERATOR_.*|LEASE_.*|POD_NAME(SPACE)?|NODE_NAME|NOTIFY_SOCKET"
+    r"|ENABLE_LEADER_ELECTION|METRICS_PORT|HEALTH_PORT|SKIP_HOST_ID_CHECK|CAPI_MACHINE_API_VERSION|RUST_LOG.*"
+    r"|COLUMNS|LINES|(NO|FORCE)_COLOR|TTY_.*|LANGUAGE|LC_.*"
+)
+_FIXED = {"TZ": "UTC", "LANG": "C.UTF-8"}
+
+
+def forget_settings() -> None:
+    """Remove the variables that 5-Spot reads from this process, and fix its zone and locale."""
+    for name in [name for name in os.environ if _OF_THE_PRODUCT.fullmatch(name)]:
+        del os.environ[name]
+    os.environ.update(_FIXED)
+    time.tzset()
+
+
+@contextmanager
+def without_home() -> Iterator[None]:
+    """Hide the user's home, proxies and agent. Slow tests need the first two for pip and apt."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("HOME", "/nonexistent")
+        patch.setenv("FIVESPOT_AGENT_SOCKET", "/nonexistent/agent.sock")
+        # It would hide a missing flush.
+        patch.delenv("PYTHONUNBUFFERED", raising=False)
+        for name in ("http_proxy", "https_proxy", "all_proxy", "no_proxy"):
+            patch.delenv(name, raising=False)
+            patch.delenv(name.upper(), raising=False)
+        yield

@@ -1,0 +1,40 @@
+"""Which cases of a test each tier runs. CONTRIBUTING.md describes the three tiers."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from itertools import groupby
+from typing import TypeVar
+
+import pytest
+
+from tests.support.site.choice import alternating, twins
+
+T = TypeVar("T")
+
+
+def spread(cases: Sequence[T], count: int) -> list[T]:
+    """Return this many cases, evenly spread from the first to the last."""
+    count = min(count, len(cases))
+    return [cases[n * (len(cases) - 1) // max(count - 1, 1)] for n in range(count)]
+
+
+def _by_test(items: list[pytest.Item]) -> Iterator[list[pytest.Item]]:
+    return (list(cases) for _, cases in groupby(items, lambda item: item.nodeid.partition("[")[0]))
+
+
+def quick_cases(items: list[pytest.Item]) -> Iterator[pytest.Item]:
+    """Yield the items of `make test`: n cases of a test with `quick(n)`, and one way of lending for each."""
+    for test in _by_test(items):
+        cases = twins(test)
+        marker = test[0].get_closest_marker("quick")
+        yield from alternating(spread(cases, marker.args[0]) if marker else cases)
+
+
+def left_to_release(items: list[pytest.Item]) -> Iterator[pytest.Item]:
+    """Yield the items that CI leaves to `make test-release`: all but n cases of a test with `ci(n)`."""
+    # pytest sorts by the parameters of shared fixtures, so the cases of a test may lie apart.
+    for test in _by_test(sorted(items, key=lambda item: item.nodeid.partition("[")[0])):
+        for case in test:
+            if (marker := case.get_closest_marker("ci")) and case not in spread(test, marker.args[0]):
+                yield case
