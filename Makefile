@@ -9,7 +9,7 @@ BIN := $(VENV)/bin
 PYTEST := $(BIN)/python -m pytest -p no:cacheprovider --durations=10 --ignore=tests/bench
 FAST := -n logical --dist loadgroup -m "not slow and not release"
 LIVE := $(PYTEST) --dist loadgroup
-# Tests on real servers mostly wait. Each worker starts its own control plane: 700 MB.
+# On two cores, more workers gain nothing. Each worker starts its own control plane: 700 MB.
 LIVE_WORKERS ?= 4
 # The tests start hundreds of commands. Without stored byte code, each of them compiles the sources again.
 export PYTHONDONTWRITEBYTECODE :=

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.environment import forget_settings, without_home
+from tests.support.environment import forget_settings, isolated_from_the_user
 from tests.support.site.choice import WAYS, chosen_for, is_excepted
 from tests.support.site.way import Way
 from tests.support.sizes import FULL, SEED
@@ -69,7 +69,8 @@ def way(request: pytest.FixtureRequest) -> type[Way]:
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object]:
-    with chosen_for(item), nullcontext() if item.get_closest_marker("slow") else without_home():
+    isolation = nullcontext() if item.get_closest_marker("slow") else isolated_from_the_user()
+    with chosen_for(item), isolation:
         return (yield)
 
 

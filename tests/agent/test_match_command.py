@@ -14,9 +14,8 @@ import pytest
 from fivespot._version import VERSION
 from fivespot.agent.main import main
 from tests.adapters.node.started import fake_process, program, running, script, started, unique
+from tests.agent.running import AGENT
 from tests.core.agent.corpus import SYSTEMD_POD
-
-AGENT = Path(sys.executable).with_name("5spot-agent")
 
 
 def process(*arguments: str | Path) -> subprocess.CompletedProcess[str]:

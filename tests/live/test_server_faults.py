@@ -632,7 +632,8 @@ def test_cache_is_correct_after_a_killed_server(
                     f"{right - written:.1f} s after the last write"
                 )
                 assert len(reflector) == count - count // 10
-                assert (reflector.failing, reflector.restart_reasons.total() >= 1) == (None, True)
+                assert reflector.failing is None
+                assert reflector.restart_reasons.total() >= 1
                 # The restarted server has no events from before.
                 stream = gateway.watch(SCHEDULED, here.namespace, resource_version="1", timeout_seconds=240)
                 with pytest.raises(Gone):

@@ -10,7 +10,7 @@ from contextlib import contextmanager
 
 import pytest
 
-_OF_THE_PRODUCT = re.compile(
+_USERS_VARIABLES = re.compile(
     r"FIVESPOT_(?!(SIZE|SEEDS?|NIGHTS_SEED|REQUIRE_LIVE|CONTROL_PLANE|PROVIDER_CRDS)$).*"
     r"|KUBECONFIG|KUBERNETES_.*|RECLAIM_.*|OPERATOR_.*|LEASE_.*|POD_NAME(SPACE)?|NODE_NAME|NOTIFY_SOCKET"
     r"|ENABLE_LEADER_ELECTION|METRICS_PORT|HEALTH_PORT|SKIP_HOST_ID_CHECK|CAPI_MACHINE_API_VERSION|RUST_LOG.*"
@@ -20,15 +20,15 @@ _FIXED = {"TZ": "UTC", "LANG": "C.UTF-8"}
 
 
 def forget_settings() -> None:
-    """Remove the variables that 5-Spot reads from this process, and fix its zone and locale."""
-    for name in [name for name in os.environ if _OF_THE_PRODUCT.fullmatch(name)]:
+    """Remove the variables that change what 5-Spot does or prints, and set a fixed zone and locale."""
+    for name in [name for name in os.environ if _USERS_VARIABLES.fullmatch(name)]:
         del os.environ[name]
     os.environ.update(_FIXED)
     time.tzset()
 
 
 @contextmanager
-def without_home() -> Iterator[None]:
+def isolated_from_the_user() -> Iterator[None]:
     """Hide the user's home, proxies and agent. Slow tests need the first two for pip and apt."""
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("HOME", "/nonexistent")

@@ -19,8 +19,12 @@ def spread(cases: Sequence[T], count: int) -> list[T]:
     return [cases[n * (len(cases) - 1) // max(count - 1, 1)] for n in range(count)]
 
 
+def _test_of(item: pytest.Item) -> str:
+    return item.nodeid.partition("[")[0]
+
+
 def _by_test(items: list[pytest.Item]) -> Iterator[list[pytest.Item]]:
-    return (list(cases) for _, cases in groupby(items, lambda item: item.nodeid.partition("[")[0]))
+    return (list(cases) for _, cases in groupby(items, _test_of))
 
 
 def quick_cases(items: list[pytest.Item]) -> Iterator[pytest.Item]:
@@ -34,7 +38,7 @@ def quick_cases(items: list[pytest.Item]) -> Iterator[pytest.Item]:
 def left_to_release(items: list[pytest.Item]) -> Iterator[pytest.Item]:
     """Yield the items that CI leaves to `make test-release`: all but n cases of a test with `ci(n)`."""
     # pytest sorts by the parameters of shared fixtures, so the cases of a test may lie apart.
-    for test in _by_test(sorted(items, key=lambda item: item.nodeid.partition("[")[0])):
+    for test in _by_test(sorted(items, key=_test_of)):
         for case in test:
             if (marker := case.get_closest_marker("ci")) and case not in spread(test, marker.args[0]):
                 yield case
