@@ -13,7 +13,7 @@ from fivespot.adapters.kube.client.config.context import Context, ContextChoice,
 from fivespot.adapters.kube.client.config.files import Files, listed_paths, merge
 from fivespot.adapters.kube.client.errors import NoCluster
 from fivespot.adapters.kube.client.service_account import in_cluster
-from fivespot.core.agent.certificate import node_name_in
+from fivespot.core.agent.install.certificate import node_name_in
 from fivespot.core.distributions import K0S_BALANCER_KUBECONFIG, KUBELET_KUBECONFIGS
 from fivespot.core.errors import FivespotError
 

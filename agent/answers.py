@@ -16,11 +16,11 @@ from fivespot.agent.reporter import Reporter
 from fivespot.agent.sleep_lock import SleepLock
 from fivespot.agent.status import Status
 from fivespot.agent.watcher import Watcher
-from fivespot.core.agent import by_hand
-from fivespot.core.agent.by_hand import Answer
-from fivespot.core.agent.keeping import KEEP_REASON, why_not_until
-from fivespot.core.agent.owner import Loan, status_lines
-from fivespot.core.agent.sessions import is_at_desk
+from fivespot.core.agent.owner import by_hand
+from fivespot.core.agent.owner.by_hand import Answer
+from fivespot.core.agent.owner.keeping import KEEP_REASON, why_not_until
+from fivespot.core.agent.owner.sessions import is_at_desk
+from fivespot.core.agent.owner.status import Loan, status_lines
 from fivespot.core.instant import LAST_SECOND, from_seconds
 
 STATUS: Final = b"status"

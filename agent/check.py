@@ -18,16 +18,16 @@ from fivespot.agent.lists import parse_listed
 from fivespot.agent.match import survey
 from fivespot.agent.options import Options, shared_options
 from fivespot.agent.settings import load_armed
-from fivespot.core.agent.config import AgentConfig
-from fivespot.core.agent.duties import UNLOCK
-from fivespot.core.agent.installation import kept_options
-from fivespot.core.agent.match import Hit
-from fivespot.core.agent.mistakes import config_mistakes
+from fivespot.core.agent.config.file import AgentConfig
+from fivespot.core.agent.config.mistakes import config_mistakes
+from fivespot.core.agent.config.node_list import SOURCE
+from fivespot.core.agent.install.installation import kept_options
+from fivespot.core.agent.install.units import follows_node, options_in
+from fivespot.core.agent.matching.match import Hit
 from fivespot.core.agent.node import NodeState, identity_problem, request_patch
-from fivespot.core.agent.node_list import SOURCE
-from fivespot.core.agent.power import is_on_battery
-from fivespot.core.agent.units import follows_node, options_in
+from fivespot.core.agent.owner.power import is_on_battery
 from fivespot.core.errors import FivespotError
+from fivespot.core.protocol.duties import UNLOCK
 from fivespot.core.text import counted
 
 

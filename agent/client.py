@@ -16,9 +16,9 @@ from fivespot.adapters.kube.client.errors import ApiRequest, Unavailable, error_
 from fivespot.agent.access import Access, NoAccess, find_access
 from fivespot.agent.connecting import first_connection
 from fivespot.core.agent.heartbeat import heartbeat_patch
-from fivespot.core.agent.keeping import keep_patch
 from fivespot.core.agent.node import NodeState, node_state, request_patch
-from fivespot.core.agent.own_pods import own_uids
+from fivespot.core.agent.owner.keeping import keep_patch
+from fivespot.core.agent.resources.own_pods import own_uids
 from fivespot.core.names import NODE_AGENT
 
 T = TypeVar("T")

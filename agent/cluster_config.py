@@ -16,10 +16,10 @@ from fivespot.adapters.kube.client.errors import ApiError, ApiRequest
 from fivespot.agent.access import Access, NoAccess
 from fivespot.agent.client import ApiClient
 from fivespot.agent.status import Status
-from fivespot.core.agent.config import InvalidConfig, parse
-from fivespot.core.agent.config_map import text_in
-from fivespot.core.agent.duties import AGENT_FIELDS
+from fivespot.core.agent.config.config_map import text_in
+from fivespot.core.agent.config.file import InvalidConfig, parse
 from fivespot.core.names import AGENT_CONFIG_KEY, AGENT_CONFIG_PREFIX, OWNER_FIRST_KEY, SYSTEM_NAMESPACE
+from fivespot.core.protocol.duties import AGENT_FIELDS
 
 _WATCH: Final = 60
 """Seconds that a watch lasts."""

@@ -7,7 +7,7 @@ from typing import Final, Protocol
 from fivespot.adapters.node.weights import in_force
 from fivespot.core.agent.heartbeat import RENEW_AFTER, marked, marked_digest_in
 from fivespot.core.agent.node import NodeState
-from fivespot.core.agent.presence import AWAY
+from fivespot.core.agent.owner.presence import AWAY
 
 _SCAN_COUNTS: Final = 30.0
 """Seconds for which a scan shows that the watcher works. A read in /proc can hang."""

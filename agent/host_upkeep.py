@@ -12,8 +12,8 @@ from fivespot.agent.access import find_access
 from fivespot.agent.cluster_config import host_setups
 from fivespot.agent.pack import own_command
 from fivespot.agent.status import Status
-from fivespot.core.agent.config import parse
-from fivespot.core.agent.units import is_by_hand
+from fivespot.core.agent.config.file import parse
+from fivespot.core.agent.install.units import is_by_hand
 
 _STDIN: Final = "/proc/self/fd/0"
 _BY_HAND: Final = (

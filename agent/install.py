@@ -17,10 +17,11 @@ from fivespot.agent.host_upkeep import manage
 from fivespot.agent.options import config_option, while_labelled
 from fivespot.agent.pack import IS_STATIC, own_file
 from fivespot.agent.settings import UnusableConfig, parse_armed, read
-from fivespot.core.agent.commands import Destination, config_from, installed_file, origins
-from fivespot.core.agent.config import AgentConfig, parse
-from fivespot.core.agent.duties import TRIGGERS, Trigger
-from fivespot.core.agent.installation import (
+from fivespot.core.agent.config.commands import Destination, config_from, installed_file, origins
+from fivespot.core.agent.config.file import AgentConfig, parse
+from fivespot.core.agent.config.mistakes import config_mistakes
+from fivespot.core.agent.config.node_list import COPY_PATH
+from fivespot.core.agent.install.installation import (
     PASSED_ON,
     Given,
     Installation,
@@ -30,11 +31,10 @@ from fivespot.core.agent.installation import (
     next_installation,
     option_words,
 )
-from fivespot.core.agent.mistakes import config_mistakes
-from fivespot.core.agent.node_list import COPY_PATH
-from fivespot.core.agent.units import agent_unit, proxy_file
+from fivespot.core.agent.install.units import agent_unit, proxy_file
 from fivespot.core.distributions import KUBELET_KUBECONFIGS, WITH_SYSTEMD
 from fivespot.core.errors import FivespotError
+from fivespot.core.protocol.duties import TRIGGERS, Trigger
 
 _host_root = setting(
     "--host-root",

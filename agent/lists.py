@@ -9,10 +9,10 @@ from fivespot.adapters.node.service import installed_unit
 from fivespot.adapters.options import is_given
 from fivespot.agent.settings import NothingToMatch, UnusableConfig, load_armed
 from fivespot.agent.status import Status
-from fivespot.core.agent.config import AgentConfig, InvalidConfig
-from fivespot.core.agent.config_map import with_known_keys
-from fivespot.core.agent.node_list import NO_LIST, SOURCE, listed_in
-from fivespot.core.agent.units import follows_node
+from fivespot.core.agent.config.config_map import with_known_keys
+from fivespot.core.agent.config.file import AgentConfig, InvalidConfig
+from fivespot.core.agent.config.node_list import NO_LIST, SOURCE, listed_in
+from fivespot.core.agent.install.units import follows_node
 from fivespot.core.names import AGENT_CONFIG
 from fivespot.core.text import one_line
 

@@ -15,12 +15,12 @@ from fivespot.adapters.node.procfs import Procfs
 from fivespot.adapters.options import setting
 from fivespot.agent.lists import service_follows_node
 from fivespot.agent.settings import NothingToMatch, load
-from fivespot.core.agent.config import DEFAULT_PATH, AgentConfig
-from fivespot.core.agent.match import Hit, Matcher, MatchResult, Miss, Undecided
-from fivespot.core.agent.mistakes import config_mistakes
-from fivespot.core.agent.near import NearMiss, NearMisses
-from fivespot.core.agent.node_list import COPY_PATH, NO_LIST
-from fivespot.core.agent.process import Itself, ProcessFacts
+from fivespot.core.agent.config.file import DEFAULT_PATH, AgentConfig
+from fivespot.core.agent.config.mistakes import config_mistakes
+from fivespot.core.agent.config.node_list import COPY_PATH, NO_LIST
+from fivespot.core.agent.matching.match import Hit, Matcher, MatchResult, Miss, Undecided
+from fivespot.core.agent.matching.near import NearMiss, NearMisses
+from fivespot.core.agent.matching.process import Itself, ProcessFacts
 from fivespot.core.instant import format_instant
 from fivespot.core.text import counted
 

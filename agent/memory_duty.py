@@ -16,7 +16,7 @@ from fivespot.agent.access import NoAccess
 from fivespot.agent.client import NodeClient
 from fivespot.agent.status import Status
 from fivespot.core.agent.node import NodeState
-from fivespot.core.agent.own_pods import OwnPods, own_pods_in
+from fivespot.core.agent.resources.own_pods import OwnPods, own_pods_in
 
 _CHECK: Final = 0.2
 """Seconds between two reads of the unit's words. A Job counts a pod a second or two after its end."""

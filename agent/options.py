@@ -13,9 +13,9 @@ from fivespot.adapters.node.procfs import Procfs
 from fivespot.adapters.options import is_given, setting, with_options
 from fivespot.agent.access import Access, find_access
 from fivespot.agent.client import NodeClient
-from fivespot.core.agent.config import DEFAULT_PATH
+from fivespot.core.agent.config.file import DEFAULT_PATH
+from fivespot.core.agent.config.node_list import FLAG
 from fivespot.core.agent.node import HostIdentity
-from fivespot.core.agent.node_list import FLAG
 from fivespot.core.names import AGENT_LABEL, AGENT_LABEL_VALUE
 
 proc_root_option = setting(

@@ -14,8 +14,8 @@ from fivespot.adapters.node.procfs import Procfs
 from fivespot.adapters.options import setting
 from fivespot.agent.answers import CANCEL, KEEP, REQUEST, STATUS
 from fivespot.agent.options import proc_root_option
-from fivespot.core.agent.keeping import why_not_until
-from fivespot.core.agent.owner import LAST_RESORT
+from fivespot.core.agent.owner.keeping import why_not_until
+from fivespot.core.agent.owner.status import LAST_RESORT
 from fivespot.core.errors import InvalidSpec
 
 SOCKET: Final = Path("/run/5spot/agent.sock")

@@ -16,8 +16,8 @@ from fivespot.adapters.node.weights import NO_LIMIT, STATE, Weights, in_force
 from fivespot.adapters.options import setting
 from fivespot.agent.owner_commands import SOCKET
 from fivespot.agent.status import Status
-from fivespot.core.agent.own_pods import OWN_PODS_NAME
-from fivespot.core.agent.weights import OWNER_GROUP, PODS_GROUPS, Party, Values
+from fivespot.core.agent.resources.own_pods import OWN_PODS_NAME
+from fivespot.core.agent.resources.weights import OWNER_GROUP, PODS_GROUPS, Party, Values
 from fivespot.core.errors import FivespotError
 
 _INTERVAL: Final = 2.0

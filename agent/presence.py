@@ -8,7 +8,7 @@ from threading import Lock
 import attrs
 
 from fivespot.core.agent.node import NodeState
-from fivespot.core.agent.presence import Presence, Sign
+from fivespot.core.agent.owner.presence import Presence, Sign
 
 
 def uptime() -> float:

@@ -19,10 +19,10 @@ from fivespot.agent.heartbeats import Heartbeats, NodeDuty
 from fivespot.agent.keeping import Keeper
 from fivespot.agent.presence import uptime as host_uptime
 from fivespot.agent.status import Status
-from fivespot.core.agent.delivery import Match, awaits_kubelet, was_lent
-from fivespot.core.agent.keeping import with_keeping
 from fivespot.core.agent.node import HostIdentity, NodeState, identity_problem
-from fivespot.core.agent.owner import Loan
+from fivespot.core.agent.owner.delivery import Match, awaits_kubelet, was_lent
+from fivespot.core.agent.owner.keeping import with_keeping
+from fivespot.core.agent.owner.status import Loan
 
 if TYPE_CHECKING:
     from fivespot.core.ports import ReclaimRequester

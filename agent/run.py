@@ -31,10 +31,10 @@ from fivespot.agent.settings import UnusableConfig, load_armed
 from fivespot.agent.sleep_lock import SleepLock
 from fivespot.agent.status import Status
 from fivespot.agent.watcher import Watcher
-from fivespot.core.agent.keeping import WAITING_NAME
-from fivespot.core.agent.node_list import COPY_PATH, FLAG
-from fivespot.core.agent.own_pods import OWN_PODS_NAME
-from fivespot.core.agent.units import REMOVED, is_old_by_hand
+from fivespot.core.agent.config.node_list import COPY_PATH, FLAG
+from fivespot.core.agent.install.units import REMOVED, is_old_by_hand
+from fivespot.core.agent.owner.keeping import WAITING_NAME
+from fivespot.core.agent.resources.own_pods import OWN_PODS_NAME
 
 _HUNG: Final = 30
 """Seconds without a step of the watcher after which the agent ends."""

@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from fivespot.core.agent.config import MAX_BYTES, AgentConfig, InvalidConfig, parse
+from fivespot.core.agent.config.file import MAX_BYTES, AgentConfig, InvalidConfig, parse
 from fivespot.core.errors import FivespotError
 
 

@@ -6,9 +6,9 @@ from typing import TYPE_CHECKING, Final
 
 from fivespot.adapters.node.power import SUPPLIES, power_supplies
 from fivespot.agent.status import Status
-from fivespot.core.agent.duties import KEEP_AWAKE
 from fivespot.core.agent.node import NodeState
-from fivespot.core.agent.power import Sleep, wanted_sleep
+from fivespot.core.agent.owner.power import Sleep, wanted_sleep
+from fivespot.core.protocol.duties import KEEP_AWAKE
 
 if TYPE_CHECKING:
     from fivespot.adapters.node.logind import Inhibitor

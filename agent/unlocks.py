@@ -6,8 +6,8 @@ from threading import Thread
 from typing import TYPE_CHECKING, Final
 
 from fivespot.agent.status import Status
-from fivespot.core.agent.presence import Sign
-from fivespot.core.agent.sessions import UNLOCKED
+from fivespot.core.agent.owner.presence import Sign
+from fivespot.core.agent.owner.sessions import UNLOCKED
 
 if TYPE_CHECKING:
     from fivespot.adapters.node.logind import Follower

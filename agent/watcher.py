@@ -15,12 +15,12 @@ from fivespot.agent.presence import OwnerPresence
 from fivespot.agent.settings import NothingToMatch, UnusableConfig
 from fivespot.agent.status import Status
 from fivespot.agent.unlocks import Unlocks
-from fivespot.core.agent.config import AgentConfig
-from fivespot.core.agent.duties import UNLOCK, Trigger
+from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.heartbeat import list_digest, marked
-from fivespot.core.agent.match import Hit, Matcher, reason
-from fivespot.core.agent.presence import Sign
-from fivespot.core.agent.proc_events import EventsLost
+from fivespot.core.agent.matching.match import Hit, Matcher, reason
+from fivespot.core.agent.matching.proc_events import EventsLost
+from fivespot.core.agent.owner.presence import Sign
+from fivespot.core.protocol.duties import UNLOCK, Trigger
 from fivespot.core.text import one_line
 
 _TICK: Final = 1.0

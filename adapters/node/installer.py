@@ -15,9 +15,9 @@ from fivespot.adapters.node.files import read_file, remove_file, remove_leftover
 from fivespot.adapters.node.service import CONFIG, FILES, OWNER_FIRST_UNIT, PROGRAM, PROXY, UNIT
 from fivespot.adapters.node.systemd import systemctl
 from fivespot.adapters.node.weights import STATE
-from fivespot.core.agent import units
-from fivespot.core.agent.keeping import WAITING_NAME
-from fivespot.core.agent.node_list import COPY_PATH
+from fivespot.core.agent.config.node_list import COPY_PATH
+from fivespot.core.agent.install import units
+from fivespot.core.agent.owner.keeping import WAITING_NAME
 from fivespot.core.errors import FivespotError
 
 _RUNTIME: Final = Path("/run/5spot")

@@ -1,4 +1,4 @@
-"""Follows this host's memory, and keeps the limits of the pods. `core.agent.memory` has the rules."""
+"""Follows this host's memory, and keeps the pods' limits. `core.agent.resources.memory` has the rules."""
 
 import time
 from collections.abc import Iterable, Mapping
@@ -12,12 +12,12 @@ from fivespot.adapters.node.memory_groups import MemoryGroups
 from fivespot.adapters.node.originals import Originals, kernel_text
 from fivespot.adapters.node.swap import SwapBans
 from fivespot.adapters.node.weights import NO_LIMIT, SHORTAGE
-from fivespot.core.agent import memory
 from fivespot.core.agent.heartbeat import memory_words
-from fivespot.core.agent.memory import RecentUse, Room, Usage
-from fivespot.core.agent.own_pods import OwnPods, own_pods_in
-from fivespot.core.agent.shortage import Shortage, give_way, is_tight
-from fivespot.core.agent.weights import Party, Setting, Values, parse_weight
+from fivespot.core.agent.resources import memory
+from fivespot.core.agent.resources.memory import RecentUse, Room, Usage
+from fivespot.core.agent.resources.own_pods import OwnPods, own_pods_in
+from fivespot.core.agent.resources.shortage import Shortage, give_way, is_tight
+from fivespot.core.agent.resources.weights import Party, Setting, Values, parse_weight
 from fivespot.core.errors import FivespotError
 
 _ARCSTATS: Final = "spl/kstat/zfs/arcstats"

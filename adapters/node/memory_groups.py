@@ -10,10 +10,10 @@ from typing import Final
 
 from fivespot.adapters.node.originals import kernel_text
 from fivespot.adapters.node.weights import has_processes
-from fivespot.core.agent import memory
-from fivespot.core.agent.memory import MIB, Usage
-from fivespot.core.agent.own_pods import has_pod_groups, uid_of_group
-from fivespot.core.agent.weights import parse_weight
+from fivespot.core.agent.resources import memory
+from fivespot.core.agent.resources.memory import MIB, Usage
+from fivespot.core.agent.resources.own_pods import has_pod_groups, uid_of_group
+from fivespot.core.agent.resources.weights import parse_weight
 
 _UNLIMITED: Final = 2**62
 """cgroup v1 shows no limit as a number above this."""

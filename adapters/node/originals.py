@@ -6,7 +6,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from fivespot.adapters.node.files import read_file, remove_file, replace_file
-from fivespot.core.agent.weights import Changes, Party, Setting, Values
+from fivespot.core.agent.resources.weights import Changes, Party, Setting, Values
 from fivespot.core.errors import FivespotError
 
 

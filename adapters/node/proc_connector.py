@@ -11,7 +11,16 @@ from pathlib import Path
 from typing import Final
 
 from fivespot.adapters.node.errors import DetectorUnavailable
-from fivespot.core.agent.proc_events import GROUP, Ack, Event, EventsLost, Exec, Renamed, decode, subscription
+from fivespot.core.agent.matching.proc_events import (
+    GROUP,
+    Ack,
+    Event,
+    EventsLost,
+    Exec,
+    Renamed,
+    decode,
+    subscription,
+)
 
 _NETLINK_CONNECTOR: Final = 11
 _SO_RCVBUFFORCE: Final = 33

@@ -14,9 +14,9 @@ from typing import NamedTuple
 import attrs
 
 from fivespot.adapters.node.links import real_path
-from fivespot.core.agent.match import NOBODY, Hit, Matcher, MatchResult, Miss, Undecided
-from fivespot.core.agent.proc_stat import Stat, is_orphan_of, parse_stat
-from fivespot.core.agent.process import (
+from fivespot.core.agent.matching.match import NOBODY, Hit, Matcher, MatchResult, Miss, Undecided
+from fivespot.core.agent.matching.proc_stat import Stat, is_orphan_of, parse_stat
+from fivespot.core.agent.matching.process import (
     Exclusion,
     Itself,
     ProcessFacts,
@@ -26,7 +26,7 @@ from fivespot.core.agent.process import (
     is_of_kubernetes,
     is_pod_cgroup,
 )
-from fivespot.core.agent.programs import undeleted
+from fivespot.core.agent.matching.programs import undeleted
 
 MAX_CMDLINE = 256 * 1024
 """Most bytes read of a command line. An argument, like a class path, has up to 128 KiB (MAX_ARG_STRLEN)."""

@@ -12,8 +12,8 @@ from pyroute2.netlink.connector.cn_proc import (  # type: ignore[import-untyped]
 
 from fivespot.adapters.node.errors import DetectorUnavailable
 from fivespot.adapters.node.proc_connector import NO_RIGHT, ProcConnector
-from fivespot.core.agent import proc_events
-from fivespot.core.agent.proc_events import Event, Exec, Renamed
+from fivespot.core.agent.matching import proc_events
+from fivespot.core.agent.matching.proc_events import Event, Exec, Renamed
 
 _MARSHAL: Final = ProcEventMarshal()
 

@@ -5,8 +5,8 @@ from typing import Final
 
 from fivespot.adapters.node.files import read_file
 from fivespot.adapters.node.systemd import systemctl
-from fivespot.core.agent import units
-from fivespot.core.agent.config import DEFAULT_PATH
+from fivespot.core.agent.config.file import DEFAULT_PATH
+from fivespot.core.agent.install import units
 from fivespot.core.errors import FivespotError
 
 UNIT_NAME: Final = "5spot-reclaim-agent.service"

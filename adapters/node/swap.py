@@ -8,8 +8,8 @@ from typing import Final
 
 from fivespot.adapters.node.memory_groups import MemoryGroups
 from fivespot.adapters.node.originals import Originals
-from fivespot.core.agent.memory import swap_changes
-from fivespot.core.agent.weights import Party, Setting, Values, parse_weight
+from fivespot.core.agent.resources.memory import swap_changes
+from fivespot.core.agent.resources.weights import Party, Setting, Values, parse_weight
 
 _INTERVAL: Final = 30.0
 """Seconds between two searches for new groups. A desktop has a hundred."""

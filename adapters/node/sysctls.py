@@ -1,12 +1,12 @@
-"""Restores the sysctls that a kubelet leaves on this host. `core.agent.sysctls` has the rules."""
+"""Restores the sysctls that a kubelet leaves on this host. `core.agent.resources.sysctls` has the rules."""
 
 import os
 from pathlib import Path
 from typing import Final
 
 from fivespot.adapters.node.originals import Originals, kernel_text
-from fivespot.core.agent.sysctls import OF_KUBELET, configured, is_kubelet, sysctl_changes
-from fivespot.core.agent.weights import Changes, Values
+from fivespot.core.agent.resources.sysctls import OF_KUBELET, configured, is_kubelet, sysctl_changes
+from fivespot.core.agent.resources.weights import Changes, Values
 
 _FOLDERS: Final = ("lib", "usr/lib", "usr/local/lib", "run", "etc")
 """A file in a later sysctl.d replaces one with the same name in an earlier one."""

@@ -9,7 +9,7 @@ from pathlib import Path
 import attrs
 
 from fivespot.adapters.node.files import remove_file, replace_file
-from fivespot.core.agent.delivery import Match
+from fivespot.core.agent.owner.delivery import Match
 
 
 @attrs.frozen

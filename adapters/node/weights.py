@@ -1,4 +1,4 @@
-"""Reads and writes the weights of this host's control groups. `core.agent.weights` has the rules."""
+"""Reads and writes the weights of control groups. `core.agent.resources.weights` has the rules."""
 
 import os
 from collections.abc import Mapping
@@ -7,7 +7,7 @@ from typing import Final
 
 from fivespot.adapters.node.originals import Originals, kernel_text
 from fivespot.adapters.node.systemd import systemctl
-from fivespot.core.agent.weights import (
+from fivespot.core.agent.resources.weights import (
     IDLE,
     PROPERTIES,
     WANTED,

@@ -12,7 +12,7 @@ from fivespot.adapters.kube.client.errors import NotFound
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import CONFIG_MAPS, NODES, Object, Resource
 from fivespot.adapters.sandbox.worker import Worker
-from fivespot.core.agent.config import InvalidConfig
+from fivespot.core.agent.config.file import InvalidConfig
 from fivespot.core.decision.reading import read_agent_config, read_node
 from fivespot.core.names import AGENT_CONFIG_PREFIX, SYSTEM_NAMESPACE
 from fivespot.core.ports import Clock

@@ -21,7 +21,6 @@ from fivespot.cli.simulation.verdicts import verdict_text
 from fivespot.cli.terminal import progress
 from fivespot.cli.trees import tree_as_lines
 from fivespot.cli.views.words import warn_unchecked
-from fivespot.core.agent.duties import AWAY_FOR, KEEP_AWAKE, events_of
 from fivespot.core.api.codec import encode
 from fivespot.core.api.machine_status import Decider, ReclaimState, Shutdown
 from fivespot.core.decision.node.notice import Notice
@@ -30,6 +29,7 @@ from fivespot.core.decision.reclaim.request import repeats_of
 from fivespot.core.folding import rows_of
 from fivespot.core.instant import NO_END, format_instant
 from fivespot.core.names import LEADER_LEASE, OVERRIDE
+from fivespot.core.protocol.duties import AWAY_FOR, KEEP_AWAKE, events_of
 from fivespot.core.text import counted, listed, one_line
 from fivespot.core.tools.explanation import Explanation, explain
 from fivespot.core.tools.fleet import Fleet

@@ -21,9 +21,9 @@ from fivespot.cli.options.selection import checked_selector
 from fivespot.cli.output import echo_manifests, output_option
 from fivespot.cli.terminal import progress
 from fivespot.core import zones
-from fivespot.core.agent.duties import AWAY_FOR, KEEP_AWAKE, TRIGGERS
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.errors import InvalidSpec
+from fivespot.core.protocol.duties import AWAY_FOR, KEEP_AWAKE, TRIGGERS
 from fivespot.core.text import counted, listed
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.inventory.choice import names_in

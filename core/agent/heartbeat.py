@@ -11,7 +11,7 @@ from collections.abc import Iterable
 from datetime import datetime
 from typing import Any, Final
 
-from fivespot.core.agent.config import AgentConfig, parse
+from fivespot.core.agent.config.file import AgentConfig, parse
 from fivespot.core.instant import format_instant
 from fivespot.core.names import AGENT_HEARTBEAT
 

@@ -8,7 +8,6 @@ from typing import Any, Final
 
 import attrs
 
-from fivespot.core.agent.duties import AGENT_FIELDS, TRIGGERS, Trigger
 from fivespot.core.api.allowed import GROUP_PATTERN, VERSION_PATTERN
 from fivespot.core.api.common import (
     KEY_PREFIX_LENGTH,
@@ -23,6 +22,7 @@ from fivespot.core.api.duration import Duration
 from fivespot.core.api.reserved import NO_RESERVED_KEYS, NOT_RESERVED_TAINT
 from fivespot.core.api.schema import Bounds, Rule, prop, rules
 from fivespot.core.names import KUBECONFIG_SECRET_KEY, PROVIDER_GROUP, group_of
+from fivespot.core.protocol.duties import AGENT_FIELDS, TRIGGERS, Trigger
 from fivespot.core.values import TextEnum
 
 _LABELS: Final = Bounds(max_properties=64, item=LABEL_VALUE, rules=(NO_RESERVED_KEYS, QUALIFIED_KEYS))

@@ -8,8 +8,7 @@ from typing import Final
 
 import attrs
 
-from fivespot.core.agent.commands import EntryPattern, origins
-from fivespot.core.agent.duties import UNLOCK, Trigger
+from fivespot.core.agent.config.commands import EntryPattern, origins
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.api.duration import Duration
@@ -33,6 +32,7 @@ from fivespot.core.decision.ways import way_of
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.instant import require_aware
 from fivespot.core.names import FINALIZER, RECLAIM_HOLD
+from fivespot.core.protocol.duties import UNLOCK, Trigger
 from fivespot.core.reconcile.hosts import killed_by
 from fivespot.core.tools.fleet import Fleet, require_fleet
 from fivespot.core.tools.provider_tree import Branch, provider_tree

@@ -17,8 +17,8 @@ from fivespot.agent.keeping import Keeper
 from fivespot.agent.presence import OwnerPresence
 from fivespot.agent.reporter import Reporter
 from fivespot.core import names
-from fivespot.core.agent.keeping import KEEP_REASON
-from fivespot.core.agent.presence import AWAY, Sign
+from fivespot.core.agent.owner.keeping import KEEP_REASON
+from fivespot.core.agent.owner.presence import AWAY, Sign
 from fivespot.core.instant import format_instant, parse_instant
 from tests.adapters.node.started import program, running, unique
 from tests.agent.nodes import HOST, NO_NODE, NO_UNIT, Scene, run

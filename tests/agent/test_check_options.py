@@ -6,7 +6,7 @@ from click.testing import CliRunner
 
 from fivespot.agent.check import as_installed
 from fivespot.agent.options import Options, shared_options
-from fivespot.core.agent.units import agent_unit
+from fivespot.core.agent.install.units import agent_unit
 
 UNIT = agent_unit(kubeconfig="/k", node_name="desk-7", flags=["--poll", "--skip-host-id-check"], follows=True)
 

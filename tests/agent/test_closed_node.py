@@ -12,8 +12,8 @@ from typing import Any
 
 import pytest
 
+from fivespot.core.agent.install.units import REMOVED
 from fivespot.core.agent.node import HostIdentity
-from fivespot.core.agent.units import REMOVED
 from fivespot.core.instant import format_instant
 from fivespot.core.names import (
     AGENT_HEARTBEAT,

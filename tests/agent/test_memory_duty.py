@@ -6,7 +6,7 @@ import pytest
 
 from fivespot.adapters.node.originals import kernel_text
 from fivespot.adapters.node.weights import SHORTAGE
-from fivespot.core.agent.own_pods import OWN_PODS_NAME, OwnPods, own_pods_in
+from fivespot.core.agent.resources.own_pods import OWN_PODS_NAME, OwnPods, own_pods_in
 from tests.agent.nodes import Scene, run
 from tests.agent.test_away import words
 from tests.agent.test_closed_node import close, lend, until

@@ -16,13 +16,13 @@ from fivespot.agent.main import cli
 from fivespot.agent.reporter import Reporter
 from fivespot.agent.settings import NothingToMatch, UnusableConfig
 from fivespot.agent.status import Status
-from fivespot.core.agent.config import AgentConfig
-from fivespot.core.agent.duties import UNLOCK
+from fivespot.core.agent.config.file import AgentConfig
+from fivespot.core.agent.config.node_list import listed_in
 from fivespot.core.agent.heartbeat import digest_in, file_digest
+from fivespot.core.agent.install.units import agent_unit, follows_node
 from fivespot.core.agent.node import HostIdentity
-from fivespot.core.agent.node_list import listed_in
-from fivespot.core.agent.units import agent_unit, follows_node
 from fivespot.core.names import AGENT_CONFIG, AGENT_HEARTBEAT, LENT_SINCE, RECLAIM_REASON
+from fivespot.core.protocol.duties import UNLOCK
 from tests.adapters.node.started import fake_process
 from tests.agent.nodes import HOST, NO_UNIT, Scene, run
 from tests.agent.test_closed_node import close, lend, says, scan, until

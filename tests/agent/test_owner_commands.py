@@ -16,9 +16,9 @@ from click.testing import CliRunner
 
 from fivespot.adapters.node.local_socket import Caller, listen, serve
 from fivespot.agent.main import cli
-from fivespot.core.agent.by_hand import refusal
-from fivespot.core.agent.owner import LAST_RESORT
-from fivespot.core.agent.process import ProcessFacts
+from fivespot.core.agent.matching.process import ProcessFacts
+from fivespot.core.agent.owner.by_hand import refusal
+from fivespot.core.agent.owner.status import LAST_RESORT
 from fivespot.core.names import RECLAIM_REASON
 from tests.adapters.node.started import fake_process, program, running, unique
 from tests.agent.nodes import NO_NODE, Scene, run

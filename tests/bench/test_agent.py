@@ -19,8 +19,8 @@ from fivespot.adapters.node.proc_connector import ProcConnector
 from fivespot.agent.access import find_access
 from fivespot.agent.client import NodeClient
 from fivespot.core import names
-from fivespot.core.agent.proc_events import Event, Exec, decode
-from fivespot.core.agent.process import UNIT
+from fivespot.core.agent.matching.proc_events import Event, Exec, decode
+from fivespot.core.agent.matching.process import UNIT
 from fivespot.core.instant import format_instant
 from fivespot.core.names import AGENT_HEARTBEAT, AGENT_LABEL
 from tests.adapters.node.started import program, running, unique

@@ -10,13 +10,13 @@ import pytest
 
 from fivespot.adapters.kube.control.machine.controller import MachineController
 from fivespot.adapters.telemetry.metrics import Metrics
-from fivespot.core.agent.config import AgentConfig
-from fivespot.core.agent.duties import UNLOCK
+from fivespot.core.agent.config.file import AgentConfig
+from fivespot.core.agent.config.node_list import listed_in
 from fivespot.core.agent.heartbeat import heartbeat, list_digest, marked
 from fivespot.core.agent.node import is_labelled
-from fivespot.core.agent.node_list import listed_in
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.names import AGENT_CONFIG, AGENT_HEARTBEAT, AGENT_TAINT
+from fivespot.core.protocol.duties import UNLOCK
 from fivespot.core.tools.doctor.fleet_health import problems
 from tests.support.faultyapi.faults import Answer, CutStream
 from tests.support.site.lab import Lab, lab

@@ -7,15 +7,15 @@ from typing import Any
 import pytest
 
 from fivespot.core import names
-from fivespot.core.agent.duties import KEEP_AWAKE, UNLOCK
+from fivespot.core.agent.config.node_list import listed_in
 from fivespot.core.agent.heartbeat import heartbeat, list_digest, marked
-from fivespot.core.agent.keeping import KEEP_REASON
 from fivespot.core.agent.node import awake_until, wanted_until
-from fivespot.core.agent.node_list import listed_in
-from fivespot.core.agent.presence import answer
+from fivespot.core.agent.owner.keeping import KEEP_REASON
+from fivespot.core.agent.owner.presence import answer
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.decision.reclaim.owner_hold import reason_by_hand
 from fivespot.core.instant import format_instant
+from fivespot.core.protocol.duties import KEEP_AWAKE, UNLOCK
 from tests.support.site.lab import Lab, lab
 from tests.support.site.plain_node import PROGRAM, PlainNode
 from tests.support.site.virtual_time import VirtualClock, run_virtually

@@ -4,7 +4,7 @@ from collections.abc import Iterable
 
 import pytest
 
-from fivespot.core.agent.config import AgentConfig
+from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.heartbeat import heartbeat, list_digest, marked, memory_words
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.decision.status.judge import judge

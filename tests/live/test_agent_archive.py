@@ -10,7 +10,7 @@ import attrs
 import pytest
 
 from fivespot.adapters.node.service import CONFIG, OWNER_FIRST_UNIT, PROGRAM, UNIT, UNIT_NAME
-from fivespot.core.agent.node_list import COPY_PATH
+from fivespot.core.agent.config.node_list import COPY_PATH
 from tests.agent.running import AGENT
 from tests.live.test_agent_installation import Installer, await_log
 from tests.support.nodeagent.systemd_host import SystemdHost

@@ -19,8 +19,8 @@ from pathlib import Path
 import pytest
 
 from fivespot._version import VERSION
-from fivespot.core.agent.power import Sleep
-from fivespot.core.agent.presence import AWAY
+from fivespot.core.agent.owner.power import Sleep
+from fivespot.core.agent.owner.presence import AWAY
 from fivespot.core.api import reasons
 from fivespot.core.names import AGENT_HEARTBEAT, CLOSED_TAINT, CORDONED_BY, RECLAIM_REQUESTED
 from tests.docs import pages, sections

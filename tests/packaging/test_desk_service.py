@@ -19,8 +19,8 @@ from fivespot.adapters.node.power import SUPPLIES
 from fivespot.adapters.node.service import PROGRAM, UNIT_NAME
 from fivespot.agent.answers import STATUS
 from fivespot.core import names
-from fivespot.core.agent.power import Sleep
-from fivespot.core.agent.presence import Sign
+from fivespot.core.agent.owner.power import Sleep
+from fivespot.core.agent.owner.presence import Sign
 from tests.agent.nodes import Scene, node, run
 from tests.agent.running import AGENT
 from tests.support.controlplane.waiting import wait_until

@@ -12,9 +12,9 @@ import yaml
 
 from fivespot.adapters.node.host import host_identity
 from fivespot.adapters.node.service import PROGRAM
-from fivespot.core.agent import duties
-from fivespot.core.agent.sessions import LOGIN, UNLOCK
+from fivespot.core.agent.owner.sessions import LOGIN, UNLOCK
 from fivespot.core.names import AGENT_HEARTBEAT, AGENT_LABEL, RECLAIM_REASON
+from fivespot.core.protocol import duties
 from tests.adapters.node.started import program, running, unique
 from tests.agent.nodes import Scene, node, run
 from tests.agent.running import RunningAgent, agent

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from fivespot.core.agent.config import parse
-from fivespot.core.agent.config_map import FULL_KEY, text_in
+from fivespot.core.agent.config.config_map import FULL_KEY, text_in
+from fivespot.core.agent.config.file import parse
 from fivespot.core.names import RECLAIM_REASON, SYSTEM_NAMESPACE
 from tests.adapters.node.started import program, running, unique
 from tests.agent.nodes import Scene, run

@@ -9,13 +9,13 @@ from pathlib import Path
 import attrs
 import pytest
 
-from fivespot.core.agent.config import KEYS, parse
-from fivespot.core.agent.config_map import data_for, for_older_agents, text_in, with_known_keys
-from fivespot.core.agent.duties import TRIGGERS
-from fivespot.core.agent.node_list import listed_in
+from fivespot.core.agent.config.config_map import data_for, for_older_agents, text_in, with_known_keys
+from fivespot.core.agent.config.file import KEYS, parse
+from fivespot.core.agent.config.node_list import listed_in
 from fivespot.core.api.codec import decode
 from fivespot.core.api.machine_spec import ReclaimPolicy, ScheduledMachineSpec
 from fivespot.core.decision.node.agent_setup import agent_file
+from fivespot.core.protocol.duties import TRIGGERS
 from tests.support import builders
 
 AGENTS = sorted((Path(__file__).parent / "agents").glob("*.zip"))

@@ -2,13 +2,13 @@
 
 from datetime import datetime
 
-from fivespot.core.agent.duties import AWAY_FOR, KEEP_AWAKE, Duty
 from fivespot.core.agent.heartbeat import digest_in, file_digest
 from fivespot.core.agent.node import wanted_until
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
 from fivespot.core.decision.node.agent_setup import agent_file
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.names import AGENT_HEARTBEAT, AWAKE_UNTIL, WANTED_UNTIL
+from fivespot.core.protocol.duties import AWAY_FOR, KEEP_AWAKE, Duty
 
 
 def is_asked(node: NodeView, now: datetime) -> bool:

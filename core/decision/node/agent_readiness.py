@@ -7,7 +7,7 @@ from typing import Final
 import attrs
 
 from fivespot.core.agent.heartbeat import is_owner_first
-from fivespot.core.agent.presence import LOCK_UNREPORTED
+from fivespot.core.agent.owner.presence import LOCK_UNREPORTED
 from fivespot.core.api import reasons
 from fivespot.core.api.common import Condition, condition
 from fivespot.core.api.machine_spec import NodeTaint, ScheduledMachineSpec, TaintEffect

@@ -6,10 +6,9 @@ An agent that was installed by hand without a list reads the annotation of its N
 
 import functools
 
-from fivespot.core.agent.commands import config_from, origins, render
-from fivespot.core.agent.config import AgentConfig
-from fivespot.core.agent.config_map import for_older_agents
-from fivespot.core.agent.duties import Trigger
+from fivespot.core.agent.config.commands import config_from, origins, render
+from fivespot.core.agent.config.config_map import for_older_agents
+from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.node import is_labelled
 from fivespot.core.api import reasons
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
@@ -21,6 +20,7 @@ from fivespot.core.decision.node import messages
 from fivespot.core.decision.observation import AgentConfigView, MachineView, NodeView
 from fivespot.core.decision.plan import ConditionState
 from fivespot.core.names import AGENT_CONFIG
+from fivespot.core.protocol.duties import Trigger
 
 
 def set_up_agent(context: ReconcileContext, node: NodeView) -> tuple[Action, ...]:

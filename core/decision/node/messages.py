@@ -3,11 +3,11 @@
 from collections.abc import Sequence
 from typing import Final
 
-from fivespot.core.agent.duties import Duty, Trigger, events_of
-from fivespot.core.agent.units import PROGRAM
+from fivespot.core.agent.install.units import PROGRAM
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
 from fivespot.core.decision.actions import Cause
 from fivespot.core.names import DRAIN, LEAVING_TAINT, SYSTEM_NAMESPACE
+from fivespot.core.protocol.duties import Duty, Trigger, events_of
 from fivespot.core.text import counted, listed
 
 # The Node of the machine

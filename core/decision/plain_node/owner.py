@@ -9,7 +9,7 @@ from typing import Final
 
 from fivespot.core import names
 from fivespot.core.agent.node import wanted_until
-from fivespot.core.agent.presence import AWAY, LOCK_UNREPORTED
+from fivespot.core.agent.owner.presence import AWAY, LOCK_UNREPORTED
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.api.duration import Duration

@@ -5,7 +5,6 @@ from datetime import datetime
 import attrs
 
 from fivespot.core import names
-from fivespot.core.agent.duties import AWAY_FOR
 from fivespot.core.agent.node import wanted_until
 from fivespot.core.api import reasons
 from fivespot.core.api.machine_status import Decider
@@ -17,6 +16,7 @@ from fivespot.core.decision.reclaim.owner_hold import ends_by_absence
 from fivespot.core.decision.want.target import Facts, offer_of
 from fivespot.core.decision.want.verdict import OVERDUE, Verdict, announced_end, is_punctual
 from fivespot.core.instant import LAST_SECOND, format_instant, from_seconds, later
+from fivespot.core.protocol.duties import AWAY_FOR
 
 
 def unless_expired(facts: Facts, verdict: Verdict) -> Facts:

@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from fivespot.core import names
-from fivespot.core.agent.config_map import text_in
+from fivespot.core.agent.config.config_map import text_in
 from fivespot.core.api.codec import decode_metadata
 from fivespot.core.api.common import NO_TEXTS
 from fivespot.core.decision.observation import AgentConfigView, FoundTaint, NodeView, PodView

@@ -8,12 +8,12 @@ from typing import Final
 
 import attrs
 
-from fivespot.core.agent.duties import PROGRAM_REASON, TRIGGERS
-from fivespot.core.agent.keeping import KEEP_REASON
+from fivespot.core.agent.owner.keeping import KEEP_REASON
 from fivespot.core.api.machine_status import Reclaim
 from fivespot.core.decision.observation import Intent
 from fivespot.core.decision.reclaim import messages
 from fivespot.core.decision.want.owner import Owner
+from fivespot.core.protocol.duties import PROGRAM_REASON, TRIGGERS
 
 _OF_PRESENCE: Final = (
     messages.OWNER_WAS_THERE,

@@ -4,7 +4,7 @@ import math
 from collections.abc import Iterable, Sequence
 from typing import Final, NamedTuple
 
-from fivespot.core.agent.units import PROGRAM
+from fivespot.core.agent.install.units import PROGRAM
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.api.machine_spec import ScheduledMachineSpec, TaintEffect

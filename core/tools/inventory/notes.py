@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from itertools import chain
 from typing import Final
 
-from fivespot.core.agent.mistakes import may_be_list
+from fivespot.core.agent.config.mistakes import may_be_list
 from fivespot.core.errors import shown
 from fivespot.core.text import counted
 from fivespot.core.tools.inventory.columns import program_entries

@@ -8,7 +8,7 @@ from typing import Any, Final
 
 import attrs
 
-from fivespot.core.agent.mistakes import mistakes
+from fivespot.core.agent.config.mistakes import mistakes
 from fivespot.core.api.kinds import (
     CAPITAL_MARKETS,
     COMPOSITE,

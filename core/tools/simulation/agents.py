@@ -5,11 +5,10 @@ from typing import Final
 
 import attrs
 
-from fivespot.core.agent.config import parse
-from fivespot.core.agent.duties import KEEP_AWAKE, PROGRAM_REASON, UNLOCK
+from fivespot.core.agent.config.file import parse
 from fivespot.core.agent.heartbeat import confirmation, heartbeat, marked_digest_in
 from fivespot.core.agent.node import away_for
-from fivespot.core.agent.presence import answer, needed_absence
+from fivespot.core.agent.owner.presence import answer, needed_absence
 from fivespot.core.decision.observation import AgentConfigView, NodeView
 from fivespot.core.decision.plain_node.steps import is_closed
 from fivespot.core.instant import format_instant, later
@@ -21,6 +20,7 @@ from fivespot.core.names import (
     RECLAIM_REQUESTED_AT,
     WANTED_UNTIL,
 )
+from fivespot.core.protocol.duties import KEEP_AWAKE, PROGRAM_REASON, UNLOCK
 
 
 @attrs.frozen(kw_only=True)

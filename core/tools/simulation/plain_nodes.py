@@ -8,8 +8,8 @@ import attrs
 
 from fivespot.core import names
 from fivespot.core.agent.heartbeat import confirmation
-from fivespot.core.agent.keeping import LONGEST
-from fivespot.core.agent.presence import answer
+from fivespot.core.agent.owner.keeping import LONGEST
+from fivespot.core.agent.owner.presence import answer
 from fivespot.core.api import reasons
 from fivespot.core.api.common import Condition, condition
 from fivespot.core.decision.node.agent_readiness import AGENT_PROBLEMS

@@ -11,8 +11,8 @@ from typing import Any
 from uuid import uuid4
 
 from fivespot.adapters.node.procfs import Procfs
-from fivespot.core.agent.match import Matcher, MatchResult, Undecided
-from fivespot.core.agent.process import ProcessFacts
+from fivespot.core.agent.matching.match import Matcher, MatchResult, Undecided
+from fivespot.core.agent.matching.process import ProcessFacts
 from tests.support.controlplane.waiting import wait_until
 
 SLEEP = os.path.realpath(shutil.which("sleep") or "/bin/sleep")

@@ -7,7 +7,7 @@ import pytest
 
 from fivespot.adapters.node.memory import MemoryLimits
 from fivespot.adapters.node.weights import SHORTAGE, Weights, in_force
-from fivespot.core.agent.own_pods import OwnPods
+from fivespot.core.agent.resources.own_pods import OwnPods
 from fivespot.core.errors import FivespotError
 from tests.adapters.node.test_weights import GROUPS, V1, V2, mounted
 

@@ -13,10 +13,10 @@ import psutil
 import pytest
 
 from fivespot.adapters.node.procfs import MAX_CMDLINE, Procfs
-from fivespot.core.agent.config import AgentConfig
-from fivespot.core.agent.match import MISS, NOBODY, UNDECIDED, Field, Hit, Matcher, MatchResult, Miss
-from fivespot.core.agent.patterns import read_entry
-from fivespot.core.agent.process import Exclusion
+from fivespot.core.agent.config.file import AgentConfig
+from fivespot.core.agent.config.patterns import read_entry
+from fivespot.core.agent.matching.match import MISS, NOBODY, UNDECIDED, Field, Hit, Matcher, MatchResult, Miss
+from fivespot.core.agent.matching.process import Exclusion
 from tests.adapters.node.started import fake_process, program, read_all, running, script, settled, unique
 from tests.core.agent.corpus import CGROUPFS_POD, POD_UID, SYSTEMD_POD
 
@@ -218,8 +218,8 @@ def test_name_matches_without_permission_on_the_executable(tmp_path: Path) -> No
     reader = (
         "import os, sys\n"
         "from fivespot.adapters.node.procfs import Procfs\n"
-        "from fivespot.core.agent.config import AgentConfig\n"
-        "from fivespot.core.agent.match import Matcher\n"
+        "from fivespot.core.agent.config.file import AgentConfig\n"
+        "from fivespot.core.agent.matching.match import Matcher\n"
         "os.setgroups([])\nos.setresgid(65534, 65534, 65534)\nos.setresuid(65534, 65534, 65534)\n"
         "print(Procfs().examine(int(sys.argv[1]), Matcher(AgentConfig(match_commands=(sys.argv[2],)))))\n"
     )

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from fivespot.adapters.node.weights import Weights, in_force
-from fivespot.core.agent.weights import Party
+from fivespot.core.agent.resources.weights import Party
 
 GROUPS = {"kubepods": Party.PODS, "owner": Party.OWNER}
 V1 = {

@@ -13,8 +13,8 @@ import pytest
 from fivespot.cli.views.status_screen import StatusScreen
 from fivespot.core import names
 from fivespot.core.agent.heartbeat import confirmation
-from fivespot.core.agent.keeping import KEEP_REASON
-from fivespot.core.agent.presence import answer
+from fivespot.core.agent.owner.keeping import KEEP_REASON
+from fivespot.core.agent.owner.presence import answer
 from fivespot.core.api.codec import encode
 from fivespot.core.api.common import condition
 from fivespot.core.decision.decide import decide

@@ -8,7 +8,7 @@ from typing import Any
 
 import attrs
 
-from fivespot.core.agent.process import ProcessFacts
+from fivespot.core.agent.matching.process import ProcessFacts
 
 PATTERNS = ("java", "idea", "intellij", "steam", "blender", "python3", "jupyter-notebook-server")
 """The words that an owner writes into `killIfCommands`."""

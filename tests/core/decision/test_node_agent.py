@@ -2,9 +2,9 @@
 
 import pytest
 
-from fivespot.core.agent.config import parse
+from fivespot.core.agent.config.file import parse
+from fivespot.core.agent.config.node_list import listed_in
 from fivespot.core.agent.heartbeat import file_digest
-from fivespot.core.agent.node_list import listed_in
 from fivespot.core.decision.actions import LabelNode, SetTaints
 from fivespot.core.decision.knowledge import Unknown
 from fivespot.core.decision.node.agent_setup import agent_file

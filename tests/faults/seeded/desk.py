@@ -7,12 +7,12 @@ from contextlib import suppress
 from datetime import timedelta
 from typing import Any
 
-from fivespot.core.agent.delivery import Match, was_lent
-from fivespot.core.agent.duties import KEEP_AWAKE, PROGRAM_REASON
 from fivespot.core.agent.heartbeat import RENEW_AFTER, confirmation, heartbeat_patch, marked_digest_in
-from fivespot.core.agent.keeping import KEEP_REASON, keep_patch
 from fivespot.core.agent.node import NodeState, node_state, request_patch
-from fivespot.core.agent.presence import AWAY, Presence, Sign
+from fivespot.core.agent.owner.delivery import Match, was_lent
+from fivespot.core.agent.owner.keeping import KEEP_REASON, keep_patch
+from fivespot.core.agent.owner.presence import AWAY, Presence, Sign
+from fivespot.core.protocol.duties import KEEP_AWAKE, PROGRAM_REASON
 from tests.support.site.plain_node import PROGRAM, PlainNode
 
 READS = 10.0

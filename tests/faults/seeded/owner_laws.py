@@ -19,12 +19,12 @@ from datetime import timedelta
 from fivespot.adapters.apiserver.store import Revision
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.core import names
-from fivespot.core.agent.duties import PROGRAM_REASON
-from fivespot.core.agent.keeping import KEEP_REASON
 from fivespot.core.agent.node import awake_until, node_state
-from fivespot.core.agent.presence import AWAY
+from fivespot.core.agent.owner.keeping import KEEP_REASON
+from fivespot.core.agent.owner.presence import AWAY
 from fivespot.core.api.duration import Duration
 from fivespot.core.decision.want.override import Override, override_of
+from fivespot.core.protocol.duties import PROGRAM_REASON
 from tests.faults.seeded.desk import ON_ITS_WAY, READS, Desk
 from tests.faults.seeded.night import SHUTDOWN, Night
 from tests.faults.seeded.office import annotations_of

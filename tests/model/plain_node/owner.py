@@ -9,13 +9,13 @@ from typing import Final
 import attrs
 
 from fivespot.core import names
-from fivespot.core.agent.duties import KEEP_AWAKE
 from fivespot.core.agent.heartbeat import confirmation
-from fivespot.core.agent.keeping import KEEP_REASON
 from fivespot.core.agent.node import NodeState, node_state
-from fivespot.core.agent.presence import AWAY, Presence, Sign
+from fivespot.core.agent.owner.keeping import KEEP_REASON
+from fivespot.core.agent.owner.presence import AWAY, Presence, Sign
 from fivespot.core.api.machine_status import ReclaimState
 from fivespot.core.instant import format_instant
+from fivespot.core.protocol.duties import KEEP_AWAKE
 from tests.model import model, moves
 from tests.model.life import Life
 from tests.model.plain_node import moves as desk

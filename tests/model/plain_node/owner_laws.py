@@ -10,9 +10,9 @@ from typing import TYPE_CHECKING, Any, Final
 import attrs
 
 from fivespot.core import names
-from fivespot.core.agent.keeping import KEEP_REASON
 from fivespot.core.agent.node import awake_until, wanted_until
-from fivespot.core.agent.presence import AWAY, Presence
+from fivespot.core.agent.owner.keeping import KEEP_REASON
+from fivespot.core.agent.owner.presence import AWAY, Presence
 from fivespot.core.api.common import condition
 from fivespot.core.api.machine_status import Manner, Reclaim, ReclaimState
 from fivespot.core.decision import actions as act

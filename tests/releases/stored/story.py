@@ -9,15 +9,15 @@ from fivespot.adapters.kube.client.resources import Object
 from fivespot.adapters.kube.control.provider.controller import ProviderController
 from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.cli.commands.override import replace_override
-from fivespot.core.agent.config import AgentConfig
-from fivespot.core.agent.duties import KEEP_AWAKE
+from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.heartbeat import heartbeat, list_digest, marked, memory_words
-from fivespot.core.agent.keeping import KEEP_REASON
 from fivespot.core.agent.node import request_patch
-from fivespot.core.agent.presence import answer
+from fivespot.core.agent.owner.keeping import KEEP_REASON
+from fivespot.core.agent.owner.presence import answer
 from fivespot.core.decision.want.override import Override
 from fivespot.core.instant import format_instant
 from fivespot.core.names import AGENT_HEARTBEAT, KEPT_UNTIL, SYSTEM_NAMESPACE
+from fivespot.core.protocol.duties import KEEP_AWAKE
 from fivespot.core.provider.kinds import PROVIDER_KINDS
 from fivespot.core.tools.selection import Selection
 from tests.releases.stored import OWN, put

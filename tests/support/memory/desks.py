@@ -16,7 +16,7 @@ from typing import Final
 
 import attrs
 
-from fivespot.core.agent.memory import MIB
+from fivespot.core.agent.resources.memory import MIB
 from tests.support.controlplane.commands import OUTSIDE
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.processes import SupervisedProcesses

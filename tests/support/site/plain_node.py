@@ -10,7 +10,7 @@ from typing import Any
 from fivespot.adapters.apiserver.store import Revision, Store
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.core import names
-from fivespot.core.agent.config import AgentConfig
+from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.heartbeat import heartbeat, list_digest
 from tests.support import builders
 from tests.support.faultyapi import FakeApi

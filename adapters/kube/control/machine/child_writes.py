@@ -13,7 +13,7 @@ from fivespot.adapters.kube.control.machine.children import Child
 from fivespot.adapters.kube.control.streams import AGENT_CONFIGS
 from fivespot.adapters.kube.runtime.deletion import await_deleted
 from fivespot.adapters.telemetry.metrics import BLOCKED, EVICTED, FAILED, Metrics
-from fivespot.core.agent.config_map import FULL_KEY, data_for
+from fivespot.core.agent.config.config_map import FULL_KEY, data_for
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.node.taints import taints_annotation

@@ -6,7 +6,6 @@ from typing import Any, assert_never
 
 import attrs
 
-from fivespot.core.agent.duties import AGENT_FIELDS
 from fivespot.core.api.admission import problems_of_document, problems_of_update
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
 from fivespot.core.api.codec import encode
@@ -20,6 +19,7 @@ from fivespot.core.decision.reclaim.manual import reclaimed
 from fivespot.core.decision.reclaim.owner_hold import reason_by_hand
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import RECLAIM_RELEASE, group_of
+from fivespot.core.protocol.duties import AGENT_FIELDS
 from fivespot.core.tools.simulation.agents import request_annotations
 from fivespot.core.tools.simulation.fake_cluster import FakeCluster
 from fivespot.core.tools.simulation.schedules import SimulatedProvider, answering

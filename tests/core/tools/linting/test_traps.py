@@ -10,7 +10,7 @@ from hypothesis import given, seed
 from hypothesis import strategies as st
 
 from fivespot.core import zones
-from fivespot.core.agent.mistakes import mistakes
+from fivespot.core.agent.config.mistakes import mistakes
 from fivespot.core.names import CALENDAR_DAYS
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.linting import Finding, lint

@@ -1,0 +1,136 @@
+"""Convert `spec.killIfCommands` to the pattern lists of `reclaim.toml`, and write the text of that file."""
+
+import zlib
+from collections.abc import Iterable, Iterator, Sequence
+from datetime import timedelta
+
+import attrs
+
+from fivespot.core.agent.config.file import AgentConfig
+from fivespot.core.agent.config.patterns import ARGV_PREFIX, Pattern, read_entry, why_no_name
+from fivespot.core.agent.config.toml_lines import quoted
+from fivespot.core.values import TextEnum
+
+
+class Destination(TextEnum):
+    """Which list an entry belongs to."""
+
+    COMMAND = "match_commands"
+    ARGUMENT = "match_argv_substrings"
+    PROGRAM = "programs"
+    """Only for entries that need this key, since agents of 3cd6df6 refuse it."""
+    NOWHERE = ""
+    """The API accepts the entry, but it cannot be a pattern. `reason` says why."""
+
+
+@attrs.frozen(kw_only=True)
+class EntryPattern:
+    """The pattern that one entry of `killIfCommands` becomes.
+
+    Attributes:
+        entry: the entry as it was written.
+        destination: the list of the pattern.
+        pattern: the pattern in that list.
+        reason: why, as the end of a sentence that begins with the entry.
+    """
+
+    entry: str
+    destination: Destination
+    pattern: str
+    reason: str
+
+
+def origins(entries: Iterable[str]) -> tuple[EntryPattern, ...]:
+    """Return the pattern of each entry, in order. Blanks around an entry are ignored."""
+    return tuple(_origin(entry) for entry in entries)
+
+
+def config_from(entries: Sequence[EntryPattern], base: AgentConfig | None = None) -> AgentConfig:
+    """Return `base` (by default the agent's defaults) with the patterns of these entries."""
+    return attrs.evolve(
+        base or AgentConfig(),
+        match_commands=_patterns(entries, Destination.COMMAND),
+        match_argv_substrings=_patterns(entries, Destination.ARGUMENT),
+        programs=tuple(map(read_entry, _patterns(entries, Destination.PROGRAM))),
+    )
+
+
+def render(config: AgentConfig, entries: Sequence[EntryPattern] = ()) -> str:
+    """Return a `reclaim.toml` that parses to `config`. Its comments explain each entry's pattern."""
+    out = []
+    if entries:
+        out.append(
+            "# Generated from spec.killIfCommands of the ScheduledMachine. The controller reverts changes."
+        )
+    out += [
+        f"# Left out: {quoted(each.entry)} {each.reason}."
+        for each in entries
+        if each.destination is Destination.NOWHERE
+    ]
+    out += _list(Destination.COMMAND, config.match_commands, entries)
+    out += _list(Destination.ARGUMENT, config.match_argv_substrings, entries)
+    if config.programs:
+        out += _list(Destination.PROGRAM, [pattern.entry for pattern in config.programs], entries)
+    out.append(f"poll_interval_ms = {config.poll_interval // timedelta(milliseconds=1)}")
+    out.append(f"scope = {quoted(config.scope.value)}")
+    out.append(f"ignore_case = {'true' if config.ignore_case else 'false'}")
+    if config.request_group != AgentConfig().request_group:
+        out.append(f"request_group = {quoted(config.request_group)}")
+    out += [f"{it.key} = true" for it in config.triggers]
+    return "\n".join(out) + "\n"
+
+
+def installed_file(config: AgentConfig) -> bytes:
+    """Return the `reclaim.toml` of `5spot-agent install --program`."""
+    body = render(config).encode(errors="surrogateescape")
+    return _header(body) + body
+
+
+def is_installed_file(text: bytes) -> bool:
+    """Whether this is a result of `installed_file`, and has not been edited."""
+    return text.startswith(_header(text.partition(b"\n")[2]))
+
+
+def _header(body: bytes) -> bytes:
+    checksum = zlib.crc32(body)
+    return b"# Written by `5spot-agent install`, which replaces it unless it was edited (%08x).\n" % checksum
+
+
+def _origin(entry: str) -> EntryPattern:
+    pattern = read_entry(entry)
+    if pattern.fault:
+        reason = f"cannot be looked for: {pattern.fault}"
+        return EntryPattern(entry=entry, destination=Destination.NOWHERE, pattern=pattern.text, reason=reason)
+    if pattern.qualifiers:
+        destination, text = Destination.PROGRAM, pattern.entry
+    else:
+        destination = Destination.ARGUMENT if pattern.in_command_line else Destination.COMMAND
+        text = pattern.text
+    return EntryPattern(entry=entry, destination=destination, pattern=text, reason=_meaning(pattern))
+
+
+def _meaning(pattern: Pattern) -> str:
+    if pattern.in_command_line:
+        why = why_no_name(pattern.text) or f"is written {ARGV_PREFIX}"
+        meaning = f"{why}: looked for in the command line{', as whole arguments' if pattern.exact else ''}"
+    else:
+        meaning = f"matches programs of {'exactly ' if pattern.exact else ''}this name"
+    if pattern.ignore_case:
+        meaning += ", in upper or lower case"
+    return f"{meaning}; such programs never count" if pattern.exception else meaning
+
+
+def _patterns(entries: Sequence[EntryPattern], destination: Destination) -> tuple[str, ...]:
+    return tuple(dict.fromkeys(each.pattern for each in entries if each.destination is destination))
+
+
+def _list(destination: Destination, patterns: Sequence[str], found: Sequence[EntryPattern]) -> Iterator[str]:
+    if not patterns:
+        yield f"{destination.value} = []"
+        return
+    yield f"{destination.value} = ["
+    for pattern in patterns:
+        sources = [each for each in found if each.destination is destination and each.pattern == pattern]
+        comment = "; ".join(dict.fromkeys(f"{quoted(each.entry)} {each.reason}" for each in sources))
+        yield f"    {quoted(pattern)},{f'  # {comment}' if comment else ''}"
+    yield "]"

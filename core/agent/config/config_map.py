@@ -1,0 +1,86 @@
+"""The configuration that the controller writes, in a form that the agents of all releases accept.
+
+An agent refuses a file with a key that it does not know, and then watches for nothing. So each key after the
+first release is written as a comment, which an agent reads if it knows the key (ADR/0057).
+
+`programs` is no such key, because it replaces entries of the other lists. A file with it has its own key in
+the ConfigMap, and `reclaim.toml` has a wider list that every agent reads (ADR/0049).
+"""
+
+import functools
+import re
+from collections.abc import Mapping
+from typing import Any, Final
+
+import attrs
+
+from fivespot.core.agent.config.commands import render
+from fivespot.core.agent.config.file import KEYS, AgentConfig, InvalidConfig, parse
+from fivespot.core.names import AGENT_CONFIG_KEY
+
+FULL_KEY: Final = "reclaim-v2.toml"
+_PLAIN_KEYS: Final = (
+    "match_commands",
+    "match_argv_substrings",
+    "programs",
+    "poll_interval_ms",
+    "scope",
+    "ignore_case",
+)
+"""Never add to these."""
+_COMMENT: Final = "# For agents that know this key: "
+_LATER_KEY: Final = re.compile(rf"^(?!(?:{'|'.join(_PLAIN_KEYS)}) = )(?=\w+ = )", re.MULTILINE)
+_KNOWN_KEY: Final = re.compile(rf"^{_COMMENT}(?=(?:{'|'.join(KEYS)}) = )", re.MULTILINE)
+
+
+def for_older_agents(text: str) -> str:
+    """Return a generated configuration with each later key as a comment. Its value has to fit on its line."""
+    return _LATER_KEY.sub(_COMMENT, text)
+
+
+def with_known_keys(text: str) -> str:
+    """Return the reverse of `for_older_agents`. The keys of later releases stay comments."""
+    return _KNOWN_KEY.sub("", text)
+
+
+def data_for(text: str) -> dict[str, str]:
+    """Return the `data` of the ConfigMap for the text of a configuration."""
+    text = for_older_agents(text)
+    config = _parsed(text)
+    if config is None or not config.programs:
+        return {AGENT_CONFIG_KEY: text}
+    wider = f"# For agents that cannot read {FULL_KEY}. This list matches more.\n{render(widened(config))}"
+    return {AGENT_CONFIG_KEY: wider, FULL_KEY: text}
+
+
+def text_in(data: Mapping[str, Any]) -> str:
+    """Return the configuration in the `data` of a ConfigMap; empty if there is none.
+
+    The full text counts only while `reclaim.toml` agrees with it: after a rollback, an older controller
+    updates only that key.
+    """
+    common, full = data.get(AGENT_CONFIG_KEY), data.get(FULL_KEY)
+    if not isinstance(common, str):
+        return ""
+    agrees = isinstance(full, str) and (config := _parsed(full)) and widened(config) == _parsed(common)
+    return with_known_keys(str(full if agrees else common))
+
+
+def widened(config: AgentConfig) -> AgentConfig:
+    """Return a configuration without `programs` that matches every process which `config` matches."""
+    wanted = [pattern for pattern in config.patterns if not pattern.exception]
+    return attrs.evolve(
+        config,
+        match_commands=tuple(dict.fromkeys(it.text for it in wanted if not it.in_command_line)),
+        match_argv_substrings=tuple(dict.fromkeys(it.text for it in wanted if it.in_command_line)),
+        programs=(),
+        ignore_case=any(it.ignore_case for it in wanted),
+    )
+
+
+@functools.lru_cache(maxsize=256)
+def _parsed(text: str) -> AgentConfig | None:
+    try:
+        return parse(text.encode(errors="replace"))
+    except InvalidConfig:
+        return None

@@ -1,0 +1,226 @@
+"""Parse the agent's configuration, `reclaim.toml`: from the bytes of the file to `AgentConfig`."""
+
+import enum
+import re
+import tomllib
+from collections.abc import Callable, Mapping
+from datetime import timedelta
+from typing import Any, Final
+
+import attrs
+
+from fivespot.core.agent.config.patterns import ARGV_PREFIX, Pattern, read_entry
+from fivespot.core.agent.config.toml_lines import Place, lines
+from fivespot.core.errors import InvalidSpec
+from fivespot.core.protocol.duties import TRIGGERS, Trigger, events_of
+
+DEFAULT_PATH: Final = "/etc/5spot/reclaim.toml"
+
+MAX_PATTERNS: Final = 100
+MAX_BYTES: Final = 2**20
+"""A larger file is refused; 100 patterns of 256 bytes are a fortieth of that."""
+MAX_INTERVAL: Final = timedelta(hours=1)
+
+_AT = re.compile(r" \(at (?:line (\d+), column \d+|end of document)\)$")
+
+
+class InvalidConfig(InvalidSpec):
+    """The whole configuration file is refused.
+
+    Attributes:
+        line: the wrong line, from 1; 0 if the error is not in a single line.
+        field, value, remedy: as in InvalidSpec; the field is empty if the text is not TOML.
+    """
+
+    def __init__(self, line: int, field: str, value: Any, remedy: str) -> None:
+        super().__init__(field, value, remedy)
+        self.line = line
+        self.args = (line, field, value, remedy)
+
+    def __str__(self) -> str:
+        return f"line {self.line}: {super().__str__()}" if self.line else super().__str__()
+
+    def below(self, parent: str) -> "InvalidConfig":
+        """Return the same error with `parent` in front of its field."""
+        return InvalidConfig(self.line, super().below(parent).field, self.value, self.remedy)
+
+
+class Scope(enum.StrEnum):
+    """Which processes count."""
+
+    HOST = "host"
+    """All but the processes of pods, since these do not show that the owner needs the machine."""
+    ALL = "all"
+    """Processes of pods too."""
+
+
+@attrs.frozen(kw_only=True)
+class AgentConfig:
+    """What the agent looks for, and how.
+
+    Attributes:
+        match_commands: names of programs; each is compared with all that names the program of a process.
+        match_argv_substrings: texts to search in the command line.
+        programs: patterns of any form, as in `spec.killIfCommands`.
+        poll_interval: how often /proc is read if the kernel does not report new programs.
+        scope: which processes count.
+        ignore_case: whether `Java` and `java` are the same, for all patterns.
+        request_group: name or number of the group that may run `5spot-agent request`.
+        triggers: the events that request the machine back, too.
+    """
+
+    match_commands: tuple[str, ...] = ()
+    match_argv_substrings: tuple[str, ...] = ()
+    programs: tuple[Pattern, ...] = ()
+    poll_interval: timedelta = timedelta(milliseconds=250)
+    scope: Scope = Scope.HOST
+    ignore_case: bool = False
+    request_group: str = "fivespot"
+    triggers: tuple[Trigger, ...] = ()
+
+    @property
+    def patterns(self) -> tuple[Pattern, ...]:
+        """The patterns of all three lists, with `ignore_case` applied."""
+        found = (
+            *map(Pattern, self.match_commands),
+            *(Pattern(text, in_command_line=True) for text in self.match_argv_substrings),
+            *self.programs,
+        )
+        return tuple(attrs.evolve(it, ignore_case=True) for it in found) if self.ignore_case else found
+
+    @property
+    def looks_for(self) -> tuple[str, ...]:
+        """The texts of the patterns that request the machine back."""
+        return tuple(dict.fromkeys(it.text for it in self.patterns if not it.exception))
+
+    @property
+    def exceptions(self) -> tuple[str, ...]:
+        """The texts of the exceptions."""
+        return tuple(dict.fromkeys(it.text for it in self.programs if it.exception))
+
+    @property
+    def causes(self) -> tuple[str, ...]:
+        """All that requests the machine back, in words."""
+        return (*self.looks_for, *events_of(self.triggers))
+
+    @property
+    def armed(self) -> bool:
+        """Whether anything requests the machine back."""
+        return bool(self.causes)
+
+
+def parse(data: bytes) -> AgentConfig:
+    """Read a configuration, each pattern once. Raise InvalidConfig for invalid TOML, keys or values."""
+    text = _text(data)
+    file = _File(_document(text), lines(text))
+    file.refuse_unknown_keys()
+    file.refuse_too_many()
+    commands, substrings, programs = map(file.patterns, _LISTS)
+    return AgentConfig(
+        match_commands=tuple(it.text for it in commands if it == Pattern(it.text)),
+        match_argv_substrings=tuple(it.text for it in substrings),
+        programs=(*(it for it in commands if it != Pattern(it.text) and it not in programs), *programs),
+        poll_interval=file.interval("poll_interval_ms"),
+        scope=file.scope("scope"),
+        ignore_case=file.flag("ignore_case"),
+        request_group=file.group("request_group"),
+        triggers=tuple(it for it in TRIGGERS if file.flag(it.key)),
+    )
+
+
+def _text(data: bytes) -> str:
+    if len(data) > MAX_BYTES:
+        raise InvalidConfig(0, "", f"a file of {len(data)} bytes", f"write at most {MAX_BYTES}")
+    try:
+        return data.decode("utf-8-sig").replace("\r\n", "\n")
+    except UnicodeDecodeError as error:
+        line = data.count(b"\n", 0, error.start) + 1
+        raise InvalidConfig(line, "", data[error.start : error.end], "save the file as UTF-8") from None
+
+
+def _document(text: str) -> dict[str, Any]:
+    try:
+        return tomllib.loads(text)
+    except RecursionError:
+        raise InvalidConfig(0, "", "a list in a list in a list ...", "write flat lists of strings") from None
+    except ValueError as error:  # TOMLDecodeError, or a number with thousands of digits
+        at = _AT.search(str(error))
+        last = text.rstrip("\n").count("\n") + 1
+        line = int(at.group(1) or last) if at else 0
+        what = _AT.sub("", str(error))
+        wrong = text.split("\n")[line - 1].strip() if line else "the file"
+        raise InvalidConfig(line, "", wrong, f"it is not TOML: {what[:1].lower()}{what[1:]}") from None
+
+
+@attrs.frozen
+class _File:
+    """A parsed document, and the lines of its parts."""
+
+    document: Mapping[str, Any]
+    places: Mapping[Place, int]
+
+    def refused(self, key: str, value: object, remedy: str, *, entry: int | None = None) -> InvalidConfig:
+        line = self.places.get((key, entry), self.places.get((key, None), 0))
+        return InvalidConfig(line, key if entry is None else f"{key}[{entry}]", value, remedy)
+
+    def refuse_unknown_keys(self) -> None:
+        for key, value in self.document.items():
+            if key not in KEYS:
+                raise self.refused(key, value, f"there is no such key; there are {', '.join(KEYS)}")
+
+    def patterns(self, key: str) -> tuple[Pattern, ...]:
+        found = self.document.get(key, [])
+        if not isinstance(found, list):
+            raise self.refused(key, found, 'write a list of strings, such as ["java"]')
+        for index, entry in enumerate(found):
+            if remedy := _LISTS[key](entry).fault if isinstance(entry, str) else "write a string in quotes":
+                raise self.refused(key, entry, remedy, entry=index)
+        return tuple(dict.fromkeys(map(_LISTS[key], found)))
+
+    def refuse_too_many(self) -> None:
+        lists = [key for key in _LISTS if isinstance(self.document.get(key), list)]
+        entries = [(key, index) for key in lists for index in range(len(self.document[key]))]
+        if len(entries) > MAX_PATTERNS:
+            key, entry = entries[MAX_PATTERNS]
+            remedy = f"write at most {MAX_PATTERNS} in all lists together"
+            raise self.refused(key, f"{len(entries)} patterns", remedy, entry=entry)
+
+    def interval(self, key: str) -> timedelta:
+        value = self.document.get(key)
+        if value is None:
+            return AgentConfig().poll_interval
+        if type(value) is not int or not 0 < value <= MAX_INTERVAL // timedelta(milliseconds=1):
+            raise self.refused(key, value, "write a whole number of milliseconds from 1 to 3600000")
+        return timedelta(milliseconds=value)
+
+    def scope(self, key: str) -> Scope:
+        value = self.document.get(key, Scope.HOST)
+        if not isinstance(value, str) or value not in list(Scope):
+            raise self.refused(key, value, 'write "host" (all but pods) or "all"')
+        return Scope(value)
+
+    def group(self, key: str) -> str:
+        value = self.document.get(key, AgentConfig().request_group)
+        if type(value) not in (str, int) or not re.fullmatch(r"\w[\w .@$-]{0,255}", str(value)):
+            raise self.refused(key, value, 'write the name or the number of a group, such as "users"')
+        return str(value)
+
+    def flag(self, key: str) -> bool:
+        value = self.document.get(key, False)
+        if not isinstance(value, bool):
+            raise self.refused(key, value, "write true or false, without quotes")
+        return value
+
+
+def _command(text: str) -> Pattern:
+    """Read an entry of `match_commands`. A prefix counts, too: as a name, `exact:code` would never match."""
+    pattern = read_entry(text)
+    return pattern if pattern.qualifiers or text.lstrip().startswith(ARGV_PREFIX) else Pattern(pattern.text)
+
+
+_LISTS: Final[Mapping[str, Callable[[str], Pattern]]] = {
+    "match_commands": _command,
+    "match_argv_substrings": lambda text: Pattern(text, in_command_line=True),
+    "programs": read_entry,
+}
+KEYS = (*_LISTS, "poll_interval_ms", "scope", "ignore_case", "request_group", *(it.key for it in TRIGGERS))

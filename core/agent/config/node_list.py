@@ -1,0 +1,31 @@
+"""The list that the controller writes on a Node, for an agent that has none of its own (ADR/0062)."""
+
+from typing import Final
+
+from fivespot.core.agent.config.config_map import with_known_keys
+from fivespot.core.agent.config.file import AgentConfig, parse
+from fivespot.core.protocol.duties import AGENT_FIELDS
+
+COPY_PATH: Final = "/var/lib/5spot/reclaim.toml"
+"""The last list. After a boot, the owner may log in before the network is up."""
+FLAG: Final = "--from-node"
+SOURCE: Final = "the ScheduledMachine of this host"
+NO_LIST: Final = (
+    "the agent has no list yet: it follows the ScheduledMachine of this host, which has to exist and have "
+    f"{AGENT_FIELDS}; the controller then writes the list on the Node"
+)
+
+
+def listed_in(text: str) -> AgentConfig:
+    """Return the configuration in the annotation. Raise InvalidConfig.
+
+    Only what a spec can say counts. Other accounts may be able to write the text, and must not
+    choose who may use the socket, or how often a root service reads all processes.
+    """
+    found = parse(with_known_keys(text).encode(errors="replace"))
+    return AgentConfig(
+        match_commands=found.match_commands,
+        match_argv_substrings=found.match_argv_substrings,
+        programs=found.programs,
+        triggers=found.triggers,
+    )

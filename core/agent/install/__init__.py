@@ -1,0 +1,1 @@
+"""The installation of the agent as a service."""

@@ -1,0 +1,199 @@
+"""The settings of an installed agent: which of them `install` keeps, and what it takes away."""
+
+from collections.abc import Iterable, Iterator, Mapping
+from typing import Final
+
+import attrs
+
+from fivespot.core.agent.config.commands import is_installed_file
+from fivespot.core.agent.config.file import DEFAULT_PATH, AgentConfig, InvalidConfig, Scope, parse
+from fivespot.core.agent.config.patterns import Pattern
+from fivespot.core.agent.install.units import PROGRAM, follows_node, options_in
+from fivespot.core.errors import FivespotError
+
+PASSED_ON: Final = ("skip-host-id-check", "detector", "poll", "metrics-port", "bind-address", "log-format")
+"""The options of `run` that `install` has, too."""
+_KEPT: Final = frozenset({"kubeconfig", "node-name", *PASSED_ON})
+_DETECTOR: Final = frozenset({"detector", "poll"})
+"""Two spellings of one setting."""
+_OF_THE_POD: Final = "while-labelled"
+_OUR_PROGRAMS: Final = (b"\x7fELF", b"#!/bin/sh\n# The node agent of 5-Spot")
+"""How the static file and the archive begin."""
+
+
+@attrs.frozen(kw_only=True)
+class Installation:
+    """The settings of the agent's services on a host.
+
+    Attributes:
+        text: its own list; None if it follows its machine's spec.
+        last_list: what it has last read from its Node, if it follows.
+        owner_first: whether the second service is installed.
+        options: of `run`, by name without dashes. A flag has an empty value.
+        proxy: the file with the service's proxy variables.
+    """
+
+    text: bytes | None
+    last_list: bytes = b""
+    owner_first: bool = False
+    options: Mapping[str, str] = attrs.field(factory=dict)
+    proxy: bytes = b""
+
+    @property
+    def is_the_pods(self) -> bool:
+        """Whether the pod of the DaemonSet keeps it up to date."""
+        return _OF_THE_POD in self.options
+
+    @property
+    def config(self) -> AgentConfig:
+        """What it looks for, as far as the host knows."""
+        try:
+            return parse(self.last_list if self.text is None else self.text)
+        except InvalidConfig:
+            return AgentConfig()
+
+
+@attrs.frozen(kw_only=True)
+class Given:
+    """The arguments of `install`.
+
+    Attributes:
+        text: the list of --program, --on-unlock or --config; None without these.
+        is_generated: whether that list is from --program or --on-unlock.
+        default_text: the file at the default of --config. With --host-root, it is not the host's file.
+        owner_first: None without either flag.
+        options, proxy: as in `Installation`.
+    """
+
+    text: bytes | None = None
+    is_generated: bool = False
+    default_text: bytes | None = None
+    owner_first: bool | None = None
+    options: Mapping[str, str] = attrs.field(factory=dict)
+    proxy: bytes = b""
+
+
+def installed(
+    unit: str, *, file: bytes | None, last_list: bytes = b"", owner_first: bool = False, proxy: bytes = b""
+) -> Installation | None:
+    """Return the installation that the files of a host describe; None if it has none."""
+    options = options_in(unit)
+    if options is None and not owner_first:
+        return None
+    return Installation(
+        text=None if follows_node(unit) else file or b"",
+        last_list=last_list,
+        owner_first=owner_first,
+        options={
+            name: it for name, it in (options or {}).items() if name not in {"from-node", "while-exists"}
+        },
+        proxy=proxy,
+    )
+
+
+def next_installation(old: Installation | None, given: Given, file: bytes | None) -> Installation:
+    """Return what `install` leaves on a host with this `reclaim.toml`.
+
+    A given list replaces all settings. Without one, only the given settings change.
+
+    Raises:
+        FivespotError: a generated list would replace a file that somebody else has written.
+    """
+    was_the_pods = old is not None and old.is_the_pods
+    if given.is_generated and file and not is_installed_file(file):
+        other = "" if was_the_pods else ", or edit it and run `install` without --program and --on-unlock"
+        raise FivespotError(
+            f"{DEFAULT_PATH} was edited, or not written by --program, so nothing was changed; "
+            f"delete it{other}"
+        )
+    text = next((it for it in (given.text, given.default_text, file) if it is not None), None)
+    if old is None or given.text is not None:
+        old = Installation(text=None)
+    elif was_the_pods and _OF_THE_POD not in given.options and text == file:
+        # The file is a copy of the spec, which the pod would no longer update.
+        text = None
+    return Installation(
+        text=text,
+        owner_first=old.owner_first if given.owner_first is None else given.owner_first,
+        options={**kept_options(old.options, given.options), **given.options},
+        proxy=given.proxy or old.proxy,
+    )
+
+
+def kept_options(options: Mapping[str, str], given: Iterable[str]) -> dict[str, str]:
+    """Return the options of a service that still count beside the options with these names."""
+    replaced = set(given)
+    if replaced & _DETECTOR:
+        replaced |= _DETECTOR
+    return {name: value for name, value in options.items() if name in _KEPT - replaced}
+
+
+def option_words(options: Mapping[str, str]) -> list[str]:
+    """Return options as the words of a command, in the order of their names."""
+    return [f"--{name}={value}" if value else f"--{name}" for name, value in sorted(options.items())]
+
+
+def foreign_program_warning(program: bytes | None) -> str:
+    """Return what to say after `install` has replaced this file; empty if it was the agent's, or missing."""
+    if not program or program.startswith(_OUR_PROGRAMS):
+        return ""
+    return (
+        f"the service's program has replaced another {PROGRAM}, as from `sudo pip` or `pipx --global`. "
+        "An upgrade of that package may overwrite the program, and its removal may delete it. "
+        "Run `5spot-agent pack FILE`, remove the package, and run `sudo python3 FILE install`"
+    )
+
+
+def losses(old: Installation, new: Installation) -> Iterator[str]:
+    """Yield a sentence for each protection or setting that only the old installation has."""
+    if old.owner_first and not new.owner_first:
+        yield "the owner's processes no longer have precedence over pods; to keep that, add --owner-first"
+    if new.text is not None:
+        if old.text is None:
+            yield "the agent no longer follows its ScheduledMachine, because it has its own list"
+        yield from _list_losses(old.config, new.config)
+    elif old.text is not None and (config := old.config).armed:
+        named = ", ".join(config.causes)
+        yield f"the list of its ScheduledMachine replaces {DEFAULT_PATH}, which named {named}"
+    if dropped := {name: value for name, value in old.options.items() if name not in new.options}:
+        yield f"the service no longer has {' '.join(option_words(dropped))}"
+    if old.proxy and not new.proxy:
+        yield "the service no longer has the proxy variables of the DaemonSet"
+
+
+def _list_losses(old: AgentConfig, new: AgentConfig) -> Iterator[str]:
+    if gone := _beyond(old, new, exception=False):
+        yield f"the agent no longer looks for {gone}"
+    if old.armed and (added := _beyond(new, old, exception=True)):
+        yield f"the agent has new exceptions, which never take the machine back: {added}"
+    for it in old.triggers:
+        if it not in new.triggers:
+            yield f"{it.event} no longer takes the machine back; to keep that, add {it.option}"
+    if old.scope is Scope.ALL and new.scope is not Scope.ALL:
+        yield 'programs in pods no longer take the machine back; to keep that, write scope = "all"'
+    if new.poll_interval > old.poll_interval:
+        yield "if the agent polls, it reads the processes less often; see poll_interval_ms"
+    if old.request_group != new.request_group:
+        yield f"the group {old.request_group} may no longer run `5spot-agent request`"
+
+
+def _beyond(one: AgentConfig, other: AgentConfig, *, exception: bool) -> str:
+    """Return the entries, or the exceptions, of one list that match more than any of the other list."""
+    return ", ".join(
+        it.entry
+        for it in one.patterns
+        if it.exception == exception and not any(_covers(wide, it) for wide in other.patterns)
+    )
+
+
+def _covers(wide: Pattern, narrow: Pattern) -> bool:
+    """Whether a pattern matches all that another one matches."""
+    return (
+        (wide.exception, wide.in_command_line) == (narrow.exception, narrow.in_command_line)
+        and (narrow.exact or not wide.exact)
+        and (
+            wide.text.casefold() == narrow.text.casefold()
+            if wide.ignore_case
+            else wide.text == narrow.text and not narrow.ignore_case
+        )
+    )

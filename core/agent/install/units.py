@@ -1,0 +1,211 @@
+"""The texts of the agent's systemd units. deploy/node-agent has copies for an installation by hand."""
+
+import json
+import re
+import shlex
+from collections.abc import Mapping, Sequence
+from typing import Final
+
+from fivespot.core.agent.config.node_list import FLAG
+
+PROGRAM: Final = "/usr/local/bin/5spot-agent"
+PROXY_FILE: Final = "/etc/5spot/proxy.env"
+"""Only root may read it: a proxy's URL may have a password, and every user can read a unit."""
+REMOVED: Final = 3
+"""The exit code of an agent that is no longer wanted on its host."""
+
+_AGENT: Final = """\
+# Written by `5spot-agent install`. `5spot-agent uninstall` removes it.
+[Unit]
+Description=5-Spot node agent: requests this machine back when its owner starts a program
+StartLimitIntervalSec=0
+
+[Service]
+Type=notify
+# If these are empty, the agent finds the kubelet's kubeconfig, and takes the name from its certificate.
+Environment={kubeconfig} {node_name}{proxy}
+ExecStart={program} run --log-format text{options}
+Restart=on-failure
+RestartSec=5
+KillMode=control-group
+# For the socket of `5spot-agent status` and `request`, and a request that waits during a restart.
+RuntimeDirectory=5spot
+RuntimeDirectoryPreserve=yes
+# For the last list and a waiting `request --until`, which the agent needs after a boot without a network.
+StateDirectory=5spot
+
+# With --while-labelled, the agent ends with this code when the host has left its cluster, \
+or is to have no agent.
+SuccessExitStatus={removed}
+RestartPreventExitStatus={removed}
+ExecStopPost=+/bin/sh -c 'test "$$EXIT_STATUS" != {removed} || \
+exec systemd-run --collect --no-block {program} uninstall'
+
+# With every core busy, a normal priority misses some programs that run for a millisecond. \
+Some kernels refuse the
+# real-time priority in a service; then the nice value has to do.
+Nice=-10
+ExecStartPost=-+chrt --all-tasks --fifo --pid 1 $MAINPID
+
+CapabilityBoundingSet=CAP_NET_ADMIN CAP_SYS_PTRACE
+NoNewPrivileges=yes
+ProtectSystem=strict
+ProtectHome=yes
+PrivateTmp=yes
+PrivateDevices=yes
+ProtectClock=yes
+ProtectControlGroups=yes
+ProtectHostname=yes
+ProtectKernelLogs=yes
+ProtectKernelModules=yes
+ProtectKernelTunables=yes
+RestrictAddressFamilies=AF_INET AF_INET6 AF_NETLINK AF_UNIX
+RestrictNamespaces=yes
+RestrictSUIDSGID=yes
+LockPersonality=yes
+MemoryDenyWriteExecute=yes
+SystemCallArchitectures=native
+SystemCallFilter=@system-service
+
+[Install]
+WantedBy=multi-user.target
+"""
+
+OWNER_FIRST: Final = f"""\
+# Written by `5spot-agent install --owner-first`. `5spot-agent uninstall` removes it.
+[Unit]
+Description=5-Spot: gives the owner's processes precedence over pods
+# An agent of 0.1.0 deletes the program, but not this unit.
+ConditionPathExists={PROGRAM}
+StartLimitIntervalSec=0
+
+[Service]
+Type=notify
+ExecStart={PROGRAM} owner-first
+# The program restores the original values itself, unless it is killed.
+ExecStopPost={PROGRAM} owner-first --restore
+Restart=always
+RestartSec=1
+# An agent of 0.1.0 does not know the command.
+RestartPreventExitStatus=2
+RuntimeDirectory=5spot-owner-first
+# After a failed restore, the next run needs the original values.
+RuntimeDirectoryPreserve=yes
+# When memory runs out, the kernel must end a pod, and not the program that limits the pods.
+OOMScoreAdjust=-1000
+# The limit must follow an owner who keeps all cores busy. A weight counts only among siblings.
+Slice=-.slice
+CPUWeight=10000
+
+# The control groups of a desktop's programs belong to its user.
+CapabilityBoundingSet=CAP_DAC_OVERRIDE
+NoNewPrivileges=yes
+ProtectSystem=strict
+ProtectHome=yes
+PrivateDevices=yes
+RestrictAddressFamilies=AF_UNIX
+RestrictNamespaces=yes
+LockPersonality=yes
+MemoryDenyWriteExecute=yes
+SystemCallArchitectures=native
+SystemCallFilter=@system-service
+
+[Install]
+WantedBy=multi-user.target
+"""
+
+
+def agent_unit(
+    *,
+    kubeconfig: str = "",
+    node_name: str = "",
+    leaves_with: str = "",
+    flags: Sequence[str] = (),
+    proxy: bool = False,
+    follows: bool = False,
+) -> str:
+    """Return the unit of the agent.
+
+    Args:
+        kubeconfig: its path; empty lets the agent find it at each join.
+        node_name: empty lets the agent find it at each join.
+        leaves_with: a file. The service removes itself when this file, its Node or the Node's label is gone.
+            Without a file, the service waits for the next join.
+        flags: further arguments of `run`.
+        proxy: whether the service reads `PROXY_FILE`.
+        follows: whether the agent has no list of its own, and follows its machine's spec.
+    """
+    leaving = f" --while-labelled --while-exists {_argument(leaves_with)}" if leaves_with else ""
+    return _AGENT.format(
+        program=PROGRAM,
+        kubeconfig=_quoted(f"KUBECONFIG={kubeconfig}"),
+        node_name=_quoted(f"NODE_NAME={node_name}"),
+        proxy=f"\nEnvironmentFile=-{PROXY_FILE}" if proxy else "",
+        options=(f" {FLAG}" if follows else "") + leaving + "".join(f" {_argument(flag)}" for flag in flags),
+        removed=REMOVED,
+    )
+
+
+def options_in(unit: str) -> dict[str, str] | None:
+    """Return the options that a unit gives to `run`, by name; None if it does not run this agent.
+
+    A flag has an empty value. `kubeconfig` and `node-name` also come from the unit's variables.
+    """
+    options: dict[str, str] = {}
+    for word in _words(unit, "Environment="):
+        variable, _, value = word.partition("=")
+        if value and variable in {"KUBECONFIG", "NODE_NAME"}:
+            options[variable.lower().replace("_", "-")] = value
+    command = _words(unit, "ExecStart=")
+    if command[:2] != [PROGRAM, "run"]:
+        return None
+    name = ""
+    for word in command[4 if command[2:4] == ["--log-format", "text"] else 2 :]:
+        value = word
+        if word.startswith("--"):
+            name, _, value = word[2:].partition("=")
+        options[name] = value.replace("$$", "$")
+    return options
+
+
+def follows_node(unit: str) -> bool:
+    """Whether a unit runs an agent that takes its list from its Node."""
+    return FLAG.removeprefix("--") in (options_in(unit) or {})
+
+
+def _words(unit: str, key: str) -> list[str]:
+    lines = [
+        line.removeprefix(key) for line in unit.replace("\\\n", " ").splitlines() if line.startswith(key)
+    ]
+    try:
+        return [word.replace("%%", "%") for word in shlex.split(" ".join(lines))]
+    except ValueError:  # an open quote, which systemd refuses too
+        return []
+
+
+def proxy_file(environment: Mapping[str, str]) -> str:
+    """Return the proxy variables as an EnvironmentFile (systemd.exec(5)); empty if there are none."""
+    names = sorted(name for name in environment if name.lower() in {"http_proxy", "https_proxy", "no_proxy"})
+    escaped = {name: re.sub(r'["\\`$]', r"\\\g<0>", environment[name]) for name in names}
+    return "".join(f'{name}="{value}"\n' for name, value in escaped.items() if value)
+
+
+def is_by_hand(unit: str) -> bool:
+    """Whether a unit runs this agent, and is not from the DaemonSet. finos/5-spot's runs another program."""
+    settings = "\n".join(line for line in unit.splitlines() if not line.startswith("#"))
+    return "5spot-agent run" in settings and "--while-labelled" not in settings
+
+
+def is_old_by_hand(unit: str) -> bool:
+    """Whether a unit is from a manual installation of 0.1.0, which passed --while-exists unasked."""
+    return f"ExecStart={PROGRAM} run --log-format text --while-exists ${{KUBECONFIG}}" in unit.splitlines()
+
+
+def _argument(word: str) -> str:
+    """Return one word of a command, where systemd also expands $."""
+    return _quoted(word).replace("$", "$$")
+
+
+def _quoted(word: str) -> str:
+    """Return one word of a unit file. systemd knows JSON's escapes, and expands % (systemd.syntax(7))."""
+    return json.dumps(word, ensure_ascii=False).replace("%", "%%")

@@ -1,0 +1,1 @@
+"""Which processes are the owner's programs."""

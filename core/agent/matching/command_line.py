@@ -1,0 +1,71 @@
+"""Search a text in the command line of a process: its arguments, joined by blanks.
+
+A program has several paths: the one that started it, its executable, and links to that. A text that begins
+with the program may use any of them.
+"""
+
+import re
+from collections.abc import Callable, Iterable
+
+import attrs
+
+from fivespot.core.agent.matching.programs import basename, is_runtime
+
+WORD_BYTE = rb"0-9A-Za-z\x80-\xff"
+"""The bytes of a word. Letters beyond ASCII are several bytes, all above 127."""
+
+
+@attrs.frozen
+class CommandLine:
+    """The forms of one command line.
+
+    Attributes:
+        searched: the line as it was started; empty if its arguments are about other programs.
+        by_path: each path of the program, and the line that begins with this path.
+    """
+
+    searched: bytes
+    by_path: dict[bytes, bytes]
+
+
+def command_line(
+    argv: tuple[bytes, ...], paths: Iterable[bytes], fold: Callable[[bytes], bytes], *, mentions_only: bool
+) -> CommandLine:
+    """Return the forms of a command line. `paths` lead to its executable, and `fold` applies to all texts."""
+    line = fold(b" ".join(argv))
+    arguments = line[len(fold(argv[0])) :] if argv else b""
+    by_path = {fold(path): fold(path) + arguments for path in paths}
+    # Not argv[0]: Chromium and Electron replace their arguments with one text.
+    by_path[line.partition(b" ")[0]] = line
+    return CommandLine(b"" if mentions_only else line, by_path)
+
+
+class TextSearch:
+    """One text, prepared to search many command lines. If it is `exact`, it matches only whole arguments."""
+
+    def __init__(self, text: bytes, *, exact: bool) -> None:
+        self._text = text
+        if exact:
+            before, after = rb"(?<![^ ])" if text.startswith(b"/") else rb"(?<![^ /])", rb"(?![^ ])"
+        else:
+            before = b"" if text.startswith(b"/") else rb"(?<![^ /])"
+            # /usr/bin/vi is not /usr/bin/vim.
+            after = b"" if text.endswith(b"/") or b" " in text else rb"(?![" + WORD_BYTE + rb"])"
+        self._exact = exact
+        self._bounded = re.compile(before + re.escape(text) + after)
+        self._may_name_program = b"/" in text or b" " in text
+
+    def finds(self, line: CommandLine) -> bool:
+        """Whether the text is in the command line."""
+        if self._text in line.searched and (not self._exact or self._bounded.search(line.searched)):
+            return True
+        return self._may_name_program and any(
+            self._begins_in(path, whole) for path, whole in line.by_path.items() if self._text in whole
+        )
+
+    def _begins_in(self, path: bytes, line: bytes) -> bool:
+        match = self._bounded.search(line, 0, len(path) + len(self._text))
+        if match is None or match.start() >= len(path):
+            return False
+        # A folder such as /usr/local/ also contains k0s, which runs whenever the host is lent.
+        return match.end() >= len(path) or not is_runtime(basename(path))

@@ -1,0 +1,94 @@
+"""Explain why a process does not match although a person may expect it, for `5spot-agent match`."""
+
+import enum
+
+import attrs
+
+from fivespot.core.agent.config.file import AgentConfig, Scope
+from fivespot.core.agent.matching.match import (
+    COMM_BYTES,
+    MISS,
+    NOBODY,
+    Hit,
+    Matcher,
+    Miss,
+    mentions_only,
+    names_of,
+)
+from fivespot.core.agent.matching.process import Exclusion, Itself, ProcessFacts, is_agent
+from fivespot.core.agent.matching.programs import INTERPRETERS, basename, interpreter, launches
+
+
+class Nearness(enum.StrEnum):
+    """Why a process does not match."""
+
+    CASE = "case"
+    """Its name differs from the pattern only in upper and lower case."""
+    TRUNCATED = "15-byte truncation"
+    """Its `comm`, which the kernel cuts, begins a longer pattern, and no full name confirms the match."""
+    WRAPPER = "wrapper"
+    """It starts the program, or mentions it in shell code. The program itself matches when it runs."""
+    POD = "inside a pod"
+    """It would match, but processes of pods do not count."""
+    EXCEPTION = "exception"
+    """It would match, but an `except:` entry matches it, too."""
+    INEXACT = "not exact"
+    """It would match without `exact:`."""
+
+
+@attrs.frozen
+class NearMiss:
+    """The pattern that a person may expect to match, and why it does not."""
+
+    pattern: str
+    why: Nearness
+
+
+class NearMisses:
+    """One configuration, prepared to explain many processes."""
+
+    def __init__(self, config: AgentConfig) -> None:
+        self._strict = Matcher(config)
+        self._folded = Matcher(attrs.evolve(config, ignore_case=True))
+        wanted = tuple(pattern for pattern in config.programs if not pattern.exception)
+        self._everywhere = Matcher(attrs.evolve(config, scope=Scope.ALL, programs=wanted))
+        inexact = tuple(attrs.evolve(pattern, exact=False) for pattern in wanted)
+        self._inexact = Matcher(attrs.evolve(config, programs=inexact))
+        self._longer = [
+            (pattern.text.encode()[:COMM_BYTES], pattern.text)
+            for pattern in config.patterns
+            if not (pattern.in_command_line or pattern.exception) and len(pattern.text.encode()) > COMM_BYTES
+        ]
+
+    def of(self, facts: ProcessFacts, itself: Itself = NOBODY) -> NearMiss | None:
+        """Return the near miss of a process; None if it matches, or resembles no pattern."""
+        answer = self._strict.match(facts, itself)
+        if answer == Miss(Exclusion.POD):
+            return self._hit_of(self._everywhere, facts, itself, Nearness.POD)
+        if answer == Miss(Exclusion.EXCEPTION):
+            return self._hit_of(self._everywhere, facts, itself, Nearness.EXCEPTION)
+        if answer != MISS or is_agent(facts, itself):
+            return None
+        return (
+            self._hit_of(self._folded, facts, itself, Nearness.CASE)
+            or self._hit_of(self._inexact, facts, itself, Nearness.INEXACT)
+            or self._truncated(facts)
+            or self._wrapper(facts)
+        )
+
+    @staticmethod
+    def _hit_of(matcher: Matcher, facts: ProcessFacts, itself: Itself, why: Nearness) -> NearMiss | None:
+        answer = matcher.match(facts, itself)
+        return NearMiss(answer.pattern, why) if isinstance(answer, Hit) else None
+
+    def _truncated(self, facts: ProcessFacts) -> NearMiss | None:
+        found = next((pattern for start, pattern in self._longer if start == facts.comm), None)
+        return NearMiss(found, Nearness.TRUNCATED) if found else None
+
+    def _wrapper(self, facts: ProcessFacts) -> NearMiss | None:
+        exe, _ = names_of(facts)
+        name = basename(exe)
+        if launches(name) or (interpreter(name) in INTERPRETERS and mentions_only(facts, exe)):
+            found = next(self._strict.words_in(facts.argv[1:]), None)
+            return NearMiss(found, Nearness.WRAPPER) if found else None
+        return None

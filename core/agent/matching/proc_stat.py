@@ -1,0 +1,61 @@
+"""The fields of /proc/PID/stat that the agent uses. See proc_pid_stat(5)."""
+
+import attrs
+
+from fivespot.core.agent.matching.process import DEAD, ProcessFacts
+
+_PF_EXITING = 0x00000004
+_PF_KTHREAD = 0x00200000
+# Positions after `pid (comm)`.
+_STATE, _PPID, _GROUP, _SESSION, _FLAGS, _STARTED, _EXIT_SIGNAL = 0, 1, 2, 3, 6, 19, 35
+
+
+@attrs.frozen(kw_only=True)
+class Stat:
+    """One reading. `group` is the process group, and `is_thread` is false for the first thread."""
+
+    comm: bytes
+    state: str
+    ppid: int
+    group: int
+    session: int
+    is_kernel_thread: bool
+    is_thread: bool
+    started: int
+    exiting: bool
+
+    @property
+    def is_dead(self) -> bool:
+        """Whether the process has ended, or is ending."""
+        return self.exiting or self.state in DEAD
+
+
+def parse_stat(text: bytes) -> Stat | None:
+    """Return the fields; None if the text lacks them. `comm` is in parentheses, and may contain some."""
+    opening, closing = text.find(b"("), text.rfind(b")")
+    rest = text[closing + 1 :].split()
+    if opening < 0 or closing < opening or len(rest) <= _STARTED:
+        return None
+    try:
+        return Stat(
+            comm=text[opening + 1 : closing],
+            state=rest[_STATE].decode("ascii"),
+            ppid=int(rest[_PPID]),
+            group=int(rest[_GROUP]),
+            session=int(rest[_SESSION]),
+            is_kernel_thread=bool(int(rest[_FLAGS]) & _PF_KTHREAD),
+            is_thread=rest[_EXIT_SIGNAL : _EXIT_SIGNAL + 1] == [b"-1"],
+            started=int(rest[_STARTED]),
+            exiting=bool(int(rest[_FLAGS]) & _PF_EXITING),
+        )
+    except ValueError:
+        return None
+
+
+def is_orphan_of(ended: ProcessFacts, other: Stat, parent: Stat | None) -> bool:
+    """Whether an ended process seems to have started the younger process `other`, whose parent is `parent`.
+
+    The kernel gives an orphan to init or to the user's service manager. These are in another session.
+    """
+    adopted = parent is not None and parent.session != other.session
+    return other.ppid == ended.pid or (adopted and other.group == ended.group)

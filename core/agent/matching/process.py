@@ -1,0 +1,185 @@
+"""The facts that Linux tells about a process, and which processes never count as the owner's."""
+
+import enum
+import re
+
+import attrs
+
+from fivespot.core.agent.matching.programs import INTERPRETERS, basename, interpreter, is_wine, undeleted
+from fivespot.core.distributions import KUBELET_PROCESSES
+
+UNIT = b"5spot-reclaim-agent.service"
+"""The systemd unit that the agent runs as on a host."""
+NAME = b"5spot-agent"
+"""The kernel's name for a process of the agent."""
+
+_POD = re.compile(
+    rb"(?:[^/\n]*-)?pod(?:[0-9a-f]{8}([-_])[0-9a-f]{4}(?:\1[0-9a-f]{4}){2}\1[0-9a-f]{12}|[0-9a-f]{32})(?:\.slice)?"
+)
+DEAD = frozenset("ZXx")
+_MAY_BE_IN_EXEC = frozenset("RD")
+"""The states of a process during an exec: it runs, or waits for the program's file."""
+_RUNC_INIT_COMM = b"runc:["
+
+
+@attrs.frozen(kw_only=True)
+class ProcessFacts:
+    """One process at one instant.
+
+    Attributes:
+        pid, ppid: its number and its parent's.
+        comm: the kernel's name for it, at most 15 bytes; any program may change its own.
+        exe: the path of its executable, with ` (deleted)` if the file was deleted; None if it cannot be read.
+        argv: its arguments; empty for a kernel thread, a zombie, and in the middle of an exec.
+        cgroup: the text of /proc/PID/cgroup; empty without cgroups; None if it was not read.
+        state: one letter, as in /proc/PID/stat.
+        is_kernel_thread: whether it is the kernel's own.
+        started: its start in clock ticks since the boot. Together with the pid it identifies the process,
+            since pids are reused.
+        lineage: the pids of its parent, grandparent and so on; None if they were not read.
+        links: the paths in patterns that are symbolic links to its executable.
+        exiting: whether it has begun to end. It then loses its executable and its arguments.
+        group: its process group.
+        has_orphan: whether it has ended, and a child with another name still runs.
+    """
+
+    pid: int
+    ppid: int
+    comm: bytes
+    exe: bytes | None
+    argv: tuple[bytes, ...]
+    cgroup: bytes | None
+    state: str = "S"
+    is_kernel_thread: bool = False
+    started: int = 0
+    lineage: tuple[int, ...] | None = ()
+    links: tuple[bytes, ...] = ()
+    exiting: bool = False
+    group: int = 0
+    has_orphan: bool = False
+
+    @property
+    def is_dead(self) -> bool:
+        """Whether it has ended, or is ending. A zombie still waits for its parent to collect it."""
+        return self.exiting or self.state in DEAD
+
+    @property
+    def in_exec(self) -> bool:
+        """Whether it seems to be in the middle of an exec: it has no arguments yet."""
+        return not self.argv and self.state in _MAY_BE_IN_EXEC and not self.is_kernel_thread
+
+    @property
+    def is_of_windows(self) -> bool:
+        """Whether it is a program of Windows, where upper and lower case are the same."""
+        names, exe = (self.comm, *self.argv[:1]), undeleted(self.exe or b"")
+        return any(name[-4:].lower() == b".exe" for name in names) or is_wine(basename(exe))
+
+    @property
+    def in_pod(self) -> bool:
+        """Whether its cgroup belongs to a pod, seen from any cgroup namespace."""
+        return self.cgroup is not None and is_pod_cgroup(self.cgroup)
+
+
+def is_pod_cgroup(text: bytes) -> bool:
+    """Whether the text of /proc/PID/cgroup names a pod.
+
+    The component of the pod itself decides (`pod<uid>`, `kubepods-besteffort-pod<uid>.slice`), not `kubepods`
+    above it: a pod's private cgroup namespace shows its siblings as `/../../pod<uid>/...`.
+    """
+    return b"pod" in text and any(
+        _POD.fullmatch(component) for line in text.split(b"\n") for component in line.split(b"/")[1:]
+    )
+
+
+def is_of_kubernetes(comm: bytes, state: str, cgroup: bytes) -> bool:
+    """Whether a process is a kubelet or belongs to a pod, and has not ended."""
+    return state not in DEAD and (comm in KUBELET_PROCESSES or is_pod_cgroup(cgroup))
+
+
+def has_v1_hierarchy(text: bytes) -> bool:
+    """Whether the text of /proc/PID/cgroup has lines of cgroup v1. For an exiting process, they show `/`."""
+    return any(not line.startswith(b"0::") for line in text.splitlines())
+
+
+@attrs.frozen(kw_only=True)
+class Itself:
+    """What identifies the agent's own processes.
+
+    Attributes:
+        pid: its number in the process namespace that it reads; 0 if it has none there.
+        family: itself, its threads and its ancestors, each as pid and start.
+        cgroup: the text of its own cgroup, if no other process is in it.
+        exe: its own executable, if no other program runs from it.
+    """
+
+    pid: int = 0
+    family: frozenset[tuple[int, int]] = frozenset()
+    cgroup: bytes | None = None
+    exe: bytes | None = None
+
+    @property
+    def needs_lineage(self) -> bool:
+        """Whether only their ancestors identify its children. In a cgroup of its own, the cgroup suffices."""
+        return self.pid != 0 and self.cgroup is None
+
+
+def exclusive_cgroup(own: bytes, first: bytes) -> bytes | None:
+    """Return the text of the agent's cgroup if only the agent is in it; None for a login session or the root.
+
+    Args:
+        own: the text of /proc/self/cgroup.
+        first: the text of /proc/1/cgroup. If a path in it begins with `/..`, the agent has a cgroup namespace
+            of its own.
+    """
+    components = {component for line in own.split(b"\n") for component in line.split(b"/")[1:]}
+    apart = any(line.partition(b"/")[2].startswith(b"..") for line in first.split(b"\n"))
+    return own if UNIT in components or is_pod_cgroup(own) or apart else None
+
+
+def exclusive_exe(exe: bytes | None) -> bytes | None:
+    """Return the agent's executable; None if it is an interpreter, which other programs use too."""
+    return None if exe is None or interpreter(basename(exe)) in INTERPRETERS else exe
+
+
+class Exclusion(enum.StrEnum):
+    """Why a process never counts, whatever it is called."""
+
+    KERNEL_THREAD = "kernel thread"
+    DEAD = "zombie"
+    STARTING_CONTAINER = "container being started"
+    AGENT = "the agent itself"
+    POD = "inside a pod"
+    EXCEPTION = "exception"
+    UNREAD = "ended before its arguments were read"
+
+
+def excluded_by_nature(facts: ProcessFacts, *, announced: bool) -> Exclusion | None:
+    """Return why a process never counts, as far as its own facts tell.
+
+    Args:
+        facts: the process.
+        announced: whether the kernel has just reported its exec; then even a zombie counts, by its comm.
+    """
+    if facts.is_kernel_thread:
+        return Exclusion.KERNEL_THREAD
+    if facts.is_dead and not announced:
+        return Exclusion.DEAD
+    is_runc = facts.comm.startswith(_RUNC_INIT_COMM) or (
+        facts.argv[1:2] == (b"init",) and basename(facts.argv[0]) == b"runc"
+    )
+    return Exclusion.STARTING_CONTAINER if is_runc else None
+
+
+def is_agent(facts: ProcessFacts, itself: Itself) -> bool:
+    """Whether it is the agent's: itself, a thread, ancestor or descendant, its cgroup or executable.
+
+    The other commands of the archive run in a Python that the owner uses too. They have a mark or a name.
+    """
+    return (
+        (facts.pid, facts.started) in itself.family
+        or (itself.pid != 0 and itself.pid in (facts.lineage or (facts.ppid,)))
+        or (itself.cgroup is not None and facts.cgroup == itself.cgroup)
+        or (itself.exe is not None and facts.exe == itself.exe)
+        or facts.argv[1:2] == (b"-X" + NAME,)
+        or facts.comm == NAME
+    )

@@ -1,0 +1,1 @@
+"""The owner at the host: presence, requests, and what the agent answers."""

@@ -1,0 +1,73 @@
+"""`5spot-agent request`: who may use it, and what it answers. Each answer says what the request has done."""
+
+from datetime import tzinfo
+from typing import Final, NamedTuple
+
+from fivespot.core.agent.matching.process import ProcessFacts
+from fivespot.core.agent.owner.status import HOW_TO_KEEP, Loan, keep_lines, lent_line, request_state
+
+_CANNOT_KEEP: Final = (
+    "--until has no effect: only a machine that stays in its cluster can be kept. "
+    "Ask your IT department to keep this one out."
+)
+_NOT_KEPT: Final = "The cluster does not show your end; check with `5spot-agent status`."
+
+
+class Answer(NamedTuple):
+    """Whether the command has succeeded, and its lines."""
+
+    ok: bool
+    lines: list[str]
+
+
+def refusal(caller: ProcessFacts | None, *, is_allowed: bool, group: str) -> str:
+    """Return why a process may not request the machine back, or "". An ending process hides its pod.
+
+    `is_allowed`: its user is root, a member of the group, or the user of the active local session.
+    """
+    if caller is None or caller.cgroup is None or caller.is_dead or caller.in_pod:
+        return "Only a program of the host may request this machine back, not one in a pod."
+    if not is_allowed:
+        return (
+            f"Only root and members of the group {group} may request this machine back, and the user who "
+            "is logged in at its screen. Use sudo, or ask your IT department."
+        )
+    return ""
+
+
+def answer_to_request(loan: Loan, zone: tzinfo | None = None) -> Answer:
+    """Return the answer to a request without an end."""
+    lines = _about_the_loan(loan, zone)
+    if loan.is_settled and (loan.node is None or loan.is_closed):
+        later = list(keep_lines(loan, zone)) or ["It may be lent later." + f" {HOW_TO_KEEP}" * loan.is_closed]
+        lines += ["So this request has no effect.", *later]
+    return Answer(loan.is_settled, lines)
+
+
+def answer_to_until(loan: Loan, zone: tzinfo | None = None) -> Answer:
+    """Return the answer to `request --until`."""
+    plain = loan.node is not None and loan.node.is_plain
+    kept = list(keep_lines(loan, zone)) or [_NOT_KEPT if plain else _CANNOT_KEEP]
+    ok = loan.is_settled and loan.is_kept and loan.waiting_until is None
+    return Answer(ok, [*_about_the_loan(loan, zone), *kept])
+
+
+def answer_to_cancel(before: Loan, loan: Loan, zone: tzinfo | None = None) -> Answer:
+    """Return the answer to `request --cancel`."""
+    if loan.waiting_until is not None:
+        return Answer(ok=False, lines=[lent_line(loan), *keep_lines(loan, zone)])
+    if before.is_kept or before.waiting_until is not None:
+        return Answer(ok=True, lines=["You no longer keep this machine. It may be lent by its schedule."])
+    return Answer(ok=True, lines=["This has no effect: no `request --until` keeps this machine."])
+
+
+def _about_the_loan(loan: Loan, zone: tzinfo | None) -> list[str]:
+    if loan.problem or loan.runs_kubernetes:
+        return [lent_line(loan), *request_state(loan, zone)]
+    if loan.node is None or loan.is_closed:
+        return [lent_line(loan)]
+    if not loan.node.requested or loan.overdue_since is not None:
+        return list(request_state(loan, zone))
+    return [
+        "The cluster has your request. Its work should stop within seconds; check with `5spot-agent status`."
+    ]

@@ -1,0 +1,74 @@
+"""`spec.reclaim.awayFor` on the host: for how long the owner has been away (ADR/0065).
+
+Only the agent knows these times. The cluster learns one word, and only while it asks.
+"""
+
+from collections.abc import Collection
+from datetime import datetime
+from enum import Enum
+from typing import Final
+
+import attrs
+
+from fivespot.core.agent.node import NodeState
+from fivespot.core.protocol.duties import AWAY_FOR
+
+AWAY: Final = "owner-away"
+LOCK_UNREPORTED: Final = "lock-unreported"
+"""The words of a heartbeat. Without the first one, the owner may be there."""
+LEAST_ABSENCE: Final = 10
+"""Seconds. A shorter `awayFor` counts as this, so that a restless program cannot flood the API server."""
+_GAP: Final = 30.0
+"""Seconds between two checks after which the count begins again: a person may have woken the host."""
+
+
+class Sign(Enum):
+    """Why the owner does not count as away. The first one that applies is shown to the owner."""
+
+    LOCK_UNREPORTED = "your desktop has not reported a lock yet; some desktops never do, then log out instead"
+    UNLOCKED = "your desktop is unlocked"
+    PROGRAM = "one of your programs runs"
+    UNKNOWN = "the agent cannot tell now whether you are there"
+
+
+@attrs.frozen
+class Presence:
+    """What an agent has seen of its owner. Times are seconds since the boot, including those of a suspend.
+
+    Attributes:
+        signs: at the last check.
+        since: the first of the checks in a row that have found no sign.
+        checked: the last check.
+    """
+
+    signs: frozenset[Sign] = frozenset({Sign.UNKNOWN})
+    since: float = 0.0
+    checked: float = 0.0
+
+    def after_check(self, now: float, signs: Collection[Sign]) -> "Presence":
+        """Return the state after another check."""
+        begins = self.signs or signs or now - self.checked > _GAP
+        return Presence(frozenset(signs), now if begins else self.since, now)
+
+    def absence(self, now: float) -> float:
+        """Return the seconds for which the owner is known to be away."""
+        return 0.0 if self.signs or now - self.checked > _GAP else self.checked - self.since
+
+    def answer(self, now: float, node: NodeState | None, at: datetime) -> tuple[str, ...]:
+        """Return the words for a heartbeat on this Node. `at` is `now` by the host's wall clock."""
+        if node is None or node.away_for is None or node.wanted_until is None:
+            return ()
+        if not node.is_asked(at):
+            return answer(away=False)
+        away = self.absence(now) >= needed_absence(node.away_for.seconds)
+        return answer(away=away, lock_unreported=Sign.LOCK_UNREPORTED in self.signs)
+
+
+def needed_absence(away_for: int) -> int:
+    """Return the seconds after which the owner counts as away."""
+    return max(away_for, LEAST_ABSENCE)
+
+
+def answer(*, away: bool, lock_unreported: bool = False) -> tuple[str, ...]:
+    """Return the words for a heartbeat."""
+    return (AWAY_FOR.word, *((AWAY,) if away else (LOCK_UNREPORTED,) if lock_unreported else ()))

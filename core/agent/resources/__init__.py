@@ -1,0 +1,1 @@
+"""The owner's precedence over the pods: processor, memory, and the kernel's settings."""

@@ -1,0 +1,193 @@
+"""How much memory the rest of a host leaves to its pods, and the limits that follow (ADR/0056).
+
+All sizes are in bytes. `shortage.py` says which pods give way.
+"""
+
+from collections.abc import Callable
+from typing import Final
+
+import attrs
+
+from fivespot.core.agent.resources.weights import Changes, Setting, Values
+
+MIB: Final = 2**20
+_GRID: Final = 16 * MIB
+"""A limit moves in these steps, to save writes."""
+_MARK: Final = 320 * 1024
+"""Our limits are this much above a whole MiB, so that a later process tells them from the
+kubelet's. It is a multiple of each page size, because the kernel rounds a limit to pages."""
+_FOR_KUBELET: Final = 160 * MIB
+"""The kubelet takes the limit of all pods as their capacity. With less than 100 MiB left, it evicts any."""
+_KUBELET_LAG: Final = 10.0
+"""The kubelet reads the use of the pods first, and their limit up to this many seconds later."""
+_FASTEST_GROWTH: Final = 8192 * MIB
+"""Bytes a second. One thread that fills new memory reaches about a quarter of this."""
+SHORTEST_PAUSE: Final = 0.02
+
+
+@attrs.frozen
+class Usage:
+    """The memory of the host, or of a control group."""
+
+    held: int
+    """What the kernel cannot drop: the data of programs, tmpfs, and the kernel's own memory. No file."""
+    swapped: int = 0
+    active: int = 0
+    """What the kernel can drop, but the kubelet counts as used."""
+    shared: int = 0
+    """The part of `held` that is in a tmpfs."""
+
+
+@attrs.frozen
+class Room:
+    """Memory that the pods share with others: the host's, or that of a limited group above the pods."""
+
+    size: int
+    usage: Usage
+    has_swap: bool = False
+    zfs_cache: int = 0
+    """It is not held, but it shrinks more slowly than page cache."""
+
+    @property
+    def reserve(self) -> int:
+        """What stays free, so that the owner's programs can grow until a pod has ended."""
+        return min(max(self.size // 10, 256 * MIB), 4096 * MIB)
+
+    @property
+    def margin(self) -> int:
+        """The distance between two steps: a pod is named, it is limited, and all pods reach their limit."""
+        return self.reserve // 3
+
+    @property
+    def floor(self) -> int:
+        """What the borrowers may keep in any case. To end them would not help the owner."""
+        return self.reserve // 4
+
+    @property
+    def available(self) -> int:
+        """What programs can get at once, without swap."""
+        return self.size - self.usage.held - self.zfs_cache
+
+    def spare(self, pods: Usage) -> int:
+        """Return what is available, less the reserve and what the others have in swap; maybe negative."""
+        return self.size - self.usage.held - max(self.usage.swapped - pods.swapped, 0) - self.reserve
+
+
+@attrs.frozen
+class RecentUse:
+    """What the kubelet may take for the present use of all pods, also after one of them has ended."""
+
+    readings: tuple[tuple[float, int], ...] = ()
+    """Seconds of a monotonic clock, and sizes. The oldest is the largest."""
+
+    @property
+    def peak(self) -> int:
+        """The largest size."""
+        return self.readings[0][1] if self.readings else 0
+
+    def after(self, pods: Usage, now: float) -> "RecentUse":
+        """Return this with a new reading."""
+        used = pods.held + pods.active
+        larger = ((at, size) for at, size in self.readings if size > used and now - at < _KUBELET_LAG)
+        return RecentUse((*larger, (now, used)))
+
+
+def pods_limit(room: Room, pods: Usage, current: int | None, peak: int = 0) -> int:
+    """Return the limit for the group of all pods. After a small change, this is still the current limit.
+
+    It only stops pods that grow faster than they are read. At this limit, the kernel would end the pods of
+    DaemonSets first, so it is always above the present use, and above the `peak` of `RecentUse`.
+    """
+    lowest = max(pods.held + pods.active, peak) + max(room.floor, _FOR_KUBELET)
+    wanted = max(pods.held + room.spare(pods) + room.margin, lowest)
+    is_near = current is not None and current >= lowest - _GRID and abs(current - wanted) <= room.reserve // 8
+    return current if current is not None and is_near and _is_marked(current) else limit_below(wanted)
+
+
+def pause(room: Room, pods: Usage) -> float:
+    """Return the seconds in which the memory cannot run out; infinite if the pods have nothing to give."""
+    spare = max(room.spare(pods), 0)
+    if pods.held + spare <= room.floor:
+        return float("inf")
+    return max(min(room.available, spare + room.reserve) / _FASTEST_GROWTH, SHORTEST_PAUSE)
+
+
+def bans_swap(room: Room, pods: Usage) -> bool:
+    """Whether to keep the owner's programs out of swap. The kernel would rather swap them than drop cache.
+
+    The ban ends before the memory does, and if nobody watches it closely: swap must save a program then.
+    """
+    return room.available > room.reserve // 2 and pause(room, pods) < float("inf")
+
+
+def has_moved(before: Room, now: Room) -> bool:
+    """Whether so much memory was taken or freed that the limits must be computed again."""
+    change = now.usage.held + now.usage.swapped - before.usage.held - before.usage.swapped
+    return abs(change) > before.reserve // 16
+
+
+def limit_changes(current: Values, originals: Values, wanted: Values) -> Changes:
+    """Return the changes that set the `wanted` limits, and restore the others. None is no limit."""
+    return _lowered(current, originals, wanted, _is_marked)
+
+
+def swap_changes(current: Values, originals: Values, wanted: Values) -> Changes:
+    """Return the changes that set the `wanted` settings of swap to 0, and restore the others."""
+    return _lowered(current, originals, wanted, lambda value: value == 0)
+
+
+def _lowered(current: Values, originals: Values, wanted: Values, is_ours: Callable[[int], bool]) -> Changes:
+    """A value that another program has written is the new original. No value is set above the original."""
+    writes: dict[Setting, int | None] = {}
+    kept: dict[Setting, int | None] = {}
+    for setting, value in current.items():
+        stays = setting in originals and value is not None and is_ours(value)
+        original = originals[setting] if stays else value
+        limit = wanted.get(setting)
+        if limit is not None and (original is None or limit < original):
+            kept[setting] = original
+        else:
+            limit = original
+        if limit != value:
+            writes[setting] = limit
+    return Changes(writes, kept)
+
+
+def limit_below(size: int) -> int:
+    """Return our highest limit that is not above this, or our lowest."""
+    return max(size - (size - _MARK) % _GRID, _MARK)
+
+
+def limit_above(used: int) -> int:
+    """Return our lowest limit that cgroup v1 accepts from a group that uses this much."""
+    return used + (_MARK - used) % MIB
+
+
+def host_room(meminfo: str, arcstats: str = "") -> Room:
+    """Return the host's memory, from the texts of /proc/meminfo and of ZFS's `arcstats`."""
+    total, available, swap, free, cached = (
+        number(meminfo, f"{name}:") * 1024
+        for name in ("MemTotal", "MemAvailable", "SwapTotal", "SwapFree", "SwapCached")
+    )
+    # MemAvailable leaves out the cache of ZFS, which shrinks to `c_min`.
+    arc = max(number(arcstats, "size ", 1) - number(arcstats, "c_min ", 1), 0)
+    return Room(total, Usage(max(total - available - arc, 0), max(swap - free - cached, 0)), swap > 0, arc)
+
+
+def group_usage(used: int, stat: str, in_swap: int = 0) -> Usage:
+    """Return the usage of a group, from its charged bytes, its memory.stat, and v2's memory.swap.current."""
+    prefix = "total_" if "\ntotal_" in stat else ""
+    names = ("active_file", "inactive_file", "swap", "swapcached", "shmem")
+    active, inactive, swap, cached, shared = (number(stat, f"{prefix}{name} ") for name in names)
+    active += number(stat, "slab_reclaimable ")
+    return Usage(max(used - active - inactive, 0), swap or max(in_swap - cached, 0), active, shared)
+
+
+def number(text: str, label: str, column: int = 0) -> int:
+    """Return a number in the line of a kernel's file that begins with a label; 0 without such a line."""
+    words = f"\n{text}".partition(f"\n{label}")[2].split(maxsplit=column + 1)
+    return int(words[column]) if words else 0
+
+
+def _is_marked(limit: int) -> bool:
+    return limit % MIB == _MARK

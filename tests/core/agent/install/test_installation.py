@@ -1,0 +1,114 @@
+"""What a new installation keeps and takes away, and which processes belong to the archive."""
+
+from pathlib import Path
+
+import attrs
+import pytest
+
+from fivespot.core.agent.config.commands import installed_file
+from fivespot.core.agent.config.file import AgentConfig
+from fivespot.core.agent.install.installation import (
+    Given,
+    Installation,
+    foreign_program_warning,
+    installed,
+    losses,
+    next_installation,
+)
+from fivespot.core.agent.install.units import agent_unit
+from fivespot.core.agent.matching.match import Hit, Matcher
+from fivespot.core.agent.matching.process import ProcessFacts
+from fivespot.core.errors import FivespotError
+
+LIST = b'programs = ["steam", "argv:idea"]\non_unlock = true\nscope = "all"\n'
+JAVA = b'programs = ["java"]\n'
+OLD = Installation(text=LIST, owner_first=True, options={"kubeconfig": "/k", "poll": ""}, proxy=b"a=b")
+
+
+def test_each_loss_is_named(subtests: pytest.Subtests) -> None:
+    for text, change in {
+        "precedence over pods": {"owner_first": False},
+        "no longer looks for argv:idea": {"text": LIST.replace(b"argv:", b"")},
+        "no longer looks for steam": {"text": LIST.replace(b"steam", b"exact:steam")},
+        "an unlock or a login no longer": {"text": LIST.replace(b"true", b"false")},
+        "new exceptions": {"text": LIST.replace(b"]", b', "except:a"]')},
+        "programs in pods": {"text": LIST.replace(b"all", b"host")},
+        "less often": {"text": LIST + b"poll_interval_ms = 9000"},
+        "the group fivespot": {"text": LIST + b'request_group = "staff"'},
+        "which named steam, idea, an unlock": {"text": None},
+        "no longer has --kubeconfig=/k --poll": {"options": {}},
+        "proxy": {"proxy": b""},
+    }.items():
+        with subtests.test(text):
+            (loss,) = losses(OLD, attrs.evolve(OLD, **change))
+            assert text in loss
+
+
+def test_own_list_is_compared_with_the_last_one_of_the_node() -> None:
+    last = b'programs = ["steam", "blender"]\non_unlock = true'
+    old = installed(agent_unit(follows=True), file=None, last_list=last)
+    assert old is not None
+    follows, programs, unlock = losses(old, Installation(text=b'programs = ["steam"]'))
+    assert "no longer follows" in follows
+    assert programs.endswith("looks for blender")
+    assert "--on-unlock" in unlock
+    assert list(losses(old, next_installation(old, Given(), last))) == [follows], "the step of a rollback"
+    assert list(losses(old, next_installation(old, Given(), None))) == []
+
+
+@pytest.mark.parametrize(
+    ("narrow", "wide"),
+    [
+        (b'match_commands = ["steam"]', LIST),
+        (JAVA, JAVA + b"ignore_case = true"),
+        (JAVA, b'programs = ["nocase:Java"]'),
+        (b'programs = ["exact:java"]', JAVA),
+        (b'programs = ["java", "except:a"]', b'programs = ["java", "except:exact:a"]'),
+    ],
+)
+def test_only_the_narrower_list_loses_something(narrow: bytes, wide: bytes) -> None:
+    assert not list(losses(Installation(text=narrow), Installation(text=wide)))
+    assert list(losses(Installation(text=wide), Installation(text=narrow)))
+
+
+def test_settings_are_kept_unless_a_list_is_given() -> None:
+    assert next_installation(OLD, Given(), LIST) == OLD
+    assert next_installation(OLD, Given(text=JAVA), LIST) == Installation(text=JAVA)
+    changed = next_installation(OLD, Given(owner_first=False, options={"detector": "netlink"}), LIST)
+    assert (changed.owner_first, changed.options) == (False, {"kubeconfig": "/k", "detector": "netlink"})
+
+
+def test_only_the_list_of_the_pod_gives_way_to_that_of_the_node() -> None:
+    pods = installed(agent_unit(node_name="desk-7", leaves_with="/k"), file=LIST, owner_first=True)
+    following = Installation(text=None, owner_first=True, options={"node-name": "desk-7"})
+    for here in (None, LIST):
+        assert next_installation(pods, Given(default_text=here), LIST) == following
+    assert next_installation(pods, Given(default_text=JAVA), LIST).text == JAVA
+    assert next_installation(pods, Given(text=LIST), LIST).text == LIST
+    assert next_installation(pods, Given(options={"while-labelled": ""}), LIST) == pods
+    for other in (None, installed(agent_unit(), file=LIST)):
+        assert next_installation(other, Given(), LIST).text == LIST
+
+
+def test_generated_list_replaces_only_a_generated_file() -> None:
+    given = Given(text=JAVA, is_generated=True)
+    assert next_installation(OLD, given, installed_file(OLD.config)).text == JAVA
+    with pytest.raises(FivespotError, match="was edited"):
+        next_installation(OLD, given, LIST)
+
+
+def test_only_a_program_of_others_is_named() -> None:
+    launcher = (Path(__file__).parents[4] / "agent" / "launcher.sh").read_bytes()
+    assert not any(map(foreign_program_warning, (None, launcher, b"\x7fELF\x02")))
+    assert all(map(foreign_program_warning, (b"#!/usr/bin/python3\n", b"#!/bin/sh\n'exec' /a/python\n")))
+
+
+def test_python_of_the_archive_is_not_the_owners() -> None:
+    def counts(comm: bytes, *arguments: bytes) -> bool:
+        python = b"/usr/bin/python3.13"
+        facts = ProcessFacts(pid=7, ppid=1, comm=comm, exe=python, argv=(python, *arguments), cgroup=b"")
+        return isinstance(Matcher(AgentConfig(match_commands=("python3",))).match(facts), Hit)
+
+    assert not counts(b"python3.13", b"-X5spot-agent", b"-IBS")
+    assert not counts(b"5spot-agent", b"5spot-agent.pyz", b"install")
+    assert counts(b"python3.13", b"train.py", b"-X5spot-agent")

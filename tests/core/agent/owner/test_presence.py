@@ -1,0 +1,97 @@
+"""When the owner counts as away, and what the cluster learns of that."""
+
+import itertools
+import random
+from datetime import UTC, datetime, timedelta
+
+import attrs
+import pytest
+
+from fivespot.core.agent.node import HostIdentity, NodeState
+from fivespot.core.agent.owner.presence import AWAY, LEAST_ABSENCE, LOCK_UNREPORTED, Presence, Sign
+from fivespot.core.agent.owner.sessions import Session, is_at_desk, sign_of
+from fivespot.core.api.duration import Duration
+from tests.support.sizes import seeds
+
+NOW = datetime(2027, 3, 23, 19, tzinfo=UTC)
+CLOSED = NodeState(
+    uid="u", resource_version="1", labelled=True, requested=False, identity=HostIdentity(), closed=True
+)
+ASKED = attrs.evolve(CLOSED, away_for=Duration.parse("1m"), wanted_until=NOW + timedelta(hours=12))
+DESKTOP = Session(started=1, type="wayland", role="user", active=True, uid=1000, seat="seat0")
+
+
+def watched(*spans: tuple[int, Sign | None]) -> Presence:
+    """Return the state after a check in each second of these spans."""
+    state, clock = Presence(), itertools.count(1)
+    for seconds, sign in spans:
+        for _ in range(seconds):
+            state = state.after_check(next(clock), [sign] if sign else [])
+    return state
+
+
+def said(state: Presence, node: NodeState = ASKED, late: float = 0) -> tuple[str, ...]:
+    return state.answer(state.checked + late, node, NOW)
+
+
+@pytest.mark.parametrize("sign", Sign)
+def test_absence_counts_from_the_first_check_without_a_sign(sign: Sign) -> None:
+    assert AWAY not in said(watched((100, None), (1, sign), (60, None)))
+    assert AWAY in said(watched((100, None), (1, sign), (61, None)))
+
+
+def test_new_agent_does_not_count_the_time_before_it() -> None:
+    assert AWAY not in said(Presence().after_check(10**6, []))
+
+
+def test_suspend_and_a_hung_watcher_are_no_absence() -> None:
+    away = watched((100, None))
+    assert (AWAY in said(away, late=2), AWAY in said(away, late=40)) == (True, False)
+    assert AWAY not in said(away.after_check(away.checked + 3600, []))
+
+
+@pytest.mark.parametrize("state", [watched((100, None)), watched((1, Sign.LOCK_UNREPORTED))])
+def test_agent_that_is_not_asked_says_nothing_of_the_owner(state: Presence) -> None:
+    assert {AWAY, LOCK_UNREPORTED} & set(said(state))
+    assert said(state, attrs.evolve(ASKED, wanted_until=None)) == ()
+    assert said(state, attrs.evolve(ASKED, wanted_until=NOW)) == ("away-for",)
+
+
+@pytest.mark.parametrize("seed", seeds(2, 10))
+@pytest.mark.parametrize("away_for", ["0s", "1m"])
+def test_restless_program_changes_the_answer_rarely(seed: int, away_for: str) -> None:
+    chance, state, answers = random.Random(seed), Presence(), []
+    node, often = attrs.evolve(ASKED, away_for=Duration.parse(away_for)), chance.choice([0.02, 0.5])
+    for second in range(600):
+        state = state.after_check(second, [Sign.PROGRAM] * (chance.random() < often))
+        answers.append(said(state, node))
+    changes = sum(before != after for before, after in itertools.pairwise(answers))
+    assert changes <= 2 * 600 / max(node.away_for.seconds, LEAST_ABSENCE)
+
+
+def test_only_locked_or_ended_desktops_are_no_sign() -> None:
+    locked = attrs.evolve(DESKTOP, locked=True).after(None)
+    unlocked = DESKTOP.after(locked)
+    others = [
+        attrs.evolve(DESKTOP, **it) for it in ({"type": "tty"}, {"role": "greeter"}, {"state": "closing"})
+    ]
+    assert sign_of([locked, *others]) is None
+    assert sign_of([locked, unlocked]) is Sign.UNLOCKED
+    assert sign_of([unlocked, DESKTOP.after(None)]) is Sign.LOCK_UNREPORTED
+    assert sign_of([attrs.evolve(DESKTOP, started=2).after(locked)]) is Sign.LOCK_UNREPORTED
+
+
+@pytest.mark.parametrize(
+    "other",
+    [
+        {"uid": 1001},
+        {"active": False},
+        {"remote": True},
+        {"seat": ""},
+        {"role": "greeter"},
+        {"state": "closing"},
+    ],
+)
+def test_only_the_active_local_user_is_at_the_desk(other: dict) -> None:
+    assert is_at_desk(1000, [attrs.evolve(DESKTOP, **other), attrs.evolve(DESKTOP, type="tty")])
+    assert not is_at_desk(1000, [attrs.evolve(DESKTOP, **other)])

@@ -1,0 +1,52 @@
+"""Which changes of a session request the machine back, and how `on_unlock` reaches an agent."""
+
+import attrs
+import pytest
+
+from fivespot.core.agent.config.commands import config_from, origins, render
+from fivespot.core.agent.config.config_map import data_for, text_in
+from fivespot.core.agent.config.file import AgentConfig, InvalidConfig, parse
+from fivespot.core.agent.heartbeat import file_digest
+from fivespot.core.agent.owner.sessions import LOGIN, UNLOCK, Session, request_reason
+from fivespot.core.protocol.duties import TRIGGERS
+
+OPEN = Session(started=1, type="wayland", role="user")
+LOCKED = attrs.evolve(OPEN, locked=True)
+
+
+def test_only_a_login_or_an_unlock_is_a_reason(subtests: pytest.Subtests) -> None:
+    for name, before, after, announced, reason in (
+        ("login", None, OPEN, True, LOGIN),
+        ("login in an outage", None, LOCKED, False, LOGIN),
+        ("login with an old id", OPEN, attrs.evolve(OPEN, started=2), False, LOGIN),
+        ("sway from the console", attrs.evolve(OPEN, type="tty"), OPEN, True, LOGIN),
+        ("root", None, attrs.evolve(OPEN, role="user-early"), True, LOGIN),
+        ("unlock", LOCKED, OPEN, True, UNLOCK),
+        ("forgotten lock", LOCKED, OPEN, False, ""),
+        ("lock", OPEN, LOCKED, True, ""),
+        ("announced again", OPEN, OPEN, True, ""),
+        ("ssh", None, attrs.evolve(OPEN, type="tty"), True, ""),
+        ("lock screen", None, attrs.evolve(OPEN, role="lock-screen"), True, ""),
+    ):
+        with subtests.test(name):
+            assert request_reason(before, after, announced=announced) == reason
+
+
+@pytest.mark.parametrize("entries", [[], ["java"], ["exact:code"], ["x\non_unlock = true\ny"]])
+def test_config_map_hides_the_key_from_older_agents(entries: list[str]) -> None:
+    found = origins(entries)
+    without, text = (render(config_from(found, AgentConfig(triggers=on)), found) for on in ((), TRIGGERS))
+    data = data_for(text)
+    assert [parse(it.encode()) for it in data.values()] == [
+        parse(it.encode()) for it in data_for(without).values()
+    ]
+    assert (text_in(data), text_in(data_for(without))) == (text, without)
+    assert parse(text.encode()).triggers == TRIGGERS
+    assert file_digest(text) == file_digest(without)
+
+
+def test_key_alone_arms_the_agent() -> None:
+    assert parse(b"on_unlock = true").armed
+    assert not parse(b"on_unlock = false").armed
+    with pytest.raises(InvalidConfig, match="write true or false"):
+        parse(b'on_unlock = "yes"')

@@ -1,0 +1,137 @@
+"""What a host leaves to its pods, the limit of all pods, the ban on swap, and the restoring of both."""
+
+import math
+
+from fivespot.core.agent.resources.memory import (
+    MIB,
+    RecentUse,
+    Room,
+    Usage,
+    bans_swap,
+    group_usage,
+    host_room,
+    limit_above,
+    limit_changes,
+    pause,
+    pods_limit,
+    swap_changes,
+)
+from fivespot.core.agent.resources.weights import Changes, Party, Setting
+
+LIMIT = Setting(Party.PODS, "kubepods", "memory.max")
+KUBELETS = 15_000 * MIB
+OURS, LOWER = limit_above(8000 * MIB), limit_above(4000 * MIB)
+
+
+def desk(owner: int, pods: int, active: int = 0) -> tuple[Room, Usage]:
+    """Return a host of 16,000 MiB, whose reserve is 1,600 MiB, and its pods."""
+    return Room(16_000 * MIB, Usage((owner + pods) * MIB)), Usage(pods * MIB, active=active * MIB)
+
+
+def meminfo(**mib: int) -> str:
+    return "".join(f"{name}:    {size * 1024} kB\n" for name, size in mib.items())
+
+
+def test_all_pods_stop_a_margin_inside_the_reserve(subtests) -> None:
+    for host, left in [(desk(4000, 0), 10_933), (desk(4000, 9000), 10_933), (desk(9000, 3000), 5933)]:
+        with subtests.test(left=left):
+            assert left - 16 <= pods_limit(*host, None) / MIB <= left + 1
+
+
+def test_limit_never_makes_the_kubelet_report_pressure() -> None:
+    """With less than 100 MiB between the limit and what it counts as used, it evicts DaemonSets, too."""
+    for size in (1024, 2979, 16_000):
+        limit = None
+        for owner in range(0, size - 120, 7):
+            pods = Usage(120 * MIB, active=owner % 90 * MIB)
+            limit = pods_limit(Room(size * MIB, Usage((owner + 120) * MIB)), pods, limit)
+            assert limit - pods.held - pods.active > 100 * MIB
+
+
+def test_limit_stays_above_the_use_of_an_ended_pod() -> None:
+    """A kubelet has compared the 553 MiB before the end with the limit after it, and evicted a DaemonSet."""
+    room, rest, limits = Room(1400 * MIB, Usage(850 * MIB)), Usage(33 * MIB), {}
+    recent = RecentUse().after(Usage(560 * MIB), 0).after(Usage(553 * MIB), 9)
+    for now in (9.1, 12, 18, 20):
+        recent = recent.after(rest, now)
+        limits[now] = pods_limit(room, rest, None, recent.peak)
+    assert min(limits[9.1], limits[12], limits[18]) > (553 + 100) * MIB
+    assert limits[20] == pods_limit(room, rest, None) < 553 * MIB
+
+
+def test_mapped_file_takes_nothing_from_the_pods() -> None:
+    room = host_room(meminfo(MemTotal=2979, MemAvailable=1490, Mapped=1400))
+    assert round(room.spare(Usage(120 * MIB)) / MIB) == 1490 - 298
+
+
+def test_owners_swap_is_the_owners_but_that_of_pods_is_not() -> None:
+    before = host_room(meminfo(MemTotal=2000, MemAvailable=1264, SwapTotal=1024, SwapFree=1024))
+    after = host_room(meminfo(MemTotal=2000, MemAvailable=1584, SwapTotal=1024, SwapFree=700, SwapCached=4))
+    assert before.spare(Usage(0)) == after.spare(Usage(0)) == 1008 * MIB
+    assert after.spare(Usage(0, swapped=320 * MIB)) == 1328 * MIB
+
+
+def test_cache_of_zfs_is_free_down_to_its_minimum() -> None:
+    rows = {"c_min": 500, "c_max": 8000, "size": 6500, "compressed_size": 1, "l2_size": 2}
+    arcstats = "name   type data\n" + "".join(
+        f"{name:<31} 4    {size * MIB}\n" for name, size in rows.items()
+    )
+    room = host_room(meminfo(MemTotal=16_000, MemAvailable=700), arcstats)
+    assert room.spare(Usage(0)) == (700 + 6000 - 1600) * MIB
+    assert not bans_swap(room, Usage(0)), "it may not shrink in time"
+    assert pause(room, Usage(0)) < 0.1
+
+
+def test_swap_is_allowed_again_before_the_memory_ends() -> None:
+    hosts = [desk(4000, 0), desk(9000, 6000), desk(9300, 6000), desk(14_500, 100)]
+    assert [bans_swap(*host) for host in hosts] == [True, True, False, False]
+
+
+def test_small_change_keeps_only_our_own_limit() -> None:
+    limit = pods_limit(*desk(4000, 0), None)
+    assert pods_limit(*desk(4100, 0), limit) == limit
+    assert pods_limit(*desk(4300, 0), limit) < limit < pods_limit(*desk(3700, 0), limit)
+    assert pods_limit(*desk(4000, 0), 11_000 * MIB) == limit
+
+
+def test_pause_shrinks_with_the_free_memory() -> None:
+    assert 0 < pause(*desk(4000, 12_000)) < pause(*desk(4000, 10_000)) < 1 < pause(*desk(4000, 0))
+    assert pause(*desk(15_800, 100)) == math.inf, "the pods have nothing to give"
+
+
+def test_kubelets_limit_outlasts_our_changes() -> None:
+    kept = {LIMIT: KUBELETS}
+    assert limit_changes(kept, {}, {LIMIT: OURS}) == Changes({LIMIT: OURS}, kept)
+    assert limit_changes({LIMIT: OURS}, kept, {LIMIT: OURS}) == Changes({}, kept)
+    assert limit_changes({LIMIT: OURS}, kept, {LIMIT: LOWER}) == Changes({LIMIT: LOWER}, kept)
+    assert limit_changes({LIMIT: LOWER}, kept, {}) == Changes(kept, {})
+
+
+def test_newer_limit_of_the_kubelet_is_the_original() -> None:
+    newer = {LIMIT: 12_000 * MIB}
+    assert limit_changes(newer, {LIMIT: KUBELETS}, {LIMIT: OURS}) == Changes({LIMIT: OURS}, newer)
+    assert limit_changes(newer, {LIMIT: KUBELETS}, {}) == Changes({}, {})
+
+
+def test_limit_is_never_above_the_kubelets() -> None:
+    low = {LIMIT: 6000 * MIB}
+    assert limit_changes(low, {}, {LIMIT: OURS}) == Changes({}, {})
+    assert limit_changes({LIMIT: LOWER}, low, {LIMIT: OURS}) == Changes(low, {})
+
+
+def test_ban_on_swap_ends_with_the_last_value_of_another() -> None:
+    ban = Setting(Party.OWNER, "user.slice", "memory.swap.max")
+    assert swap_changes({ban: None}, {}, {ban: 0}) == Changes({ban: 0}, {ban: None})
+    assert swap_changes({ban: 0}, {ban: None}, {}) == Changes({ban: None}, {})
+    assert swap_changes({ban: MIB}, {ban: None}, {ban: 0}) == Changes({ban: 0}, {ban: MIB})
+    assert swap_changes({ban: 0}, {}, {ban: 0}) == swap_changes({ban: 0}, {}, {}) == Changes({}, {})
+
+
+def test_page_cache_is_not_held_but_tmpfs_is() -> None:
+    v2 = "anon 100\nshmem 50\nswapcached 5\ninactive_file 300\nactive_file 200\nslab_reclaimable 10\n"
+    v1 = (
+        "shmem 0\nswap 0\ninactive_file 0\nactive_file 0\n"
+        "total_shmem 50\ntotal_swap 70\ntotal_inactive_file 300\ntotal_active_file 200\n"
+    )
+    assert group_usage(650, v1) == Usage(150, swapped=70, active=200, shared=50)
+    assert group_usage(660, v2, 75) == Usage(150, swapped=70, active=210, shared=50)

@@ -1,0 +1,35 @@
+"""Which pods are a Node's own, and how the unit finds their control groups."""
+
+from fivespot.core.agent.resources.own_pods import (
+    OwnPods,
+    has_pod_groups,
+    own_pods_in,
+    own_uids,
+    uid_of_group,
+)
+
+UID = "0b1c2d3e-0000-4000-8000-00000000000f"
+
+
+def test_only_daemonsets_and_static_pods_are_own() -> None:
+    pods = [
+        {"uid": "daemon", "ownerReferences": [{"kind": "DaemonSet", "controller": True}]},
+        {"uid": "mirror", "annotations": {"kubernetes.io/config.mirror": "static"}},
+        {"uid": "job", "ownerReferences": [{"kind": "Job", "controller": True}, {"kind": "DaemonSet"}]},
+        {"uid": "bare", "labels": {"cluster.x-k8s.io/drain": "skip"}},
+    ]
+    assert own_uids({"items": [{"metadata": pod} for pod in pods]}) == {"daemon", "static"}
+
+
+def test_groups_of_both_drivers_name_their_pods() -> None:
+    slice_ = f"pod{UID.replace('-', '_')}.slice"
+    pods = [f"pod{UID}", f"kubepods-{slice_}", f"cluster-kubepods-burstable-{slice_}"]
+    classes = ["burstable", "besteffort", "kubepods-burstable.slice", "cluster-kubepods-besteffort.slice"]
+    assert {uid_of_group(name) for name in pods} == {UID}
+    assert [name for name in pods + classes if has_pod_groups(name)] == classes
+
+
+def test_broken_file_spares_no_pod() -> None:
+    own = OwnPods(frozenset({UID}), closed=True)
+    assert own_pods_in(own.encoded().decode()) == own
+    assert {own_pods_in(text) for text in ("", "[]", '{"uids": 1, "closed": true}', "{}")} == {OwnPods()}
