@@ -18,10 +18,11 @@ from fivespot.agent.status import Status
 from fivespot.agent.watcher import Watcher
 from fivespot.core.agent.owner import by_hand
 from fivespot.core.agent.owner.by_hand import Answer
-from fivespot.core.agent.owner.keeping import KEEP_REASON, why_not_until
+from fivespot.core.agent.owner.keeping import why_not_until
 from fivespot.core.agent.owner.sessions import is_at_desk
 from fivespot.core.agent.owner.status import Loan, status_lines
 from fivespot.core.instant import LAST_SECOND, from_seconds
+from fivespot.core.protocol.request import KEEP_REASON
 
 STATUS: Final = b"status"
 REQUEST: Final = b"request"

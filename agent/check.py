@@ -24,10 +24,12 @@ from fivespot.core.agent.config.node_list import SOURCE
 from fivespot.core.agent.install.installation import kept_options
 from fivespot.core.agent.install.units import follows_node, options_in
 from fivespot.core.agent.matching.match import Hit
-from fivespot.core.agent.node import NodeState, identity_problem, request_patch
+from fivespot.core.agent.node import NodeState, identity_problem
 from fivespot.core.agent.owner.power import is_on_battery
 from fivespot.core.errors import FivespotError
 from fivespot.core.protocol.duties import UNLOCK
+from fivespot.core.protocol.marks import node_patch
+from fivespot.core.protocol.request import request_annotations
 from fivespot.core.text import counted
 
 
@@ -172,5 +174,5 @@ def _node_of(client: NodeClient, options: Options) -> Iterator[str]:
         yield "it is the Node of this host"
     if node.closed:
         yield "it is closed, so this machine is not lent; the kubelet and the DaemonSets keep running"
-    client.patch(request_patch(node.uid, "check", datetime.now(UTC)), dry_run=True)
+    client.patch(node_patch(node.uid, request_annotations("check", datetime.now(UTC))), dry_run=True)
     yield "the API server would accept a reclaim request"

@@ -15,11 +15,13 @@ from fivespot.adapters.kube.client.config.tunnel import open_tunnel
 from fivespot.adapters.kube.client.errors import ApiRequest, Unavailable, error_of
 from fivespot.agent.access import Access, NoAccess, find_access
 from fivespot.agent.connecting import first_connection
-from fivespot.core.agent.heartbeat import heartbeat_patch
-from fivespot.core.agent.node import NodeState, node_state, request_patch
+from fivespot.core.agent.node import NodeState, node_state
 from fivespot.core.agent.owner.keeping import keep_patch
 from fivespot.core.agent.resources.own_pods import own_uids
-from fivespot.core.names import NODE_AGENT
+from fivespot.core.names import AGENT_HEARTBEAT, NODE_AGENT
+from fivespot.core.protocol.heartbeat import Heartbeat
+from fivespot.core.protocol.marks import node_patch
+from fivespot.core.protocol.request import request_annotations
 
 T = TypeVar("T")
 _SECONDS: Final = 10.0
@@ -149,17 +151,17 @@ class NodeClient(ApiClient):
 
     def request_reclaim(self, node: NodeState, reason: str, at: datetime) -> NodeState:
         """Write the request, and return the Node with it. Raise Conflict if the Node has changed."""
-        return self.patch(request_patch(node.uid, reason, at, node.resource_version))
+        return self.patch(node_patch(node.uid, request_annotations(reason, at), node.resource_version))
 
     def keep(self, node: NodeState, until: datetime, now: datetime) -> NodeState:
         """Write the end of `request --until`, and return the Node. Raise Conflict if it has changed."""
         return self.patch(keep_patch(node, until, now))
 
-    def renew_heartbeat(self, node: NodeState, digest: str, at: datetime) -> NodeState:
+    def renew_heartbeat(self, node: NodeState, beat: Heartbeat, at: datetime) -> NodeState:
         """Write the heartbeat, and return the Node with it. Raise Conflict if another loan may have begun."""
         # A plain Node keeps its uid, and a late heartbeat would open it without a new scan.
         version = node.resource_version if node.is_plain else ""
-        return self.patch(heartbeat_patch(node.uid, digest, at, version))
+        return self.patch(node_patch(node.uid, {AGENT_HEARTBEAT: beat.text(at)}, version))
 
     def patch(self, patch: Mapping[str, Any], *, dry_run: bool = False) -> NodeState:
         """Apply a merge patch, and return the Node after it.

@@ -5,9 +5,8 @@ from pathlib import Path
 from typing import Final, Protocol
 
 from fivespot.adapters.node.weights import in_force
-from fivespot.core.agent.heartbeat import RENEW_AFTER, marked, marked_digest_in
 from fivespot.core.agent.node import NodeState
-from fivespot.core.agent.owner.presence import AWAY
+from fivespot.core.protocol.heartbeat import RENEW_AFTER, Heartbeat
 
 _SCAN_COUNTS: Final = 30.0
 """Seconds for which a scan shows that the watcher works. A read in /proc can hang."""
@@ -21,8 +20,8 @@ class NodeDuty(Protocol):
     def see(self, node: NodeState | None) -> None:
         """Take the Node of this host after a read; None if there is none."""
 
-    def words(self) -> tuple[str, ...] | None:
-        """Return the words for a heartbeat; None if the heartbeat has to wait for them."""
+    def report(self) -> Heartbeat | None:
+        """Return its part of a heartbeat; None if the heartbeat has to wait for it."""
 
 
 class Heartbeats:
@@ -33,9 +32,9 @@ class Heartbeats:
 
     def __init__(self, duties: Sequence[NodeDuty], uptime: Callable[[], float], unit: Path) -> None:
         self._duties, self._uptime, self._unit = duties, uptime, unit
-        self._scan: tuple[str, float] | None = None
-        """The digest of the list in the last scan, and the time of that scan."""
-        self._last_words: tuple[str, ...] | None = ()
+        self._scan: tuple[Heartbeat, float] | None = None
+        """What the last scan has watched for, and its time."""
+        self._last_report: Heartbeat | None = Heartbeat()
         self._renew_at = self._expected_until = 0.0
 
     @property
@@ -48,30 +47,34 @@ class Heartbeats:
         for duty in self._duties:
             duty.see(node)
 
-    def scanned(self, digest: str | None) -> None:
-        """Record a scan for the list with this digest. None: the last scan no longer counts."""
-        first = digest is not None and in_force(self._unit)
-        self._scan = None if digest is None else (marked(digest, owner_first=first), self._uptime())
+    def scanned(self, watched: Heartbeat | None) -> None:
+        """Record a scan with this list and these triggers. None: the last scan no longer counts."""
+        first = Heartbeat(owner_first=watched is not None and in_force(self._unit))
+        self._scan = None if watched is None else (watched | first, self._uptime())
 
     def has_news(self) -> bool:
         """Return whether a duty says something else than at the last call."""
-        before, self._last_words = self._last_words, self._words()
-        return before != self._last_words
+        before, self._last_report = self._last_report, self._report()
+        return before != self._last_report
 
-    def due(self, node: NodeState) -> str:
-        """Return the heartbeat that the Node needs now, without its time; empty if it needs none."""
-        scan, words, now = self._scan, self._words(), self._uptime()
-        if scan is None or words is None or now - scan[1] >= _SCAN_COUNTS:
-            return ""
-        digest = marked(scan[0], *words)
-        return digest if now >= self._renew_at or marked_digest_in(node.heartbeat) != digest else ""
+    def due(self, node: NodeState) -> Heartbeat | None:
+        """Return the heartbeat that the Node needs now; None if it needs none."""
+        scan, report, now = self._scan, self._report(), self._uptime()
+        if scan is None or report is None or now - scan[1] >= _SCAN_COUNTS:
+            return None
+        beat = scan[0] | report
+        return beat if now >= self._renew_at or node.heartbeat != beat else None
 
-    def written(self, digest: str, before: NodeState) -> None:
+    def written(self, beat: Heartbeat, before: NodeState) -> None:
         """Record that the Node has a new heartbeat."""
-        now, news = self._uptime(), AWAY in digest.split() and AWAY not in before.heartbeat.split()
+        now, news = self._uptime(), beat.is_away and not (before.heartbeat and before.heartbeat.is_away)
         self._renew_at = now + RENEW_AFTER
         self._expected_until = now + _LOAN_FOLLOWS if news and before.closed else 0.0
 
-    def _words(self) -> tuple[str, ...] | None:
-        said = [duty.words() for duty in self._duties]
-        return None if None in said else tuple(word for words in said for word in words or ())
+    def _report(self) -> Heartbeat | None:
+        whole = Heartbeat()
+        for duty in self._duties:
+            if (part := duty.report()) is None:
+                return None
+            whole |= part
+        return whole

@@ -17,6 +17,7 @@ from fivespot.agent.client import NodeClient
 from fivespot.agent.status import Status
 from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.resources.own_pods import OwnPods, own_pods_in
+from fivespot.core.protocol.heartbeat import Heartbeat, of_words
 
 _CHECK: Final = 0.2
 """Seconds between two reads of the unit's words. A Job counts a pod a second or two after its end."""
@@ -54,9 +55,9 @@ class MemoryDuty:
             self._started = True
             Thread(target=self._run, name="memory", daemon=True).start()
 
-    def words(self) -> tuple[str, ...]:
-        """Return the words for a heartbeat."""
-        return tuple(self._shortage().split()) if self._loan else ()
+    def report(self) -> Heartbeat:
+        """Return the unit's part of a heartbeat."""
+        return of_words(self._shortage().split() if self._loan else ())
 
     def _shortage(self) -> str:
         return kernel_text(f"{self._state}/{SHORTAGE}")

@@ -96,7 +96,7 @@ def command(
                 said = limits.words
                 _hold("memory", limits.hold, status)
                 if limits.words != said:
-                    status.log("info", f"memory: {' '.join(limits.words) or 'enough for the pods'}")
+                    status.log("info", f"memory: {limits.words or 'enough for the pods'}")
             if is_due:
                 due = time.monotonic() + _INTERVAL
                 if _hold("weights", weights.hold, status):

@@ -9,6 +9,7 @@ import attrs
 
 from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.owner.presence import Presence, Sign
+from fivespot.core.protocol.heartbeat import Heartbeat
 
 
 def uptime() -> float:
@@ -50,6 +51,6 @@ class OwnerPresence:
         """Take the Node of this host after a read."""
         self._node = node
 
-    def words(self) -> tuple[str, ...]:
-        """Return the words for a heartbeat."""
+    def report(self) -> Heartbeat:
+        """Return the answer for a heartbeat."""
         return self._state.answer(self._clock(), self._node, datetime.now(UTC))

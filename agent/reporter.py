@@ -23,6 +23,7 @@ from fivespot.core.agent.node import HostIdentity, NodeState, identity_problem
 from fivespot.core.agent.owner.delivery import Match, awaits_kubelet, was_lent
 from fivespot.core.agent.owner.keeping import with_keeping
 from fivespot.core.agent.owner.status import Loan
+from fivespot.core.protocol.heartbeat import Heartbeat
 
 if TYPE_CHECKING:
     from fivespot.core.ports import ReclaimRequester
@@ -136,11 +137,11 @@ class Reporter:
         self._wake.set()
         return expected
 
-    def scanned(self, digest: str) -> None:
-        """Record that all processes were compared with the list of this digest, unless a new scan is due."""
+    def scanned(self, watched: Heartbeat) -> None:
+        """Record that all processes were compared with this list, unless a new scan is due."""
         with self._changed:
             if not self.newly_armed.is_set():
-                self._heartbeats.scanned(digest)
+                self._heartbeats.scanned(watched)
         if self._due_heartbeat():
             self._wake.set()
 
@@ -273,20 +274,20 @@ class Reporter:
     def _identity_problem(self, node: NodeState) -> str:
         return "" if self._host is None else identity_problem(self._client.name, self._host, node.identity)
 
-    def _due_heartbeat(self) -> str:
-        """Return the digest to write now, or "". A match goes first: a heartbeat lets pods onto the Node."""
+    def _due_heartbeat(self) -> Heartbeat | None:
+        """Return the heartbeat to write now. A match goes first: a heartbeat lets pods onto the Node."""
         node = self._node
         if node is None or not node.labelled or self._problem or self.keeper.waiting:
-            return ""
+            return None
         # On a closed Node, the answer has each match already, and a build may never stop matching.
         wanted = node.is_asked(datetime.now(UTC)) if node.closed else self._armed and not self._waiting
-        return self._heartbeats.due(node) if wanted else ""
+        return self._heartbeats.due(node) if wanted else None
 
     def _renew_heartbeat(self) -> None:
-        if (node := self._node) is None or not (digest := self._due_heartbeat()):
+        if (node := self._node) is None or (beat := self._due_heartbeat()) is None:
             return
         try:
-            self._remember(self._client.renew_heartbeat(node, digest, datetime.now(UTC)))
+            self._remember(self._client.renew_heartbeat(node, beat, datetime.now(UTC)))
         except Conflict:
             # The Node stays closed until it has the heartbeat, so do not wait for the next regular read.
             time.sleep(_PAUSE)
@@ -294,5 +295,5 @@ class Reporter:
         except (ApiError, NoAccess) as error:
             self._status.problem("heartbeat", f"the heartbeat was not written: {error}", level="warning")
         else:
-            self._heartbeats.written(digest, node)
+            self._heartbeats.written(beat, node)
             self._status.problem("heartbeat", "")

@@ -9,6 +9,7 @@ from fivespot.agent.status import Status
 from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.owner.power import Sleep, wanted_sleep
 from fivespot.core.protocol.duties import KEEP_AWAKE
+from fivespot.core.protocol.heartbeat import Heartbeat, of_duty
 
 if TYPE_CHECKING:
     from fivespot.adapters.node.logind import Inhibitor
@@ -44,12 +45,12 @@ class SleepLock:
         if before != self._until:
             self._wake.set()
 
-    def words(self) -> tuple[str, ...] | None:
-        """Return the words for a heartbeat; None while logind has yet to answer."""
+    def report(self) -> Heartbeat | None:
+        """Return its part of a heartbeat; None while logind has yet to answer."""
         state = self.state
         if self._until is None:
-            return ()
-        return None if state is Sleep.ALLOWED else (KEEP_AWAKE.word_for(works=state is not Sleep.REFUSED),)
+            return Heartbeat()
+        return None if state is Sleep.ALLOWED else of_duty(KEEP_AWAKE, works=state is not Sleep.REFUSED)
 
     def _run(self) -> None:
         while True:

@@ -15,12 +15,13 @@ from fivespot.agent.presence import OwnerPresence
 from fivespot.agent.settings import NothingToMatch, UnusableConfig
 from fivespot.agent.status import Status
 from fivespot.agent.unlocks import Unlocks
+from fivespot.core.agent.config.digest import list_digest
 from fivespot.core.agent.config.file import AgentConfig
-from fivespot.core.agent.heartbeat import list_digest, marked
 from fivespot.core.agent.matching.match import Hit, Matcher, reason
 from fivespot.core.agent.matching.proc_events import EventsLost
 from fivespot.core.agent.owner.presence import Sign
 from fivespot.core.protocol.duties import UNLOCK, Trigger
+from fivespot.core.protocol.heartbeat import Heartbeat
 from fivespot.core.text import one_line
 
 _TICK: Final = 1.0
@@ -43,7 +44,7 @@ class Watcher:
         choice: of the detector.
         status: gets problems, matches, and the detector in use.
         submit: takes a match's reason and executable. If it returns False, the next scan submits it again.
-        scanned: takes the digest of the list after each scan of all processes.
+        scanned: takes the list and the triggers after each scan of all processes.
         newly_armed: when it is set, the programs that already run have to be submitted again.
         presence: gets each match, and the signs of the owner once a second.
         ticked: is called after that.
@@ -58,7 +59,7 @@ class Watcher:
     _choice: Choice
     _status: Status
     _submit: Callable[[str, str], bool]
-    _scanned: Callable[[str], None]
+    _scanned: Callable[[Heartbeat], None]
     _newly_armed: Event
     presence: OwnerPresence
     _ticked: Callable[[], None]
@@ -134,8 +135,9 @@ class Watcher:
             # A heartbeat for the previous list would open a plain Node.
             outdated = self.source.stamp() != self._stamp
             if not (connecting or outdated or self._procfs.hidden_problem()):
-                words = (it.word_for(works=self._working[it]) for it in self._config.triggers)
-                self._scanned(marked(list_digest(self._config), *words))
+                failed = frozenset([it for it in self._config.triggers if not self._working[it]])
+                working = frozenset(self._config.triggers) - failed
+                self._scanned(Heartbeat(digest=list_digest(self._config), fulfilled=working, failed=failed))
 
     def _step(self) -> None:
         """Compare the next program that starts with the configuration, and then one process of a full scan.

@@ -24,6 +24,7 @@ if TYPE_CHECKING:
     from fivespot.core.decision.actions import Decision, Group, Part
     from fivespot.core.decision.observation import MachineView, Observation, Slot
     from fivespot.core.decision.status.metrics import ReclaimTimes
+    from fivespot.core.protocol.heartbeat import Heartbeat
     from fivespot.core.reconcile.caps import Stage
     from fivespot.core.reconcile.memory import Memory
     from fivespot.core.reconcile.outcome import Outcome
@@ -147,5 +148,5 @@ class ReclaimRequester(Protocol):
     def keep(self, node: NodeState, until: datetime, now: datetime) -> NodeState:
         """Write the end of `request --until`, and return the Node with it. This fails like a request."""
 
-    def renew_heartbeat(self, node: NodeState, digest: str, at: datetime) -> NodeState:
-        """Write the heartbeat for the list with this digest, and return the Node with it."""
+    def renew_heartbeat(self, node: NodeState, beat: Heartbeat, at: datetime) -> NodeState:
+        """Write the heartbeat, and return the Node with it."""

@@ -12,13 +12,13 @@ from fivespot.adapters.node.memory_groups import MemoryGroups
 from fivespot.adapters.node.originals import Originals, kernel_text
 from fivespot.adapters.node.swap import SwapBans
 from fivespot.adapters.node.weights import NO_LIMIT, SHORTAGE
-from fivespot.core.agent.heartbeat import memory_words
 from fivespot.core.agent.resources import memory
 from fivespot.core.agent.resources.memory import RecentUse, Room, Usage
 from fivespot.core.agent.resources.own_pods import OwnPods, own_pods_in
 from fivespot.core.agent.resources.shortage import Shortage, give_way, is_tight
 from fivespot.core.agent.resources.weights import Party, Setting, Values, parse_weight
 from fivespot.core.errors import FivespotError
+from fivespot.core.protocol.heartbeat import Heartbeat
 
 _ARCSTATS: Final = "spl/kstat/zfs/arcstats"
 
@@ -53,7 +53,7 @@ class MemoryLimits:
         self._rooms: dict[str, Room] = {}
         """By their groups, of which "" is the host."""
         self._exceeded: dict[Setting, int] = {}
-        self.words: tuple[str, ...] = ()
+        self.words = ""
         """What the heartbeat should say."""
         self.pause = float("inf")
         """The seconds after which `is_outdated` must be called again."""
@@ -151,11 +151,12 @@ class MemoryLimits:
 
     def _report(self) -> None:
         every = self._shortages.values()
-        words = memory_words([uid for it in every for uid in it.named], short=any(it.needed for it in every))
+        named = frozenset([uid for it in every for uid in it.named])
+        words = Heartbeat(memory_short=any(it.needed for it in every), pods_to_end=named).words
         if not words:
             remove_file(self._state / SHORTAGE)
         elif words != self.words:
-            replace_file(self._state / SHORTAGE, " ".join(words).encode())
+            replace_file(self._state / SHORTAGE, words.encode())
         self.words = words
 
     def _apply(self, wanted: dict[Setting, int]) -> Values:

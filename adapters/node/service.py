@@ -8,10 +8,11 @@ from fivespot.adapters.node.systemd import systemctl
 from fivespot.core.agent.config.file import DEFAULT_PATH
 from fivespot.core.agent.install import units
 from fivespot.core.errors import FivespotError
+from fivespot.core.names import AGENT_PROGRAM
 
 UNIT_NAME: Final = "5spot-reclaim-agent.service"
 """The agent of finos/5-spot has the same name, so that ours replaces it."""
-PROGRAM: Final = Path(units.PROGRAM)
+PROGRAM: Final = Path(AGENT_PROGRAM)
 UNIT: Final = Path("/etc/systemd/system") / UNIT_NAME
 OWNER_FIRST_UNIT: Final = UNIT.with_name("5spot-owner-first.service")
 CONFIG: Final = Path(DEFAULT_PATH)

@@ -24,16 +24,20 @@ from fivespot.cli.options.instants import present
 from fivespot.cli.options.selection import machines_argument, selection_options
 from fivespot.cli.output import columns, echo_json, instant_or_null, output_option
 from fivespot.cli.terminal import progress
-from fivespot.core.agent.node import request_patch
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reclaim import messages
-from fivespot.core.decision.reclaim.manual import ReclaimedMachine, reclaimed, release_command
-from fivespot.core.decision.reclaim.owner_hold import reason_by_hand
+from fivespot.core.decision.reclaim.manual import (
+    ReclaimedMachine,
+    reclaimed,
+    release_command,
+    request_by_hand,
+)
 from fivespot.core.errors import FivespotError
 from fivespot.core.instant import format_instant
 from fivespot.core.names import RECLAIM_FIELD_MANAGER, RECLAIM_RELEASE
+from fivespot.core.protocol.marks import node_patch
 from fivespot.core.text import listed, one_line
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.machine_changes import (
@@ -152,7 +156,7 @@ async def _request(
         return MachineResult(key, "unchanged", out, note=note * returns_by_itself(machine))
     name, uid = node_for_request(machine)
     if not dry_run:
-        patch = request_patch(uid, reason_by_hand(machine.intent, reason), present())
+        patch = node_patch(uid, request_by_hand(machine, reason, present()))
         try:
             await child.merge_patch(NODES, None, name, patch, field_manager=RECLAIM_FIELD_MANAGER)
         except (NotFound, Invalid) as error:

@@ -8,11 +8,12 @@ from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import NODES, Object, Resource
 from fivespot.adapters.kube.runtime.watch_state import Key
 from fivespot.adapters.sandbox.agents import OWNER_PRESENT
-from fivespot.core.agent.node import request_patch
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.decision.reclaim.manual import node_to_ask, reclaimed
 from fivespot.core.names import PROVIDER_GROUP, RECLAIM_RELEASE
 from fivespot.core.ports import Clock
+from fivespot.core.protocol.marks import node_patch
+from fivespot.core.protocol.request import reason_of_program, request_annotations
 
 _PROGRAM: Final = "java"
 
@@ -41,7 +42,7 @@ class Actions:
                 )
             return f"the owner of {key[1]} has left, and counts as away in {away_for.text}"
         node, uid = node_to_ask(machine)
-        patch = request_patch(uid, f"process-match: {_PROGRAM}", self._clock.now())
+        patch = node_patch(uid, request_annotations(reason_of_program(_PROGRAM), self._clock.now()))
         await self._gateway.merge_patch(NODES, None, node, patch)
         return f"the owner of {key[1]} has started {_PROGRAM}"
 

@@ -1,30 +1,18 @@
-"""What the agent reads from its Node, and the request that it writes there."""
+"""What the agent reads from its Node, and whether that is the Node of its host."""
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from datetime import datetime, timedelta
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 import attrs
 
 from fivespot.core.api.duration import Duration
-from fivespot.core.errors import InvalidSpec
-from fivespot.core.instant import format_instant, from_seconds, instant_or_none, later, parse_instant
-from fivespot.core.names import (
-    AGENT_CONFIG,
-    AGENT_HEARTBEAT,
-    AGENT_LABEL,
-    AGENT_LABEL_VALUE,
-    AWAKE_UNTIL,
-    AWAY_FOR,
-    CLOSED_TAINT,
-    KEPT_UNTIL,
-    LENT_SINCE,
-    RECLAIM_HOLD,
-    RECLAIM_REASON,
-    RECLAIM_REQUESTED,
-    RECLAIM_REQUESTED_AT,
-    WANTED_UNTIL,
-)
+from fivespot.core.instant import instant_or_none, later
+from fivespot.core.names import AGENT_CONFIG, LENT_SINCE, RECLAIM_HOLD
+from fivespot.core.protocol import keys
+from fivespot.core.protocol.heartbeat import Heartbeat
+from fivespot.core.protocol.marks import is_closed, is_labelled
+from fivespot.core.protocol.request import read_request
 
 _SAME_TIME: Final = timedelta(seconds=5)
 """The API server's time has whole seconds, and its answer takes time. A smaller difference may be none."""
@@ -57,7 +45,7 @@ class NodeState:
         identity: of its host.
         reason: of the request.
         cordoned: whether it takes no new pods.
-        heartbeat: the value of the agent's annotation.
+        heartbeat: the last one that an agent has written.
         config: the list that the controller has written; empty without one.
         age: whole seconds since its creation, by the API server's clock; 0 if unknown.
         closed: whether it stays registered, and is not lent now.
@@ -77,7 +65,7 @@ class NodeState:
     identity: HostIdentity
     reason: str = ""
     cordoned: bool = False
-    heartbeat: str = ""
+    heartbeat: Heartbeat | None = None
     age: float = 0.0
     closed: bool = False
     lent_since: str = ""
@@ -110,27 +98,9 @@ class NodeState:
         return "" if self.closed else f"{self.uid} {self.lent_since}".rstrip()
 
 
-def is_labelled(labels: Mapping[str, str]) -> bool:
-    """Whether these labels of a Node select it for the node agent."""
-    return labels.get(AGENT_LABEL) == AGENT_LABEL_VALUE
-
-
-def is_closed(taints: Iterable[tuple[str, str]], annotations: Mapping[str, str]) -> bool:
-    """Whether the Node of `spec.node` is not lent: it is closed and drained. `taints`: keys and effects."""
-    return LENT_SINCE not in annotations and (CLOSED_TAINT, "NoSchedule") in taints
-
-
-def wanted_until(annotations: Mapping[str, str]) -> datetime | None:
-    """Return until when the agent of a Node reports whether the owner is away; None if it is not asked."""
-    return instant_or_none(annotations.get(WANTED_UNTIL))
-
-
-def awake_until(labels: Mapping[str, str]) -> datetime | None:
-    """Return until when the agent of a Node holds the sleep lock; None without a usable label."""
-    try:
-        return from_seconds(int(labels[AWAKE_UNTIL])) if AWAKE_UNTIL in labels else None
-    except (ValueError, OverflowError):
-        return None
+class _Marks(NamedTuple):
+    labels: Mapping[str, str]
+    annotations: Mapping[str, str]
 
 
 def node_state(
@@ -144,29 +114,30 @@ def node_state(
         return later(at, -skew) if at is not None else None
 
     metadata = node["metadata"]
-    annotations, created = metadata.get("annotations") or {}, metadata.get("creationTimestamp")
+    marks = _Marks(metadata.get("labels") or {}, metadata.get("annotations") or {})
+    request = read_request(marks.annotations, metadata["uid"])
     info = node.get("status", {}).get("nodeInfo", {})
     taints = [(taint["key"], taint["effect"]) for taint in node.get("spec", {}).get("taints") or ()]
     return NodeState(
         uid=metadata["uid"],
         resource_version=metadata["resourceVersion"],
-        labelled=is_labelled(metadata.get("labels") or {}),
-        requested=annotations.get(RECLAIM_REQUESTED) == "true",
-        reason=annotations.get(RECLAIM_REASON, ""),
+        labelled=is_labelled(marks.labels),
+        requested=request is not None,
+        reason=request.text if request else "",
+        requested_at=request.at if request else None,
         cordoned=node.get("spec", {}).get("unschedulable") is True,
-        heartbeat=annotations.get(AGENT_HEARTBEAT, ""),
-        config=annotations.get(AGENT_CONFIG, ""),
-        age=_seconds_since(created or "", server_time) or 0.0,
-        closed=is_closed(taints, annotations),
-        lent_since=annotations.get(LENT_SINCE, ""),
-        lent_for=_seconds_since(annotations.get(LENT_SINCE, ""), server_time),
-        requested_at=instant_or_none(annotations.get(RECLAIM_REQUESTED_AT)),
-        held=RECLAIM_HOLD in annotations,
-        away_for=away_for(annotations),
+        heartbeat=keys.HEARTBEAT.on(marks),
+        config=marks.annotations.get(AGENT_CONFIG, ""),
+        age=_seconds_since(instant_or_none(metadata.get("creationTimestamp")), server_time) or 0.0,
+        closed=is_closed(taints, marks.annotations),
+        lent_since=marks.annotations.get(LENT_SINCE, ""),
+        lent_for=_seconds_since(keys.LENT_SINCE.on(marks), server_time),
+        held=RECLAIM_HOLD in marks.annotations,
+        away_for=keys.AWAY_FOR.on(marks),
         skew=skew,
-        wanted_until=on_host(wanted_until(annotations)),
-        kept_until=on_host(instant_or_none(annotations.get(KEPT_UNTIL))),
-        awake_until=on_host(awake_until(metadata.get("labels") or {})),
+        wanted_until=on_host(keys.WANTED_UNTIL.on(marks)),
+        kept_until=on_host(keys.KEPT_UNTIL.on(marks)),
+        awake_until=on_host(keys.AWAKE_UNTIL.on(marks)),
         identity=HostIdentity(
             machine_id=info.get("machineID", ""),
             system_uuid=info.get("systemUUID", ""),
@@ -175,34 +146,8 @@ def node_state(
     )
 
 
-def away_for(annotations: Mapping[str, str]) -> Duration | None:
-    """Return `spec.reclaim.awayFor` of a Node's machine; None without a usable annotation."""
-    try:
-        return Duration.parse(text) if (text := annotations.get(AWAY_FOR)) else None
-    except InvalidSpec:
-        return None
-
-
-def _seconds_since(instant: str, now: datetime | None) -> float | None:
-    try:
-        return (now - parse_instant(instant)).total_seconds() if now else None
-    except ValueError:
-        return None
-
-
-def request_patch(uid: str, reason: str, at: datetime, resource_version: str = "") -> dict[str, Any]:
-    """Return the merge patch that requests the machine back.
-
-    The API server refuses the patch if the Node has another uid: the request was for the old Node. With a
-    `resource_version`, it also refuses it if the Node has changed since: it may carry a request already.
-    """
-    annotations = {
-        RECLAIM_REQUESTED: "true",
-        RECLAIM_REASON: reason,
-        RECLAIM_REQUESTED_AT: format_instant(at.replace(microsecond=0)),
-    }
-    version = {"resourceVersion": resource_version} if resource_version else {}
-    return {"metadata": {"uid": uid, "annotations": annotations, **version}}
+def _seconds_since(instant: datetime | None, now: datetime | None) -> float | None:
+    return (now - instant).total_seconds() if now and instant else None
 
 
 def identity_problem(name: str, host: HostIdentity, node: HostIdentity) -> str:

@@ -9,6 +9,7 @@ from fivespot.core.api import duration, reasons, reserved
 from fivespot.core.api.kinds import KINDS, SCHEDULED_MACHINE, Kind
 from fivespot.core.api.providers import ProviderStatus
 from fivespot.core.api.schema import Bounds, Rule, Schema, Type, schema_of, walk
+from fivespot.core.protocol.keys import TABLE, Key, Step
 
 _Row = Sequence[str]
 # Where the page first has a rule, or the fields of an object: the section and the path.
@@ -48,6 +49,19 @@ if no end is announced |
 While a machine's schedule has no valid answer, the last valid answer counts. Our provider publishes:
 """
 
+_STEPS: Final = {
+    Step.LOAN: "a loan begins",
+    Step.RETURN: "a loan has ended",
+    Step.LEAVE: "the machine is deleted",
+}
+
+
+def _of_node(key: Key[object]) -> str:
+    steps = ", or ".join(text for step, text in _STEPS.items() if step in key.removed_by)
+    removal = f", and removed when {steps}" if steps else ""
+    return f"{key.place.value} on a Node: {key.meaning}. Written by {key.writer.value}{removal}"
+
+
 _NAMES: Final[Sequence[tuple[str, str]]] = (
     (names.MACHINE_LABEL, "label on the bootstrap, infrastructure and Machine objects of a ScheduledMachine"),
     (names.CLUSTER_LABEL, "label on the same, for Cluster API"),
@@ -62,35 +76,8 @@ _NAMES: Final[Sequence[tuple[str, str]]] = (
         names.TEMPLATE_KEYS,
         "annotation on a Machine: the labels and annotations that come from `machineTemplate`",
     ),
-    (f"{names.AGENT_LABEL}={names.AGENT_LABEL_VALUE}", "label on a Node: the node agent runs here"),
-    (names.LENT, "label on each lent Node, and the taint of `5spot init --taint`"),
-    (names.CONSENT, "label on a plain Node: the namespace whose machines may lend it"),
-    (names.CLOSED_TAINT, "taint on a plain Node: it is not lent"),
-    (names.CLAIMED_BY, "annotation on a plain Node: the machine that opens and closes it"),
-    (names.LENT_SINCE, "annotation on a plain Node, from its opening to the end of its drain"),
-    (names.AGENT_HEARTBEAT, "annotation on a Node: its agent renews it every two minutes"),
-    (names.AGENT_TAINT, "taint on a Node with `requireAgent`: its agent is not ready"),
-    (names.MEMORY_TAINT, "taint on a Node with `ownerFirst`: its owner needs the memory"),
-    (names.AGENT_CONFIG, "annotation on a Node: the list for a node agent that has none of its own"),
-    (
-        names.RECLAIM_REQUESTED,
-        'annotation on a Node: `"true"` requests a reclaim: the machine leaves the cluster at once',
-    ),
-    (
-        names.RECLAIM_REASON,
-        "annotation on a Node: the reason of the request, at most 128 printable characters",
-    ),
-    (names.RECLAIM_REQUESTED_AT, "annotation on a Node: the time of the request"),
-    (names.APPLIED_TAINTS, "annotation on a Node: the taints that 5-Spot has set, as JSON"),
-    (names.HOURS_LEFT, "label on a Node with `spec.notice`: the whole hours that its loan still lasts"),
-    (names.LEAVES_AT, "label on a Node with `spec.notice`: its announced end, in Unix seconds"),
-    (names.LEAVING_TAINT, "taint on a Node with `spec.notice`: it leaves soon"),
-    (names.AWAY_FOR, "annotation on a plain Node: the value of `spec.reclaim.awayFor`"),
-    (names.WANTED_UNTIL, "annotation on a plain Node: until then, its agent reports if the owner is away"),
-    (names.KEPT_UNTIL, "annotation on a plain Node: its owner keeps it closed until then"),
-    (names.AWAKE_UNTIL, "label on a lent Node: its agent holds the sleep lock until then, in Unix seconds"),
-    (names.CORDONED_BY, "annotation on a Node: 5-Spot has cordoned it"),
-    (names.RECLAIM_HOLD, "annotation on a ScheduledMachine and its plain Node: a copy of the hold"),
+    *((key.name, _of_node(key)) for key in TABLE),
+    (names.RECLAIM_HOLD, "annotation on a ScheduledMachine: a copy of the hold"),
     (
         names.RECLAIM_RELEASE,
         (

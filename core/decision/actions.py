@@ -14,14 +14,8 @@ from fivespot.core.api.common import ObjectReference
 from fivespot.core.api.machine_status import ReclaimedNode, ScheduledMachineStatus, Taint
 from fivespot.core.api.reasons import event_type
 from fivespot.core.decision.observation import FoundTaint
-from fivespot.core.names import (
-    AGENT_CONFIG,
-    AGENT_LABEL,
-    AGENT_LABEL_VALUE,
-    RECLAIM_REASON,
-    RECLAIM_REQUESTED,
-    RECLAIM_REQUESTED_AT,
-)
+from fivespot.core.names import AGENT_CONFIG, AGENT_LABEL, AGENT_LABEL_VALUE
+from fivespot.core.protocol.keys import REQUEST
 from fivespot.core.values import TextEnum, short_repr
 
 
@@ -300,9 +294,7 @@ class ClearReclaimRequest:
     requested_at: str | None = None
 
 
-NO_REQUEST: Final[Mapping[str, None]] = dict.fromkeys(
-    (RECLAIM_REQUESTED, RECLAIM_REASON, RECLAIM_REQUESTED_AT)
-)
+NO_REQUEST: Final[Mapping[str, None]] = dict.fromkeys(key.name for key in REQUEST)
 """The change of annotations that removes a reclaim request from a Node."""
 
 ManagementAction: TypeAlias = (

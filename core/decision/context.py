@@ -16,6 +16,7 @@ from fivespot.core.decision.policy import Policy
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.want import target as targets
 from fivespot.core.decision.want.verdict import Effective, Verdict
+from fivespot.core.protocol.request import Request
 
 
 @attrs.define(kw_only=True, eq=False)
@@ -45,7 +46,7 @@ class ReconcileContext(ABC):
     target: targets.Target
     node: Known[NodeView]
     joined: NodeView | None
-    request: reclaims.Request | None
+    request: Request | None
     paused_by: str | None
     adoptions: tuple[AdoptOwner, ...] = ()
 

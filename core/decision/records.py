@@ -9,6 +9,7 @@ from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.reclaim.messages import reclaim_in_progress, reclaimed_again
 from fivespot.core.decision.reclaim.next_window import follow_provider
 from fivespot.core.decision.reclaim.owner_hold import follow_owner
+from fivespot.core.protocol.request import Request
 
 
 def node_reference(context: ReconcileContext, node: NodeView | None) -> NodeReference | None:
@@ -45,7 +46,7 @@ def reclaim_record(context: ReconcileContext) -> Reclaim | None:
     )
 
 
-def new_reclaim(context: ReconcileContext, request: reclaims.Request, node: NodeView) -> Reclaim:
+def new_reclaim(context: ReconcileContext, request: Request, node: NodeView) -> Reclaim:
     """Return `status.reclaim` for a request that starts a reclaim now."""
     received = reclaims.received_at(context.machine, node, context.now)
     return reclaims.begin(request, context.status.reclaim, node, context.now, received)

@@ -8,12 +8,10 @@ from typing import Final
 
 import attrs
 
-PROGRAM_REASON: Final = "process-match"
-"""The beginning of a request's reason if a listed program runs."""
 _LOGIND: Final = "on the host, run: systemctl status dbus systemd-logind"
 
 
-@attrs.frozen(kw_only=True)
+@attrs.frozen(kw_only=True, cache_hash=True)
 class Duty:
     """A field of `spec.reclaim` that only the agent can fulfil.
 
@@ -34,23 +32,14 @@ class Duty:
         """The field, for a message."""
         return f"spec.reclaim.{self.field}"
 
-    def word_for(self, *, works: bool) -> str:
-        """Return the word for a heartbeat."""
-        return self.word if works else f"no-{self.word}"
 
-    def confirmed_by(self, heartbeat: str) -> bool | None:
-        """Return whether the agent of this heartbeat fulfils the duty; None if it ignores it."""
-        words = heartbeat.split()
-        return next((works for works in (True, False) if self.word_for(works=works) in words), None)
-
-
-@attrs.frozen(kw_only=True)
+@attrs.frozen(kw_only=True, cache_hash=True)
 class Trigger(Duty):
     """An event that requests the machine back, as a listed program does. Its field is true or false.
 
     Attributes:
         key: in `reclaim.toml`, and the name of the attribute of `ReclaimPolicy`.
-        reason: the beginning of a request's reason.
+        reason: its name in the reason of a request (`request.py`).
         event: the trigger in a sentence.
         for_owner, for_owner_if_failed: what `5spot-agent status` says. `{gives}` is a form of the verb.
     """

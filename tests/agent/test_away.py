@@ -17,9 +17,9 @@ from fivespot.agent.keeping import Keeper
 from fivespot.agent.presence import OwnerPresence
 from fivespot.agent.reporter import Reporter
 from fivespot.core import names
-from fivespot.core.agent.owner.keeping import KEEP_REASON
-from fivespot.core.agent.owner.presence import AWAY, Sign
+from fivespot.core.agent.owner.presence import Sign
 from fivespot.core.instant import format_instant, parse_instant
+from fivespot.core.protocol.request import KEEP_REASON
 from tests.adapters.node.started import program, running, unique
 from tests.agent.nodes import HOST, NO_NODE, NO_UNIT, Scene, run
 from tests.agent.test_closed_node import close, lend, scan, until
@@ -61,11 +61,11 @@ def test_closed_node_gets_an_answer_only_while_it_asks(tmp_path: Path) -> None:
                 close(scene, **marks)
                 assert await watch(20) == ([], 0)
             close(scene, **ASKED)
-            assert await watch(1) == (["away-for", AWAY], 1)
+            assert await watch(1) == (["away-for", "owner-away"], 1)
             presence.interrupt()
             assert await watch(0) == (["away-for"], 2)
             assert await watch(5, Sign.PROGRAM) == await watch(10) == (["away-for"], 2)
-            assert await watch(1) == (["away-for", AWAY], 3)
+            assert await watch(1) == (["away-for", "owner-away"], 3)
 
     run(story, tmp_path)
 
@@ -80,7 +80,7 @@ def test_owner_is_away_only_after_the_program_has_ended(tmp_path: Path) -> None:
                 await until(lambda: "one of your programs runs" in ask("status", watching.socket)[1])
                 await until(lambda: words(scene) == ["away-for"])
                 ended = time.monotonic()
-            await until(lambda: AWAY in words(scene))
+            await until(lambda: "owner-away" in words(scene))
         assert time.monotonic() - ended >= 10
         assert names.RECLAIM_REQUESTED not in scene.annotations()
 

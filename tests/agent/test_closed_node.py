@@ -23,6 +23,7 @@ from fivespot.core.names import (
     RECLAIM_REASON,
     RECLAIM_REQUESTED,
 )
+from fivespot.core.protocol.heartbeat import Heartbeat
 from tests.adapters.node.started import fake_process
 from tests.agent.nodes import Scene, run
 from tests.agent.running import RunningAgent
@@ -47,7 +48,7 @@ def lend(scene: Scene, ago: float = 0) -> None:
 def scan(scene: Scene) -> None:
     """Do what the watcher does for a scan without a match."""
     scene.reporter.newly_armed.clear()
-    scene.reporter.scanned("a")
+    scene.reporter.scanned(Heartbeat(digest="a"))
 
 
 async def until(condition: Callable[[], Any]) -> None:
@@ -95,7 +96,7 @@ def test_scan_of_another_loan_gives_no_heartbeat(tmp_path: Path) -> None:
         scan(scene)
         lend(scene)
         await scene.look()
-        scene.reporter.scanned("a")  # this scan was under way at the read
+        scene.reporter.scanned(Heartbeat(digest="a"))  # this scan was under way at the read
         await scene.look()
         assert scene.patches() == 0
 

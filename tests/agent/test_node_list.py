@@ -16,9 +16,9 @@ from fivespot.agent.main import cli
 from fivespot.agent.reporter import Reporter
 from fivespot.agent.settings import NothingToMatch, UnusableConfig
 from fivespot.agent.status import Status
+from fivespot.core.agent.config.digest import confirmation
 from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.config.node_list import listed_in
-from fivespot.core.agent.heartbeat import digest_in, file_digest
 from fivespot.core.agent.install.units import agent_unit, follows_node
 from fivespot.core.agent.node import HostIdentity
 from fivespot.core.names import AGENT_CONFIG, AGENT_HEARTBEAT, LENT_SINCE, RECLAIM_REASON
@@ -152,7 +152,7 @@ def test_agent_follows_edits_and_outlasts_a_boot(tmp_path: Path) -> None:
             close(scene, **{AGENT_CONFIG: JAVA, LENT_SINCE: "2026-01-01T00:00:00Z"})
             await says(watching, "status", "is lent")
             await until(lambda: AGENT_HEARTBEAT in scene.annotations())
-            assert digest_in(scene.annotations()[AGENT_HEARTBEAT]) == file_digest(JAVA)
+            assert (scene.annotations()[AGENT_HEARTBEAT]).split()[0] == confirmation(JAVA).digest
 
             put(scene, STEAM)
             await says(watching, "status", "(process-match: steam) is unanswered")

@@ -14,6 +14,7 @@ from fivespot.core.names import (
     RECLAIM_REQUESTED,
     RECLAIM_REQUESTED_AT,
 )
+from fivespot.core.protocol.heartbeat import Heartbeat
 from tests.agent.nodes import NO_NODE, Scene, run
 from tests.support.faultyapi.faults import Answer, Cut, Silence
 
@@ -248,7 +249,7 @@ def test_heartbeat_needs_a_recent_scan_without_a_match(tmp_path: Path) -> None:
             scene.clock.advance(seconds)
             if digest:
                 scene.reporter.newly_armed.clear()
-                scene.reporter.scanned(digest)
+                scene.reporter.scanned(Heartbeat(digest=digest))
             await scene.look()
             return scene.patches() > before
 
@@ -271,7 +272,7 @@ def test_refused_heartbeat_does_not_stop_a_request(tmp_path: Path) -> None:
         scene.change(labels={AGENT_LABEL: "enabled"})
         await scene.look()
         scene.reporter.newly_armed.clear()
-        scene.reporter.scanned("a")
+        scene.reporter.scanned(Heartbeat(digest="a"))
         scene.api.faults.add(Answer(403), verb="patch")
         await scene.look()
         assert "the heartbeat was not written" in scene.status.readiness()[1]

@@ -10,15 +10,13 @@ import pytest
 
 from fivespot.adapters.kube.control.machine.controller import MachineController
 from fivespot.adapters.telemetry.metrics import Metrics
-from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.config.node_list import listed_in
-from fivespot.core.agent.heartbeat import heartbeat, list_digest, marked
 from fivespot.core.agent.node import is_labelled
 from fivespot.core.decision.reading import read_machine
-from fivespot.core.names import AGENT_CONFIG, AGENT_HEARTBEAT, AGENT_TAINT
-from fivespot.core.protocol.duties import UNLOCK
+from fivespot.core.names import AGENT_CONFIG, AGENT_TAINT
 from fivespot.core.tools.doctor.fleet_health import problems
 from tests.support.faultyapi.faults import Answer, CutStream
+from tests.support.heartbeats import heartbeat
 from tests.support.site.lab import Lab, lab
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
@@ -49,10 +47,8 @@ async def beat(
     here: Lab, then: float, program: str = "java", *, owner_first: bool = False, logind: bool | None = None
 ) -> None:
     at = datetime(1999, 1, 1, tzinfo=UTC) - timedelta(seconds=here.clock.monotonic())
-    listed = list_digest(AgentConfig(match_commands=(program,) if program else ()))
-    words = () if logind is None else (UNLOCK.word_for(works=logind),)
-    digest = marked(listed, *words, owner_first=owner_first)
-    here.change_node(annotations={AGENT_HEARTBEAT: heartbeat(digest, at)})
+    words = () if logind is None else ("logind" if logind else "no-logind",)
+    here.change_node(annotations=heartbeat(program, at, *words, *["owner-first"] * owner_first))
     await here.rest(then)
 
 

@@ -8,20 +8,16 @@ import pytest
 
 from fivespot.core import names
 from fivespot.core.agent.config.node_list import listed_in
-from fivespot.core.agent.heartbeat import heartbeat, list_digest, marked
-from fivespot.core.agent.node import awake_until, wanted_until
-from fivespot.core.agent.owner.keeping import KEEP_REASON
-from fivespot.core.agent.owner.presence import answer
-from fivespot.core.decision.reading import read_machine
-from fivespot.core.decision.reclaim.owner_hold import reason_by_hand
+from fivespot.core.agent.node import node_state
 from fivespot.core.instant import format_instant
 from fivespot.core.protocol.duties import KEEP_AWAKE, UNLOCK
+from fivespot.core.protocol.request import KEEP_REASON, reason_by_hand
+from tests.support.heartbeats import AWAY, NEVER_LOCKED, THERE, heartbeat
 from tests.support.site.lab import Lab, lab
 from tests.support.site.plain_node import PROGRAM, PlainNode
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
 plain_only = pytest.mark.one_way("with Cluster API, there is no Node between two loans")
-AWAY, THERE = answer(away=True), answer(away=False)
 WAITING = ("Inactive", "WaitingForOwner", "True")
 
 
@@ -43,8 +39,7 @@ def marks(node: dict) -> dict[str, str]:
 
 
 def beat(here: Lab, node: dict, *words: str) -> dict[str, str]:
-    digest = list_digest(listed_in(marks(node)[names.AGENT_CONFIG]))
-    return {names.AGENT_HEARTBEAT: heartbeat(marked(digest, *words), here.clock.now())}
+    return heartbeat(listed_in(marks(node)[names.AGENT_CONFIG]), here.clock.now(), *words)
 
 
 async def say(desk: PlainNode, *words: str, then: float = 2) -> None:
@@ -95,7 +90,7 @@ def test_unknown_is_not_away() -> None:
         assert state(here) == (*WAITING[:2], "Unknown")
         await here.rest(300)
         assert here.condition("AsWanted")["reason"] == "AgentNotSeen"
-        for words in (AWAY, (UNLOCK.word,), (UNLOCK.word_for(works=False), *AWAY)):
+        for words in (AWAY, (UNLOCK.word,), ("no-logind", *AWAY)):
             await say(desk, *words)
             assert (desk.is_lent, here.condition("AsWanted")["status"]) == (False, "False")
         # The agent dies after its first answer.
@@ -111,7 +106,7 @@ def test_desktop_that_never_locks_gets_a_warning() -> None:
     async def story(here: Lab, desk: PlainNode) -> None:
         for hours, reason in ((3.9, "AgentWatching"), (0.2, "LockNotReported")):
             for _ in range(int(hours * 30)):
-                await say(desk, UNLOCK.word, *answer(away=False, lock_unreported=True), then=120)
+                await say(desk, UNLOCK.word, *NEVER_LOCKED, then=120)
             assert "has not reported a lock yet" in here.status()["message"]
             assert here.condition("AgentReady")["reason"] == reason
 
@@ -123,7 +118,7 @@ def test_desktop_that_never_locks_gets_a_warning() -> None:
 def test_question_without_an_end_expires_unless_it_is_renewed() -> None:
     async def story(here: Lab, desk: PlainNode) -> None:
         def is_asked() -> bool:
-            return here.clock.now() < wanted_until(marks(desk.body))
+            return here.clock.now() < node_state(desk.body).wanted_until
 
         await here.rest(7300)
         assert is_asked()
@@ -151,7 +146,7 @@ def test_node_that_is_found_open_waits_for_its_agent() -> None:
 def test_absence_ends_no_hold_of_a_person(reason: str) -> None:
     async def story(here: Lab, desk: PlainNode) -> None:
         await lend(desk)
-        await request(desk, reason_by_hand(read_machine(here.machine()).intent, reason))
+        await request(desk, reason_by_hand(reason))
         await say(desk, *AWAY, then=100)
         assert (here.phase(), names.WANTED_UNTIL in marks(desk.body)) == ("Disabled", False)
 
@@ -184,7 +179,7 @@ def test_kept_desk_is_lent_only_after_the_owners_time(lent: bool) -> None:
 def test_host_stays_awake_to_the_end_of_its_drain() -> None:
     async def story(clock: VirtualClock) -> None:
         def hours_left() -> float | None:
-            until = awake_until(here.node()["metadata"].get("labels") or {})
+            until = node_state(here.node()).awake_until
             return until and (until - clock.now()) / timedelta(hours=1)
 
         async with lab(clock) as here:

@@ -4,11 +4,10 @@ from collections.abc import Iterable
 
 import pytest
 
-from fivespot.core.agent.config.file import AgentConfig
-from fivespot.core.agent.heartbeat import heartbeat, list_digest, marked, memory_words
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.decision.status.judge import judge
-from fivespot.core.names import AGENT_HEARTBEAT, DRAIN, MEMORY_PRESSURE, MEMORY_TAINT
+from fivespot.core.names import DRAIN, MEMORY_PRESSURE, MEMORY_TAINT
+from tests.support.heartbeats import heartbeat
 from tests.support.site.lab import Lab, story_of_a_lab
 
 pytestmark = pytest.mark.usefixtures("way")
@@ -25,9 +24,8 @@ async def beat(here: Lab, *named: str, short: bool) -> None:
     uids = [
         pod["metadata"]["uid"] for (_, name), pod in here.child.world.store.items("pods") if name in named
     ]
-    listed = list_digest(AgentConfig(match_commands=("java",)))
-    digest = marked(listed, *memory_words(uids, short=short), owner_first=True)
-    here.change_node(annotations={AGENT_HEARTBEAT: heartbeat(digest, here.clock.now())})
+    words = ("owner-first", *["memory-short"] * short, *(f"end={uid}" for uid in uids))
+    here.change_node(annotations=heartbeat("java", here.clock.now(), *words))
     await here.rest(5)
 
 

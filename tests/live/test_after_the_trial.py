@@ -17,7 +17,8 @@ import pytest
 import yaml
 
 from fivespot.core import names
-from fivespot.core.agent.heartbeat import file_digest, heartbeat
+from fivespot.core.agent.config.digest import confirmation
+from fivespot.core.protocol.heartbeat import Heartbeat
 from tests.docs import sections
 from tests.docs.sections import commands
 from tests.live import product
@@ -78,8 +79,8 @@ class Trial:
             agents_list = f"{names.AGENT_CONFIG_PREFIX}{DESK}"
             config = self.plane.get("configmap", agents_list, namespace=names.SYSTEM_NAMESPACE)
             if phase == "Active" and config:
-                digest = file_digest(config["data"][names.AGENT_CONFIG_KEY])
-                beat = f"{names.AGENT_HEARTBEAT}={heartbeat(digest, datetime.now(UTC))}"
+                digest = confirmation(config["data"][names.AGENT_CONFIG_KEY]).digest
+                beat = f"{names.AGENT_HEARTBEAT}={Heartbeat(digest=digest).text(datetime.now(UTC))}"
                 self.plane.kubectl("annotate", "node", DESK, "--overwrite", beat)
             return self.plane.get("sm", DESK).get("status", {}).get("phase") == phase
 

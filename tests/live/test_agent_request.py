@@ -17,8 +17,9 @@ from fivespot.adapters.kube.client.errors import ApiError
 from fivespot.adapters.node.host import host_identity
 from fivespot.agent.access import find_access
 from fivespot.agent.client import NodeClient
-from fivespot.core.agent.node import request_patch
 from fivespot.core.names import RECLAIM_REASON
+from fivespot.core.protocol.marks import node_patch
+from fivespot.core.protocol.request import request_annotations
 from tests.adapters.node.started import program, running, unique
 from tests.agent.nodes import ANNOTATIONS, node
 from tests.agent.running import AGENT, agent
@@ -168,7 +169,9 @@ def test_node_of_another_uid_or_name_is_refused(control_plane: ControlPlane) -> 
     register(control_plane, name)
     register(control_plane, other)
     access = functools.partial(find_access, str(kubelet(control_plane, name)))
-    patch = functools.partial(request_patch, reason="process-match: java", at=datetime.now(UTC))
+    patch = functools.partial(
+        node_patch, annotations=request_annotations("process-match: java", datetime.now(UTC))
+    )
     own, foreign = NodeClient(name, access), NodeClient(other, access)
     with pytest.raises(ApiError, match="uid"):
         own.patch(patch("1d1c5c1e-0000-4000-8000-000000000000"))

@@ -20,7 +20,6 @@ import pytest
 
 from fivespot._version import VERSION
 from fivespot.core.agent.owner.power import Sleep
-from fivespot.core.agent.owner.presence import AWAY
 from fivespot.core.api import reasons
 from fivespot.core.names import AGENT_HEARTBEAT, CLOSED_TAINT, CORDONED_BY, RECLAIM_REQUESTED
 from tests.docs import pages, sections
@@ -206,7 +205,7 @@ def opens(office: Office) -> Iterator[None]:
     yield
     office.reach("Active")
     opened = next(filter(is_open, office.versions()[begun:]))
-    assert AWAY in annotations(opened)[AGENT_HEARTBEAT].split()
+    assert "owner-away" in annotations(opened)[AGENT_HEARTBEAT].split()
     office.agent_says(f"is lent to a cluster, as {NAME}")
     assert_stays_awake(office)
 

@@ -12,7 +12,6 @@ from typing import Any, Final
 
 import attrs
 
-from fivespot.core.agent.node import wanted_until
 from fivespot.core.api.machine_status import ScheduledMachineStatus
 from fivespot.core.decision.actions import Part
 from fivespot.core.decision.cluster_api.manifest import drift
@@ -44,6 +43,7 @@ from fivespot.core.names import (
     PAUSED,
     SKIP_REMEDIATION,
 )
+from fivespot.core.protocol import keys
 from fivespot.core.reconcile.memory import Memory
 from fivespot.core.reconcile.reconciler import Reconciler
 from fivespot.core.reconcile.result import Progress, Result
@@ -428,7 +428,7 @@ class Life:
     @property
     def only_renews_question(self) -> bool:
         """Whether the next requeue moves the end of a question that has no announced one. That never ends."""
-        until = self.fake.node and wanted_until(self.fake.node.annotations)
+        until = self.fake.node and keys.WANTED_UNTIL.on(self.fake.node)
         announced = self.ends_at or " until " in self.fake.machine.metadata.annotations.get(OVERRIDE, "")
         return bool(until) and not announced and self.wake == renewal_of(until)
 

@@ -15,6 +15,7 @@ from fivespot.adapters.node.service import PROGRAM
 from fivespot.core.agent.owner.sessions import LOGIN, UNLOCK
 from fivespot.core.names import AGENT_HEARTBEAT, AGENT_LABEL, RECLAIM_REASON
 from fivespot.core.protocol import duties
+from fivespot.core.protocol.heartbeat import of_words
 from tests.adapters.node.started import program, running, unique
 from tests.agent.nodes import Scene, node, run
 from tests.agent.running import RunningAgent, agent
@@ -114,7 +115,9 @@ def test_service_requests_the_machine_back(agent_file: Path, desktop: Desktop, c
         def reports(*, reached: bool) -> None:
             wait_until(
                 lambda: (
-                    duties.UNLOCK.confirmed_by(scene.annotations("desk-8").get(AGENT_HEARTBEAT, ""))
+                    of_words(scene.annotations("desk-8").get(AGENT_HEARTBEAT, "").split()).confirms(
+                        duties.UNLOCK
+                    )
                     is reached
                 ),
                 seconds=120,

@@ -8,8 +8,9 @@ import attrs
 from fivespot.core.agent.config.commands import is_installed_file
 from fivespot.core.agent.config.file import DEFAULT_PATH, AgentConfig, InvalidConfig, Scope, parse
 from fivespot.core.agent.config.patterns import Pattern
-from fivespot.core.agent.install.units import PROGRAM, follows_node, options_in
+from fivespot.core.agent.install.units import follows_node, options_in
 from fivespot.core.errors import FivespotError
+from fivespot.core.names import AGENT_PROGRAM
 
 PASSED_ON: Final = ("skip-host-id-check", "detector", "poll", "metrics-port", "bind-address", "log-format")
 """The options of `run` that `install` has, too."""
@@ -138,7 +139,7 @@ def foreign_program_warning(program: bytes | None) -> str:
     if not program or program.startswith(_OUR_PROGRAMS):
         return ""
     return (
-        f"the service's program has replaced another {PROGRAM}, as from `sudo pip` or `pipx --global`. "
+        f"the service's program has replaced another {AGENT_PROGRAM}, as from `sudo pip` or `pipx --global`. "
         "An upgrade of that package may overwrite the program, and its removal may delete it. "
         "Run `5spot-agent pack FILE`, remove the package, and run `sudo python3 FILE install`"
     )

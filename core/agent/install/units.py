@@ -7,8 +7,8 @@ from collections.abc import Mapping, Sequence
 from typing import Final
 
 from fivespot.core.agent.config.node_list import FLAG
+from fivespot.core.names import AGENT_PROGRAM
 
-PROGRAM: Final = "/usr/local/bin/5spot-agent"
 PROXY_FILE: Final = "/etc/5spot/proxy.env"
 """Only root may read it: a proxy's URL may have a password, and every user can read a unit."""
 REMOVED: Final = 3
@@ -76,14 +76,14 @@ OWNER_FIRST: Final = f"""\
 [Unit]
 Description=5-Spot: gives the owner's processes precedence over pods
 # An agent of 0.1.0 deletes the program, but not this unit.
-ConditionPathExists={PROGRAM}
+ConditionPathExists={AGENT_PROGRAM}
 StartLimitIntervalSec=0
 
 [Service]
 Type=notify
-ExecStart={PROGRAM} owner-first
+ExecStart={AGENT_PROGRAM} owner-first
 # The program restores the original values itself, unless it is killed.
-ExecStopPost={PROGRAM} owner-first --restore
+ExecStopPost={AGENT_PROGRAM} owner-first --restore
 Restart=always
 RestartSec=1
 # An agent of 0.1.0 does not know the command.
@@ -137,7 +137,7 @@ def agent_unit(
     """
     leaving = f" --while-labelled --while-exists {_argument(leaves_with)}" if leaves_with else ""
     return _AGENT.format(
-        program=PROGRAM,
+        program=AGENT_PROGRAM,
         kubeconfig=_quoted(f"KUBECONFIG={kubeconfig}"),
         node_name=_quoted(f"NODE_NAME={node_name}"),
         proxy=f"\nEnvironmentFile=-{PROXY_FILE}" if proxy else "",
@@ -157,7 +157,7 @@ def options_in(unit: str) -> dict[str, str] | None:
         if value and variable in {"KUBECONFIG", "NODE_NAME"}:
             options[variable.lower().replace("_", "-")] = value
     command = _words(unit, "ExecStart=")
-    if command[:2] != [PROGRAM, "run"]:
+    if command[:2] != [AGENT_PROGRAM, "run"]:
         return None
     name = ""
     for word in command[4 if command[2:4] == ["--log-format", "text"] else 2 :]:
@@ -198,7 +198,9 @@ def is_by_hand(unit: str) -> bool:
 
 def is_old_by_hand(unit: str) -> bool:
     """Whether a unit is from a manual installation of 0.1.0, which passed --while-exists unasked."""
-    return f"ExecStart={PROGRAM} run --log-format text --while-exists ${{KUBECONFIG}}" in unit.splitlines()
+    return (
+        f"ExecStart={AGENT_PROGRAM} run --log-format text --while-exists ${{KUBECONFIG}}" in unit.splitlines()
+    )
 
 
 def _argument(word: str) -> str:

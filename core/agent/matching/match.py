@@ -25,7 +25,7 @@ from fivespot.core.agent.matching.programs import (
     started,
     undeleted,
 )
-from fivespot.core.protocol.duties import PROGRAM_REASON
+from fivespot.core.protocol.request import reason_of_program
 from fivespot.core.text import one_line
 
 COMM_BYTES = 15
@@ -79,7 +79,7 @@ NOBODY = Itself()
 
 def reason(hit: Hit) -> str:
     """Return the reason that a reclaim request carries."""
-    return f"{PROGRAM_REASON}: {hit.pattern}"
+    return reason_of_program(hit.pattern)
 
 
 class Matcher:

@@ -1,6 +1,6 @@
 """`5spot-agent request --until`: the owner keeps a plain Node closed, by an annotation with the end."""
 
-from datetime import datetime, timedelta
+from datetime import datetime
 from typing import Any, Final
 
 import attrs
@@ -9,12 +9,11 @@ from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.owner.delivery import Match
 from fivespot.core.instant import format_instant
 from fivespot.core.names import KEPT_UNTIL
+from fivespot.core.protocol.marks import LONGEST_KEEP, node_patch
+from fivespot.core.protocol.request import KEEP_REASON
 
 WAITING_NAME: Final = "kept-until"
 """The file beside the last list that has an end until the Node has it."""
-LONGEST: Final = timedelta(days=7)
-KEEP_REASON: Final = "owner-keeps: for a limited time"
-"""The reason of the request, if the host is lent. Its hold ends with the annotation."""
 _UNRECORDED: Final = "owner-request: with an end that the Node does not have"
 """The reason if nothing would keep the Node closed after that hold."""
 
@@ -23,7 +22,9 @@ def why_not_until(until: datetime, now: datetime) -> str:
     """Return why the owner cannot keep the host until then; empty if the owner can."""
     if until <= now:
         return "that time has passed; write one in the future"
-    return "that is more than a week from now; for longer, ask your IT department" * (until - now > LONGEST)
+    return "that is more than a week from now; for longer, ask your IT department" * (
+        until - now > LONGEST_KEEP
+    )
 
 
 def keep_patch(node: NodeState, until: datetime, now: datetime) -> dict[str, Any]:
@@ -32,8 +33,7 @@ def keep_patch(node: NodeState, until: datetime, now: datetime) -> dict[str, Any
     The server refuses it if the Node has changed: a loan may have begun.
     """
     value = format_instant((until + node.skew).replace(microsecond=0)) if until > now else None
-    metadata = {"uid": node.uid, "resourceVersion": node.resource_version}
-    return {"metadata": {**metadata, "annotations": {KEPT_UNTIL: value}}}
+    return node_patch(node.uid, {KEPT_UNTIL: value}, node.resource_version)
 
 
 def with_keeping(

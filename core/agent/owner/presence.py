@@ -12,10 +12,8 @@ import attrs
 
 from fivespot.core.agent.node import NodeState
 from fivespot.core.protocol.duties import AWAY_FOR
+from fivespot.core.protocol.heartbeat import Answer, Heartbeat, of_duty
 
-AWAY: Final = "owner-away"
-LOCK_UNREPORTED: Final = "lock-unreported"
-"""The words of a heartbeat. Without the first one, the owner may be there."""
 LEAST_ABSENCE: Final = 10
 """Seconds. A shorter `awayFor` counts as this, so that a restless program cannot flood the API server."""
 _GAP: Final = 30.0
@@ -54,10 +52,10 @@ class Presence:
         """Return the seconds for which the owner is known to be away."""
         return 0.0 if self.signs or now - self.checked > _GAP else self.checked - self.since
 
-    def answer(self, now: float, node: NodeState | None, at: datetime) -> tuple[str, ...]:
-        """Return the words for a heartbeat on this Node. `at` is `now` by the host's wall clock."""
+    def answer(self, now: float, node: NodeState | None, at: datetime) -> Heartbeat:
+        """Return the part of a heartbeat for this Node. `at` is `now` by the host's wall clock."""
         if node is None or node.away_for is None or node.wanted_until is None:
-            return ()
+            return Heartbeat()
         if not node.is_asked(at):
             return answer(away=False)
         away = self.absence(now) >= needed_absence(node.away_for.seconds)
@@ -69,6 +67,8 @@ def needed_absence(away_for: int) -> int:
     return max(away_for, LEAST_ABSENCE)
 
 
-def answer(*, away: bool, lock_unreported: bool = False) -> tuple[str, ...]:
-    """Return the words for a heartbeat."""
-    return (AWAY_FOR.word, *((AWAY,) if away else (LOCK_UNREPORTED,) if lock_unreported else ()))
+def answer(*, away: bool, lock_unreported: bool = False) -> Heartbeat:
+    """Return the part of a heartbeat that answers the controller's question."""
+    return of_duty(
+        AWAY_FOR, answer=Answer.AWAY if away else Answer.LOCK_UNREPORTED if lock_unreported else None
+    )

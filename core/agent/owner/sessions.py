@@ -7,10 +7,11 @@ import attrs
 
 from fivespot.core.agent.owner.presence import Sign
 from fivespot.core.protocol import duties
+from fivespot.core.protocol.request import reason_of_trigger
 
-LOGIN: Final = f"{duties.UNLOCK.reason}: login"
-UNLOCK: Final = f"{duties.UNLOCK.reason}: unlock"
-UNLOCKED: Final = f"{duties.UNLOCK.reason}: not locked"
+LOGIN: Final = reason_of_trigger(duties.UNLOCK, "login")
+UNLOCK: Final = reason_of_trigger(duties.UNLOCK, "unlock")
+UNLOCKED: Final = reason_of_trigger(duties.UNLOCK, "not locked")
 """The reasons of a request. They name no user, since everyone who can read the Node sees them."""
 
 _GRAPHICAL: Final = frozenset({"x11", "wayland", "mir"})

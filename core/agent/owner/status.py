@@ -8,11 +8,11 @@ import attrs
 
 from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.config.node_list import SOURCE
-from fivespot.core.agent.install.units import PROGRAM
 from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.owner.delivery import Match
 from fivespot.core.agent.owner.power import Sleep
 from fivespot.core.agent.owner.presence import Sign, needed_absence
+from fivespot.core.names import AGENT_PROGRAM
 from fivespot.core.protocol.duties import Trigger
 from fivespot.core.text import counted, one_line
 
@@ -199,7 +199,7 @@ def _causes(
     loan: Loan, config: AgentConfig, *, hangs: bool, failures: Mapping[Trigger, str], source: str
 ) -> Iterator[str]:
     if hangs:
-        yield f"The agent hangs, so no program gives it back now. Use `sudo {PROGRAM} request`."
+        yield f"The agent hangs, so no program gives it back now. Use `sudo {AGENT_PROGRAM} request`."
     elif source == SOURCE and not config.armed:
         yield f"No program gives it back: the agent has no list yet. It waits for one from {source}."
     elif config.looks_for or not config.triggers:

@@ -11,7 +11,7 @@ from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, gone, value_of
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.observation import CapiMachineView, ClusterView, DependentView
-from fivespot.core.decision.reclaim.request import Request
+from fivespot.core.protocol.request import Request
 
 
 @attrs.define(kw_only=True, eq=False)

@@ -6,8 +6,6 @@ from typing import Final
 
 import attrs
 
-from fivespot.core.agent.heartbeat import is_owner_first
-from fivespot.core.agent.owner.presence import LOCK_UNREPORTED
 from fivespot.core.api import reasons
 from fivespot.core.api.common import Condition, condition
 from fivespot.core.api.machine_spec import NodeTaint, ScheduledMachineSpec, TaintEffect
@@ -19,7 +17,9 @@ from fivespot.core.decision.node.agent_duties import duties_on, has_list, is_ask
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plan import ConditionState
 from fivespot.core.instant import later
-from fivespot.core.names import AGENT_HEARTBEAT, AGENT_TAINT
+from fivespot.core.names import AGENT_TAINT
+from fivespot.core.protocol import keys
+from fivespot.core.protocol.heartbeat import Answer, Heartbeat
 
 AGENT_PROBLEMS: Final = frozenset(
     {reasons.AGENT_NOT_SEEN, reasons.AGENT_SILENT, reasons.AGENT_OUTDATED, reasons.AGENT_WITHOUT_LOGIND}
@@ -93,9 +93,9 @@ def _matters(context: ReconcileContext) -> bool:
 def _by_heartbeat(
     context: ReconcileContext, node: NodeView, spec: ScheduledMachineSpec, before: Condition | None
 ) -> Readiness:
-    value = node.annotations.get(AGENT_HEARTBEAT)
+    beat = keys.HEARTBEAT.on(node)
     starting = ConditionState("Unknown", reasons.AGENT_STARTING, messages.agent_starting(node.name, spec))
-    if not value:
+    if beat is None:
         problem = ConditionState("Unknown", reasons.AGENT_NOT_SEEN, messages.agent_not_seen(node.name, spec))
         return _after_start(context, before, starting, problem)
     # A heartbeat from before this process may have any age. Until it changes, the stored reason counts.
@@ -105,20 +105,20 @@ def _by_heartbeat(
     if (until is not None and context.now >= until) or (not renewed and stored == reasons.AGENT_SILENT):
         text = messages.agent_silent(node.name, spec)
         return Readiness(ConditionState("False", reasons.AGENT_SILENT, text))
-    if text := _outdated(node, spec, value):
+    if text := _outdated(node, spec, beat):
         problem = ConditionState("False", reasons.AGENT_OUTDATED, text)
         outdated = _after_start(context, before, starting, problem)
         return Readiness(outdated.condition, min(filter(None, (outdated.until, until)), default=None))
-    if failed := [duty for duty in duties_on(spec, node) if not duty.confirmed_by(value)]:
+    if failed := [duty for duty in duties_on(spec, node) if not beat.confirms(duty)]:
         text = messages.agent_fails(node.name, failed[0])
         return Readiness(ConditionState("False", reasons.AGENT_WITHOUT_LOGIND, text), until)
-    if LOCK_UNREPORTED in value.split() and not context.keeps_host:
+    if beat.answer is Answer.LOCK_UNREPORTED and not context.keeps_host:
         if (warn_at := _lock_overdue_at(context, before)) <= context.now:
             text = messages.lock_not_reported(node.name)
             return Readiness(ConditionState("False", reasons.LOCK_NOT_REPORTED, text), until)
         until = min(until or warn_at, warn_at)
     if renewed or stored == reasons.AGENT_WATCHING:
-        return _watching(node, spec, value, until)
+        return _watching(node, spec, beat, until)
     return Readiness(starting, until)
 
 
@@ -130,11 +130,11 @@ def _lock_overdue_at(context: ReconcileContext, before: Condition | None) -> dat
     return later(since or context.now.replace(microsecond=0), _NEVER_LOCKS)
 
 
-def _outdated(node: NodeView, spec: ScheduledMachineSpec, heartbeat: str) -> str:
+def _outdated(node: NodeView, spec: ScheduledMachineSpec, beat: Heartbeat) -> str:
     """Return how the agent's configuration differs from the spec; empty if it does not."""
-    if not has_list(spec, node):
+    if not has_list(spec, beat):
         return messages.agent_outdated(node.name)
-    ignored = (duty for duty in duties_on(spec, node) if duty.confirmed_by(heartbeat) is None)
+    ignored = (duty for duty in duties_on(spec, node) if beat.confirms(duty) is None)
     return next((messages.agent_ignores(node.name, duty) for duty in ignored), "")
 
 
@@ -150,10 +150,10 @@ def _after_start(
 
 
 def _watching(
-    node: NodeView, spec: ScheduledMachineSpec, heartbeat: str, until: datetime | None
+    node: NodeView, spec: ScheduledMachineSpec, beat: Heartbeat, until: datetime | None
 ) -> Readiness:
     text, first = messages.agent_watching(node.name, spec), None
-    if spec.reclaim and spec.reclaim.owner_first and not is_owner_first(heartbeat):
+    if spec.reclaim and spec.reclaim.owner_first and not beat.owner_first:
         text = messages.owner_not_first(node.name, spec)
         first = ConditionState("False", reasons.OWNER_NOT_FIRST, text)
     return Readiness(ConditionState("True", reasons.AGENT_WATCHING, text), until, first)

@@ -9,7 +9,6 @@ import functools
 from fivespot.core.agent.config.commands import config_from, origins, render
 from fivespot.core.agent.config.config_map import for_older_agents
 from fivespot.core.agent.config.file import AgentConfig
-from fivespot.core.agent.node import is_labelled
 from fivespot.core.api import reasons
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
 from fivespot.core.decision.actions import Action, DeleteAgentConfig, LabelNode, WriteAgentConfig
@@ -21,6 +20,7 @@ from fivespot.core.decision.observation import AgentConfigView, MachineView, Nod
 from fivespot.core.decision.plan import ConditionState
 from fivespot.core.names import AGENT_CONFIG
 from fivespot.core.protocol.duties import Trigger
+from fivespot.core.protocol.marks import is_labelled
 
 
 def set_up_agent(context: ReconcileContext, node: NodeView) -> tuple[Action, ...]:

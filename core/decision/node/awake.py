@@ -5,13 +5,13 @@ The controller moves that end while the host is lent. So the lock ends by itself
 
 from datetime import datetime
 
-from fivespot.core.agent.node import awake_until
 from fivespot.core.api.machine_status import Manner
 from fivespot.core.decision.actions import SetLabels
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.node.lease import lease_end, renewal_of
 from fivespot.core.instant import seconds
 from fivespot.core.names import AWAKE_UNTIL
+from fivespot.core.protocol import keys
 
 
 def awake_upkeep(context: ReconcileContext) -> tuple[tuple[SetLabels, ...], datetime | None]:
@@ -23,7 +23,7 @@ def awake_upkeep(context: ReconcileContext) -> tuple[tuple[SetLabels, ...], date
         return (), None  # the owner waits for the other requests
     value: str | None = None
     if spec.reclaim is not None and spec.reclaim.keep_awake and context.policy.label_hours:
-        present = awake_until(node.labels)
+        present = keys.AWAKE_UNTIL.on(node)
         if (until := lease_end(present, now)) == present:
             return (), renewal_of(until)
         value = str(seconds(until))

@@ -2,7 +2,6 @@
 
 from typing import Final
 
-from fivespot.core.agent.heartbeat import is_memory_short, is_owner_first, named_pods
 from fivespot.core.api import reasons
 from fivespot.core.api.machine_spec import NodeTaint, TaintEffect
 from fivespot.core.decision.actions import Cause, DeletePod
@@ -14,14 +13,17 @@ from fivespot.core.decision.node.disruption import explained
 from fivespot.core.decision.node.drain import confirmed_deletion
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plan import ConditionState
-from fivespot.core.names import AGENT_HEARTBEAT, MEMORY_PRESSURE, MEMORY_TAINT
+from fivespot.core.names import MEMORY_PRESSURE, MEMORY_TAINT
+from fivespot.core.protocol import keys
+from fivespot.core.protocol.heartbeat import Heartbeat
 
 _TAINT: Final = NodeTaint(key=MEMORY_TAINT, effect=TaintEffect.NO_SCHEDULE)
+_NOTHING: Final = Heartbeat()
 
 
 def names_pods(node: NodeView) -> bool:
     """Whether the agent of a Node asks to end pods."""
-    return bool(named_pods(_heartbeat(node)))
+    return bool(_heartbeat(node).pods_to_end)
 
 
 def memory_deletions(context: ReconcileContext) -> list[DeletePod]:
@@ -29,7 +31,7 @@ def memory_deletions(context: ReconcileContext) -> list[DeletePod]:
     node = context.joined
     if node is None or not names_pods(node) or context.paused_by is not None or not _is_heard(context):
         return []
-    named = named_pods(_heartbeat(node))
+    named = _heartbeat(node).pods_to_end
     pods = [
         pod
         for pod in value_of(context.obs.pods) or ()
@@ -50,13 +52,13 @@ def memory_condition(context: ReconcileContext) -> ConditionState | None:
     if _is_short(context):
         return ConditionState("False", reasons.MEMORY_SHORT, messages.memory_short(node.name))
     pressed = any(taint.key == MEMORY_PRESSURE for taint in node.taints)
-    if pressed and context.keeps_host and is_owner_first(_heartbeat(node)):
+    if pressed and context.keeps_host and _heartbeat(node).owner_first:
         return ConditionState("False", reasons.MEMORY_SHORT, messages.memory_pressure(node.name))
     return None
 
 
 def _is_short(context: ReconcileContext) -> bool:
-    return context.joined is not None and is_memory_short(_heartbeat(context.joined)) and _is_heard(context)
+    return context.joined is not None and _heartbeat(context.joined).memory_short and _is_heard(context)
 
 
 def _is_heard(context: ReconcileContext) -> bool:
@@ -65,5 +67,5 @@ def _is_heard(context: ReconcileContext) -> bool:
     return agent is not None and agent.reason != reasons.AGENT_SILENT
 
 
-def _heartbeat(node: NodeView) -> str:
-    return node.annotations.get(AGENT_HEARTBEAT, "")
+def _heartbeat(node: NodeView) -> Heartbeat:
+    return keys.HEARTBEAT.on(node) or _NOTHING

@@ -3,10 +3,9 @@
 from collections.abc import Sequence
 from typing import Final
 
-from fivespot.core.agent.install.units import PROGRAM
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
 from fivespot.core.decision.actions import Cause
-from fivespot.core.names import DRAIN, LEAVING_TAINT, SYSTEM_NAMESPACE
+from fivespot.core.names import AGENT_PROGRAM, DRAIN, LEAVING_TAINT, SYSTEM_NAMESPACE
 from fivespot.core.protocol.duties import Duty, Trigger, events_of
 from fivespot.core.text import counted, listed
 
@@ -37,7 +36,7 @@ AGENT_SET_UP: Final = "the list for the node agent is on the Node and in its Con
 _AGENT_PODS: Final = "if a DaemonSet installs the agent, run: kubectl describe pods -n 5spot-node-agent"
 _FOLLOW: Final = (
     "an agent that was installed by hand follows the spec after you delete /etc/5spot/reclaim.toml "
-    f"and run: sudo {PROGRAM} install"
+    f"and run: sudo {AGENT_PROGRAM} install"
 )
 
 
@@ -50,7 +49,7 @@ def no_namespace(*, plain: bool) -> str:
 def owner_not_first(node: str, spec: ScheduledMachineSpec) -> str:
     return (
         f"{agent_watching(node, spec)}, but spec.reclaim.ownerFirst is not in force there; "
-        f"if the agent was installed by hand, run on the host: sudo {PROGRAM} install --owner-first; "
+        f"if the agent was installed by hand, run on the host: sudo {AGENT_PROGRAM} install --owner-first; "
         "otherwise check 5spot-owner-first.service there, which deploy/node-agent-pod does not have"
     )
 
@@ -83,7 +82,7 @@ def agent_not_seen(node: str, spec: ScheduledMachineSpec) -> str:
     return (
         f"no node agent has reported from Node {node}, so {_without_agent(spec)}: "
         "it is not installed, does not reach its Node, or is too old to report; on the host, run: "
-        f"sudo {PROGRAM} check, or install it as in docs/agent.md; {_pods_of(spec)}"
+        f"sudo {AGENT_PROGRAM} check, or install it as in docs/agent.md; {_pods_of(spec)}"
     )
 
 
@@ -118,7 +117,8 @@ def agent_fails(node: str, duty: Duty) -> str:
 def lock_not_reported(node: str) -> str:
     return (
         f"the desktop on Node {node} has never reported a lock, so spec.reclaim.awayFor keeps the Node "
-        f"closed until its owner logs out; to try it, lock the screen, and run over SSH: sudo {PROGRAM} check"
+        f"closed until its owner logs out; to try it, lock the screen, and run over SSH: "
+        f"sudo {AGENT_PROGRAM} check"
     )
 
 

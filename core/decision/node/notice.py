@@ -19,10 +19,11 @@ from fivespot.core.decision.node.taints import applied_taints
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.want.verdict import announced_end
 from fivespot.core.instant import NO_END, format_instant, later
-from fivespot.core.names import AGENT_TAINT, LEAVING_TAINT, MEMORY_TAINT
+from fivespot.core.names import AGENT_TAINT, LEAVING_TAINT
+from fivespot.core.protocol.keys import Place, Step, removed_by
 
 _TAINT: Final = NodeTaint(key=LEAVING_TAINT, effect=TaintEffect.NO_SCHEDULE)
-_TEMPORARY: Final = (LEAVING_TAINT, AGENT_TAINT, MEMORY_TAINT)
+_TEMPORARY: Final = removed_by(Step.LEAVE, Place.TAINT)
 
 
 @attrs.frozen(kw_only=True)

@@ -13,11 +13,12 @@ from fivespot.core.decision.plain_node.consent import refusal
 from fivespot.core.decision.plain_node.context import PlainContext
 from fivespot.core.decision.plain_node.owner import owner_of
 from fivespot.core.decision.plain_node.question import unless_expired
-from fivespot.core.decision.plain_node.steps import has_taint, is_closed, lent_since
+from fivespot.core.decision.plain_node.steps import has_taint, is_closed
 from fivespot.core.decision.policy import Policy
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.want import target as targets
 from fivespot.core.names import CLAIMED_BY, LENT_SINCE, PAUSED
+from fivespot.core.protocol import keys
 
 
 def find_nodes(machine: MachineView, nodes: Nodes) -> tuple[Known[NodeView], Known[NodeView]]:
@@ -58,7 +59,7 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> PlainContext:
     requested = request if reclaims.is_awaited(machine) else None
     # Without any answer of the provider, a Node stays open only if we have opened it.
     untainted = node is not None and not has_taint(node)
-    opened = untainted and node is not None and lent_since(node) is not None
+    opened = untainted and node is not None and keys.LENT_SINCE.on(node) is not None
     begun = opened and not (is_lent(status) or status.shutdown is not None or decided_by_override(status))
     lent = opened or (is_lent(status) and since is not None and (node is None or untainted))
     owner = owner_of(obs, node, since, now, policy, tainted=not untainted)
@@ -99,7 +100,7 @@ def _lent_since(obs: Observation, ours: NodeView | None, now: datetime) -> datet
     if seen is None or _is_back(obs.machine, seen):
         return None
     if ours is not None:
-        return lent_since(ours) or stored or now.replace(microsecond=0)
+        return keys.LENT_SINCE.on(ours) or stored or now.replace(microsecond=0)
     # The consent was taken away during a loan. The owner still lacks the host, and must not be forgotten.
     return stored if seen.annotations.get(CLAIMED_BY) in {None, obs.machine.metadata.key} else None
 

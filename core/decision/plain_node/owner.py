@@ -8,8 +8,6 @@ from datetime import datetime, timedelta
 from typing import Final
 
 from fivespot.core import names
-from fivespot.core.agent.node import wanted_until
-from fivespot.core.agent.owner.presence import AWAY, LOCK_UNREPORTED
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.api.duration import Duration
@@ -21,7 +19,9 @@ from fivespot.core.decision.observation import MachineView, NodeView, Observatio
 from fivespot.core.decision.plain_node import messages
 from fivespot.core.decision.policy import Policy
 from fivespot.core.decision.want.owner import SILENT, Owner
-from fivespot.core.instant import instant_or_none, later
+from fivespot.core.instant import later
+from fivespot.core.protocol import keys
+from fivespot.core.protocol.heartbeat import Answer, Heartbeat
 
 _ANSWER_COUNTS: Final = timedelta(minutes=3)
 """For how long after the beginning of a loan the second answer opens the Node."""
@@ -45,8 +45,8 @@ def owner_of(
     if away_for is None:
         return Owner(is_read=True)
     answer = _answer(machine, node, now)
-    away = AWAY in answer
-    check_at = wanted_until(node.annotations)
+    away = answer is not None and answer.is_away
+    check_at = keys.WANTED_UNTIL.on(node)
     if check_at is not None and policy.label_hours and now < renewal_of(check_at):
         check_at = renewal_of(check_at)
     if since is None:
@@ -67,17 +67,15 @@ def owner_of(
 
 
 def _kept_until(node: NodeView, now: datetime) -> datetime | None:
-    until = instant_or_none(node.annotations.get(names.KEPT_UNTIL))
+    until = keys.KEPT_UNTIL.on(node)
     return until if until is not None and now < until else None
 
 
-def _answer(machine: MachineView, node: NodeView, now: datetime) -> list[str]:
-    """Return the words of a heartbeat that answers the present question; none if there is no such one."""
-    spec, away_for = machine.spec, machine.intent.away_for
+def _answer(machine: MachineView, node: NodeView, now: datetime) -> Heartbeat | None:
+    """Return the heartbeat if it answers the present question."""
+    spec, away_for, beat = machine.spec, machine.intent.away_for, keys.HEARTBEAT.on(node)
     current = away_for is not None and node.annotations.get(names.AWAY_FOR) == away_for.text
-    if spec is None or not (current and is_asked(node, now) and is_confirmed(spec, node)):
-        return []
-    return node.annotations[names.AGENT_HEARTBEAT].split()
+    return beat if spec and beat and current and is_asked(node, now) and is_confirmed(spec, beat) else None
 
 
 def _was_found_open(machine: MachineView, node: NodeView) -> bool:
@@ -86,10 +84,12 @@ def _was_found_open(machine: MachineView, node: NodeView) -> bool:
     return draining or names.LENT_SINCE not in node.annotations
 
 
-def _waiting(node: NodeView, away_for: Duration, answer: list[str]) -> str:
-    if not answer or AWAY in answer:
+def _waiting(node: NodeView, away_for: Duration, answer: Heartbeat | None) -> str:
+    if answer is None or answer.is_away:
         return messages.awaits_agent(node.name, away_for.text)
-    return messages.awaits_owner(node.name, away_for.text, lock_unreported=LOCK_UNREPORTED in answer)
+    return messages.awaits_owner(
+        node.name, away_for.text, lock_unreported=answer.answer is Answer.LOCK_UNREPORTED
+    )
 
 
 def _as_stored(machine: MachineView, now: datetime) -> Owner:

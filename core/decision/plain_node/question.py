@@ -5,7 +5,6 @@ from datetime import datetime
 import attrs
 
 from fivespot.core import names
-from fivespot.core.agent.node import wanted_until
 from fivespot.core.api import reasons
 from fivespot.core.api.machine_status import Decider
 from fivespot.core.decision.context import ReconcileContext
@@ -16,6 +15,7 @@ from fivespot.core.decision.reclaim.owner_hold import ends_by_absence
 from fivespot.core.decision.want.target import Facts, offer_of
 from fivespot.core.decision.want.verdict import OVERDUE, Verdict, announced_end, is_punctual
 from fivespot.core.instant import LAST_SECOND, format_instant, from_seconds, later
+from fivespot.core.protocol import keys
 from fivespot.core.protocol.duties import AWAY_FOR
 
 
@@ -36,7 +36,7 @@ def marks_for(context: ReconcileContext, node: NodeView, *, ends_loan: bool) -> 
     if context.facts.owner.until is None:
         marks[names.KEPT_UNTIL] = None
     if marks[names.WANTED_UNTIL] is None:
-        answered = AWAY_FOR.confirmed_by(node.annotations.get(names.AGENT_HEARTBEAT, ""))
+        answered = (beat := keys.HEARTBEAT.on(node)) is not None and beat.confirms(AWAY_FOR)
         same = not answered and names.WANTED_UNTIL not in node.annotations
     else:
         same = is_asked(node, context.now) and marks[names.AWAY_FOR] == node.annotations.get(names.AWAY_FOR)
@@ -61,7 +61,7 @@ def _question(context: ReconcileContext, node: NodeView) -> str | None:
         return format_instant(end)
     if not context.policy.label_hours:
         return format_instant(from_seconds(LAST_SECOND))
-    return format_instant(lease_end(wanted_until(node.annotations), context.now))
+    return format_instant(lease_end(keys.WANTED_UNTIL.on(node), context.now))
 
 
 def _end_of_offer(facts: Facts, verdict: Verdict) -> datetime | None:

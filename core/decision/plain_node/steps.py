@@ -1,13 +1,11 @@
 """The states of a plain Node, and the one patch that takes it from each state to the next."""
 
 from collections.abc import Mapping
-from datetime import datetime
 from typing import Final
 
 from fivespot.core import names
-from fivespot.core.agent import node as seen_by_agent
 from fivespot.core.api.machine_status import Reclaim
-from fivespot.core.decision.actions import NO_REQUEST, ChangeNode, NodeStep, differing
+from fivespot.core.decision.actions import ChangeNode, NodeStep, differing
 from fivespot.core.decision.node.labels import NOT_LENT
 from fivespot.core.decision.node.taints import applied_taints, plan_taints
 from fivespot.core.decision.observation import FoundTaint, NodeView
@@ -15,7 +13,9 @@ from fivespot.core.decision.plain_node.context import PlainContext
 from fivespot.core.decision.plain_node.question import marks_for
 from fivespot.core.decision.reclaim.hold_copy import copy_for_host
 from fivespot.core.decision.records import reclaim_record
-from fivespot.core.instant import format_instant, parse_instant
+from fivespot.core.instant import format_instant
+from fivespot.core.protocol import marks
+from fivespot.core.protocol.keys import Place, Step, removed_by
 
 _Texts = Mapping[str, str | None]
 
@@ -32,20 +32,12 @@ def has_taint(node: NodeView) -> bool:
 
 def is_closed(node: NodeView) -> bool:
     """Whether the host is its owner's: the Node has our taint, and no loan is recorded on it."""
-    return seen_by_agent.is_closed([(it.key, it.effect) for it in node.taints], node.annotations)
+    return marks.is_closed([(it.key, it.effect) for it in node.taints], node.annotations)
 
 
 def has_our_cordon(node: NodeView) -> bool:
     """Whether 5-Spot has cordoned the Node, for any machine."""
     return node.unschedulable and names.CORDONED_BY in node.annotations
-
-
-def lent_since(node: NodeView) -> datetime | None:
-    """Return the beginning of the loan that the Node records; None without one, or if it is malformed."""
-    try:
-        return parse_instant(node.annotations.get(names.LENT_SINCE, ""))
-    except ValueError:
-        return None
 
 
 def claim(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
@@ -62,7 +54,7 @@ def lend(context: PlainContext, node: NodeView, *, and_open: bool) -> tuple[Chan
         NodeStep.LEND,
         taints=_without_taint(node) if and_open else None,
         labels={names.LENT: names.LENT_VALUE},
-        annotations={names.LENT_SINCE: since, names.AGENT_HEARTBEAT: None, **NO_REQUEST},
+        annotations={**removed_by(Step.LOAN, Place.ANNOTATION), names.LENT_SINCE: since},
     )
 
 
@@ -84,25 +76,23 @@ def close(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
 
 def give_back(context: PlainContext, node: NodeView, record: Reclaim | None) -> tuple[ChangeNode, ...]:
     """End the loan of a drained Node. `record` is the new `status.reclaim`."""
-    ended = {names.LENT_SINCE: None, names.RECLAIM_HOLD: copy_for_host(context, record), **NO_REQUEST}
+    ended = {**removed_by(Step.RETURN, Place.ANNOTATION), names.RECLAIM_HOLD: copy_for_host(context, record)}
     return _change(context, node, NodeStep.RETURN, labels=NOT_LENT, annotations=ended)
 
 
 def leave(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
     """Remove all that 5-Spot has put on a closed Node, but the taint that keeps it closed, and its hold."""
     exclusion = node.labels.get(names.EXCLUDE_DISRUPTION)
-    of_agent = (names.AGENT_CONFIG, names.AGENT_HEARTBEAT, names.AWAY_FOR, *NO_REQUEST)
     return _change(
         context,
         node,
         NodeStep.LEAVE,
         taints=plan_taints((), _with_taint(node), applied_taints(node.annotations)).taints,
         labels={
-            **NOT_LENT,
-            names.AGENT_LABEL: None,
+            **removed_by(Step.LEAVE, Place.LABEL),
             names.EXCLUDE_DISRUPTION: None if exclusion == OUR_EXCLUSION else exclusion,
         },
-        annotations=dict.fromkeys((names.CLAIMED_BY, names.APPLIED_TAINTS, *of_agent)),
+        annotations=removed_by(Step.LEAVE, Place.ANNOTATION),
     )
 
 

@@ -11,20 +11,17 @@ from fivespot.core.decision.observation import AgentConfigView, FoundTaint, Node
 from fivespot.core.decision.reading.fields import condition_status, entries, part, text_of
 from fivespot.core.decision.reading.managed_fields import is_placed, requested_at
 from fivespot.core.distributions import CONTROL_PLANE_LABELS
+from fivespot.core.protocol.keys import TABLE
 
 _FINISHED = ("Succeeded", "Failed")
 _DEFAULT_GRACE = 30
 
 _NODE_KEYS = frozenset(
-    {names.AGENT_LABEL, names.AGENT_CONFIG, names.AGENT_HEARTBEAT, names.APPLIED_TAINTS}
-    | {names.LENT, names.LEAVES_AT, names.HOURS_LEFT}
-    | {names.K0SMOTRON_MACHINE, names.NODE_MACHINE, names.NODE_CLUSTER_NAMESPACE, names.CORDONED_BY}
-    | {names.CONSENT, names.CLAIMED_BY, names.LENT_SINCE, names.EXCLUDE_DISRUPTION}
-    | {names.AWAY_FOR, names.WANTED_UNTIL, names.KEPT_UNTIL, names.AWAKE_UNTIL}
+    {key.name for key in TABLE}
+    | {names.K0SMOTRON_MACHINE, names.NODE_MACHINE, names.NODE_CLUSTER_NAMESPACE, names.EXCLUDE_DISRUPTION}
     | {*CONTROL_PLANE_LABELS}
-    | {names.RECLAIM_REQUESTED, names.RECLAIM_REASON, names.RECLAIM_REQUESTED_AT, names.RECLAIM_HOLD}
 )
-"""The labels and annotations of a Node that decisions use."""
+"""The labels and annotations of a Node that decisions use: ours, and those of other programs."""
 
 
 def read_node(document: Mapping[str, Any]) -> NodeView:

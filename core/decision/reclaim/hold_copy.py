@@ -25,6 +25,7 @@ from fivespot.core.decision.reclaim.owner_hold import reason_for_host
 from fivespot.core.decision.records import reclaim_record
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import RECLAIM_HOLD
+from fivespot.core.protocol.request import REASON_LENGTH
 from fivespot.core.text import one_line
 
 
@@ -88,7 +89,7 @@ def _hold_from(context: ReconcileContext, copy: _Copy) -> Reclaim | None:
         # Status has released this hold, and the annotation could not be removed before.
         return None
     since = copy.observed_at or machine.metadata.created_at or context.now
-    reason = one_line(copy.reason or messages.HOLD_UNREADABLE, reclaims.REASON_LENGTH)
+    reason = one_line(copy.reason or messages.HOLD_UNREADABLE, REASON_LENGTH)
     begun = attrs.evolve(stored or Reclaim(), observed_at=since, reason=reason)
     record = reclaims.hold(begun, since, None, copy.repeats or 0)
     with_hold = attrs.evolve(machine, status=attrs.evolve(context.status, reclaim=record))

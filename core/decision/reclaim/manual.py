@@ -10,6 +10,7 @@ from fivespot.core.decision.reclaim.owner_hold import ending_event, ends_with_ke
 from fivespot.core.decision.reclaim.request import held, hold_until, in_progress
 from fivespot.core.errors import FivespotError
 from fivespot.core.instant import format_instant
+from fivespot.core.protocol.request import reason_by_hand, request_annotations
 
 
 @attrs.frozen(kw_only=True)
@@ -67,6 +68,11 @@ def reclaimed(machine: MachineView) -> ReclaimedMachine | None:
 def release_command(namespace: str, *names: str) -> str:
     """Return the command that releases machines."""
     return f"5spot reclaim release {' '.join(f'sm/{name}' for name in names)} -n {namespace}"
+
+
+def request_by_hand(machine: MachineView, text: str, at: datetime) -> dict[str, str]:
+    """Return the annotations of an operator's request. Its cause matters only on a plain Node."""
+    return request_annotations(reason_by_hand(text) if machine.intent.node_name else text, at)
 
 
 def node_to_ask(machine: MachineView) -> tuple[str, str]:

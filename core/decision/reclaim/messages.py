@@ -35,7 +35,6 @@ def stale_request_removed(reason: str) -> str:
     return f"removed a reclaim request that is older than this machine: {reason}"
 
 
-OWNER_WAS_THERE: Final = "the owner was there"
 NAMED_TIME: Final = "the time that the owner has named"
 
 

@@ -4,31 +4,24 @@ The reason of the request tells them from the others. `status.reclaim.ownerDoneA
 """
 
 from datetime import datetime
-from typing import Final
 
 import attrs
 
-from fivespot.core.agent.owner.keeping import KEEP_REASON
 from fivespot.core.api.machine_status import Reclaim
 from fivespot.core.decision.observation import Intent
 from fivespot.core.decision.reclaim import messages
 from fivespot.core.decision.want.owner import Owner
-from fivespot.core.protocol.duties import PROGRAM_REASON, TRIGGERS
-
-_OF_PRESENCE: Final = (
-    messages.OWNER_WAS_THERE,
-    *(f"{it}: " for it in (PROGRAM_REASON, *(trigger.reason for trigger in TRIGGERS))),
-)
+from fivespot.core.protocol.request import PRESENCE_REASON, Cause, cause_in
 
 
 def ends_by_absence(intent: Intent, reason: str | None) -> bool:
     """Whether the hold of a request with this reason ends when the owner has been away."""
-    return intent.away_for is not None and (reason or "").startswith(_OF_PRESENCE)
+    return intent.away_for is not None and cause_in(reason) is Cause.PRESENCE
 
 
 def ends_with_keeping(intent: Intent, reason: str | None) -> bool:
     """Whether the hold of a request with this reason ends at the time that the owner has named."""
-    return bool(intent.node_name) and reason == KEEP_REASON
+    return bool(intent.node_name) and cause_in(reason) is Cause.KEEPING
 
 
 def ending_event(intent: Intent, reason: str | None) -> tuple[str, str]:
@@ -46,13 +39,8 @@ def ending(intent: Intent, reason: str | None) -> str:
 def reason_for_host(intent: Intent, reason: str | None) -> str | None:
     """Return the reason for the copy of a hold on its Node. It only says what ends the hold."""
     if ends_by_absence(intent, reason):
-        return messages.OWNER_WAS_THERE
+        return PRESENCE_REASON
     return reason if ends_with_keeping(intent, reason) else None
-
-
-def reason_by_hand(intent: Intent, reason: str) -> str:
-    """Return the reason for an operator's request. Its hold must not pass for one that ends by itself."""
-    return f"by hand: {reason}" if ending(intent, reason) else reason
 
 
 def follow_owner(intent: Intent, owner: Owner, hold: Reclaim, now: datetime) -> Reclaim:

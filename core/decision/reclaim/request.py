@@ -19,10 +19,10 @@ from fivespot.core.api.machine_status import (
     ScheduledMachineStatus,
 )
 from fivespot.core.decision.observation import CapiMachineView, MachineView, NodeView
-from fivespot.core.instant import format_instant, later, parse_instant
-from fivespot.core.names import RECLAIM_REASON, RECLAIM_RELEASE, RECLAIM_REQUESTED, RECLAIM_REQUESTED_AT
+from fivespot.core.instant import format_instant, later
+from fivespot.core.names import RECLAIM_RELEASE, RECLAIM_REQUESTED, RECLAIM_REQUESTED_AT
+from fivespot.core.protocol.request import Request, read_request
 
-REASON_LENGTH: Final = 128
 _HISTORY: Final = 10
 RAPID: Final = 3
 """This many reclaims within the policy's window are reported."""
@@ -35,27 +35,9 @@ _MOST_REPEATS: Final = 11
 """So many doublings take the least back-off to the longest duration."""
 
 
-@attrs.frozen(kw_only=True)
-class Request:
-    """A reclaim request on a Node; `requested_at` is its time as written there, None without one."""
-
-    reason: str
-    requested_at: str | None
-    node_uid: str = ""
-
-
 def request_on(node: NodeView | None) -> Request | None:
     """Return the reclaim request in the Node's annotations; None without one."""
-    if node is None or node.annotations.get(RECLAIM_REQUESTED) != "true":
-        return None
-    # A no-break space is not printable, and dropping it would join two words.
-    text = " ".join(node.annotations.get(RECLAIM_REASON, "").split())
-    reason = "".join(char for char in text if char.isprintable())
-    return Request(
-        reason=reason[:REASON_LENGTH] or "no reason given",
-        requested_at=node.annotations.get(RECLAIM_REQUESTED_AT),
-        node_uid=node.uid,
-    )
+    return read_request(node.annotations, node.uid) if node is not None else None
 
 
 def is_stale(request: Request, machine: MachineView, capi: CapiMachineView | None) -> bool:
@@ -69,7 +51,7 @@ def is_stale(request: Request, machine: MachineView, capi: CapiMachineView | Non
     if status.node_ref is not None:
         return False
     created = capi.metadata.created_at if capi is not None else status.last_scheduled_time
-    asked = _asked_at(request)
+    asked = request.at
     if created is None or asked is None or asked >= created:
         return False
     record, recorded = status.reclaim, status.machine_ref
@@ -93,14 +75,7 @@ def _had_earlier_machine(status: ScheduledMachineStatus, node_uid: str) -> bool:
 def may_be_handled(request: Request, stored: Reclaim | None) -> bool:
     """Whether a request may be that of the last reclaim, which could not be removed from its Node."""
     held_at = stored.history[-1].held_at if stored is not None and stored.history else None
-    return held_at is not None and (_asked_at(request) or held_at) <= held_at
-
-
-def _asked_at(request: Request) -> datetime | None:
-    try:
-        return parse_instant(request.requested_at or "")
-    except ValueError:
-        return None
+    return held_at is not None and (request.at or held_at) <= held_at
 
 
 def is_awaited(machine: MachineView) -> bool:

@@ -22,6 +22,7 @@ from fivespot.core.decision.want.override import Override, override_of
 from fivespot.core.decision.want.owner import SILENT, Owner
 from fivespot.core.decision.want.verdict import Effective, Verdict, effective, spot_schedule, verdict_of
 from fivespot.core.errors import InvalidSpec
+from fivespot.core.protocol.request import Request
 from fivespot.core.values import short_repr
 
 
@@ -37,7 +38,7 @@ class Facts:
 
     obs: Observation
     schedule: Effective
-    requested: reclaim.Request | None
+    requested: Request | None
     override: Override | InvalidSpec | None
     now: datetime
     owner: Owner = SILENT
@@ -100,7 +101,7 @@ def facts_of(
     obs: Observation,
     now: datetime,
     policy: Policy,
-    requested: reclaim.Request | None,
+    requested: Request | None,
     *,
     begun: bool,
     lent: bool,

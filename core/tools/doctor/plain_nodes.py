@@ -4,7 +4,6 @@ import math
 from collections.abc import Iterable, Sequence
 from typing import Final, NamedTuple
 
-from fivespot.core.agent.install.units import PROGRAM
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.api.machine_spec import ScheduledMachineSpec, TaintEffect
@@ -14,6 +13,7 @@ from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.phase import Phase
 from fivespot.core.names import (
     AGENT_LABEL,
+    AGENT_PROGRAM,
     AGENT_TAINT,
     CLOSED_TAINT,
     CONSENT,
@@ -105,7 +105,7 @@ def agents(machines: Iterable[MachineView]) -> list[Diagnosis]:
         found.append(ok("node agent", f"{text}; on the host, run: 5spot-agent check"))
     if names := [each.intent.node_name for each in watched if _awaits_agent(each)]:
         text = f"has not confirmed the spec on {listed(names)} yet, so the owner may not get the host back"
-        fix = f"none, if it is just starting; else install it, or run on the host: sudo {PROGRAM} check"
+        fix = f"none, if it is just starting; else install it, or run on the host: sudo {AGENT_PROGRAM} check"
         found.append(warning("node agent", text, fix))
     return found
 

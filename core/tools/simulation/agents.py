@@ -5,22 +5,17 @@ from typing import Final
 
 import attrs
 
+from fivespot.core.agent.config.digest import confirmation
 from fivespot.core.agent.config.file import parse
-from fivespot.core.agent.heartbeat import confirmation, heartbeat, marked_digest_in
-from fivespot.core.agent.node import away_for
 from fivespot.core.agent.owner.presence import answer, needed_absence
 from fivespot.core.decision.observation import AgentConfigView, NodeView
 from fivespot.core.decision.plain_node.steps import is_closed
-from fivespot.core.instant import format_instant, later
-from fivespot.core.names import (
-    AGENT_HEARTBEAT,
-    AWAKE_UNTIL,
-    RECLAIM_REASON,
-    RECLAIM_REQUESTED,
-    RECLAIM_REQUESTED_AT,
-    WANTED_UNTIL,
-)
-from fivespot.core.protocol.duties import KEEP_AWAKE, PROGRAM_REASON, UNLOCK
+from fivespot.core.instant import later
+from fivespot.core.names import AGENT_HEARTBEAT, AWAKE_UNTIL, RECLAIM_REQUESTED, WANTED_UNTIL
+from fivespot.core.protocol import keys
+from fivespot.core.protocol.duties import KEEP_AWAKE, UNLOCK
+from fivespot.core.protocol.heartbeat import Heartbeat, of_duty
+from fivespot.core.protocol.request import reason_of_program, reason_of_trigger, request_annotations
 
 
 @attrs.frozen(kw_only=True)
@@ -48,7 +43,7 @@ class SimulatedOwner:
         """Return when the absence reaches the Node's `awayFor`; None unless that is still to come."""
         if self.presences or self.left_at is None or node is None:
             return None
-        needed = away_for(node.annotations)
+        needed = keys.AWAY_FOR.on(node)
         at = later(self.left_at, timedelta(seconds=needed_absence(needed.seconds))) if needed else now
         return at if at > now else None
 
@@ -58,11 +53,6 @@ class SimulatedOwner:
 
 
 ALWAYS_AWAY: Final = SimulatedOwner()
-
-
-def request_annotations(reason: str, at: datetime) -> dict[str, str]:
-    """Return the annotations of a reclaim request."""
-    return {RECLAIM_REQUESTED: "true", RECLAIM_REASON: reason, RECLAIM_REQUESTED_AT: format_instant(at)}
 
 
 def agent_writes(
@@ -77,9 +67,8 @@ def agent_writes(
         return {}
     if reason := _request_reason(config, node, owner, now):
         return request_annotations(reason, now)
-    beat = healthy_heartbeat(config, node, away=owner.is_away(node, now))
-    written = marked_digest_in(node.annotations.get(AGENT_HEARTBEAT, ""))
-    return {AGENT_HEARTBEAT: heartbeat(beat, now)} if beat and beat != written else {}
+    beat = _heartbeat(config, node, away=owner.is_away(node, now))
+    return {AGENT_HEARTBEAT: beat.text(now)} if beat and beat != keys.HEARTBEAT.on(node) else {}
 
 
 def _request_reason(config: AgentConfigView, node: NodeView, owner: SimulatedOwner, now: datetime) -> str:
@@ -87,21 +76,17 @@ def _request_reason(config: AgentConfigView, node: NodeView, owner: SimulatedOwn
     if not owner.presences or is_closed(node) or RECLAIM_REQUESTED in node.annotations:
         return ""
     if parse(config.text.encode()).patterns:
-        return f"{PROGRAM_REASON}: a listed program"
+        return reason_of_program("a listed program")
     # Without `awayFor`, an agent reports an unlock only when it happens.
-    return f"{UNLOCK.reason}: unlock" if owner.arrived_at == now or WANTED_UNTIL in node.annotations else ""
+    noticed = owner.arrived_at == now or WANTED_UNTIL in node.annotations
+    return reason_of_trigger(UNLOCK, "unlock") if noticed else ""
 
 
-def healthy_heartbeat(config: AgentConfigView, node: NodeView, *, away: bool = True) -> str:
-    """Return the heartbeat of a healthy agent, without its time. It is empty while the agent rests.
-
-    `away`: the owner has been away for `spec.reclaim.awayFor`.
-
-    Raises:
-        InvalidConfig: an agent would refuse the list.
-    """
+def _heartbeat(config: AgentConfigView, node: NodeView, *, away: bool) -> Heartbeat | None:
+    """Return None while the agent rests. `away`: the owner has been away for `spec.reclaim.awayFor`."""
     asked = WANTED_UNTIL in node.annotations
     if is_closed(node) and not asked:
-        return ""
-    words = (*(answer(away=away) if asked else ()), *[KEEP_AWAKE.word] * (AWAKE_UNTIL in node.labels))
-    return confirmation(config.text, *words, owner_first=bool(config.owner_first))
+        return None
+    beat = confirmation(config.text) | Heartbeat(owner_first=bool(config.owner_first))
+    beat = beat | answer(away=away) if asked else beat
+    return beat | of_duty(KEEP_AWAKE) if AWAKE_UNTIL in node.labels else beat

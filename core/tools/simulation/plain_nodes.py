@@ -7,8 +7,7 @@ from typing import Final
 import attrs
 
 from fivespot.core import names
-from fivespot.core.agent.heartbeat import confirmation
-from fivespot.core.agent.owner.keeping import LONGEST
+from fivespot.core.agent.config.digest import confirmation
 from fivespot.core.agent.owner.presence import answer
 from fivespot.core.api import reasons
 from fivespot.core.api.common import Condition, condition
@@ -21,6 +20,7 @@ from fivespot.core.decision.plain_node.steps import TAINT
 from fivespot.core.decision.reclaim.manual import reclaimed
 from fivespot.core.decision.reclaim.owner_hold import ends_by_absence, ends_with_keeping
 from fivespot.core.instant import format_instant, later
+from fivespot.core.protocol.marks import LONGEST_KEEP
 from fivespot.core.tools.fleet import Machine
 from fivespot.core.tools.simulation.agents import ALWAYS_AWAY, SimulatedOwner
 from fivespot.core.tools.simulation.history import reason_of
@@ -76,11 +76,11 @@ def with_answer(machine: MachineView, node: NodeView | None, now: datetime) -> N
     """Return the Node with its agent's answer about the owner, for a verdict without a reconcile."""
     if node is None or machine.spec is None or machine.intent.away_for is None:
         return node
-    words = answer(away=not awaits_absence(machine))
+    beat = confirmation(agent_file(machine.spec)) | answer(away=not awaits_absence(machine))
     marks = {
         names.AWAY_FOR: machine.intent.away_for.text,
         names.WANTED_UNTIL: format_instant(later(now, timedelta(hours=1))),
-        names.AGENT_HEARTBEAT: confirmation(agent_file(machine.spec), *words, owner_first=False),
+        names.AGENT_HEARTBEAT: beat.text(now),
     }
     return attrs.evolve(node, annotations={**node.annotations, **marks})
 
@@ -89,7 +89,7 @@ def _kept_until(machine: MachineView) -> datetime | None:
     """Return the end of `5spot-agent request --until`. If a hold does not say, it is the latest possible."""
     status = machine.status
     if (hold := reclaimed(machine)) and ends_with_keeping(machine.intent, hold.reason):
-        return status.next_transition or later(hold.since, LONGEST)
+        return status.next_transition or later(hold.since, LONGEST_KEEP)
     return status.next_transition if _reason(machine, reasons.SCHEDULED) == reasons.KEPT_BY_OWNER else None
 
 

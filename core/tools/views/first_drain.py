@@ -11,7 +11,8 @@ from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plain_node import messages
 from fivespot.core.decision.plain_node.closing import awaits_first_answer
 from fivespot.core.decision.plain_node.consent import Refusal, refusal
-from fivespot.core.decision.plain_node.steps import has_taint, is_closed, lent_since
+from fivespot.core.decision.plain_node.steps import has_taint, is_closed
+from fivespot.core.protocol import keys
 from fivespot.core.tools.explanation import Explanation, verdicts
 from fivespot.core.tools.fleet import Fleet, Machine
 from fivespot.core.tools.simulation.grouping import group_machines
@@ -100,7 +101,7 @@ def _drains(machine: Machine, wanted: Explanation, node: NodeView | None) -> boo
     if node is None:
         return True
     # Without any answer of the provider or the agent, a Node stays open only if 5-Spot has opened it.
-    opened = not has_taint(node) and lent_since(node) is not None
+    opened = not has_taint(node) and keys.LENT_SINCE.on(node) is not None
     stays = wanted.target.up or wanted.target.decider is Decider.NEVER_RESOLVED
     return not is_closed(node) and not (opened and stays)
 

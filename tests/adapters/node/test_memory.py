@@ -127,7 +127,7 @@ def test_tmpfs_of_an_ended_pod_shields_no_other(tmp_path: Path) -> None:
     mounted(tmp_path, BUSY_V2 | {f"kubepods/podended/{name}": (str(it), "") for name, it in ended.items()})
     limits = host(tmp_path, 1.5)
     limits.hold()
-    assert limits.words == ("memory-short", "end=job")
+    assert limits.words == "memory-short end=job"
 
 
 def test_weights_without_a_limit_are_not_in_force(tmp_path: Path) -> None:

@@ -12,9 +12,7 @@ import pytest
 
 from fivespot.cli.views.status_screen import StatusScreen
 from fivespot.core import names
-from fivespot.core.agent.heartbeat import confirmation
-from fivespot.core.agent.owner.keeping import KEEP_REASON
-from fivespot.core.agent.owner.presence import answer
+from fivespot.core.agent.config.digest import confirmation
 from fivespot.core.api.codec import encode
 from fivespot.core.api.common import condition
 from fivespot.core.decision.decide import decide
@@ -22,6 +20,7 @@ from fivespot.core.decision.node.agent_setup import agent_file
 from fivespot.core.decision.observation import HeartbeatAge
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.instant import format_instant
+from fivespot.core.protocol.request import KEEP_REASON
 from fivespot.core.tools.doctor.fleet_health import problems
 from fivespot.core.tools.doctor.plain_nodes import agents
 from fivespot.core.tools.fleet import Fleet
@@ -34,11 +33,11 @@ from tests.support import builders
 from tests.support.builders import Manifest
 from tests.support.desks import plain_desk, reclaimed, serving, stored
 from tests.support.faultyapi.server import FakeApi
+from tests.support.heartbeats import NEVER_LOCKED, THERE
 
 NOW = datetime.now(UTC).replace(microsecond=0)
 END = format_instant(NOW + timedelta(hours=9))
 KEPT = {names.KEPT_UNTIL: END}
-THERE = answer(away=False)
 HEALTHY = ("waiting", "kept", "held", "kept-lent")
 FAULTY = {"silent": "AgentSilent", "older": "AgentNotSeen", "unlocked": "LockNotReported"}
 
@@ -56,7 +55,7 @@ def settled(
     ((key, place),) = world.places.items()
     fake, spec = place.fake, place.fake.machine.spec
     world.providers.state(place.provider, NOW)
-    beat = "" if words is None else confirmation(agent_file(spec), *words, owner_first=False)
+    beat = "" if words is None else " ".join((confirmation(agent_file(spec)).words, *words))
     for now in [NOW - timedelta(hours=hours) for hours in (*[5] * 8, 4, 3, 2, 1, 0, 0)]:
         annotations = {**fake.node.annotations, **marks, names.AGENT_HEARTBEAT: beat}
         fake.node = attrs.evolve(fake.node, annotations={k: v for k, v in annotations.items() if v})
@@ -82,7 +81,7 @@ def fleet() -> dict[str, Manifest]:
         settled(reclaimed(desk("kept-lent"), KEEP_REASON), None, KEPT),
         settled(desk("silent"), THERE, age=60),
         settled(desk("older"), None),
-        settled(desk("unlocked", onUnlock=True), ("logind", *answer(away=False, lock_unreported=True))),
+        settled(desk("unlocked", onUnlock=True), ("logind", *NEVER_LOCKED)),
     )
     return {each["metadata"]["name"]: each for each in machines}
 

@@ -2,9 +2,9 @@
 
 import pytest
 
+from fivespot.core.agent.config.digest import confirmation
 from fivespot.core.agent.config.file import parse
 from fivespot.core.agent.config.node_list import listed_in
-from fivespot.core.agent.heartbeat import file_digest
 from fivespot.core.decision.actions import LabelNode, SetTaints
 from fivespot.core.decision.knowledge import Unknown
 from fivespot.core.decision.node.agent_setup import agent_file
@@ -75,7 +75,7 @@ def test_unreadable_agent_config_is_not_written() -> None:
 def test_startup_taint_stays_until_the_agent_watches(
     value: str | None, required: bool, watched: str, stays: bool
 ) -> None:
-    beat = {AGENT_HEARTBEAT: file_digest(f'match_commands = ["{watched}"]')}
+    beat = {AGENT_HEARTBEAT: confirmation(f'match_commands = ["{watched}"]').digest}
     found = node(taints=(taint(), taint(AGENT_TAINT, value)), annotations=beat)
     made = look(up(machine(killIfCommands=["java"], reclaim={"requireAgent": required}), node=found))
     after = next((it.taints for it in actions(made) if isinstance(it, SetTaints)), found.value.taints)
@@ -90,4 +90,6 @@ def test_node_that_stays_without_5spot_loses_the_taint() -> None:
 
 
 def test_digest_is_the_one_that_installed_agents_report() -> None:
-    assert file_digest('match_commands = ["steam", "java"]\nprograms = ["nocase:matlab"]') == "bd14926c"
+    assert (
+        confirmation('match_commands = ["steam", "java"]\nprograms = ["nocase:matlab"]').digest == "bd14926c"
+    )

@@ -29,6 +29,7 @@ from fivespot.core.names import (
     RECLAIM_REQUESTED,
     RECLAIM_REQUESTED_AT,
 )
+from fivespot.core.protocol.request import Request
 from fivespot.core.reconcile.memory import Memory
 from fivespot.core.reconcile.outcome import Outcome, StepFailed
 from tests.model.observations import (
@@ -409,7 +410,7 @@ def test_release_must_name_the_present_hold() -> None:
 def test_old_release_does_not_release_a_later_hold() -> None:
     obs = with_meta(_held(), annotations={RECLAIM_RELEASE: _AT})
     record = reclaims.begin(
-        reclaims.Request(reason="x", requested_at=None), obs.machine.status.reclaim, node().value, NOW
+        Request(text="x", requested_at=None), obs.machine.status.reclaim, node().value, NOW
     )
     assert record.observed_at > NOW  # type: ignore[operator]
     held = reclaims.hold(record, NOW, None)

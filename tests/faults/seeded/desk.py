@@ -5,21 +5,23 @@ from __future__ import annotations
 import asyncio
 from contextlib import suppress
 from datetime import timedelta
-from typing import Any
 
-from fivespot.core.agent.heartbeat import RENEW_AFTER, confirmation, heartbeat_patch, marked_digest_in
-from fivespot.core.agent.node import NodeState, node_state, request_patch
+from fivespot.core.agent.config.digest import confirmation
+from fivespot.core.agent.node import NodeState, node_state
 from fivespot.core.agent.owner.delivery import Match, was_lent
-from fivespot.core.agent.owner.keeping import KEEP_REASON, keep_patch
-from fivespot.core.agent.owner.presence import AWAY, Presence, Sign
-from fivespot.core.protocol.duties import KEEP_AWAKE, PROGRAM_REASON
+from fivespot.core.agent.owner.keeping import keep_patch
+from fivespot.core.agent.owner.presence import Presence, Sign
+from fivespot.core.names import AGENT_HEARTBEAT
+from fivespot.core.protocol.duties import KEEP_AWAKE
+from fivespot.core.protocol.heartbeat import RENEW_AFTER, Heartbeat, of_duty
+from fivespot.core.protocol.request import KEEP_REASON, request_annotations
 from tests.support.site.plain_node import PROGRAM, PlainNode
 
 READS = 10.0
 """Seconds between two reads of the Node."""
 ON_ITS_WAY = 1.0
 """Seconds from a match to its request, and between two reads after the answer that the owner is away."""
-_OF_THE_OWNER = f"{PROGRAM_REASON}: {PROGRAM}"
+_OF_THE_OWNER = f"process-match: {PROGRAM}"
 
 
 class Desk:
@@ -61,7 +63,8 @@ class Desk:
     def keep(self, seconds: float) -> None:
         """Run `5spot-agent request --until`, or `--cancel` with 0."""
         now = self._clock.now()
-        self._write(keep_patch(self.read(), now + timedelta(seconds=seconds), now))
+        patch = keep_patch(self.read(), now + timedelta(seconds=seconds), now)
+        self.node.change(annotations=patch["metadata"]["annotations"])
         self._woken.set()
 
     def start_agent(self, *, old: bool = False) -> None:
@@ -95,18 +98,16 @@ class Desk:
         reason = match.reason if match is not None and was_lent(match, node, now) else ""
         reason = reason or KEEP_REASON * (node.is_kept(at) and not (node.closed or self.old))
         if reason and not node.requested:
-            self._write(request_patch(node.uid, reason, at))
+            self.node.change(annotations=request_annotations(reason, at))
         asked = node.closed and node.is_asked(at) and not self.old
         if not node.config or not (asked or not (node.closed or node.requested or reason)):
             return False
-        awake = [KEEP_AWAKE.word] * (node.awake_until is not None)
-        words = () if self.old else (*self._presence.answer(now, node, at), *awake)
-        digest = confirmation(node.config, *words, owner_first=False)
-        if digest == marked_digest_in(node.heartbeat) and now < self._renew_at:
+        beat = confirmation(node.config)
+        if not self.old:
+            beat |= self._presence.answer(now, node, at)
+            beat |= of_duty(KEEP_AWAKE) if node.awake_until is not None else Heartbeat()
+        if beat == node.heartbeat and now < self._renew_at:
             return False
-        self._renew_at, self.vouched = now + RENEW_AFTER, node.lent_since if AWAY in words else None
-        self._write(heartbeat_patch(node.uid, digest, at))
-        return node.closed and AWAY in words
-
-    def _write(self, patch: dict[str, Any]) -> None:
-        self.node.change(annotations=patch["metadata"]["annotations"])
+        self._renew_at, self.vouched = now + RENEW_AFTER, node.lent_since if beat.is_away else None
+        self.node.change(annotations={AGENT_HEARTBEAT: beat.text(at)})
+        return node.closed and beat.is_away

@@ -19,12 +19,11 @@ from datetime import timedelta
 from fivespot.adapters.apiserver.store import Revision
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.core import names
-from fivespot.core.agent.node import awake_until, node_state
-from fivespot.core.agent.owner.keeping import KEEP_REASON
-from fivespot.core.agent.owner.presence import AWAY
+from fivespot.core.agent.node import node_state
 from fivespot.core.api.duration import Duration
 from fivespot.core.decision.want.override import Override, override_of
-from fivespot.core.protocol.duties import PROGRAM_REASON
+from fivespot.core.protocol.heartbeat import Heartbeat
+from fivespot.core.protocol.request import KEEP_REASON
 from tests.faults.seeded.desk import ON_ITS_WAY, READS, Desk
 from tests.faults.seeded.night import SHUTDOWN, Night
 from tests.faults.seeded.office import annotations_of
@@ -37,7 +36,7 @@ BY_HAND = "maintenance"
 _NOTICED = 300.0
 """Seconds after which a condition names an agent that does not answer."""
 _AGENT_FAULTS = ("AgentNotSeen", "AgentSilent", "AgentOutdated")
-_OF_THE_OWNER = (PROGRAM_REASON, "the owner was there")
+_OF_THE_OWNER = ("process-match", "the owner was there")
 _LOOP, _LOOP_SECONDS = 40, 60.0
 
 
@@ -80,7 +79,7 @@ class OwnerLaws(Referee):
         self.lasts("awayFor is set", holds=away_for is not None)
         self.lasts("the Node is kept", holds=kept)
         wanted = self._is_offered(machine) and not kept and not needs_release(machine)
-        said = names.WANTED_UNTIL in annotations_of(desk.node.body) or AWAY in node.heartbeat
+        said = names.WANTED_UNTIL in annotations_of(desk.node.body) or (node.heartbeat or Heartbeat()).is_away
         asked_in_vain = node.closed and said and not (wanted and away_for is not None)
         self.limit("privacy: a Node that is not wanted is asked", SOON, wrong=asked_in_vain and not paused)
         self.limit("kept: the Node stays open", SOON, wrong=kept and desk.node.is_open and not paused)
@@ -112,7 +111,7 @@ class OwnerLaws(Referee):
 
     def _check_sleep(self, name: str, machine: Object) -> None:
         night, now = self._night, self._here.clock.now()
-        until = awake_until(self._here.node(name).get("metadata", {}).get("labels") or {})
+        until = node_state(body).awake_until if (body := self._here.node(name)) else None
         if name in night.plain:
             lent = night.plain[name].is_lent
         elif not (lent := night.has_joined(name)):
@@ -134,7 +133,7 @@ class OwnerLaws(Referee):
             self._check_reclaim(*(each.get("status", {}).get("reclaim", {}) for each in (old, new)))
         if change.resource != "nodes" or node.by_user:
             return
-        until = awake_until(new["metadata"].get("labels") or {})
+        until = node_state(new).awake_until
         if until is not None and until > self._here.clock.now() + timedelta(hours=2):
             self.report(f"awake: {change.key[1]} stays awake for more than two hours")
         if change.key[1] != self._name:
@@ -177,7 +176,7 @@ class OwnerLaws(Referee):
         if not begins:
             return
         self._last_reclaim = new
-        if visit is not None and new["reason"].startswith(PROGRAM_REASON):
+        if visit is not None and new["reason"].startswith("process-match"):
             if visit == self._reclaimed_visit:
                 self.report("visit: one visit causes a second reclaim")
             self._reclaimed_visit = visit

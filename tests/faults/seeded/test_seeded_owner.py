@@ -17,6 +17,7 @@ import pytest
 
 from fivespot.adapters.kube.client.backoff import JITTER
 from fivespot.core import names
+from fivespot.core.protocol.heartbeat import Heartbeat
 from tests.faults.seeded.desk import Desk
 from tests.faults.seeded.night import PLAIN, Night
 from tests.faults.seeded.office import annotations_of, random_fault
@@ -65,7 +66,7 @@ class Evening:
     async def _next_change(self) -> None:
         def state() -> object:
             node = self.desk.node
-            return node.is_lent, node.is_open, "owner-away" in self.desk.read().heartbeat
+            return node.is_lent, node.is_open, (self.desk.read().heartbeat or Heartbeat()).is_away
 
         before = state()
         with suppress(TimeoutError):

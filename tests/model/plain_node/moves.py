@@ -7,7 +7,7 @@ from typing import Any, Final
 import attrs
 
 from fivespot.core import names
-from fivespot.core.agent.heartbeat import confirmation
+from fivespot.core.agent.config.digest import confirmation
 from fivespot.core.api.machine_status import Manner, ReclaimState
 from fivespot.core.decision.actions import Part
 from fivespot.core.decision.observation import PodView
@@ -187,7 +187,7 @@ def agent_scans(life: Life) -> bool:
         return False
     if not node.reachable or names.AGENT_HEARTBEAT in node.annotations or life.desk is not None:
         return False
-    beat = confirmation(config.text, owner_first=False)
+    beat = confirmation(config.text).words
     life.fake.node = attrs.evolve(node, annotations={**node.annotations, names.AGENT_HEARTBEAT: beat})
     life.scanned = True
     return True

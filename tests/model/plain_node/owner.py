@@ -9,17 +9,18 @@ from typing import Final
 import attrs
 
 from fivespot.core import names
-from fivespot.core.agent.heartbeat import confirmation
+from fivespot.core.agent.config.digest import confirmation
 from fivespot.core.agent.node import NodeState, node_state
-from fivespot.core.agent.owner.keeping import KEEP_REASON
-from fivespot.core.agent.owner.presence import AWAY, Presence, Sign
+from fivespot.core.agent.owner.presence import Presence, Sign
 from fivespot.core.api.machine_status import ReclaimState
 from fivespot.core.instant import format_instant
 from fivespot.core.protocol.duties import KEEP_AWAKE
+from fivespot.core.protocol.heartbeat import Heartbeat, of_duty
+from fivespot.core.protocol.request import KEEP_REASON
 from tests.model import model, moves
 from tests.model.life import Life
 from tests.model.plain_node import moves as desk
-from tests.model.plain_node.owner_laws import loan_of, words_on
+from tests.model.plain_node.owner_laws import loan_of
 
 BY_HAND: Final = "maintenance"
 """The reason of an operator's request."""
@@ -142,14 +143,15 @@ def agent_reports(life: Life) -> bool:
         return _request(life, KEEP_REASON)
     if node.closed and (host.old or not node.is_asked(life.now)):
         return False
-    awake = (KEEP_AWAKE.word,) if node.awake_until is not None else ()
-    words = () if host.old else (*host.presence.answer(host.presence.checked, node, life.now), *awake)
-    beat = confirmation(config.text, *words, owner_first=False)
-    if beat.split() == words_on(life.fake.node):
+    beat = confirmation(config.text)
+    if not host.old:
+        beat |= host.presence.answer(host.presence.checked, node, life.now)
+        beat |= of_duty(KEEP_AWAKE) if node.awake_until is not None else Heartbeat()
+    if beat == node.heartbeat:
         return False
-    _annotate(life, {names.AGENT_HEARTBEAT: beat})
+    _annotate(life, {names.AGENT_HEARTBEAT: beat.words})
     life.scanned |= not node.closed
-    _set(life, vouched=(loan_of(life), node.away_for.text) if AWAY in words else None)
+    _set(life, vouched=(loan_of(life), node.away_for.text) if beat.is_away else None)
     return True
 
 

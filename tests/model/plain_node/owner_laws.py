@@ -10,14 +10,14 @@ from typing import TYPE_CHECKING, Any, Final
 import attrs
 
 from fivespot.core import names
-from fivespot.core.agent.node import awake_until, wanted_until
-from fivespot.core.agent.owner.keeping import KEEP_REASON
-from fivespot.core.agent.owner.presence import AWAY, Presence
+from fivespot.core.agent.owner.presence import Presence
 from fivespot.core.api.common import condition
 from fivespot.core.api.machine_status import Manner, Reclaim, ReclaimState
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.instant import format_instant
+from fivespot.core.protocol import keys
+from fivespot.core.protocol.request import KEEP_REASON
 from tests.model import model
 from tests.model.plain_node import states
 
@@ -67,7 +67,7 @@ def _hold(life: "Life") -> Reclaim | None:
 
 
 def _is_asked(life: "Life") -> bool:
-    until = wanted_until(life.fake.node.annotations)
+    until = keys.WANTED_UNTIL.on(life.fake.node)
     return until is not None and life.now < until
 
 
@@ -127,7 +127,7 @@ def only_a_lent_host_is_kept_awake(life: "Life", action: act.Action) -> bool:
     """For two hours at most."""
     if not isinstance(action, act.SetLabels) or action.labels.get(names.AWAKE_UNTIL) is None or life.cache:
         return False
-    return "awake" not in life.edits or not life.lent or awake_until(action.labels) > life.now + AWAKE
+    return "awake" not in life.edits or not life.lent or keys.AWAKE_UNTIL.on(action) > life.now + AWAKE
 
 
 # The end of a hold
@@ -166,7 +166,7 @@ def only_a_wanted_node_is_asked(life: "Life") -> bool:
         or not (barred or expired or life.offered != "Active" or "away" not in life.edits)
     ):
         return False
-    return names.WANTED_UNTIL in node.annotations or AWAY in words_on(node)
+    return names.WANTED_UNTIL in node.annotations or "owner-away" in words_on(node)
 
 
 def a_waiting_machine_says_for_whom(life: "Life") -> bool:
@@ -225,7 +225,7 @@ def a_lent_host_stays_awake(life: "Life") -> bool:
         return False
     if (shutdown is not None and shutdown.manner is Manner.NOW) or (capi and capi.metadata.deleting):
         return False
-    until = awake_until(node.labels)
+    until = keys.AWAKE_UNTIL.on(node)
     renewed = until is not None and life.wake is not None and life.wake < until
     return not renewed or until > life.now + AWAKE
 
@@ -284,7 +284,7 @@ def not_arrived(life: "Life") -> str | None:
 def mark(life: "Life") -> Any:
     """Return the part of the fingerprint about the owner."""
     node, status = life.fake.node, life.view.status
-    until = node and awake_until(node.labels)
+    until = node and keys.AWAKE_UNTIL.on(node)
     awake = until and max(0, (until - life.now) // (AWAKE / 2) + 1)
     if life.desk is None or node is None:
         return awake, life.desk

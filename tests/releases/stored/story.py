@@ -9,18 +9,15 @@ from fivespot.adapters.kube.client.resources import Object
 from fivespot.adapters.kube.control.provider.controller import ProviderController
 from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.cli.commands.override import replace_override
-from fivespot.core.agent.config.file import AgentConfig
-from fivespot.core.agent.heartbeat import heartbeat, list_digest, marked, memory_words
-from fivespot.core.agent.node import request_patch
-from fivespot.core.agent.owner.keeping import KEEP_REASON
-from fivespot.core.agent.owner.presence import answer
 from fivespot.core.decision.want.override import Override
 from fivespot.core.instant import format_instant
-from fivespot.core.names import AGENT_HEARTBEAT, KEPT_UNTIL, SYSTEM_NAMESPACE
+from fivespot.core.names import KEPT_UNTIL, SYSTEM_NAMESPACE
 from fivespot.core.protocol.duties import KEEP_AWAKE
+from fivespot.core.protocol.request import KEEP_REASON, request_annotations
 from fivespot.core.provider.kinds import PROVIDER_KINDS
 from fivespot.core.tools.selection import Selection
 from tests.releases.stored import OWN, put
+from tests.support.heartbeats import AWAY, THERE, heartbeat
 from tests.support.site.lab import Lab, lab
 from tests.support.site.plain_node import CLOSED, PROGRAM, PlainNode
 from tests.support.site.scenario import NAMESPACE, NOON, gateway_to
@@ -55,7 +52,6 @@ MACHINES = {
 }
 GAME = {"killIfCommands": [PROGRAM]}
 AWAY_FOR = GAME | {"reclaim": {"awayFor": "10m"}}
-AWAY, THERE = answer(away=True), answer(away=False)
 KEPT_END = NOON.replace(hour=18)
 PLAIN_NODES = {
     "plain-closed": ("closed", GAME),
@@ -132,15 +128,12 @@ def _add_pod(here: Lab, name: str, node: str, grace: int = 30) -> None:
     here.child.world.store.put("pods", ("default", name), {**pod, "spec": {**pod["spec"], "nodeName": node}})
 
 
-def _request(here: Lab, name: str, reason: str) -> dict[str, str]:
-    """Return the annotations with which an agent requests its host."""
-    patch = request_patch(here.node(name)["metadata"]["uid"], reason, here.clock.now())
-    return patch["metadata"]["annotations"]
+def _request(here: Lab, reason: str) -> dict[str, str]:
+    return request_annotations(reason, here.clock.now())
 
 
 def _heartbeat(here: Lab, program: str, *words: str, owner_first: bool = False) -> dict[str, str]:
-    digest = marked(list_digest(AgentConfig(match_commands=(program,))), *words, owner_first=owner_first)
-    return {AGENT_HEARTBEAT: heartbeat(digest, here.clock.now())}
+    return heartbeat(program, here.clock.now(), *words, *["owner-first"] * owner_first)
 
 
 async def answer_away(here: Lab, *names: str) -> None:
@@ -155,10 +148,10 @@ async def _owners_come_and_go(here: Lab) -> None:
     """Do in 60 seconds what owners do with `awayFor` and `request --until`."""
     await answer_away(here, "plain-played", "plain-away")
     for name in ("plain-played", "plain-away"):
-        here.change_node(name, annotations=_request(here, name, f"process-match: {PROGRAM}"))
+        here.change_node(name, annotations=_request(here, f"process-match: {PROGRAM}"))
     kept = {KEPT_UNTIL: format_instant(KEPT_END)}
     here.change_node("plain-kept", annotations=kept)
-    here.change_node("plain-taken", annotations=kept | _request(here, "plain-taken", KEEP_REASON))
+    here.change_node("plain-taken", annotations=kept | _request(here, KEEP_REASON))
     await here.rest(20)
     refer_to(here, "plain-kept", "open")
     for name in ("plain-played", "plain-in-use"):
@@ -192,10 +185,10 @@ async def _use(here: Lab) -> None:
     closed = {**closing, "metadata": {**closing["metadata"], "generation": 2}, "spec": {"active": False}}
     here.management.world.store.put(label, (NAMESPACE, "closing"), closed)
     for name in ("held", "waiting"):
-        here.change_node(name, annotations=_request(here, name, "process-match: java"))
+        here.change_node(name, annotations=_request(here, "process-match: java"))
     await _owners_come_and_go(here)
     here.change_node("watched", annotations=_heartbeat(here, "java", owner_first=True))
-    short = (KEEP_AWAKE.word, *memory_words((), short=True))
+    short = (KEEP_AWAKE.word, "memory-short")
     here.change_node("short", annotations=_heartbeat(here, "java", *short, owner_first=True))
     here.others.joins = False
     _add(here, "pending")

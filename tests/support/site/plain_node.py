@@ -10,10 +10,9 @@ from typing import Any
 from fivespot.adapters.apiserver.store import Revision, Store
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.core import names
-from fivespot.core.agent.config.file import AgentConfig
-from fivespot.core.agent.heartbeat import heartbeat, list_digest
 from tests.support import builders
 from tests.support.faultyapi import FakeApi
+from tests.support.heartbeats import heartbeat
 from tests.support.site.lab import Lab
 from tests.support.site.scenario import DESK, NAMESPACE
 from tests.support.site.site import MACHINES, SECRET
@@ -217,8 +216,8 @@ class PlainNode:
 
     def _scan(self) -> None:
         if self.is_lent:
-            beat = heartbeat(list_digest(AgentConfig(match_commands=(PROGRAM,))), self.here.clock.now())
-            self.change(annotations={names.AGENT_HEARTBEAT: beat})
+            beat = heartbeat(PROGRAM, self.here.clock.now())
+            self.change(annotations=beat)
 
     def _look(self, old: Object, new: Object) -> None:
         consent = (old["metadata"].get("labels") or {}).get(names.CONSENT)

@@ -15,12 +15,10 @@ from fivespot.core.decision.cluster_api.manifest import host_of
 from fivespot.core.decision.knowledge import Present
 from fivespot.core.decision.observation import ClusterView, MachineView
 from fivespot.core.decision.reading import read_machine
-from fivespot.core.decision.reclaim.manual import reclaimed
-from fivespot.core.decision.reclaim.owner_hold import reason_by_hand
+from fivespot.core.decision.reclaim.manual import reclaimed, request_by_hand
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import RECLAIM_RELEASE, group_of
 from fivespot.core.protocol.duties import AGENT_FIELDS
-from fivespot.core.tools.simulation.agents import request_annotations
 from fivespot.core.tools.simulation.fake_cluster import FakeCluster
 from fivespot.core.tools.simulation.schedules import SimulatedProvider, answering
 from fivespot.core.tools.simulation.script.events import ScriptEvent, Verb
@@ -78,7 +76,7 @@ def _request(fake: FakeCluster, event: ScriptEvent) -> str:
         return "its Node is not lent at this time"
     if fake.node is None:
         return "the machine is not in its cluster at this time"
-    request = request_annotations(reason_by_hand(fake.machine.intent, event.reason), event.at)
+    request = request_by_hand(fake.machine, event.reason, event.at)
     fake.node = attrs.evolve(fake.node, annotations={**fake.node.annotations, **request})
     return ""
 

@@ -14,8 +14,8 @@ from fivespot.core.agent.config.commands import (
     origins,
     render,
 )
+from fivespot.core.agent.config.digest import confirmation, list_digest
 from fivespot.core.agent.config.file import AgentConfig, Scope, parse
-from fivespot.core.agent.heartbeat import file_digest, list_digest
 
 
 @pytest.mark.parametrize(
@@ -103,7 +103,7 @@ def test_list_without_usable_entries_is_not_armed() -> None:
 def test_installed_file_has_the_digest_of_the_same_entries() -> None:
     entries = origins(["steam", " java", "argv:intellij", "exact:code", "/opt/idea", "steam"])
     config = config_from(entries)
-    assert list_digest(parse(installed_file(config))) == file_digest(render(config, entries))
+    assert list_digest(parse(installed_file(config))) == confirmation(render(config, entries)).digest
 
 
 def test_only_an_unedited_installed_file_is_recognized() -> None:

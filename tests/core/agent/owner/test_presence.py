@@ -8,7 +8,7 @@ import attrs
 import pytest
 
 from fivespot.core.agent.node import HostIdentity, NodeState
-from fivespot.core.agent.owner.presence import AWAY, LEAST_ABSENCE, LOCK_UNREPORTED, Presence, Sign
+from fivespot.core.agent.owner.presence import LEAST_ABSENCE, Presence, Sign
 from fivespot.core.agent.owner.sessions import Session, is_at_desk, sign_of
 from fivespot.core.api.duration import Duration
 from tests.support.sizes import seeds
@@ -19,6 +19,7 @@ CLOSED = NodeState(
 )
 ASKED = attrs.evolve(CLOSED, away_for=Duration.parse("1m"), wanted_until=NOW + timedelta(hours=12))
 DESKTOP = Session(started=1, type="wayland", role="user", active=True, uid=1000, seat="seat0")
+AWAY, LOCK_UNREPORTED = "owner-away", "lock-unreported"
 
 
 def watched(*spans: tuple[int, Sign | None]) -> Presence:
@@ -31,7 +32,7 @@ def watched(*spans: tuple[int, Sign | None]) -> Presence:
 
 
 def said(state: Presence, node: NodeState = ASKED, late: float = 0) -> tuple[str, ...]:
-    return state.answer(state.checked + late, node, NOW)
+    return tuple(state.answer(state.checked + late, node, NOW).words.split())
 
 
 @pytest.mark.parametrize("sign", Sign)

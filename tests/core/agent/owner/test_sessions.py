@@ -5,8 +5,8 @@ import pytest
 
 from fivespot.core.agent.config.commands import config_from, origins, render
 from fivespot.core.agent.config.config_map import data_for, text_in
+from fivespot.core.agent.config.digest import confirmation
 from fivespot.core.agent.config.file import AgentConfig, InvalidConfig, parse
-from fivespot.core.agent.heartbeat import file_digest
 from fivespot.core.agent.owner.sessions import LOGIN, UNLOCK, Session, request_reason
 from fivespot.core.protocol.duties import TRIGGERS
 
@@ -42,7 +42,7 @@ def test_config_map_hides_the_key_from_older_agents(entries: list[str]) -> None:
     ]
     assert (text_in(data), text_in(data_for(without))) == (text, without)
     assert parse(text.encode()).triggers == TRIGGERS
-    assert file_digest(text) == file_digest(without)
+    assert confirmation(text).digest == confirmation(without).digest
 
 
 def test_key_alone_arms_the_agent() -> None:

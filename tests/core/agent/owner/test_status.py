@@ -10,10 +10,11 @@ from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.node import node_state
 from fivespot.core.agent.owner.by_hand import answer_to_cancel, answer_to_request, answer_to_until
 from fivespot.core.agent.owner.delivery import Match
-from fivespot.core.agent.owner.keeping import KEEP_REASON, keep_patch, why_not_until, with_keeping
+from fivespot.core.agent.owner.keeping import keep_patch, why_not_until, with_keeping
 from fivespot.core.agent.owner.power import Sleep
 from fivespot.core.agent.owner.presence import Sign
 from fivespot.core.agent.owner.status import LAST_RESORT, Loan, status_lines
+from fivespot.core.protocol.request import KEEP_REASON
 from tests.core.agent.owner.test_presence import ASKED, CLOSED, NOW
 
 MORNING = NOW + timedelta(hours=13)

@@ -6,8 +6,8 @@ from datetime import timedelta
 import pytest
 
 from fivespot.core import Fleet, InvalidSpec, Phase, explain
-from fivespot.core.agent.owner.keeping import KEEP_REASON
 from fivespot.core.api import reasons
+from fivespot.core.protocol.request import KEEP_REASON
 from fivespot.core.tools.simulation.as_json import as_json
 from tests.core.tools.simulation.test_grouping import checked
 from tests.support import builders

@@ -1,0 +1,120 @@
+"""A node agent's heartbeat: an annotation of its Node with a digest of its list, some words, and a time.
+
+The time only makes each value a new one. No program compares it with another clock (ADR/0048).
+A reader ignores the words of later releases.
+"""
+
+import functools
+from collections.abc import Collection
+from datetime import datetime
+from enum import Enum
+from typing import Final
+
+import attrs
+
+from fivespot.core.instant import format_instant
+from fivespot.core.protocol.duties import AWAY_FOR, KEEP_AWAKE, TRIGGERS, Duty
+
+RENEW_AFTER: Final = 120.0
+"""Seconds between two heartbeats."""
+_DUTIES: Final = (*TRIGGERS, AWAY_FOR, KEEP_AWAKE)
+_OWNER_FIRST: Final = "owner-first"
+_MEMORY_SHORT: Final = "memory-short"
+_END: Final = "end="
+
+
+class Answer(Enum):
+    """What an agent that is asked says about its owner. Without an answer, the owner may be there."""
+
+    AWAY = "owner-away"
+    LOCK_UNREPORTED = "lock-unreported"
+
+
+@attrs.frozen(kw_only=True)
+class Heartbeat:
+    """What an agent reports. Each part of the agent gives a value with its own fields, and `|` joins them.
+
+    Attributes:
+        digest: of the list of programs.
+        fulfilled, failed: the duties that the agent knows, and is asked for.
+        owner_first: whether the owner has precedence over the pods.
+        memory_short: whether the owner leaves too little memory for new pods.
+        pods_to_end: the uids of the pods whose memory the owner needs.
+    """
+
+    digest: str = ""
+    fulfilled: frozenset[Duty] = frozenset()
+    failed: frozenset[Duty] = frozenset()
+    owner_first: bool = False
+    answer: Answer | None = None
+    memory_short: bool = False
+    pods_to_end: frozenset[str] = frozenset()
+
+    def __or__(self, other: "Heartbeat") -> "Heartbeat":
+        return Heartbeat(
+            digest=self.digest or other.digest,
+            fulfilled=self.fulfilled | other.fulfilled,
+            failed=self.failed | other.failed,
+            owner_first=self.owner_first or other.owner_first,
+            answer=self.answer or other.answer,
+            memory_short=self.memory_short or other.memory_short,
+            pods_to_end=self.pods_to_end | other.pods_to_end,
+        )
+
+    @property
+    def is_away(self) -> bool:
+        """Whether the owner has been away for `spec.reclaim.awayFor`."""
+        return self.answer is Answer.AWAY
+
+    def confirms(self, duty: Duty) -> bool | None:
+        """Return whether the agent fulfils a duty; None if it ignores it."""
+        return duty in self.fulfilled or (False if duty in self.failed else None)
+
+    @property
+    def words(self) -> str:
+        """The annotation without its time."""
+        words = (
+            self.digest,
+            *map(self._word_for, TRIGGERS),
+            _OWNER_FIRST * self.owner_first,
+            self._word_for(AWAY_FOR),
+            self.answer.value if self.answer else "",
+            self._word_for(KEEP_AWAKE),
+            _MEMORY_SHORT * self.memory_short,
+            *(f"{_END}{uid}" for uid in sorted(self.pods_to_end)),
+        )
+        return " ".join(filter(None, words))
+
+    def text(self, at: datetime) -> str:
+        """Return the annotation."""
+        return f"{self.words} {format_instant(at.replace(microsecond=0))}"
+
+    def _word_for(self, duty: Duty) -> str:
+        works = self.confirms(duty)
+        return "" if works is None else duty.word if works else f"no-{duty.word}"
+
+
+def of_duty(duty: Duty, *, works: bool = True, answer: Answer | None = None) -> Heartbeat:
+    """Return the part of a heartbeat that reports one duty."""
+    one: frozenset[Duty] = frozenset({duty})
+    return Heartbeat(fulfilled=one, answer=answer) if works else Heartbeat(failed=one)
+
+
+def of_words(words: Collection[str], digest: str = "") -> Heartbeat:
+    """Return what these words say."""
+    return Heartbeat(
+        digest=digest,
+        fulfilled=frozenset([duty for duty in _DUTIES if duty.word in words]),
+        failed=frozenset([duty for duty in _DUTIES if f"no-{duty.word}" in words]),
+        owner_first=_OWNER_FIRST in words,
+        answer=next((it for it in Answer if it.value in words), None),
+        memory_short=_MEMORY_SHORT in words,
+        pods_to_end=frozenset([word.removeprefix(_END) for word in words if word.startswith(_END)]),
+    )
+
+
+@functools.lru_cache(maxsize=256)
+def read_heartbeat(text: str) -> Heartbeat | None:
+    """Return the heartbeat in an annotation; None if that is blank."""
+    words = text.split()
+    return of_words(words[1:], words[0]) if words else None

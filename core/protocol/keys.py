@@ -1,0 +1,156 @@
+"""Each key that 5-Spot puts on a Node: where it is, who writes it, its type, and what removes it.
+
+The controller's cache, the patches that begin and end a loan, and docs/api.md follow from this table.
+A test compares the admission policy with it.
+"""
+
+from collections.abc import Callable, Mapping
+from datetime import datetime
+from enum import Enum, Flag, auto
+from typing import Any, Final, Generic, Protocol, TypeVar
+
+import attrs
+
+from fivespot.core import names
+from fivespot.core.api.duration import Duration
+from fivespot.core.errors import InvalidSpec
+from fivespot.core.instant import from_seconds, instant_or_none
+from fivespot.core.protocol.heartbeat import read_heartbeat
+
+T = TypeVar("T")
+
+
+class Marked(Protocol):
+    """A Node, or any other value with its labels and annotations."""
+
+    @property
+    def labels(self) -> Mapping[str, str]: ...  # noqa: D102
+
+    @property
+    def annotations(self) -> Mapping[str, str]: ...  # noqa: D102
+
+
+class Place(Enum):
+    """Where a key is on the Node."""
+
+    LABEL = "label"
+    ANNOTATION = "annotation"
+    TAINT = "taint"
+
+
+class Writer(Enum):
+    """Who may give a key a value."""
+
+    AGENT = "the node agent"
+    REQUESTER = "the node agent or a member of `5spot:reclaimers`"
+    CONTROLLER = "the controller"
+    ADMINISTRATOR = "an administrator"
+
+
+class Step(Flag):
+    """The steps that remove keys from a Node that stays. Others go when the rule that has set them ends."""
+
+    NONE = 0
+    LOAN = auto()
+    """A loan begins."""
+    RETURN = auto()
+    """A loan has ended."""
+    LEAVE = auto()
+    """The machine is deleted."""
+
+
+@attrs.frozen
+class Key(Generic[T]):
+    """A row of the table. `read` gives the key its type, and returns None for a malformed text."""
+
+    name: str
+    place: Place
+    writer: Writer
+    read: Callable[[str], T | None]
+    removed_by: Step
+    meaning: str
+
+    def on(self, node: Marked) -> T | None:
+        """Return the value of this label or annotation; None if it is missing or malformed."""
+        text = (node.labels if self.place is Place.LABEL else node.annotations).get(self.name)
+        return None if text is None else self.read(text)
+
+
+def _unix_time(text: str) -> datetime | None:
+    try:
+        return from_seconds(int(text))
+    except (ValueError, OverflowError):
+        return None
+
+
+def _duration(text: str) -> Duration | None:
+    try:
+        return Duration.parse(text)
+    except InvalidSpec:
+        return None
+
+
+_LABEL, _ANNOTATION, _TAINT = Place
+_AGENT, _REQUESTER, _CONTROLLER, _ADMINISTRATOR = Writer
+_NONE: Final = Step.NONE
+_AFTER_LOAN: Final = Step.RETURN | Step.LEAVE
+_EACH_STEP: Final = Step.LOAN | _AFTER_LOAN
+
+# fmt: off
+HEARTBEAT: Final = Key(names.AGENT_HEARTBEAT, _ANNOTATION, _AGENT, read_heartbeat, Step.LOAN | Step.LEAVE,
+    "what the agent watches for; renewed every two minutes")
+KEPT_UNTIL: Final = Key(names.KEPT_UNTIL, _ANNOTATION, _REQUESTER, instant_or_none, _NONE,
+    "the owner of a plain Node keeps it closed until then")
+LENT_SINCE: Final = Key(names.LENT_SINCE, _ANNOTATION, _CONTROLLER, instant_or_none, Step.RETURN,
+    "when the loan of a plain Node began; it stays until the end of the drain")
+AWAY_FOR: Final = Key(names.AWAY_FOR, _ANNOTATION, _CONTROLLER, _duration, Step.LEAVE,
+    "the value of `spec.reclaim.awayFor`")
+WANTED_UNTIL: Final = Key(names.WANTED_UNTIL, _ANNOTATION, _CONTROLLER, instant_or_none, Step.LEAVE,
+    "until then, the agent of a plain Node reports if the owner is away")
+AWAKE_UNTIL: Final = Key(names.AWAKE_UNTIL, _LABEL, _CONTROLLER, _unix_time, _AFTER_LOAN,
+    "the agent of a lent Node holds the sleep lock until then, in Unix seconds")
+REQUEST: Final = (
+    Key(names.RECLAIM_REQUESTED, _ANNOTATION, _REQUESTER, str, _EACH_STEP,
+        '`"true"` requests a reclaim: the machine leaves the cluster at once'),
+    Key(names.RECLAIM_REASON, _ANNOTATION, _REQUESTER, str, _EACH_STEP,
+        "the reason of the request, at most 128 printable characters"),
+    Key(names.RECLAIM_REQUESTED_AT, _ANNOTATION, _REQUESTER, instant_or_none, _EACH_STEP,
+        "the time of the request"),
+)
+TABLE: Final[tuple[Key[Any], ...]] = (
+    HEARTBEAT, *REQUEST, KEPT_UNTIL, LENT_SINCE, AWAY_FOR, WANTED_UNTIL, AWAKE_UNTIL,
+    Key(names.AGENT_LABEL, _LABEL, _CONTROLLER, str, Step.LEAVE,
+        f"with the value `{names.AGENT_LABEL_VALUE}`, the node agent runs here"),
+    Key(names.AGENT_CONFIG, _ANNOTATION, _CONTROLLER, str, Step.LEAVE,
+        "the list for a node agent that has none of its own"),
+    Key(names.CLAIMED_BY, _ANNOTATION, _CONTROLLER, str, Step.LEAVE,
+        "the machine that opens and closes a plain Node"),
+    Key(names.RECLAIM_HOLD, _ANNOTATION, _CONTROLLER, str, _NONE,
+        "a copy of the hold, for the next machine that lends a plain Node"),
+    Key(names.CORDONED_BY, _ANNOTATION, _CONTROLLER, str, _NONE,
+        "5-Spot has cordoned the Node"),
+    Key(names.APPLIED_TAINTS, _ANNOTATION, _CONTROLLER, str, Step.LEAVE,
+        "the taints that 5-Spot has set, as JSON"),
+    Key(names.LENT, _LABEL, _CONTROLLER, str, _AFTER_LOAN,
+        "the Node is lent; `5spot init --taint` uses the same key for a taint"),
+    Key(names.HOURS_LEFT, _LABEL, _CONTROLLER, str, _AFTER_LOAN,
+        "with `spec.notice`, the whole hours that the loan still lasts"),
+    Key(names.LEAVES_AT, _LABEL, _CONTROLLER, _unix_time, _AFTER_LOAN,
+        "with `spec.notice`, the announced end, in Unix seconds"),
+    Key(names.CONSENT, _LABEL, _ADMINISTRATOR, str, _NONE,
+        "the namespace whose machines may lend a plain Node"),
+    Key(names.CLOSED_TAINT, _TAINT, _CONTROLLER, str, _NONE,
+        "a plain Node is not lent"),
+    Key(names.LEAVING_TAINT, _TAINT, _CONTROLLER, str, Step.LEAVE,
+        "with `spec.notice`, the Node leaves soon"),
+    Key(names.AGENT_TAINT, _TAINT, _CONTROLLER, str, Step.LEAVE,
+        "with `requireAgent`, the agent is not ready"),
+    Key(names.MEMORY_TAINT, _TAINT, _CONTROLLER, str, Step.LEAVE,
+        "with `ownerFirst`, the owner needs the memory"),
+)
+# fmt: on
+
+
+def removed_by(step: Step, place: Place) -> dict[str, None]:
+    """Return the keys that a step removes, in the form of a merge patch."""
+    return dict.fromkeys(key.name for key in TABLE if key.place is place and step in key.removed_by)

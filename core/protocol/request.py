@@ -1,0 +1,95 @@
+"""A request for the host: three annotations of its Node.
+
+The reason has two parts, as in `process-match: java`. The first one names the cause, and only this module
+reads or writes it. Rules use the `Cause`.
+"""
+
+from collections.abc import Mapping
+from datetime import datetime
+from enum import Enum, auto
+from typing import Final
+
+import attrs
+
+from fivespot.core.instant import format_instant, instant_or_none
+from fivespot.core.names import RECLAIM_REASON, RECLAIM_REQUESTED, RECLAIM_REQUESTED_AT
+from fivespot.core.protocol.duties import TRIGGERS, Trigger
+
+REASON_LENGTH: Final = 128
+KEEP_REASON: Final = "owner-keeps: for a limited time"
+PRESENCE_REASON: Final = "the owner was there"
+"""Names neither program nor trigger, for the copy of a hold that borrowers can read."""
+_PROGRAM: Final = "process-match"
+_OF_PRESENCE: Final = frozenset({_PROGRAM, *(trigger.reason for trigger in TRIGGERS)})
+
+
+class Cause(Enum):
+    """Why the host was requested."""
+
+    PRESENCE = auto()
+    """A listed program, or a trigger."""
+    KEEPING = auto()
+    """`5spot-agent request --until`."""
+    BY_HAND = auto()
+    """An operator, or the owner without an end. A reason of a later release counts as this, too."""
+
+
+def cause_in(reason: str | None) -> Cause:
+    """Return the cause that a reason names."""
+    name, colon, _ = (reason or "").partition(": ")
+    if (colon and name in _OF_PRESENCE) or reason == PRESENCE_REASON:
+        return Cause.PRESENCE
+    return Cause.KEEPING if reason == KEEP_REASON else Cause.BY_HAND
+
+
+def reason_of_program(pattern: str) -> str:
+    """Return the reason of a request for a listed program."""
+    return f"{_PROGRAM}: {pattern}"
+
+
+def reason_of_trigger(trigger: Trigger, event: str) -> str:
+    """Return the reason of a request for a trigger."""
+    return f"{trigger.reason}: {event}"
+
+
+def reason_by_hand(text: str) -> str:
+    """Return the reason for an operator's text. Whatever the text is, its cause is `BY_HAND`."""
+    return text if cause_in(_tidy(text)) is Cause.BY_HAND else f"by hand: {text}"
+
+
+@attrs.frozen(kw_only=True)
+class Request:
+    """A request on the Node with this uid. `text` and `requested_at` are as written there."""
+
+    text: str
+    requested_at: str | None
+    node_uid: str = ""
+
+    @property
+    def reason(self) -> str:
+        """The text as status shows it."""
+        return _tidy(self.text) or "no reason given"
+
+    @property
+    def at(self) -> datetime | None:
+        """The time by the writer's clock; None if it is missing or malformed."""
+        return instant_or_none(self.requested_at)
+
+
+def read_request(annotations: Mapping[str, str], node_uid: str) -> Request | None:
+    """Return the request in the annotations of a Node; None without one."""
+    if annotations.get(RECLAIM_REQUESTED) != "true":
+        return None
+    text, at = annotations.get(RECLAIM_REASON, ""), annotations.get(RECLAIM_REQUESTED_AT)
+    return Request(text=text, requested_at=at, node_uid=node_uid)
+
+
+def request_annotations(reason: str, at: datetime) -> dict[str, str]:
+    """Return the annotations of a request."""
+    time = format_instant(at.replace(microsecond=0))
+    return {RECLAIM_REQUESTED: "true", RECLAIM_REASON: reason, RECLAIM_REQUESTED_AT: time}
+
+
+def _tidy(text: str) -> str:
+    # A no-break space is not printable, and dropping it would join two words.
+    return "".join(char for char in " ".join(text.split()) if char.isprintable())[:REASON_LENGTH]
