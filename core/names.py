@@ -77,6 +77,8 @@ WANTED_UNTIL: Final = f"{MACHINE_GROUP}/wanted-until"
 """An annotation with an instant. Until then, the agent reports whether the owner is away."""
 KEPT_UNTIL: Final = f"{MACHINE_GROUP}/kept-until"
 """The annotation of `5spot-agent request --until`, with an instant."""
+HAS_PODS: Final = f"{MACHINE_GROUP}/has-pods"
+"""An annotation of a closed Node, while a pod of a borrower is on it."""
 
 # On a lent Node of a machine with `spec.reclaim.keepAwake`
 AWAKE_UNTIL: Final = f"{MACHINE_GROUP}/awake-until"

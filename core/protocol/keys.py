@@ -107,6 +107,8 @@ AWAY_FOR: Final = Key(names.AWAY_FOR, _ANNOTATION, _CONTROLLER, _duration, Step.
     "the value of `spec.reclaim.awayFor`")
 WANTED_UNTIL: Final = Key(names.WANTED_UNTIL, _ANNOTATION, _CONTROLLER, instant_or_none, Step.LEAVE,
     "until then, the agent of a plain Node reports if the owner is away")
+HAS_PODS: Final = Key(names.HAS_PODS, _ANNOTATION, _CONTROLLER, str, Step.LOAN | Step.LEAVE,
+    "a closed Node has pods of borrowers, so its agent writes requests as during a loan")
 AWAKE_UNTIL: Final = Key(names.AWAKE_UNTIL, _LABEL, _CONTROLLER, _unix_time, _AFTER_LOAN,
     "the agent of a lent Node holds the sleep lock until then, in Unix seconds")
 REQUEST: Final = (
@@ -118,7 +120,7 @@ REQUEST: Final = (
         "the time of the request"),
 )
 TABLE: Final[tuple[Key[Any], ...]] = (
-    HEARTBEAT, *REQUEST, KEPT_UNTIL, LENT_SINCE, AWAY_FOR, WANTED_UNTIL, AWAKE_UNTIL,
+    HEARTBEAT, *REQUEST, KEPT_UNTIL, LENT_SINCE, AWAY_FOR, WANTED_UNTIL, HAS_PODS, AWAKE_UNTIL,
     Key(names.AGENT_LABEL, _LABEL, _CONTROLLER, str, Step.LEAVE,
         f"with the value `{names.AGENT_LABEL_VALUE}`, the node agent runs here"),
     Key(names.AGENT_CONFIG, _ANNOTATION, _CONTROLLER, str, Step.LEAVE,
