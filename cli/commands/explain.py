@@ -149,6 +149,7 @@ def _as_lines(explained: Explanation, timezone: str, warnings: Sequence[str]) ->
     yield f"{explained.machine} should be {'up' if explained.target.up else 'down'}: {explained.target.why}"
     yield ""
     tree, phase, waiting = explained.tree, explained.phase, explained.waiting
+    kept = explained.kept_until
     facts = [
         ("at", f"{format_instant(explained.at)} ({clock(explained.at, local)}, {local.key})"),
         (
@@ -161,7 +162,8 @@ def _as_lines(explained: Explanation, timezone: str, warnings: Sequence[str]) ->
         ("", tree.why if tree and explained.verdict.resolved and not tree.members else ""),
         ("", f"since {instant(explained.since)}" if explained.since is not None else ""),
         ("last answer", _last_answer(explained)),
-        ("next", _next(explained, instant(explained.until) if explained.until is not None else None)),
+        ("next", _next(explained, instant(end) if (end := explained.decides_until) else None)),
+        ("owner", f"keeps the Node closed until {instant(kept)}" if kept and kept != end else ""),
         ("controller", "" if waiting == explained.target.why else waiting or "has nothing to do"),
         *(("warning", text) for text in (*warnings, explained.agent_report)),
         *_notice(explained.notice, instant),
@@ -230,7 +232,8 @@ def _next(explained: Explanation, instant: str | None) -> str:
             removed = f"when the annotation {OVERRIDE} is removed"
             return f"{provider} decides again {instant}" if instant else removed
         case Decider.PROVIDER:
-            change = f"{'down' if explained.target.up else 'up'} {instant}"
+            up = "up" if explained.until == explained.decides_until else f"{provider} turns active"
+            change = f"{'down' if explained.target.up else up} {instant}"
             return change if instant else f"unknown: {provider} announces no change"
         case Decider.HELD:
             ends = "stops changing its answer" if explained.verdict.resolved else "can be read again"
@@ -332,6 +335,7 @@ def _as_json(explained: Explanation) -> dict[str, object]:
         **({AWAY_FOR.field: explained.away_for.text} if explained.away_for else {}),
         **({KEEP_AWAKE.field: True} if explained.keep_awake else {}),
         **({"holdEnds": explained.hold_ends} if explained.hold_ends else {}),
+        **({"keptUntil": format_instant(explained.kept_until)} if explained.kept_until else {}),
         **({"agentReport": explained.agent_report} if explained.agent_report else {}),
         **({"node": explained.node} if explained.node else {}),
         **({"nodeReport": explained.node_report} if explained.node_report else {}),

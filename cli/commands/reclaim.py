@@ -261,12 +261,14 @@ def _as_json(out: ReclaimedMachine) -> dict[str, object]:
         "nextWindow": out.next_window,
         "runningPods": out.running_pods,
         **({"ends": out.ends} if out.ends else {}),
+        **({"keptUntil": format_instant(out.kept_until)} if out.kept_until else {}),
     }
 
 
 def _until(out: ReclaimedMachine) -> str:
     ends = (out.owner_event, format_instant(out.until) if out.until else "", "next window" * out.next_window)
-    return ", or ".join(filter(None, ends)) or "you release it"
+    kept = f"; the owner keeps it until {format_instant(out.kept_until)}" if out.kept_until else ""
+    return (", or ".join(filter(None, ends)) or "you release it") + kept
 
 
 def _print_table(found: list[ReclaimedMachine]) -> None:

@@ -246,7 +246,11 @@ class ScheduledMachineStatus:
     )
     next_transition: datetime | None = prop(
         "When the machine will next be created or removed: at the end of an override, "
-        "or when the schedule changes its answer.",
+        "or when the schedule changes its answer. It is not created before `keptUntil`.",
+        default=None,
+    )
+    kept_until: datetime | None = prop(
+        "The end of the owner's `5spot-agent request --until`, whichever rule decides.",
         default=None,
     )
     return_deadline: datetime | None = prop(

@@ -50,7 +50,7 @@ _PASSING: Final = frozenset({FINALIZER, ORPHAN, "foregroundDeletion"})
 _REPORTS: Final = frozenset(
     {"phase", "ready", "in_schedule", "message", "observed_generation", "conditions"}
     | {"next_activation", "next_cleanup", "next_transition", "last_join", "failed_joins", "spec_check"}
-    | {"return_deadline"}
+    | {"return_deadline", "kept_until"}
 )
 """Status fields that only report. Their new values need not be stored before the actions."""
 _RELIED_ON: Final = attrgetter(*attrs.fields_dict(ScheduledMachineStatus).keys() - {*_REPORTS, "shutdown"})
@@ -224,9 +224,9 @@ def _earliest(context: ReconcileContext, plan: Plan, more: tuple[datetime | None
     evictions = [later(entry.evicted_at, context.obs.clock_set_by) for entry in context.obs.returning]
     override = context.facts.override
     ends = override.until if isinstance(override, Override) else None
-    owner = context.facts.owner
+    host = context.facts.need.host
     instants = filter(
-        None, (*plan.wakes, *more, *evictions, overdue, steady, hold, ends, owner.until, owner.check_at)
+        None, (*plan.wakes, *more, *evictions, overdue, steady, hold, ends, host.kept_until, host.check_at)
     )
     return min([at for at in instants if at > context.now], default=None)
 

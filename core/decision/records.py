@@ -5,10 +5,10 @@ from fivespot.core.api.machine_status import LastNode, NodeReference, Reclaim
 from fivespot.core.decision.actions import Event
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.observation import NodeView
+from fivespot.core.decision.owner.ends import follow_host, is_released
+from fivespot.core.decision.owner.next_window import follow_provider
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.reclaim.messages import reclaim_in_progress, reclaimed_again
-from fivespot.core.decision.reclaim.next_window import follow_provider
-from fivespot.core.decision.reclaim.owner_hold import follow_owner
 from fivespot.core.protocol.request import Request
 
 
@@ -39,10 +39,10 @@ def reclaim_record(context: ReconcileContext) -> Reclaim | None:
     record = context.status.reclaim
     if record is None or not reclaims.held(record):
         return record
-    if reclaims.is_released(context.machine, context.now):
+    if is_released(context.machine, context.now):
         return reclaims.release(record)
-    return follow_owner(
-        context.machine.intent, context.facts.owner, follow_provider(context, record), context.now
+    return follow_host(
+        context.machine, context.facts.need.host, follow_provider(context, record), context.now
     )
 
 

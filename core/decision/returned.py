@@ -10,10 +10,10 @@ from fivespot.core.api.machine_status import Decider, Reclaim
 from fivespot.core.decision import messages
 from fivespot.core.decision.actions import Event, Group, RemoveFinalizer
 from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.owner.ends import ends_of_hold
 from fivespot.core.decision.plan import required
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.reclaim.messages import reclaim_held
-from fivespot.core.decision.reclaim.owner_hold import ending
 from fivespot.core.decision.records import reclaim_record
 from fivespot.core.names import FINALIZER
 
@@ -38,19 +38,25 @@ def hold_after_reclaim(context: ReconcileContext) -> tuple[Reclaim | None, tuple
 def _held(context: ReconcileContext, record: Reclaim) -> str:
     meta, stored = context.machine.metadata, context.status.reclaim
     release = reclaims.kubectl_release(meta.namespace, meta.name, stored.observed_at if stored else None)
-    return reclaim_held(record.reason, release, ends=ending(context.machine.intent, record.reason))
+    return reclaim_held(record.reason, release, ends=ends_of_hold(context.machine, record.reason).by_owner)
 
 
 def why_not_lent(context: ReconcileContext) -> tuple[str, str]:
     """Return reason and message of a machine that is neither wanted nor deleted."""
+    need = context.facts.need
+    if context.target.decider is Decider.OWNER:
+        return need.reason, context.target.why
+    reason, text = _other_rule(context)
+    return reason, need.with_keeping(text)
+
+
+def _other_rule(context: ReconcileContext) -> tuple[str, str]:
     intent, record = context.machine.intent, context.status.reclaim
     if intent.kill_switch:
         text = context.target.why if context.obs.host_killed_by else messages.KILLED
         return reasons.KILL_SWITCH_ACTIVATED, text
     if context.target.decider is Decider.RECLAIM and record is not None:
         return reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE, _held(context, record)
-    if context.target.decider is Decider.OWNER:
-        return context.facts.owner.reason, context.target.why
     if not intent.enabled:
         return reasons.SCHEDULE_DISABLED, messages.DISABLED
     if context.target.decider is Decider.NEVER_RESOLVED:

@@ -21,8 +21,9 @@ from fivespot.core.decision.knowledge import Present
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.node.notice import Notice, notice_of
 from fivespot.core.decision.observation import MachineView, Observation
+from fivespot.core.decision.owner.messages import awaits_agent
 from fivespot.core.decision.phase import Phase
-from fivespot.core.decision.plain_node.messages import awaits_agent, opening
+from fivespot.core.decision.plain_node.messages import opening
 from fivespot.core.decision.policy import DEFAULT_POLICY
 from fivespot.core.decision.reclaim.manual import reclaimed
 from fivespot.core.decision.reclaim.request import held, release
@@ -76,6 +77,7 @@ class Explanation:
         rejoins_at: when the window opens that ends the hold; None if none does, or if it is unknown.
         tree: the provider and its members, down to the cause of the answer. Only `explain` sets it.
         node: `spec.node.name`; empty for a machine of Cluster API.
+        kept_until: the end of `5spot-agent request --until`, whichever step decides.
     """
 
     machine: str
@@ -104,12 +106,19 @@ class Explanation:
     rejoins_at: datetime | None = None
     tree: Branch | None = None
     node: str = ""
+    kept_until: datetime | None = None
 
     __repr__ = short_repr("machine", "at", "provider", "target", "phase", "waiting")
 
     @property
     def until(self) -> datetime | None:
-        """When the deciding answer ends by itself; None if it lasts until a person or provider acts."""
+        """When the machine changes by itself at the earliest; None if a person or provider has to act."""
+        end = self.decides_until
+        return end and max(end, self.kept_until or end)
+
+    @property
+    def decides_until(self) -> datetime | None:
+        """The same for the deciding step alone."""
         match self.target.decider:
             case Decider.PROVIDER:
                 return self.next_transition
@@ -201,6 +210,7 @@ def explain_observation(obs: Observation, now: datetime) -> Explanation:
         keep_awake=bool(spec and spec.reclaim and spec.reclaim.keep_awake),
         hold_ends=hold.ends if (hold := reclaimed(obs.machine)) is not None else "",
         node=node,
+        kept_until=context.facts.need.host.kept_until,
     )
 
 
@@ -334,7 +344,12 @@ def _placed(world: World, key: str, killer: str, *, stored: bool) -> Explanation
 def _without_node(found: Explanation) -> Explanation:
     """Replace what follows from the simulated agent. Only the status knows what the real one has said."""
     said = condition(found.stored.conditions, reasons.SCHEDULED)
-    if found.target.decider is Decider.OWNER and said and found.stored.decided_by == Decider.OWNER.value:
+    if (
+        found.target.decider is Decider.OWNER
+        and not found.kept_until
+        and said
+        and said.reason == reasons.WAITING_FOR_OWNER
+    ):
         why = said.message
         steps = (attrs.evolve(it, text=why) if it.decider is Decider.OWNER else it for it in found.steps)
         target = attrs.evolve(found.target, why=why)

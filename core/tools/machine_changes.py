@@ -21,8 +21,6 @@ from fivespot.core.decision.plain_node.steps import is_closed
 from fivespot.core.decision.policy import DEFAULT_POLICY
 from fivespot.core.decision.reading.fields import condition_in, part, text_of
 from fivespot.core.decision.reclaim.manual import node_to_ask, reclaimed
-from fivespot.core.decision.reclaim.messages import owner_away
-from fivespot.core.decision.reclaim.owner_hold import ends_with_keeping
 from fivespot.core.decision.want.override import Override, override_of
 from fivespot.core.decision.want.target import Target
 from fivespot.core.decision.ways import way_of
@@ -199,17 +197,6 @@ def returns_by_itself(machine: MachineView) -> bool:
     if (reclaim := reclaimed(machine)) is None:
         return machine.status.decided_by == Decider.OWNER.value
     return bool(reclaim.ends or reclaim.until or reclaim.next_window)
-
-
-def owner_rule(machine: MachineView) -> str:
-    """Return how the owner keeps a Node closed despite an override or a release; empty if nothing does."""
-    intent, reclaim = machine.intent, reclaimed(machine)
-    scheduled = condition(machine.status.conditions, reasons.SCHEDULED)
-    if scheduled is not None and scheduled.reason == reasons.KEPT_BY_OWNER:
-        return scheduled.message
-    if reclaim is not None and ends_with_keeping(intent, reclaim.reason):
-        return f"the Node opens only {reclaim.ends}"
-    return f"the Node opens only when {owner_away(intent.away_for.text)}" if intent.away_for else ""
 
 
 def why_overruled(machine: MachineView, now: datetime) -> str | None:

@@ -30,9 +30,9 @@ from fivespot.core.decision.observation import (
     names_of,
     owned_by,
 )
+from fivespot.core.decision.owner.ends import is_released
 from fivespot.core.decision.phase import RESTING_VALUES, Phase, may_follow
 from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
-from fivespot.core.decision.reclaim.request import is_released
 from fivespot.core.names import AWAKE_UNTIL, FINALIZER, HOST_IN_USE, HOURS_LEFT, PAUSED
 from fivespot.core.reconcile.caps import Stage, begins
 from tests.model.plain_node import decision_laws, states

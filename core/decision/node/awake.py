@@ -22,10 +22,10 @@ def awake_upkeep(context: ReconcileContext) -> tuple[tuple[SetLabels, ...], date
     if context.target.manner is Manner.NOW:
         return (), None  # the owner waits for the other requests
     value: str | None = None
-    if spec.reclaim is not None and spec.reclaim.keep_awake and context.policy.label_hours:
+    if spec.reclaim is not None and spec.reclaim.keep_awake:
         present = keys.AWAKE_UNTIL.on(node)
-        if (until := lease_end(present, now)) == present:
-            return (), renewal_of(until)
+        if (until := lease_end(present, now, context.policy)) == present:
+            return (), renewal_of(until) if context.policy.renew_marks else None
         value = str(seconds(until))
     elif AWAKE_UNTIL not in node.labels:
         return (), None

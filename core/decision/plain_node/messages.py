@@ -1,11 +1,9 @@
 """The wording of a plain Node, and the commands for it."""
 
 from collections.abc import Iterable, Sequence
-from datetime import datetime
 from typing import Final
 
 from fivespot.core.decision.observation import PodView
-from fivespot.core.instant import format_instant
 from fivespot.core.names import CLAIMED_BY, CLOSED_TAINT, CONSENT, DRAIN, OUT_OF_SERVICE
 from fivespot.core.text import listed, one_line
 
@@ -181,24 +179,3 @@ def node_shared(machine: str, other: str, node: str) -> str:
         f"{machine} and {other} name the same Node {node}: only the one that has claimed it first lends it; "
         "delete the one that reports NodeRefused"
     )
-
-
-# The owner
-
-
-def kept(node: str, until: datetime) -> str:
-    return f"the owner keeps Node {node} until {format_instant(until)}"
-
-
-def awaits_owner(node: str, away_for: str, *, lock_unreported: bool) -> str:
-    text = f"waiting until the owner of Node {node} has been away for {away_for}"
-    unreported = "; its desktop has not reported a lock yet, and some never do: then only a logout counts"
-    return text + unreported * lock_unreported
-
-
-def awaits_agent(node: str, away_for: str) -> str:
-    return f"waiting for the node agent on Node {node} to report that the owner has been away for {away_for}"
-
-
-def owner_unknown(node: str) -> str:
-    return f"Node {node} cannot be read, so it is not known whether its owner is away"

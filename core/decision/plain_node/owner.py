@@ -1,30 +1,85 @@
-"""Whether the owner needs the host of a plain Node, by its marks and its agent's answer (ADR/0065).
+"""What a plain Node reports about its owner, by its marks and its agent's answer (ADR/0065).
 
-With `spec.reclaim.awayFor`, a Node opens after two answers. The first one begins the loan. The second one
-comes after that, so it is no leftover of an agent that has stopped.
+With `spec.reclaim.awayFor`, only a living agent opens a Node. `_OWNER_WAITS` has a row for each state:
+
+| state         | the owner has the host                                                              |
+| ------------- | ----------------------------------------------------------------------------------- |
+| closed, asked | until the agent says "away": that begins the loan                                   |
+| about to open | again, unless the agent repeats that in time: the first answer may be a dead one's  |
+| open          | only if we have not opened the Node: no agent has vouched for it                    |
+| being drained | until the agent says "away" anew: that cancels the drain                            |
 """
 
+from collections.abc import Callable, Mapping
 from datetime import datetime, timedelta
-from typing import Final
+from enum import Enum, auto
+from typing import Final, NamedTuple
 
 from fivespot.core import names
-from fivespot.core.api import reasons
-from fivespot.core.api.common import condition
-from fivespot.core.api.duration import Duration
-from fivespot.core.api.machine_status import Decider
 from fivespot.core.decision.knowledge import Unknown
 from fivespot.core.decision.node.agent_duties import is_asked, is_confirmed
-from fivespot.core.decision.node.lease import renewal_of
+from fivespot.core.decision.node.lease import next_look
 from fivespot.core.decision.observation import MachineView, NodeView, Observation
-from fivespot.core.decision.plain_node import messages
+from fivespot.core.decision.owner import messages
+from fivespot.core.decision.owner.host import SILENT, HostReport, last_report
 from fivespot.core.decision.policy import Policy
-from fivespot.core.decision.want.owner import SILENT, Owner
 from fivespot.core.instant import later
 from fivespot.core.protocol import keys
 from fivespot.core.protocol.heartbeat import Answer, Heartbeat
+from fivespot.core.protocol.marks import LONGEST_KEEP
 
 _ANSWER_COUNTS: Final = timedelta(minutes=3)
-"""For how long after the beginning of a loan the second answer opens the Node."""
+"""For how long an answer shows that the agent lives."""
+_CLOCKS_DIFFER: Final = timedelta(minutes=10)
+
+
+class _State(Enum):
+    CLOSED = auto()
+    OPENING = auto()
+    OPEN = auto()
+    DRAINING = auto()
+
+
+class _Seen(NamedTuple):
+    """`away`: the heartbeat answers the present question with it. `too_late`: the end of an opening."""
+
+    obs: Observation
+    node: NodeView
+    now: datetime
+    tainted: bool
+    away: bool
+    too_late: datetime | None
+
+
+def _while_closed(it: _Seen) -> bool:
+    # No agent can be asked on a Node that is not Ready, or during a pause. The gate reports these.
+    paused = names.PAUSED in it.obs.machine.metadata.annotations and not is_asked(it.node, it.now)
+    return it.node.ready and not paused and not (it.away and it.tainted)
+
+
+def _while_opening(it: _Seen) -> bool:
+    in_time = it.too_late is not None and it.now < it.too_late
+    return not (in_time and (it.away or keys.HEARTBEAT.on(it.node) is None))
+
+
+def _while_open(it: _Seen) -> bool:
+    return names.LENT_SINCE not in it.node.annotations
+
+
+def _while_draining(it: _Seen) -> bool:
+    beat, removal = it.obs.heartbeat, it.obs.machine.status.shutdown
+    if not it.away or beat is None or not beat.renewed or beat.age >= _ANSWER_COUNTS:
+        return True
+    began = removal.started_at if removal is not None else None
+    return began is not None and it.now - it.obs.clock_set_by - beat.age < began
+
+
+_OWNER_WAITS: Final[Mapping[_State, Callable[[_Seen], bool]]] = {
+    _State.CLOSED: _while_closed,
+    _State.OPENING: _while_opening,
+    _State.OPEN: _while_open,
+    _State.DRAINING: _while_draining,
+}
 
 
 def owner_of(
@@ -35,40 +90,45 @@ def owner_of(
     policy: Policy,
     *,
     tainted: bool,
-) -> Owner:
+) -> HostReport:
     """Return what our Node says. `since` is the beginning of its loan, and None without one."""
     machine, away_for = obs.machine, obs.machine.intent.away_for
     if node is None:
-        return _as_stored(machine, now) if isinstance(obs.node, Unknown) else SILENT
-    if (until := _kept_until(node, now)) is not None:
-        return Owner(reasons.KEPT_BY_OWNER, messages.kept(node.name, until), until, is_read=True)
-    if away_for is None:
-        return Owner(is_read=True)
-    answer = _answer(machine, node, now)
-    away = answer is not None and answer.is_away
-    check_at = keys.WANTED_UNTIL.on(node)
-    if check_at is not None and policy.label_hours and now < renewal_of(check_at):
-        check_at = renewal_of(check_at)
-    if since is None:
-        # The gate reports a Node that is not Ready, and a pause. No agent can be asked then.
-        askable = node.ready and (is_asked(node, now) or names.PAUSED not in machine.metadata.annotations)
-        waits = askable and not (away and tainted)
-    elif tainted:
-        # A drain is finished. Else the Node is about to open, and `opening.py` waits for a heartbeat.
-        goes_on = machine.status.shutdown is None and (away or names.AGENT_HEARTBEAT not in node.annotations)
+        return last_report(machine, now) if isinstance(obs.node, Unknown) else SILENT
+    if (kept_until := _kept_until(node, now)) is not None or away_for is None:
+        return HostReport(kept_until, is_read=True)
+    state, answer = _state_of(machine, node, since, tainted=tainted), _answer(machine, node, now)
+    away, too_late = answer is not None and answer.is_away, None
+    if state is _State.OPENING and since is not None and since <= now:
         too_late = later(since, _ANSWER_COUNTS if away else policy.scan_wait)
-        waits = not (goes_on and since <= now < too_late)
-        check_at = min(too_late, check_at or too_late)
+    asked_until = keys.WANTED_UNTIL.on(node)
+    check_at = min(
+        filter(None, (too_late, asked_until and next_look(asked_until, now, policy))), default=None
+    )
+    if not _OWNER_WAITS[state](_Seen(obs, node, now, tainted, away, too_late)):
+        return HostReport(is_read=True, is_away=away and state is _State.CLOSED, check_at=check_at)
+    if answer is None or away:
+        text = messages.awaits_agent(node.name, away_for.text)
     else:
-        waits = _was_found_open(machine, node)
-    if not waits:
-        return Owner(is_read=True, is_away=away and since is None, check_at=check_at)
-    return Owner(reasons.WAITING_FOR_OWNER, _waiting(node, away_for, answer), is_read=True, check_at=check_at)
+        unreported = answer.answer is Answer.LOCK_UNREPORTED
+        text = messages.awaits_owner(node.name, away_for.text, lock_unreported=unreported)
+    return HostReport(waiting=text, is_read=True, check_at=check_at)
+
+
+def _state_of(machine: MachineView, node: NodeView, since: datetime | None, *, tainted: bool) -> _State:
+    if since is None:
+        return _State.CLOSED
+    # A removal, the taint and our cordon: any two show a drain. One may be yet to come, or gone already.
+    signs = (machine.status.shutdown is not None, tainted, names.CORDONED_BY in node.annotations)
+    return _State.DRAINING if sum(signs) > 1 else _State.OPENING if tainted else _State.OPEN
 
 
 def _kept_until(node: NodeView, now: datetime) -> datetime | None:
-    until = keys.KEPT_UNTIL.on(node)
-    return until if until is not None and now < until else None
+    """Return the owner's end, at most a week from now. An agent's clock may have been wrong."""
+    if (until := keys.KEPT_UNTIL.on(node)) is None or until <= now:
+        return None
+    week = later(now, LONGEST_KEEP).replace(microsecond=0)
+    return until if until <= later(week, _CLOCKS_DIFFER) else week
 
 
 def _answer(machine: MachineView, node: NodeView, now: datetime) -> Heartbeat | None:
@@ -76,30 +136,3 @@ def _answer(machine: MachineView, node: NodeView, now: datetime) -> Heartbeat | 
     spec, away_for, beat = machine.spec, machine.intent.away_for, keys.HEARTBEAT.on(node)
     current = away_for is not None and node.annotations.get(names.AWAY_FOR) == away_for.text
     return beat if spec and beat and current and is_asked(node, now) and is_confirmed(spec, beat) else None
-
-
-def _was_found_open(machine: MachineView, node: NodeView) -> bool:
-    """Whether no agent has vouched for an open Node: we have not opened it, or it is in a drain."""
-    draining = machine.status.shutdown is not None and names.CORDONED_BY in node.annotations
-    return draining or names.LENT_SINCE not in node.annotations
-
-
-def _waiting(node: NodeView, away_for: Duration, answer: Heartbeat | None) -> str:
-    if answer is None or answer.is_away:
-        return messages.awaits_agent(node.name, away_for.text)
-    return messages.awaits_owner(
-        node.name, away_for.text, lock_unreported=answer.answer is Answer.LOCK_UNREPORTED
-    )
-
-
-def _as_stored(machine: MachineView, now: datetime) -> Owner:
-    """While the Node cannot be read, its last word counts."""
-    stored = condition(machine.status.conditions, reasons.SCHEDULED)
-    if stored is None or machine.status.decided_by != Decider.OWNER.value:
-        return SILENT
-    until = machine.status.next_transition
-    if stored.reason == reasons.KEPT_BY_OWNER and until is not None and now < until:
-        return Owner(stored.reason, messages.kept(machine.intent.node_name, until), until)
-    if machine.intent.away_for is None:
-        return SILENT
-    return Owner(reasons.WAITING_FOR_OWNER, messages.owner_unknown(machine.intent.node_name))

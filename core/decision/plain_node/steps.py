@@ -138,7 +138,7 @@ def _change(
     # If a person has lifted our cordon, the mark goes, so that it claims no later one.
     marked = has_our_cordon(node) if cordoned is None else cordoned
     claimed = {
-        **marks_for(context, node, ends_loan=step is NodeStep.RETURN),
+        **marks_for(context, node, step),
         names.CLAIMED_BY: context.mark,
         names.LENT_SINCE: since,
         names.CORDONED_BY: context.mark if marked else None,

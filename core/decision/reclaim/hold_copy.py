@@ -19,9 +19,9 @@ from fivespot.core.api.schema import prop
 from fivespot.core.decision.actions import CopyHold
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.observation import MachineView
+from fivespot.core.decision.owner.ends import ends_of_hold, is_released
 from fivespot.core.decision.reclaim import messages
 from fivespot.core.decision.reclaim import request as reclaims
-from fivespot.core.decision.reclaim.owner_hold import reason_for_host
 from fivespot.core.decision.records import reclaim_record
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import RECLAIM_HOLD
@@ -69,7 +69,7 @@ def restored_hold(context: ReconcileContext) -> Reclaim | None:
     own, text = _copy_on(context.machine), context.hold_on_host
     of_host = _read(text) if text is not None else None
     if of_host is not None:
-        reason = reason_for_host(context.machine.intent, of_host.reason)
+        reason = ends_of_hold(context.machine, of_host.reason).reason_for_host
         of_host = attrs.evolve(of_host, reason=reason or messages.HELD_BY_NODE)
     return next(filter(None, (_hold_from(context, copy) for copy in (own, of_host) if copy)), None)
 
@@ -79,7 +79,7 @@ def copy_for_host(context: ReconcileContext, record: Reclaim | None) -> str | No
     hold = record if record is not None and record.state is not None else restored_hold(context)
     if hold is None:
         return None
-    reason = reason_for_host(context.machine.intent, hold.reason)
+    reason = ends_of_hold(context.machine, hold.reason).reason_for_host
     return json.dumps(encode(_Copy(observed_at=hold.observed_at, reason=reason)))
 
 
@@ -93,7 +93,7 @@ def _hold_from(context: ReconcileContext, copy: _Copy) -> Reclaim | None:
     begun = attrs.evolve(stored or Reclaim(), observed_at=since, reason=reason)
     record = reclaims.hold(begun, since, None, copy.repeats or 0)
     with_hold = attrs.evolve(machine, status=attrs.evolve(context.status, reclaim=record))
-    return None if reclaims.is_released(with_hold, context.now) else record
+    return None if is_released(with_hold, context.now) else record
 
 
 def has_outdated_copy(context: ReconcileContext) -> bool:

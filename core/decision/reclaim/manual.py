@@ -4,10 +4,10 @@ from datetime import datetime
 
 import attrs
 
-from fivespot.core.api.machine_spec import Rejoin
 from fivespot.core.decision.observation import MachineView
-from fivespot.core.decision.reclaim.owner_hold import ending_event, ends_with_keeping
-from fivespot.core.decision.reclaim.request import held, hold_until, in_progress
+from fivespot.core.decision.owner.ends import ends_of_hold
+from fivespot.core.decision.owner.host import stored_keeping
+from fivespot.core.decision.reclaim.request import held, in_progress
 from fivespot.core.errors import FivespotError
 from fivespot.core.instant import format_instant
 from fivespot.core.protocol.request import reason_by_hand, request_annotations
@@ -25,6 +25,7 @@ class ReclaimedMachine:
         next_window: whether the provider's next window ends the hold.
         ends: when the owner's side ends the hold, in words; empty if it does not.
         owner_event: the same as a noun phrase, for a table.
+        kept_until: the end of a `request --until` that is a cause of its own, beside the hold.
         release: the value of the annotation that releases the machine.
         running_pods: pods that end only with the reset of the host.
     """
@@ -40,6 +41,7 @@ class ReclaimedMachine:
     next_window: bool = False
     ends: str = ""
     owner_event: str = ""
+    kept_until: datetime | None = None
 
 
 def reclaimed(machine: MachineView) -> ReclaimedMachine | None:
@@ -47,20 +49,20 @@ def reclaimed(machine: MachineView) -> ReclaimedMachine | None:
     stored, meta = machine.status.reclaim, machine.metadata
     if stored is None or stored.observed_at is None or not (in_progress(stored) or held(stored)):
         return None
-    (word, event), kept_until = ending_event(machine.intent, stored.reason), machine.status.next_transition
-    if kept_until is not None and ends_with_keeping(machine.intent, stored.reason):
-        event += f" ({format_instant(kept_until)})"
+    ends, kept_until = ends_of_hold(machine, stored.reason), stored_keeping(machine)
+    named = f" ({format_instant(kept_until)})" if kept_until is not None and ends.keeping else ""
     return ReclaimedMachine(
         namespace=meta.namespace,
         name=meta.name,
         leaving=in_progress(stored),
         reason=stored.reason or "no reason given",
         since=stored.observed_at,
-        until=hold_until(machine),
+        until=ends.at,
         running_pods=stored.running_pods or (),
-        next_window=machine.intent.rejoin is Rejoin.NEXT_WINDOW,
-        ends=f"{word} {event}" if event else "",
-        owner_event=event,
+        next_window=ends.next_window,
+        ends=ends.by_owner + named,
+        owner_event=ends.owner_event + named,
+        kept_until=None if ends.keeping else kept_until,
         release=format_instant(stored.observed_at),
     )
 

@@ -33,10 +33,3 @@ def reclaimed_again(minutes: int) -> str:
 
 def stale_request_removed(reason: str) -> str:
     return f"removed a reclaim request that is older than this machine: {reason}"
-
-
-NAMED_TIME: Final = "the time that the owner has named"
-
-
-def owner_away(away_for: str) -> str:
-    return f"the owner has been away for {away_for}"

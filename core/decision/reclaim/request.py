@@ -10,7 +10,6 @@ from typing import Final
 import attrs
 
 from fivespot.core.api.duration import LIMIT_SECONDS
-from fivespot.core.api.machine_spec import Rejoin
 from fivespot.core.api.machine_status import (
     Reclaim,
     ReclaimedNode,
@@ -167,22 +166,6 @@ def hold_until(machine: MachineView) -> datetime | None:
 def repeats_of(reclaim: Reclaim) -> int | None:
     """Return how often `rejoinAfter` is doubled for the present hold; None if it is not."""
     return reclaim.history[-1].repeats if held(reclaim) and reclaim.history else None
-
-
-def is_released(machine: MachineView, now: datetime) -> bool:
-    """Whether a release, `enabled: false`, `rejoinAfter`, the next window or the owner ends the hold."""
-    stored = machine.status.reclaim
-    if stored is None or stored.state is not ReclaimState.HELD:
-        return False
-    named = machine.metadata.annotations.get(RECLAIM_RELEASE)
-    until = hold_until(machine)
-    return (
-        (stored.observed_at is not None and named == format_instant(stored.observed_at))
-        or not machine.intent.enabled
-        or (until is not None and now >= until)
-        or (stored.window_opened_at is not None and machine.intent.rejoin is Rejoin.NEXT_WINDOW)
-        or stored.owner_done_at is not None
-    )
 
 
 def release(stored: Reclaim) -> Reclaim:

@@ -125,7 +125,7 @@ def _scheduled(sources: Sources) -> ConditionState:
     if target.decider is Decider.RECLAIM and sources.plan.state is Presence.GONE:
         return ConditionState("False", reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE, text)
     if target.decider is Decider.OWNER:
-        return ConditionState("False", sources.context.facts.owner.reason, text)
+        return ConditionState("False", sources.context.facts.need.reason, text)
     return ConditionState("False", _NOT_SCHEDULED.get(target.decider, reasons.SCHEDULE_INACTIVE), text)
 
 

@@ -80,6 +80,7 @@ def report(context: ReconcileContext, plan: Plan, found: Findings) -> Report:
         next_activation=opens,
         next_cleanup=closes,
         next_transition=upcoming,
+        kept_until=context.facts.need.host.kept_until,
         return_deadline=due_back.deadline,
         spot_schedule=context.spot,
         spec_check=found.spec_check,
@@ -173,10 +174,10 @@ def _next_changes(context: ReconcileContext) -> tuple[datetime | None, datetime 
         opens, closes = context.status.next_activation, context.status.next_cleanup
     else:
         opens, closes = (None, due) if verdict.active else (due, None)
-    if context.target.decider is not context.schedule.decider:
-        # A stronger rule decides, so the provider's next change moves nothing.
-        return context.target.until, opens, closes
-    return closes if context.target.up else opens, opens, closes
+    target = context.target
+    # If a stronger rule decides, the provider's next change moves nothing.
+    change = (closes if target.up else opens) if target.decider is context.schedule.decider else target.until
+    return change if target.up else context.facts.need.not_before(change), opens, closes
 
 
 def _throttled_until(context: ReconcileContext, status: ScheduledMachineStatus) -> datetime | None:

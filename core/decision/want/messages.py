@@ -22,10 +22,6 @@ def host_killed(other: str) -> str:
     return f"spec.killSwitch is true on ScheduledMachine {other}, which has the same host"
 
 
-def reclaim_requested(reason: str) -> str:
-    return f"reclaim requested: {reason}"
-
-
 def override(text: str, *, ended: bool) -> str:
     return f"the override {'has ended:' if ended else 'says'} {text}"
 

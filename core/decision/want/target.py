@@ -13,13 +13,13 @@ from fivespot.core.api.machine_status import Decider, Manner, SpotScheduleStatus
 from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.lending import is_lent, must_leave_now
 from fivespot.core.decision.observation import Observation
+from fivespot.core.decision.owner.ends import is_released
+from fivespot.core.decision.owner.host import SILENT, HostReport
+from fivespot.core.decision.owner.need import OwnerNeed, Why, need_of
 from fivespot.core.decision.policy import Policy
 from fivespot.core.decision.reclaim import request as reclaim
-from fivespot.core.decision.reclaim.messages import reclaim_held, reclaim_in_progress
-from fivespot.core.decision.reclaim.owner_hold import ends_with_keeping
 from fivespot.core.decision.want import messages
 from fivespot.core.decision.want.override import Override, override_of
-from fivespot.core.decision.want.owner import SILENT, Owner
 from fivespot.core.decision.want.verdict import Effective, Verdict, effective, spot_schedule, verdict_of
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.protocol.request import Request
@@ -33,7 +33,7 @@ class Facts:
     Attributes:
         requested: a request that starts a reclaim now.
         override: the annotation's override, even if it has ended. An InvalidSpec says why it is ignored.
-        owner: what the host says about its owner.
+        need: why the owner has the host.
     """
 
     obs: Observation
@@ -41,7 +41,7 @@ class Facts:
     requested: Request | None
     override: Override | InvalidSpec | None
     now: datetime
-    owner: Owner = SILENT
+    need: OwnerNeed
 
 
 @attrs.frozen
@@ -88,7 +88,7 @@ def with_kill_switch_of_host(obs: Observation, now: datetime) -> Observation:
     machine = obs.machine
     if not obs.host_killed_by:
         return obs
-    held = reclaim.held(machine.status.reclaim) and not reclaim.is_released(machine, now)
+    held = reclaim.held(machine.status.reclaim) and not is_released(machine, now)
     kept_out = held or not machine.intent.enabled
     if machine.intent.kill_switch or (kept_out and not is_lent(machine.status)):
         return attrs.evolve(obs, host_killed_by="")  # it has a reason of its own
@@ -105,7 +105,7 @@ def facts_of(
     *,
     begun: bool,
     lent: bool,
-    owner: Owner = SILENT,
+    host: HostReport = SILENT,
 ) -> tuple[Verdict, SpotScheduleStatus, Facts]:
     """Return the provider's answer, the new `status.spotSchedule`, and the input of the steps.
 
@@ -122,7 +122,8 @@ def facts_of(
         effective(verdict, spot, machine_exists=stays),
         override_of(obs.machine.metadata.annotations),
     )
-    facts = Facts(obs=obs, schedule=schedule, requested=requested, override=override, now=now, owner=owner)
+    need = need_of(obs.machine, host, requested, now)
+    facts = Facts(obs=obs, schedule=schedule, requested=requested, override=override, now=now, need=need)
     return verdict, spot, facts
 
 
@@ -132,21 +133,8 @@ def _kill_switch_text(facts: Facts) -> str:
     return messages.switch("spec.killSwitch", on=facts.obs.machine.intent.kill_switch)
 
 
-def _reclaim_decides(facts: Facts) -> bool:
-    machine = facts.obs.machine
-    stored = machine.status.reclaim
-    if facts.requested is not None or reclaim.in_progress(stored):
-        return True
-    return reclaim.held(stored) and not reclaim.is_released(machine, facts.now)
-
-
 def _reclaim_text(facts: Facts) -> str:
-    stored, requested = facts.obs.machine.status.reclaim, facts.requested
-    if stored is not None and reclaim.in_progress(stored):
-        return reclaim_in_progress(stored.reason)
-    if stored is not None and _reclaim_decides(facts) and requested is None:
-        return reclaim_held(stored.reason)
-    return messages.reclaim_requested(requested.reason) if requested is not None else messages.NO_RECLAIM
+    return cause.message if (cause := facts.need.cause(Why.RECLAIM)) else messages.NO_RECLAIM
 
 
 def _cluster_deleting(facts: Facts) -> bool:
@@ -190,7 +178,7 @@ _CHAIN: Final = (
         lambda facts: facts.obs.machine.intent.kill_switch,
         _kill_switch_text,
     ),
-    _Link(Decider.RECLAIM, _reclaim_decides, _reclaim_text),
+    _Link(Decider.RECLAIM, lambda facts: facts.need.cause(Why.RECLAIM) is not None, _reclaim_text),
     _Link(
         Decider.DISABLED,
         lambda facts: not facts.obs.machine.intent.enabled,
@@ -199,8 +187,8 @@ _CHAIN: Final = (
     _Link(Decider.CLUSTER_DELETING, _cluster_deleting, _cluster_text),
     _Link(
         Decider.OWNER,
-        lambda facts: bool(facts.owner.reason) and offer_of(facts).up,
-        lambda facts: facts.owner.message,
+        lambda facts: bool(facts.need.causes and facts.need.after_release) and offer_of(facts).up,
+        lambda facts: facts.need.after_release,
     ),
     _Link(Decider.OVERRIDE, lambda facts: _override(facts) is not None, _override_text, _override_is_on),
 )
@@ -254,7 +242,5 @@ def _target(facts: Facts, decider: Decider, why: str, *, up: bool) -> Target:
 
 def _kept_until(facts: Facts, decider: Decider) -> datetime | None:
     """Return the end of the owner's `request --until`, if it or its hold decides."""
-    machine = facts.obs.machine
-    record = machine.status.reclaim if decider is Decider.RECLAIM else None
-    held = record is not None and ends_with_keeping(machine.intent, record.reason)
-    return facts.owner.until if held or decider is Decider.OWNER else None
+    hold = facts.need.cause(Why.RECLAIM) if decider is Decider.RECLAIM else None
+    return facts.need.host.kept_until if decider is Decider.OWNER or (hold and hold.ends.keeping) else None

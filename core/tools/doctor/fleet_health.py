@@ -13,6 +13,7 @@ from fivespot.core.decision.knowledge import Present, Unknown
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.messages import paused
 from fivespot.core.decision.observation import ClusterView, MachineView, Observation
+from fivespot.core.decision.owner.host import stored_keeping
 from fivespot.core.decision.policy import DEFAULT_POLICY
 from fivespot.core.decision.reclaim.manual import ReclaimedMachine, reclaimed, release_command
 from fivespot.core.decision.status import messages
@@ -130,8 +131,7 @@ def _context(placed: Machine, providers: Providers, now: datetime) -> ReconcileC
 def _unhandled_change(context: ReconcileContext) -> str:
     """Return why the status should want the opposite; empty if it agrees with the target."""
     target, since = context.target, context.verdict.last_transition
-    # Under these two steps, only `5spot-agent request --until` has an end in status.
-    kept = context.status.next_transition if context.status.decided_by in _OF_OWNER else None
+    kept = stored_keeping(context.machine) if context.status.decided_by in _OF_OWNER else None
     if kept is not None and later(kept, OVERDUE) <= context.now:
         return f"the owner's request has ended at {format_instant(kept)}"
     scheduled = condition(context.status.conditions, reasons.SCHEDULED)

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from datetime import datetime, timedelta
 
 from fivespot.core.api.kinds import PROMETHEUS
-from fivespot.core.decision.reclaim.next_window import LEAST_GAP
+from fivespot.core.decision.owner.next_window import LEAST_GAP
 from fivespot.core.tools.fleet import Fleet, Machine
 from fivespot.core.tools.simulation.periods import periods
 from fivespot.core.tools.simulation.schedules import ProviderKey, Providers

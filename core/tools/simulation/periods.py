@@ -6,7 +6,7 @@ from typing import Final
 
 import attrs
 
-from fivespot.core.decision.reclaim.next_window import LEAST_GAP
+from fivespot.core.decision.owner.next_window import LEAST_GAP
 from fivespot.core.provider.forecast import Forecast
 from fivespot.core.tools.simulation.schedules import ProviderKey, Providers
 

@@ -14,11 +14,12 @@ from fivespot.core.api.common import Condition, condition
 from fivespot.core.decision.node.agent_readiness import AGENT_PROBLEMS
 from fivespot.core.decision.node.agent_setup import agent_file
 from fivespot.core.decision.observation import FoundTaint, MachineView, NodeView
+from fivespot.core.decision.owner.ends import ends_of_hold
+from fivespot.core.decision.owner.host import stored_keeping
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.plain_node.consent import LEFT_ALONE
 from fivespot.core.decision.plain_node.steps import TAINT
 from fivespot.core.decision.reclaim.manual import reclaimed
-from fivespot.core.decision.reclaim.owner_hold import ends_by_absence, ends_with_keeping
 from fivespot.core.instant import format_instant, later
 from fivespot.core.protocol.marks import LONGEST_KEEP
 from fivespot.core.tools.fleet import Machine
@@ -60,7 +61,7 @@ def awaits_absence(machine: MachineView) -> bool:
     """Whether the stored status says that the owner is there, or was at the last reclaim."""
     if machine.intent.away_for is None:
         return False
-    held = (hold := reclaimed(machine)) is not None and ends_by_absence(machine.intent, hold.reason)
+    held = (hold := reclaimed(machine)) is not None and bool(ends_of_hold(machine, hold.reason).absence)
     return held or _reason(machine, reasons.SCHEDULED) == reasons.WAITING_FOR_OWNER
 
 
@@ -87,10 +88,9 @@ def with_answer(machine: MachineView, node: NodeView | None, now: datetime) -> N
 
 def _kept_until(machine: MachineView) -> datetime | None:
     """Return the end of `5spot-agent request --until`. If a hold does not say, it is the latest possible."""
-    status = machine.status
-    if (hold := reclaimed(machine)) and ends_with_keeping(machine.intent, hold.reason):
-        return status.next_transition or later(hold.since, LONGEST_KEEP)
-    return status.next_transition if _reason(machine, reasons.SCHEDULED) == reasons.KEPT_BY_OWNER else None
+    hold = reclaimed(machine)
+    latest = later(hold.since, LONGEST_KEEP) if hold and ends_of_hold(machine, hold.reason).keeping else None
+    return stored_keeping(machine) or latest
 
 
 def by_node(machines: Iterable[Machine]) -> list[list[Machine]]:

@@ -102,7 +102,7 @@ class World:
             start=start,
             now=start,
             # A simulated agent confirms its list once, and never fails.
-            policy=attrs.evolve(policy, agent_silent_after=None, label_hours=False),
+            policy=attrs.evolve(policy, agent_silent_after=None, label_hours=False, renew_marks=False),
             delays=delays or Delays(),
             providers=providers,
             places=places,

@@ -1,0 +1,81 @@
+"""What ends a cause for which the owner has the host, and whether a hold has ended (ADR/0065)."""
+
+from datetime import datetime
+
+import attrs
+
+from fivespot.core.api.duration import Duration
+from fivespot.core.api.machine_spec import Rejoin
+from fivespot.core.api.machine_status import Reclaim, ReclaimState
+from fivespot.core.decision.observation import MachineView
+from fivespot.core.decision.owner import messages
+from fivespot.core.decision.owner.host import HostReport
+from fivespot.core.decision.reclaim.request import hold_until
+from fivespot.core.instant import format_instant
+from fivespot.core.names import RECLAIM_RELEASE
+from fivespot.core.protocol.request import KEEP_REASON, PRESENCE_REASON, Cause, cause_in
+
+
+@attrs.frozen(kw_only=True)
+class Ends:
+    """The events that end a cause; the first one counts. A release ends each hold, too.
+
+    Attributes:
+        at: an instant.
+        next_window: the provider's next window.
+        absence: an absence of the owner of this length.
+        keeping: the end of `5spot-agent request --until`.
+    """
+
+    at: datetime | None = None
+    next_window: bool = False
+    absence: Duration | None = None
+    keeping: bool = False
+
+    @property
+    def owner_event(self) -> str:
+        """The event by which the owner's side ends the cause, in words; empty without one."""
+        return messages.away(self.absence.text) if self.absence else messages.NAMED_TIME * self.keeping
+
+    @property
+    def by_owner(self) -> str:
+        """The same, to follow `ends`."""
+        return self.owner_event and f"{'when' if self.absence else 'at'} {self.owner_event}"
+
+    @property
+    def reason_for_host(self) -> str | None:
+        """The reason for the copy of a hold on its Node. It only says what ends the hold."""
+        return PRESENCE_REASON if self.absence else KEEP_REASON if self.keeping else None
+
+
+def ends_of_hold(machine: MachineView, reason: str | None) -> Ends:
+    """Return what ends the hold of a request with this reason, by the present spec."""
+    intent, cause = machine.intent, cause_in(reason)
+    return Ends(
+        at=hold_until(machine),
+        next_window=intent.rejoin is Rejoin.NEXT_WINDOW,
+        absence=intent.away_for if cause is Cause.PRESENCE else None,
+        keeping=bool(intent.node_name) and cause is Cause.KEEPING,
+    )
+
+
+def is_released(machine: MachineView, now: datetime) -> bool:
+    """Whether a release, `enabled: false` or one of its `Ends` has ended the stored hold."""
+    stored = machine.status.reclaim
+    if stored is None or stored.state is not ReclaimState.HELD:
+        return False
+    named, ends = machine.metadata.annotations.get(RECLAIM_RELEASE), ends_of_hold(machine, stored.reason)
+    return (
+        (stored.observed_at is not None and named == format_instant(stored.observed_at))
+        or not machine.intent.enabled
+        or (ends.at is not None and now >= ends.at)
+        or (ends.next_window and stored.window_opened_at is not None)
+        or stored.owner_done_at is not None
+    )
+
+
+def follow_host(machine: MachineView, host: HostReport, hold: Reclaim, now: datetime) -> Reclaim:
+    """Return the record of a hold with what its host reports now. `ownerDoneAt` records the end."""
+    ends = ends_of_hold(machine, hold.reason)
+    done = (ends.absence and host.is_away) or (ends.keeping and host.is_read and host.kept_until is None)
+    return attrs.evolve(hold, owner_done_at=now) if done else hold
