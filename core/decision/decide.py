@@ -16,24 +16,14 @@ from fivespot.core.api.reasons import (
     PODS_WAIT_FOR_HOST,
 )
 from fivespot.core.arguments import require
-from fivespot.core.decision.actions import (
-    UPKEEP,
-    Action,
-    AddFinalizer,
-    ChangeNode,
-    Decision,
-    Event,
-    EventType,
-    Group,
-    NodeStep,
-)
+from fivespot.core.decision.actions import UPKEEP, AddFinalizer, Decision, Event, EventType, Group
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.lending import is_let_go
-from fivespot.core.decision.node.awake import awake_upkeep
 from fivespot.core.decision.node.memory import memory_deletions
+from fivespot.core.decision.node.upkeep import with_upkeep
 from fivespot.core.decision.observation import NodeView, Observation
 from fivespot.core.decision.observation_types import require_observation
-from fivespot.core.decision.plan import Plan, best_effort, groups_of, required
+from fivespot.core.decision.plan import Plan, best_effort, required
 from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
 from fivespot.core.decision.reclaim.hold_copy import copy_hold, has_outdated_copy, restored_hold
 from fivespot.core.decision.reclaim.request import hold_until
@@ -83,7 +73,9 @@ def decide(observation: Observation, now: datetime, policy: Policy = DEFAULT_POL
         return plan
     if plan.confirm:
         return Decision(status=context.status, confirm=plan.confirm)
-    plan = _with_host_awake(context, _with_named_pods_ended(context, plan))
+    plan = _with_named_pods_ended(context, plan)
+    if not plan.clear and way.tends_node(context):
+        plan = with_upkeep(context, plan)
     return _with_hold_copied(context, _to_decision(way, context, plan))
 
 
@@ -125,20 +117,6 @@ def _with_named_pods_ended(context: ReconcileContext, plan: Plan) -> Plan:
     """Add the end of the pods whose memory the owner needs, also during a drain."""
     deletions = memory_deletions(context)
     return attrs.evolve(plan, groups=(*plan.groups, best_effort(*deletions))) if deletions else plan
-
-
-def _with_host_awake(context: ReconcileContext, plan: Plan) -> Plan:
-    """Add the upkeep of the sleep lock. It goes last, because it changes the Node's resourceVersion."""
-    if any(_ends_loan(action) for group in plan.groups for action in group.actions):
-        return plan
-    actions, renew_at = awake_upkeep(context)
-    if renew_at is not None:
-        return attrs.evolve(plan, wakes=(*plan.wakes, renew_at))
-    return attrs.evolve(plan, groups=groups_of(*plan.groups, best_effort(*actions))) if actions else plan
-
-
-def _ends_loan(action: Action) -> bool:
-    return isinstance(action, ChangeNode) and action.step is NodeStep.RETURN
 
 
 def _with_hold_copied(context: ReconcileContext, decision: Decision) -> Decision:

@@ -248,6 +248,7 @@ class PodView:
         mirror: whether it is the mirror pod of a static pod.
         placed: whether its creator has chosen the Node. Only the scheduler heeds a taint.
         claims: its PersistentVolumeClaims.
+        arrived_at: when it was created or bound to the Node, by the API server's clock; None if unknown.
     """
 
     namespace: str
@@ -266,6 +267,7 @@ class PodView:
     controller: OwnerReference | None = None
     placed: bool = False
     succeeded: bool = False
+    arrived_at: datetime | None = None
 
 
 @attrs.frozen(kw_only=True)
@@ -376,7 +378,7 @@ class Observation(DeprecatedObservationFields):
         returning: pods that come back after each eviction, by owner.
         had_volumes: whether a pod that was seen during this drain had a PersistentVolumeClaim.
         had_placed: whether a pod that had to leave during this drain was `placed`.
-        pod_ages: by uid, for how long this process has seen each pod that has to go. Others count as new.
+        pod_ages: by uid, for how long each pod that has to go has been seen. Others count as new.
         volumes: those that the Node still has to detach; None until a decision asks for them.
         failure: that of the last reconcile. Its message must not change from retry to retry.
         same_host: another ScheduledMachine of the namespace with this host, as `namespace/name`, or empty.

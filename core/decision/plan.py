@@ -81,6 +81,7 @@ class Plan:
         disturbed: the NodeUndisturbed condition; None for no condition.
         scheduled: the message of the Scheduled condition; empty for the target's own sentence.
         taints: None keeps the stored taints and their condition.
+        closes: whether the Node is leaving, or has to stay cordoned. Its upkeep does not open it then.
         replace: whether the Machine has to be removed now, although it is wanted.
         write_status: False leaves the write to the next reconcile, which has more to report.
         wakes: when to requeue the machine, because time alone could change the decision.
@@ -105,6 +106,7 @@ class Plan:
     disturbed: ConditionState | None = None
     scheduled: str = ""
     taints: Taints | None = None
+    closes: bool = False
     replace: bool = False
     write_status: bool = True
     wakes: tuple[datetime, ...] = ()

@@ -32,6 +32,7 @@ class Way(Generic[C]):
         needs_pods: whether the pods of that Node matter now.
         is_idle: whether these pods are only guarded, so that their watch is not urgent.
         plan_for: the plan; a decision if something has to be stored before anything else happens.
+        tends_node: whether the machine may keep its Node up to date now.
         findings_of: what the report needs beside the plan.
         node_to_stop: the Node on which no work may run any more.
         needs_proof: whether `node_to_stop` depends on a live read of the Machine.
@@ -48,6 +49,7 @@ class Way(Generic[C]):
     is_idle: Callable[[MachineView, NodeView], bool]
     context_of: Callable[[Observation, datetime, Policy], C]
     plan_for: Callable[[C], Plan | Decision]
+    tends_node: Callable[[C], bool]
     findings_of: Callable[[C, Plan], Findings]
     node_to_stop: Callable[[C], NodeView | None]
     needs_proof: Callable[[C], bool]
@@ -63,6 +65,7 @@ CLUSTER_API: Final = Way(
     is_idle=lambda _machine, _node: False,
     context_of=build_context.context_of,
     plan_for=lend.plan_for,
+    tends_node=lend.tends_node,
     findings_of=findings.findings_of,
     node_to_stop=lend.node_to_stop,
     needs_proof=lend.needs_proof,
@@ -77,6 +80,7 @@ PLAIN_NODE: Final = Way(
     is_idle=plain_context.is_idle,
     context_of=plain_context.context_of,
     plan_for=plain_lend.plan_for,
+    tends_node=lambda context: context.joined is not None,
     findings_of=plain_lend.findings_of,
     node_to_stop=plain_lend.node_to_stop,
     needs_proof=lambda _: False,

@@ -108,7 +108,7 @@ class Memory:
             returning=self.drain.returning,
             had_volumes=self.drain.volumes,
             had_placed=self.drain.placed,
-            pod_ages=self._ages(obs, monotonic) or obs.pod_ages,
+            pod_ages=self._ages(obs, now, monotonic) or obs.pod_ages,
             failure=self.failure,
             status_written_at=self.status_written_at,
             clock_set_by=set_by,
@@ -205,11 +205,24 @@ class Memory:
     def _as_ended(self, pod: PodView) -> PodView:
         return attrs.evolve(pod, deleting=True, forced=pod.forced or pod.uid in self.forced)
 
-    def _ages(self, obs: Observation, monotonic: float) -> Mapping[str, timedelta]:
+    def _ages(self, obs: Observation, now: datetime, monotonic: float) -> Mapping[str, timedelta]:
         """Return `Observation.pod_ages`. The time of a pod begins again if its label stops to spare it."""
         if isinstance(obs.pods, Unknown):
             return {}
         before = self.pods_since or {}
-        keys = [(pod.uid, pod.skips_drain) for pod in value_of(obs.pods) or () if has_to_go(pod)]
-        self.pods_since = {key: before.get(key, monotonic) for key in keys} or None
-        return {key[0]: timedelta(seconds=monotonic - before.get(key, monotonic)) for key in keys}
+        pods = {(pod.uid, pod.skips_drain): pod for pod in value_of(obs.pods) or () if has_to_go(pod)}
+        since = {
+            key: before.get(key, monotonic - (0.0 if before else _reported_for(obs, pod, now)))
+            for key, pod in pods.items()
+        }
+        self.pods_since = since or None
+        return {uid: timedelta(seconds=monotonic - at) for (uid, _), at in since.items()}
+
+
+def _reported_for(obs: Observation, pod: PodView, now: datetime) -> float:
+    """Return the seconds for which an earlier controller may have seen a pod on a closed Node."""
+    found = condition(obs.machine.status.conditions, reasons.NODE_UNDISTURBED)
+    since = found.last_transition_time if found and found.reason == reasons.PODS_ON_CLOSED_NODE else None
+    if since is None or pod.arrived_at is None:
+        return 0.0
+    return max(0.0, (now - max(since, pod.arrived_at)).total_seconds())

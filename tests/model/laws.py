@@ -127,9 +127,8 @@ class Seen:
         found = {status.reclaim.state for status in (self.stored, first) if status.reclaim is not None}
         # A hold counts only if it decides.
         held = ReclaimState.HELD in found and self.status.decided_by == "Reclaim"
-        # The agent takes a stripped Node for lent. Its request starts no hold, but the owner waits.
-        node = value_of(self.obs.node)
-        asked = self.closed and states.is_open(node) and states.is_asked_back(node)
+        # A request on a closed Node starts no hold, but the owner waits.
+        asked = self.closed and states.is_asked_back(value_of(self.obs.node))
         return self.killed or self.now_stored or held or asked or ReclaimState.IN_PROGRESS in found
 
     @property

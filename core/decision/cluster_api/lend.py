@@ -67,6 +67,11 @@ def _reclaim_without_machine(context: CapiContext) -> Decision | None:
     return Decision(status=attrs.evolve(status, reclaim=record), events=reclaim_events(context, record))
 
 
+def tends_node(context: CapiContext) -> bool:
+    """Whether our Machine runs, and stays ours. The Node of a deleted Machine is deleted with it."""
+    return context.running is not None and not machine_stays(context)
+
+
 def node_to_stop(context: CapiContext) -> NodeView | None:
     """Return the Node on which no work may run any more; None if there is none, or if it may be a user's."""
     if context.joined is None:

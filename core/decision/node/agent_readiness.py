@@ -96,14 +96,15 @@ def _by_heartbeat(
     beat = keys.HEARTBEAT.on(node)
     starting = ConditionState("Unknown", reasons.AGENT_STARTING, messages.agent_starting(node.name, spec))
     if beat is None:
-        problem = ConditionState("Unknown", reasons.AGENT_NOT_SEEN, messages.agent_not_seen(node.name, spec))
+        text = messages.agent_not_seen(node.name, spec, lent=context.keeps_host)
+        problem = ConditionState("Unknown", reasons.AGENT_NOT_SEEN, text)
         return _after_start(context, before, starting, problem)
     # A heartbeat from before this process may have any age. Until it changes, the stored reason counts.
     renewed = context.obs.heartbeat is None or context.obs.heartbeat.renewed
     stored = before.reason if before is not None else ""
     until = _unchanged_until(context, context.policy.agent_silent_after)
     if (until is not None and context.now >= until) or (not renewed and stored == reasons.AGENT_SILENT):
-        text = messages.agent_silent(node.name, spec)
+        text = messages.agent_silent(node.name, spec, lent=context.keeps_host)
         return Readiness(ConditionState("False", reasons.AGENT_SILENT, text))
     if text := _outdated(node, spec, beat):
         problem = ConditionState("False", reasons.AGENT_OUTDATED, text)

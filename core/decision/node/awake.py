@@ -14,19 +14,19 @@ from fivespot.core.names import AWAKE_UNTIL
 from fivespot.core.protocol import keys
 
 
-def awake_upkeep(context: ReconcileContext) -> tuple[tuple[SetLabels, ...], datetime | None]:
+def awake_upkeep(context: ReconcileContext) -> tuple[tuple[SetLabels, ...], tuple[datetime, ...]]:
     """Return the action that the label needs, and when to renew it. The end of a loan removes it."""
     node, spec, now = context.joined, context.machine.spec, context.now
     if node is None or spec is None or not context.keeps_host or context.paused_by is not None:
-        return (), None
+        return (), ()
     if context.target.manner is Manner.NOW:
-        return (), None  # the owner waits for the other requests
+        return (), ()  # the owner waits for the other requests
     value: str | None = None
     if spec.reclaim is not None and spec.reclaim.keep_awake:
         present = keys.AWAKE_UNTIL.on(node)
         if (until := lease_end(present, now, context.policy)) == present:
-            return (), renewal_of(until) if context.policy.renew_marks else None
+            return (), (renewal_of(until),) if context.policy.renew_marks else ()
         value = str(seconds(until))
     elif AWAKE_UNTIL not in node.labels:
-        return (), None
-    return (SetLabels(node=node.name, uid=node.uid, labels={AWAKE_UNTIL: value}),), None
+        return (), ()
+    return (SetLabels(node=node.name, uid=node.uid, labels={AWAKE_UNTIL: value}),), ()

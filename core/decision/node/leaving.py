@@ -38,6 +38,7 @@ def leaving(
         reason=reason,
         message=message,
         remedy=remedy,
+        closes=True,
         groups=groups_of(*groups),
         events=events,
         shutdown=shutdown,

@@ -78,17 +78,17 @@ def agent_starting(node: str, spec: ScheduledMachineSpec) -> str:
     return f"waiting for the node agent on Node {node} to confirm {fields}"
 
 
-def agent_not_seen(node: str, spec: ScheduledMachineSpec) -> str:
+def agent_not_seen(node: str, spec: ScheduledMachineSpec, *, lent: bool) -> str:
     return (
-        f"no node agent has reported from Node {node}, so {_without_agent(spec)}: "
+        f"no node agent has reported from Node {node}, so {_without_agent(spec, lent=lent)}: "
         "it is not installed, does not reach its Node, or is too old to report; on the host, run: "
         f"sudo {AGENT_PROGRAM} check, or install it as in docs/agent.md; {_pods_of(spec)}"
     )
 
 
-def agent_silent(node: str, spec: ScheduledMachineSpec) -> str:
+def agent_silent(node: str, spec: ScheduledMachineSpec, *, lent: bool) -> str:
     return (
-        f"the node agent on Node {node} has stopped reporting, so {_without_agent(spec)}; "
+        f"the node agent on Node {node} has stopped reporting, so {_without_agent(spec, lent=lent)}; "
         f"on the host, run: systemctl status 5spot-reclaim-agent; {_pods_of(spec)}"
     )
 
@@ -116,9 +116,9 @@ def agent_fails(node: str, duty: Duty) -> str:
 
 def lock_not_reported(node: str) -> str:
     return (
-        f"the desktop on Node {node} has never reported a lock, so spec.reclaim.awayFor keeps the Node "
-        f"closed until its owner logs out; to try it, lock the screen, and run over SSH: "
-        f"sudo {AGENT_PROGRAM} check"
+        f"the desktop on Node {node} has reported no lock since its agent started; if it never does, "
+        "spec.reclaim.awayFor keeps the Node closed until its owner logs out; to try it, lock the screen, "
+        f"and run over SSH: sudo {AGENT_PROGRAM} check"
     )
 
 
@@ -127,10 +127,10 @@ def _asked(spec: ScheduledMachineSpec, programs: str, triggers: Sequence[str]) -
     return " and ".join((programs, *triggers) if spec.kill_if_commands else triggers)
 
 
-def _without_agent(spec: ScheduledMachineSpec) -> str:
+def _without_agent(spec: ScheduledMachineSpec, *, lent: bool) -> str:
     """Return what follows from an agent that does not report."""
     triggers = _asked(spec, "the owner's programs", events_of(spec.triggers))
-    waits = spec.reclaim is not None and spec.reclaim.away_for is not None
+    waits = not lent and spec.reclaim is not None and spec.reclaim.away_for is not None
     return f"{'the Node does not open, and ' * waits}{triggers} may not give the host back"
 
 

@@ -69,9 +69,10 @@ def _opens_by(context: ReconcileContext, at: datetime) -> bool:
     return opens is not None and context.now < opens <= at
 
 
-def notice_taints(notice: Notice | None, now: datetime) -> tuple[NodeTaint, ...]:
-    """Return the taints that the Node needs beside `spec.nodeTaints`."""
-    return (_TAINT,) if notice is not None and notice.taint_at is not None and now >= notice.taint_at else ()
+def notice_taints(notice: Notice | None, now: datetime, kept: Sequence[Taint]) -> tuple[NodeTaint, ...]:
+    """Return the taint if it is due, or if it is among those that are `kept`: a drain may have to wait."""
+    due = notice is not None and notice.taint_at is not None and now >= notice.taint_at
+    return (_TAINT,) if due or _has_taint(kept) else ()
 
 
 def notice_events(

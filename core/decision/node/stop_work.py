@@ -61,7 +61,7 @@ def stop_times(context: ReconcileContext) -> list[tuple[PodView, datetime]]:
 
 
 def first_seen(context: ReconcileContext, pod: PodView) -> datetime:
-    """Return when this process first saw a pod, by the clock of the removal."""
+    """Return when a pod was first seen, by the clock of the removal."""
     return later(context.removal_time, -context.obs.pod_ages.get(pod.uid, timedelta()))
 
 

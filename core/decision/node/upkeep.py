@@ -1,84 +1,119 @@
-"""Keep the Node of a wanted machine, or a closed Node, up to date: its cordon, taints, labels and agent.
+"""Keep a Node up to date in every phase: its cordon, taints, labels, agent and sleep lock.
 
-During a pause, only the hours that are left are lowered.
+`decide` adds this to the plan of each machine that may touch its Node. There are three exceptions:
+
+* During a pause, only the hours that are left are lowered.
+* Urgent work goes first. So do the status that begins a removal, and a patch of the plan, which would
+  conflict. Each of these two causes the next reconcile.
+* A plain Node opens only after its taints: `lacks_taints`.
 """
 
 from datetime import datetime
+from typing import Any
 
 import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.api.machine_status import Taint
-from fivespot.core.decision.actions import Action, Event, SetTaints
+from fivespot.core.decision.actions import (
+    Action,
+    ChangeNode,
+    Cordon,
+    Delete,
+    NodeStep,
+    Role,
+    SetLabels,
+    SetTaints,
+)
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Unknown
+from fivespot.core.decision.lending import is_due_back_now
 from fivespot.core.decision.node import messages
 from fivespot.core.decision.node.agent_readiness import agent_taints, with_startup_taint
 from fivespot.core.decision.node.agent_setup import set_up_agent
+from fivespot.core.decision.node.awake import awake_upkeep
 from fivespot.core.decision.node.cordon import uncordon
 from fivespot.core.decision.node.labels import label_upkeep, withdraw_labels
 from fivespot.core.decision.node.memory import memory_taints
 from fivespot.core.decision.node.notice import Notice, notice_events, notice_of, notice_taints
 from fivespot.core.decision.node.taints import TaintPlan, applied_taints, plan_taints
 from fivespot.core.decision.observation import NodeView
-from fivespot.core.decision.plan import ConditionState, Taints
+from fivespot.core.decision.plan import ConditionState, Plan, Taints, best_effort
 from fivespot.core.names import APPLIED_TAINTS
 
 
-@attrs.define(kw_only=True)
-class NodeUpkeep:
-    """The changes to a Node, what status and Events report about its taints, and when these change."""
-
-    actions: tuple[Action, ...]
-    taints: Taints | None
-    events: tuple[Event, ...] = ()
-    wakes: tuple[datetime, ...] = ()
-
-
-def node_upkeep(context: ReconcileContext, *, stray: bool = False) -> NodeUpkeep:
-    """Return the differences between the wanted and the observed Node. A `stray` Node has to stay closed."""
-    node = context.joined
-    if node is None:
-        return NodeUpkeep(actions=(), taints=_taints_without_node(context))
-    actions: list[Action] = []
-    recorded = applied_taints(node.annotations)
-    notice = notice_of(context)
-    plan = _taint_plan(context, node, recorded, notice)
-    if context.paused_by is None:
-        if not stray and plan is not None and plan.changed:
-            # First, and also before the Node is Ready: the scheduler must never find it without its taints.
-            version = node.resource_version
-            actions.append(
-                SetTaints(node=node.name, resource_version=version, taints=plan.taints, applied=plan.applied)
-            )
-        elif not stray and context.keeps_host:
-            # The machine may be wanted again, or adopted.
-            actions.extend(uncordon(context, node))
-    labelling, wakes = (
-        label_upkeep(context, node, notice) if context.keeps_host else (withdraw_labels(node), ())
+def with_upkeep(context: ReconcileContext, plan: Plan) -> Plan:
+    """Extend a plan by the differences between the wanted and the observed Node, and by their report."""
+    if (node := context.joined) is None:
+        return plan if plan.closes else attrs.evolve(plan, taints=_taints_without_node(context))
+    steps = [action for group in plan.groups for action in group.actions]
+    if any(map(_ends_loan, steps)):
+        return plan
+    awake, wakes = awake_upkeep(context)
+    if context.keeps_host and is_due_back_now(context.target.manner, context.target.decider):
+        return _extended(plan, awake, wakes)
+    recorded, notice = applied_taints(node.annotations), notice_of(context)
+    taints = _taint_plan(context, node, notice, closes=plan.closes)
+    labelling, relabel_at = _labels(context, node, notice, closes=plan.closes)
+    actions: tuple[Action, ...] = labelling
+    begins_removal = plan.shutdown is not None and context.status.shutdown is None
+    if begins_removal or any(isinstance(step, ChangeNode | Cordon) for step in steps):
+        actions = ()
+    elif context.paused_by is None:
+        # Taints first, and also before the Node is Ready: the scheduler must never find it without them.
+        reopening = uncordon(context, node) if context.keeps_host and not plan.closes else ()
+        actions = (*(_set_taints(node, taints) or reopening), *labelling, *set_up_agent(context, node))
+    taint_at = (notice.taint_at,) if notice is not None and notice.taint_at is not None else ()
+    return _extended(
+        plan,
+        (*actions, *awake),
+        (*wakes, *relabel_at, *taint_at),
+        taints=_taints_status(context, recorded, taints),
+        events=plan.events + (notice_events(context, notice, node, recorded) if context.keeps_host else ()),
     )
-    if not stray:
-        actions.extend(labelling)
-    if context.paused_by is None:
-        actions.extend(set_up_agent(context, node))
-    return NodeUpkeep(
-        actions=tuple(actions),
-        taints=_taints_status(context, recorded, plan),
-        events=notice_events(context, notice, node, recorded) if context.keeps_host else (),
-        wakes=(*wakes, notice.taint_at) if notice is not None and notice.taint_at is not None else wakes,
-    )
+
+
+def lacks_taints(context: ReconcileContext, node: NodeView) -> bool:
+    """Whether the upkeep has yet to change the taints of a wanted Node."""
+    return bool(_set_taints(node, _taint_plan(context, node, notice_of(context), closes=False)))
+
+
+def _ends_loan(action: Action) -> bool:
+    if isinstance(action, Delete):
+        return action.role is Role.MACHINE
+    return isinstance(action, ChangeNode) and action.step is NodeStep.RETURN
+
+
+def _extended(plan: Plan, actions: tuple[Action, ...], wakes: tuple[datetime, ...], **report: Any) -> Plan:
+    groups = (*plan.groups, *[best_effort(action) for action in actions])
+    return attrs.evolve(plan, groups=groups, wakes=plan.wakes + wakes, **report)
+
+
+def _labels(
+    context: ReconcileContext, node: NodeView, notice: Notice | None, *, closes: bool
+) -> tuple[tuple[SetLabels, ...], tuple[datetime, ...]]:
+    """The labels of a Node that leaves stay until the end of its loan. Its removal withdraws the hours."""
+    if not context.keeps_host:
+        return withdraw_labels(node), ()
+    return ((), ()) if closes else label_upkeep(context, node, notice)
+
+
+def _set_taints(node: NodeView, plan: TaintPlan | None) -> tuple[SetTaints, ...]:
+    if plan is None or not plan.changed:
+        return ()
+    version = node.resource_version
+    return (SetTaints(node=node.name, resource_version=version, taints=plan.taints, applied=plan.applied),)
 
 
 def _taint_plan(
-    context: ReconcileContext, node: NodeView, recorded: tuple[Taint, ...], notice: Notice | None
+    context: ReconcileContext, node: NodeView, notice: Notice | None, *, closes: bool
 ) -> TaintPlan | None:
     """Return None if no taint is wanted, and none is recorded as ours."""
-    spec = context.machine.spec
+    spec, recorded = context.machine.spec, applied_taints(node.annotations)
     if spec is None:
         return None
-    wanted = (
-        spec.node_taints + notice_taints(notice, context.now) + agent_taints(context) + memory_taints(context)
-    )
+    leaving = notice_taints(notice, context.now, kept=recorded if closes else ())
+    wanted = spec.node_taints + leaving + agent_taints(context) + memory_taints(context)
     ours = with_startup_taint(recorded, node)
     if not wanted and not ours and APPLIED_TAINTS not in node.annotations:
         return None

@@ -3,6 +3,7 @@
 The state is on the Node, so it outlasts a lost status. `steps.py` has the patches between the states,
 and `pods.py` the rules for the pods that a closed Node still has. A closed Node is asked while only
 the owner's presence keeps it closed: `question.py` and `owner.py`.
+Its agent also watches while it has pods.
 
 | state            | taint `closed` | annotation `lent-since` | the agent     | plan         |
 | ---------------- | -------------- | ----------------------- | ------------- | ------------ |

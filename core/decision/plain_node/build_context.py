@@ -54,7 +54,7 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> PlainContext:
     obs = targets.with_kill_switch_of_host(obs, now)
     machine, status, node = obs.machine, obs.machine.status, _ours(obs.machine, obs.node)
     since = _lent_since(obs, node, now)
-    # On a closed Node, only an older agent writes a request. The owner has the host, so it starts no hold.
+    # On a closed Node, the owner has the host. So a request starts no hold, and only ends pods.
     request = reclaims.request_on(node) if since is not None else None
     requested = request if reclaims.is_awaited(machine) else None
     # Without any answer of the provider, a Node stays open only if we have opened it.

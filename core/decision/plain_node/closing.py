@@ -25,13 +25,14 @@ from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plain_node import messages, steps
 from fivespot.core.decision.plain_node.context import PlainContext
 from fivespot.core.decision.plain_node.pods import cut_short
-from fivespot.core.decision.plan import Plan, ask, best_effort, required
+from fivespot.core.decision.plan import Plan, ask, best_effort, groups_of, required
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.reclaim.messages import reclaim_in_progress
 from fivespot.core.decision.records import new_reclaim, reclaim_events, reclaim_record
 from fivespot.core.decision.want.target import Target
 from fivespot.core.decision.want.verdict import STALE_GRACE, Verdict
 from fivespot.core.instant import later
+from fivespot.core.names import LENT_SINCE
 
 _NO_PROVIDER: Final = (reasons.PROVIDER_NOT_FOUND, reasons.PROVIDER_CRD_NOT_INSTALLED)
 
@@ -42,7 +43,11 @@ def plan_closing(context: PlainContext, node: NodeView) -> Plan:
     if is_due_back_now(context.target.manner, context.target.decider):
         return _stop(context, shutdown, node)
     if shutdown.started_at is None or context.paused_by is not None:
-        return not_begun(context, shutdown)
+        plan = not_begun(context, shutdown)
+        # A claim records a loan, so a Node that was found open gets it only with its taint.
+        may_claim = context.paused_by is None and LENT_SINCE in node.annotations
+        claim = steps.claim(context, node) if may_claim else ()
+        return attrs.evolve(plan, groups=groups_of(best_effort(*claim), *plan.groups))
     close = steps.close(context, node)
     if context.status.shutdown is None or (close and not has_begun(context.status.shutdown, node)):
         unanswered = context.target.decider is Decider.NEVER_RESOLVED

@@ -6,10 +6,10 @@ import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.decision import messages as shared
-from fivespot.core.decision.actions import SetTaints
+from fivespot.core.decision.actions import Event
 from fivespot.core.decision.gate import Obstacle, obstacle_to_loan
 from fivespot.core.decision.knowledge import Unknown
-from fivespot.core.decision.node.upkeep import node_upkeep
+from fivespot.core.decision.node.upkeep import lacks_taints
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.phase import Presence
 from fivespot.core.decision.plain_node import messages, steps
@@ -26,16 +26,20 @@ def begin_loan(context: PlainContext, node: NodeView) -> Plan:
     if (obstacle := _obstacle(context, node)) is not None:
         plan = keep_closed(context, node, Presence.JOINING, obstacle.reason, obstacle.message)
         return attrs.evolve(plan, if_stalled=obstacle.if_stalled or plan.if_stalled)
-    upkeep = node_upkeep(context)
     # The scheduler must never find the Node without its other taints. With an agent, they have time.
-    waits = _has_agent(context) or any(isinstance(action, SetTaints) for action in upkeep.actions)
-    plan = keep(context, node, Presence.JOINING, reasons.PROVISIONING, messages.opening(node.name), upkeep)
+    waits = _has_agent(context) or lacks_taints(context, node)
+    plan = keep(context, node, Presence.JOINING, reasons.PROVISIONING, messages.opening(node.name))
     stored = (context.status.last_node, context.status.reclaim, context.status.shutdown)
+    # `kubectl drain` writes nothing to a cordoned Node, so we cannot know whether somebody relies on it.
+    lifted = (Event(reasons.CORDON_LIFTED, messages.cordon_lifted(node.name, context.mark)),)
+    events = lifted * steps.has_our_cordon(node)
+    news = events or context.obs.failure is not None or stored != (plan.last_node, plan.reclaim, None)
     return attrs.evolve(
         plan,
         groups=(required(*steps.lend(context, node, and_open=not waits)),),
+        events=events,
         # The Node records the loan, and the next reconcile reports it.
-        write_status=context.obs.failure is not None or stored != (plan.last_node, plan.reclaim, None),
+        write_status=bool(news),
     )
 
 
@@ -62,15 +66,14 @@ def _obstacle(context: PlainContext, node: NodeView) -> Obstacle | None:
 
 
 def _open(context: PlainContext, node: NodeView) -> Plan:
-    upkeep = node_upkeep(context)
     if (obstacle := _obstacle(context, node)) is not None:
-        plan = keep(context, node, Presence.JOINING, obstacle.reason, obstacle.message, upkeep)
+        plan = keep(context, node, Presence.JOINING, obstacle.reason, obstacle.message)
         return attrs.evolve(plan, if_stalled=obstacle.if_stalled)
     if (until := _scan_until(context, node)) is not None:
-        plan = keep(context, node, Presence.JOINING, reasons.PROVISIONING, messages.scan(node.name), upkeep)
+        plan = keep(context, node, Presence.JOINING, reasons.PROVISIONING, messages.scan(node.name))
         return attrs.evolve(plan, wakes=(*plan.wakes, until))
-    plan = keep(context, node, Presence.JOINING, reasons.PROVISIONING, messages.opening(node.name), upkeep)
-    if any(isinstance(action, SetTaints) for action in upkeep.actions):
+    plan = keep(context, node, Presence.JOINING, reasons.PROVISIONING, messages.opening(node.name))
+    if lacks_taints(context, node):
         return plan
     return attrs.evolve(plan, groups=(required(*steps.open_(context, node)),))
 
@@ -92,7 +95,7 @@ def _keep_open(context: PlainContext, node: NodeView) -> Plan:
     )
     if context.paused_by is not None:
         message = f"{message}; {shared.paused(context.paused_by)}"
-    plan = keep(context, node, Presence.JOINED, reason, message, node_upkeep(context))
+    plan = keep(context, node, Presence.JOINED, reason, message)
     cordon = ConditionState("False", reasons.FOREIGN_CORDON, messages.foreign_cordon(node.name))
     return attrs.evolve(
         plan,

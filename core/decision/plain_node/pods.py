@@ -1,13 +1,14 @@
 """The pods of a Node that is closed. No reset follows, so each counts until its kubelet confirms its end."""
 
+from collections.abc import Mapping
 from datetime import datetime
 
 import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
-from fivespot.core.decision.actions import DeletePod, EvictPod
-from fivespot.core.decision.knowledge import value_of
+from fivespot.core.decision.actions import NO_REQUEST, DeletePod, EvictPod
+from fivespot.core.decision.knowledge import Present, value_of
 from fivespot.core.decision.lending import is_due_back_now
 from fivespot.core.decision.node.deadlines import drain_deadline
 from fivespot.core.decision.node.drain import (
@@ -27,12 +28,35 @@ from fivespot.core.decision.observation import NodeView, PodView
 from fivespot.core.decision.plain_node import messages
 from fivespot.core.decision.plain_node.context import PlainContext
 from fivespot.core.decision.plan import ConditionState
+from fivespot.core.decision.reclaim.request import request_on
 from fivespot.core.instant import later
+from fivespot.core.names import HAS_PODS
 
 
 def unwanted(context: PlainContext) -> list[PodView]:
     """Return the pods that must not stay. The label that skips drains spares a pod, but not from a kill."""
     return [attrs.evolve(pod, skips_drain=False) for pod in _to_go(context) if not _is_spared(context, pod)]
+
+
+def must_end_now(context: PlainContext, node: NodeView) -> bool:
+    """Whether nothing protects the pods of a closed Node. A request starts no hold there, but it counts."""
+    asked = context.machine.intent.reclaim_enabled and request_on(node) is not None
+    return asked or is_due_back_now(context.target.manner, context.target.decider)
+
+
+def marks_of_pods(context: PlainContext, node: NodeView) -> Mapping[str, str | None]:
+    """Return the mark that lets the agent write requests on a closed Node. A request goes with it."""
+    if not isinstance(context.obs.pods, Present):
+        return {}
+    # Under a hold or the kill switch, a request would end no pod sooner.
+    may_wait = not is_due_back_now(context.target.manner, context.target.decider)
+    if (
+        may_wait
+        and context.machine.intent.reclaim_enabled
+        and any(not it.deleting for it in unwanted(context))
+    ):
+        return {HAS_PODS: "true"}
+    return {HAS_PODS: None, **NO_REQUEST} if HAS_PODS in node.annotations else {}
 
 
 def cut_short(context: PlainContext, node: NodeView) -> list[DeletePod]:
@@ -93,7 +117,7 @@ def condition_of(context: PlainContext, node: NodeView) -> ConditionState | None
         )
     if not node.reachable:
         return ConditionState("Unknown", reasons.PODS_WAIT_FOR_HOST, messages.pods_wait(node.name, pods))
-    if all(map(is_completing, pods)) and not is_due_back_now(context.target.manner, context.target.decider):
+    if all(map(is_completing, pods)) and not must_end_now(context, node):
         return ConditionState("False", reasons.PODS_ON_CLOSED_NODE, messages.pods_completing(node.name, pods))
     if text := _arrived(context, node, pods):
         return ConditionState("False", reasons.PODS_ON_CLOSED_NODE, text)
@@ -118,7 +142,7 @@ def _arrived(context: PlainContext, node: NodeView, pods: list[PodView]) -> str:
 def _deadline(context: PlainContext, pod: PodView) -> datetime:
     """Return when a disruption budget or `wait-completed` stops to protect a pod. Each has its own time.
 
-    `onDrainTimeout: Hold` does not apply: on a closed Node, the owner has no reclaim to end the wait.
+    `onDrainTimeout: Hold` does not apply: it is for the work of a loan, and these pods came after it.
     """
     return drain_deadline(context.machine.intent, first_seen(context, pod), context.removal_time)
 

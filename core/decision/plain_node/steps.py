@@ -10,6 +10,7 @@ from fivespot.core.decision.node.labels import NOT_LENT
 from fivespot.core.decision.node.taints import applied_taints, plan_taints
 from fivespot.core.decision.observation import FoundTaint, NodeView
 from fivespot.core.decision.plain_node.context import PlainContext
+from fivespot.core.decision.plain_node.pods import marks_of_pods
 from fivespot.core.decision.plain_node.question import marks_for
 from fivespot.core.decision.reclaim.hold_copy import copy_for_host
 from fivespot.core.decision.records import reclaim_record
@@ -139,6 +140,7 @@ def _change(
     marked = has_our_cordon(node) if cordoned is None else cordoned
     claimed = {
         **marks_for(context, node, step),
+        **({} if context.keeps_host else marks_of_pods(context, node)),
         names.CLAIMED_BY: context.mark,
         names.LENT_SINCE: since,
         names.CORDONED_BY: context.mark if marked else None,

@@ -8,9 +8,10 @@ from fivespot.core.agent.config.config_map import text_in
 from fivespot.core.api.codec import decode_metadata
 from fivespot.core.api.common import NO_TEXTS
 from fivespot.core.decision.observation import AgentConfigView, FoundTaint, NodeView, PodView
-from fivespot.core.decision.reading.fields import condition_status, entries, part, text_of
+from fivespot.core.decision.reading.fields import condition_in, condition_status, entries, part, text_of
 from fivespot.core.decision.reading.managed_fields import is_placed, requested_at
 from fivespot.core.distributions import CONTROL_PLANE_LABELS
+from fivespot.core.instant import instant_or_none
 from fivespot.core.protocol.keys import TABLE
 
 _FINISHED = ("Succeeded", "Failed")
@@ -84,13 +85,17 @@ def read_pod(document: Mapping[str, Any]) -> PodView:
     owner = next((owner for owner in metadata.owners if owner.controller), None)
     # Cluster API ignores the case and one hyphen (drainLabelFilter in its drain/filters.go).
     drain = metadata.labels.get(names.DRAIN, "").lower()
+    placed = is_placed(part(document, "metadata"))
+    bound_at = instant_or_none(
+        condition_in(part(document, "status"), "PodScheduled").get("lastTransitionTime")
+    )
     return PodView(
         namespace=metadata.namespace,
         name=metadata.name,
         uid=metadata.uid,
         owner=f"{owner.kind}/{owner.name}" if owner is not None else "",
         controller=owner,
-        placed=is_placed(part(document, "metadata")),
+        placed=placed,
         daemon=owner is not None and owner.kind == "DaemonSet",
         forced=part(document, "metadata").get("deletionGracePeriodSeconds") in (0, 1),
         skips_drain=drain == "skip",
@@ -98,6 +103,7 @@ def read_pod(document: Mapping[str, Any]) -> PodView:
         mirror=names.MIRROR_POD in metadata.annotations,
         finished=part(document, "status").get("phase") in _FINISHED,
         succeeded=part(document, "status").get("phase") == "Succeeded",
+        arrived_at=metadata.created_at if placed else bound_at or metadata.created_at,
         deleting=metadata.deleting,
         grace_seconds=grace if isinstance(grace, int) else _DEFAULT_GRACE,
         claims=tuple([claim for claim in claims if claim]),

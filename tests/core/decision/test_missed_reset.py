@@ -88,7 +88,7 @@ def test_node_that_is_not_joining_is_cordoned_at_once(parts):
 
 def test_failing_machine_is_replaced_despite_the_old_node():
     obs = at_rest(_booted(cordoned(provider_id=""), infrastructure=_FAILING))
-    assert kinds(look(obs)) == ["WriteAgentConfig"]
+    assert kinds(look(obs)) == ["SetTaints", "WriteAgentConfig"]
     due = NOW + 300 * SECOND
     assert kinds(look(at_rest(attrs.evolve(obs, pods=Present(())), due), due))[-1] == "Delete machine"
 

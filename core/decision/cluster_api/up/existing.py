@@ -14,7 +14,6 @@ from fivespot.core.decision.cluster_api.stale_request import clear_stale, stale_
 from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.messages import paused
-from fivespot.core.decision.node.upkeep import node_upkeep
 from fivespot.core.decision.observation import CapiMachineView, NodeView
 from fivespot.core.decision.phase import RESTING_VALUES, Presence
 from fivespot.core.decision.plan import ConditionState, Plan, best_effort
@@ -31,32 +30,31 @@ def keep_machine(
     message: str,
     wakes: tuple[datetime, ...] = (),
 ) -> Plan:
-    """Return the plan that keeps a running Machine and its Node up to date."""
+    """Return the plan that keeps a running Machine up to date."""
     ready = node is not None and node.ready
     # `stray_nodes.py` cordons a Node that a failed installation has registered.
     stray = context.joined is not None and not context.joined.provider_id and bool(failure_of(context, capi))
-    upkeep = node_upkeep(context, stray=stray)
     if context.paused_by is not None:
         message = f"{message}; {paused(context.paused_by)}"
     record, events = stale_request(context, capi.metadata.uid)
     if _is_unrecorded(context, capi):
         events = (*events, Event(reasons.ORPHAN_ADOPTED, messages.adopted(capi.metadata.name)))
     clearing = clear_stale(context, context.joined, capi.metadata.uid) if context.joined is not None else ()
-    actions = machine_actions(context, capi) + upkeep.actions + clearing
+    actions = machine_actions(context, capi) + clearing
     return Plan(
         state=state,
         reason=reason,
         message=message + _changed_spec(context, capi),
         groups=tuple([best_effort(action) for action in actions]),
-        events=events + upkeep.events,
+        events=events,
         reclaim=record,
         shutdown=cancelled_shutdown(context, capi),
         provisioning=None if ready or was_ready(context) else _provisioning_status(context, capi),
         last_node=last_node(context, node),
         node_ref=node_reference(context, node),
         machine_ready=ConditionState(str(ready), reasons.MACHINE_READY if ready else reason, message),
-        taints=upkeep.taints,
-        wakes=wakes + upkeep.wakes,
+        closes=stray,
+        wakes=wakes,
     )
 
 
