@@ -1,5 +1,6 @@
 # Whoever sets the reclaim annotations of a Node takes its machine out of the cluster at once. Many accounts may change Nodes; few may do this.
-# Kubernetes 1.30 or later. Everyone whom RBAC allows to change the Node may remove the annotations.
+# The policy also guards the controller's labels and annotations, such as a hold. It guards no taint.
+# Kubernetes 1.30 or later. Everyone whom RBAC allows to change the Node may remove each key.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -46,6 +47,44 @@ spec:
   - name: isHere
     expression: >-
       request.userInfo.?extra['authentication.kubernetes.io/node-name'].orValue([]) == [object.metadata.name]
+  - name: annotationsOfController
+    expression: >-
+      ['5spot.finos.org/reclaim-hold', '5spot.finos.org/wanted-until', '5spot.finos.org/applied-taints', '5spot.finos.org/claimed-by',
+        '5spot.finos.org/lent-since', '5spot.finos.org/cordoned-by', '5spot.finos.org/away-for', '5spot.finos.org/has-pods']
+  - name: labelsOfController
+    expression: >-
+      ['5spot.finos.org/awake-until', '5spot.finos.org/hours-left', '5spot.finos.org/leaves-at', '5spot.finos.org/reclaim-agent',
+        'node.5spot.finos.org/lent']
+  # A controller that has lost its other permissions must still close a Node, and its patch has these keys.
+  - name: keysOfClosing
+    expression: >-
+      ['5spot.finos.org/claimed-by', '5spot.finos.org/lent-since', '5spot.finos.org/cordoned-by', '5spot.finos.org/away-for',
+        '5spot.finos.org/has-pods', '5spot.finos.org/wanted-until']
+  # A site may have these among the labels of its kubelets, and a distribution may set those again with the kubelet's credentials.
+  - name: keysOfKubelet
+    expression: "['5spot.finos.org/reclaim-agent', 'node.5spot.finos.org/lent']"
+  - name: closes
+    expression: >-
+      (object.spec.?unschedulable.orValue(false) && !oldObject.spec.?unschedulable.orValue(false))
+        || (object.spec.?taints.orValue([]).exists(taint, taint.key == '5spot.finos.org/closed')
+          && !oldObject.spec.?taints.orValue([]).exists(taint, taint.key == '5spot.finos.org/closed'))
+  # A new Node may have each key of the controller: it registers, or is restored.
+  - name: needController
+    expression: >-
+      oldObject == null ? [] :
+        variables.annotationsOfController.filter(key, key in variables.now && variables.now[?key] != variables.was[?key]
+          && !(key in variables.keysOfClosing && variables.closes))
+        + variables.labelsOfController.filter(key, object.metadata.?labels[?key].hasValue()
+          && object.metadata.?labels[?key] != oldObject.metadata.?labels[?key] && !(key in variables.keysOfKubelet && variables.isKubelet))
+  # The controller has no fixed name, so its permissions identify it. An expression can afford only two checks.
+  - name: writesConfig
+    expression: >-
+      authorizer.group('').resource('configmaps').namespace('5spot-system').name('reclaim-agent-' + object.metadata.name).check('patch').allowed()
+  # Each kubelet passes these checks: only the admission plugin NodeRestriction limits it to its own pods.
+  - name: endsPods
+    expression: >-
+      !('system:nodes' in request.userInfo.groups) && (authorizer.group('').resource('pods').check('delete').allowed()
+        || authorizer.group('').resource('pods').subresource('eviction').check('create').allowed())
   validations:
   - expression: >-
       !variables.requests || variables.isKubelet || (variables.isAgent && variables.isHere)
@@ -58,11 +97,9 @@ spec:
       !(variables.heartbeat in variables.changed) || variables.isKubelet || (variables.isAgent && variables.isHere)
     reason: Forbidden
     message: only the kubelet and the node agent of a Node may write the heartbeat of its agent
-  # An agent requests its machine back for whatever this list names. The controller has no fixed name here, so its permission identifies it.
+  # An agent requests its machine back for whatever this list names.
   - expression: >-
-      !(variables.list in variables.now) || variables.now[?variables.list] == variables.was[?variables.list]
-        || authorizer.group('').resource('configmaps').namespace('5spot-system')
-          .name('reclaim-agent-' + object.metadata.name).check('patch').allowed()
+      !(variables.list in variables.now) || variables.now[?variables.list] == variables.was[?variables.list] || variables.writesConfig
     reason: Forbidden
     message: only accounts that may patch the ConfigMap of a Node's agent in 5spot-system may write its list on the Node
   - expression: >-
@@ -75,6 +112,11 @@ spec:
         && object.spec == oldObject.spec && object.status == oldObject.status)
     reason: Forbidden
     message: the node agent may change nothing but the reclaim annotations, kept-until and the heartbeat of its own Node
+  - expression: size(variables.needController) == 0 || variables.endsPods || variables.writesConfig
+    reason: Forbidden
+    messageExpression: >-
+      'only the controller of 5-Spot may set ' + variables.needController[0] + '; if ' + request.userInfo.username
+        + ' is its account, grant it delete on the pods of all namespaces'
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

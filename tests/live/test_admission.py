@@ -2,11 +2,15 @@
 
 import json
 import re
+import ssl
+from base64 import b64decode
 from collections.abc import Iterator, Mapping
 from contextlib import nullcontext
 from copy import deepcopy
 from pathlib import Path
 from typing import Any
+from urllib.error import HTTPError
+from urllib.request import Request, urlopen
 
 import pytest
 import yaml
@@ -14,14 +18,17 @@ import yaml
 from fivespot.core.names import (
     AGENT_CONFIG,
     AGENT_HEARTBEAT,
+    CLOSED_TAINT,
     CONTROLLER_ACCOUNT,
-    KEPT_UNTIL,
     MACHINE_API_VERSION,
     MACHINE_KIND,
+    RECLAIM_HOLD,
     RECLAIM_REASON,
     RECLAIM_REQUESTED,
     SYSTEM_NAMESPACE,
 )
+from fivespot.core.protocol.keys import TABLE, Key, Place, Writer
+from tests.core.protocol.test_policy import GUARDED, OF_CLOSING, OF_KUBELET
 from tests.live import product
 from tests.live.product import ROOT
 from tests.support import builders
@@ -48,10 +55,6 @@ def plane(start_control_plane: StartControlPlane) -> Iterator[ControlPlane]:
         wait_until(lambda: _created(started, foreign("old")), seconds=30, what="the lax CRD counts")
         started.kubectl("apply", "-k", str(ROOT / "deploy" / "controller"))
         product.install_node_agent(started, "node-agent-pod")
-        started.kubectl(
-            "create", "clusterrolebinding", "nodes", "--clusterrole=cluster-admin", "--group=tenants"
-        )
-        product.wait_until_allowed(started, "tenant", "patch", "nodes", "--as-group=tenants")
         for name in ("desk-7", "desk-8"):
             node = {"apiVersion": "v1", "kind": "Node", "metadata": {"name": name}}
             started.kubectl("create", "-f", "-", input=json.dumps(node))
@@ -111,65 +114,141 @@ def agent_on(plane: ControlPlane, node: str, folder: Path) -> Path:
     return path
 
 
-@pytest.mark.parametrize(
-    "wish", [REQUEST["metadata"]["annotations"], {KEPT_UNTIL: "2030-01-01T08:00:00Z"}], ids=["now", "until"]
-)
-def test_only_owners_and_reclaimers_may_request_a_node_back(
-    plane: ControlPlane, tmp_path: Path, wish: dict[str, str]
-) -> None:
-    request, clear = ({"metadata": {"annotations": it}} for it in (wish, dict.fromkeys(wish)))
-    tenant = plane.kubeconfig("tenant", ["tenants"])
-    allowed = {
-        "its kubelet": plane.kubeconfig("system:node:desk-7", ["system:nodes"]),
-        "its agent": agent_on(plane, "desk-7", tmp_path),
-        "a reclaimer": plane.kubeconfig("operator", ["tenants", "5spot:reclaimers"]),
-    }
-    forbidden = {
-        "another agent": agent_on(plane, "desk-8", tmp_path),
-        "a tenant": tenant,
-        "an administrator": plane.admin_kubeconfig,
-        "a tenant with a kubelet's name": plane.kubeconfig("system:node:desk-7", ["tenants"]),
-    }
-    for who, user in forbidden.items():
-        for part in ((), ("--subresource=status",)):
-            said = refused(plane, "desk-7", request, user, *part)
-            assert said, f"{who} {part}"
-            assert who == "another agent" or "members of the group 5spot:reclaimers" in said
-    for who, user in allowed.items():
-        assert refused(plane, "desk-7", request, user) == "", who
-        assert refused(plane, "desk-7", {"metadata": {"labels": {"team": str(len(who))}}}, tenant) == "", (
-            "it may stay"
-        )
-        assert refused(plane, "desk-7", clear, tenant) == "", "it may be removed"
+def setting(key: Key[Any], value: str | None) -> dict[str, Any]:
+    """Return the patch that gives a key of the table this value. None removes the key."""
+    if key.place is Place.TAINT:
+        return {"spec": {"taints": value and [{"key": key.name, "value": value, "effect": "NoSchedule"}]}}
+    return {"metadata": {f"{key.place.value}s": {key.name: value}}}
 
 
-def test_only_the_host_of_a_node_may_write_its_heartbeat(plane: ControlPlane, tmp_path: Path) -> None:
-    for user, allowed in (
-        (plane.kubeconfig("system:node:desk-7", ["system:nodes"]), True),
-        (agent_on(plane, "desk-7", tmp_path), True),
-        (agent_on(plane, "desk-8", tmp_path), False),
-        (plane.kubeconfig("operator", ["tenants", "5spot:reclaimers"]), False),
-    ):
-        said = refused(plane, "desk-7", {"metadata": {"annotations": {AGENT_HEARTBEAT: str(user)}}}, user)
-        assert said == "" if allowed else "heartbeat" in said
+class Account:
+    """A user of the API server. One kubectl for each of some hundred requests would take a minute."""
+
+    def __init__(self, plane: ControlPlane, kubeconfig: Path) -> None:
+        self.url, self.context = plane.url, ssl.create_default_context()
+        config = yaml.safe_load(kubeconfig.read_text())
+        cluster, user = config["clusters"][0]["cluster"], config["users"][0]["user"]
+        self.context.load_verify_locations(cadata=b64decode(cluster["certificate-authority-data"]).decode())
+        self.headers = {"Content-Type": "application/merge-patch+json"}
+        if "token" in user:
+            self.headers["Authorization"] = f"Bearer {user['token']}"
+        else:
+            pem = kubeconfig.with_suffix(".pem")
+            pem.write_bytes(b64decode(user["client-certificate-data"]) + b64decode(user["client-key-data"]))
+            self.context.load_cert_chain(pem)
+
+    def may(self, patch: Mapping[str, Any], path: str = "desk-7?dryRun=All") -> bool:
+        """Patch a Node, and return whether the policy accepts it. Each other refusal is an error."""
+        url, body = f"{self.url}/api/v1/nodes/{path}", json.dumps(patch).encode()
+        try:
+            urlopen(Request(url, body, self.headers, method="PATCH"), context=self.context).close()
+        except HTTPError as error:
+            with error:
+                said = error.read().decode()
+            if error.code != 403 or "5spot-reclaim-annotations" not in said:
+                raise AssertionError(said) from None
+            return False
+        return True
 
 
-def test_only_a_writer_of_the_config_map_may_write_the_list(plane: ControlPlane) -> None:
-    def listing(text: str | None) -> dict[str, Any]:
-        return {"metadata": {"annotations": {AGENT_CONFIG: text}}}
+CONTROLLERS = {"own cluster", "child cluster", "deletes pods", "evicts pods", "writes lists", "administrator"}
+HOST = {"its kubelet", "its agent"}
 
+
+@pytest.fixture(scope="module")
+def accounts(plane: ControlPlane, tmp_path_factory: pytest.TempPathFactory) -> dict[str, Account]:
+    """Accounts that may patch the Node desk-7. Those of controllers have the shipped roles, or a part."""
     plane.kubectl("apply", "-k", str(ROOT / "deploy/own-cluster"))
-    account = f"system:serviceaccount:{SYSTEM_NAMESPACE}:{CONTROLLER_ACCOUNT}"
-    product.wait_until_allowed(plane, account, "patch", "configmaps", f"--namespace={SYSTEM_NAMESPACE}")
-    product.wait_until_allowed(plane, account, "patch", "nodes")
-    assert refused(plane, "desk-8", listing("a"), plane.admin_kubeconfig, f"--as={account}") == ""
-    kubelet = plane.kubeconfig("system:node:desk-8", ["system:nodes"])
-    assert "may write its list" in refused(plane, "desk-8", listing("b"), kubelet)
-    assert refused(plane, "desk-8", {"metadata": {"annotations": {"other": "a"}}}, kubelet) == "", (
-        "it may stay"
+    plane.kubectl("apply", "-f", str(ROOT / "deploy/child-cluster/rbac.yaml"))
+    for name, verbs, resources in (
+        ("patch", "create,get,patch", "nodes,nodes/status"),
+        ("delete", "delete", "pods"),
+        ("evict", "create", "pods/eviction"),
+    ):
+        plane.kubectl("create", "clusterrole", name, f"--verb={verbs}", f"--resource={resources}")
+        plane.kubectl("create", "clusterrolebinding", name, f"--clusterrole={name}", f"--group={name}")
+    role = "5spot-controller-in-child"
+    plane.kubectl("create", "clusterrolebinding", "child", f"--clusterrole={role}", "--group=child")
+    plane.kubectl("create", "rolebinding", "team", "--clusterrole=cluster-admin", "--group=team")
+    plane.kubectl("create", "rolebinding", "lists", f"--role={role}", "--group=lists", "-n", SYSTEM_NAMESPACE)
+    # RBAC has one cache for each kind, so each last object shows that the earlier ones count.
+    product.wait_until_allowed(plane, "ann", "patch", "nodes", "--as-group=child")
+    product.wait_until_allowed(plane, "ann", "create", "pods", "--subresource=eviction", "--as-group=evict")
+    product.wait_until_allowed(
+        plane, "ann", "patch", "configmaps", "--as-group=lists", "-n", SYSTEM_NAMESPACE
     )
-    assert refused(plane, "desk-8", listing(None), kubelet) == "", "it may be removed"
-    assert "may write its list" in refused(plane, "desk-8", listing("b"), kubelet)
+    folder = tmp_path_factory.mktemp("agents")
+    kubeconfigs = {
+        "own cluster": plane.kubeconfig(f"system:serviceaccount:{SYSTEM_NAMESPACE}:{CONTROLLER_ACCOUNT}"),
+        "child cluster": plane.kubeconfig("ann", ["child"]),
+        "deletes pods": plane.kubeconfig("ann", ["patch", "delete"]),
+        "evicts pods": plane.kubeconfig("ann", ["patch", "evict"]),
+        "writes lists": plane.kubeconfig("ann", ["patch", "lists"]),
+        "administrator": plane.kubeconfig("ann", product.ADMINS),
+        "its kubelet": plane.kubeconfig("system:node:desk-7", ["system:nodes"]),
+        "its agent": agent_on(plane, "desk-7", folder),
+        "another agent": agent_on(plane, "desk-8", folder),
+        "reclaimer": plane.kubeconfig("ann", ["patch", "5spot:reclaimers"]),
+        "tenant": plane.kubeconfig("ann", ["patch", "team"]),
+        "tenant with a kubelet's name": plane.kubeconfig("system:node:desk-7", ["patch"]),
+    }
+    return {name: Account(plane, path) for name, path in kubeconfigs.items()}
+
+
+def writers_of(key: Key[Any]) -> set[str]:
+    if key.name == AGENT_CONFIG:
+        return {"own cluster", "writes lists", "administrator"}
+    if key.writer is Writer.CONTROLLER:
+        return CONTROLLERS | ({"its kubelet"} if key.name in OF_KUBELET else set())
+    return {Writer.AGENT: HOST, Writer.REQUESTER: HOST | {"reclaimer"}}[key.writer]
+
+
+@pytest.mark.parametrize("key", GUARDED, ids=lambda key: key.name.partition("/")[2])
+def test_only_its_writer_gives_a_key_a_value(accounts: dict[str, Account], key: Key[Any]) -> None:
+    tenant, writers = accounts["tenant"], writers_of(key)
+    assert {name for name, each in accounts.items() if each.may(setting(key, "1"))} == writers
+    assert not tenant.may(setting(key, "1"), "desk-7/status?dryRun=All")
+    for closing in ({"unschedulable": True}, {"taints": [{"key": CLOSED_TAINT, "effect": "NoSchedule"}]}):
+        assert tenant.may({**setting(key, "1"), "spec": closing}) == (key.name in OF_CLOSING)
+    assert accounts[min(writers)].may(setting(key, "1"), "desk-7")
+    assert not tenant.may(setting(key, "2"))
+    assert tenant.may({"metadata": {"labels": {"team": "a"}}}), "it may stay"
+    assert tenant.may(setting(key, None), "desk-7"), "it may be removed"
+
+
+def test_closed_node_has_no_exception_for_closing(accounts: dict[str, Account]) -> None:
+    tenant, closed = accounts["tenant"], [{"key": CLOSED_TAINT, "effect": "NoSchedule"}]
+    assert tenant.may({"spec": {"unschedulable": True, "taints": closed}}, "desk-8")
+    for name in OF_CLOSING:
+        assert not tenant.may({"metadata": {"annotations": {name: "1"}}}, "desk-8")
+
+
+def test_each_account_sets_the_unguarded_keys(accounts: dict[str, Account]) -> None:
+    for key in (each for each in TABLE if each not in GUARDED):
+        assert accounts["tenant"].may(setting(key, "1")), key.name
+
+
+@pytest.mark.usefixtures("accounts")
+def test_new_node_may_have_the_keys_of_the_controller(plane: ControlPlane) -> None:
+    keys = [key for key in TABLE if key.writer is Writer.CONTROLLER and key.name != AGENT_CONFIG]
+    marks = {place: {key.name: "1" for key in keys if key.place is place} for place in Place}
+    meta = {"name": "desk-9", "labels": marks[Place.LABEL], "annotations": marks[Place.ANNOTATION]}
+    taints = [{"key": name, "effect": "NoSchedule"} for name in marks[Place.TAINT]]
+    node = json.dumps({"apiVersion": "v1", "kind": "Node", "metadata": meta, "spec": {"taints": taints}})
+    for user in (("system:node:desk-9", ["system:nodes"]), ("restore", ["patch"])):
+        plane.kubectl("create", "--dry-run=server", "-f", "-", input=node, kubeconfig=plane.kubeconfig(*user))
+
+
+@pytest.mark.usefixtures("accounts")
+def test_refusal_names_the_writer(plane: ControlPlane) -> None:
+    tenant = plane.kubeconfig("ann", ["patch"])
+    for name, words in (
+        (RECLAIM_REQUESTED, "members of the group 5spot:reclaimers"),
+        (AGENT_HEARTBEAT, "may write the heartbeat"),
+        (AGENT_CONFIG, "may write its list"),
+        (RECLAIM_HOLD, f"only the controller of 5-Spot may set {RECLAIM_HOLD}; if ann is its account"),
+    ):
+        assert words in refused(plane, "desk-7", {"metadata": {"annotations": {name: "1"}}}, tenant)
 
 
 def test_node_agent_may_change_nothing_else(plane: ControlPlane, tmp_path: Path) -> None:

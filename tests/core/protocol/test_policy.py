@@ -1,0 +1,66 @@
+"""The agent's admission policy guards each key of the table by its writer, or this file says why not.
+
+`tests/live/test_admission.py` sends the same rows to a real API server.
+"""
+
+import ast
+import re
+
+import pytest
+import yaml
+
+from fivespot.core import names
+from fivespot.core.protocol.keys import TABLE, Place, Writer
+from tests.cli.running import ROOT
+
+_TAINT = "kubelets register with taints, and a person must always be able to close a Node"
+UNGUARDED = {
+    names.CONSENT: "no permission tells an administrator from another account that may patch Nodes",
+    names.CLOSED_TAINT: _TAINT,
+    names.LEAVING_TAINT: _TAINT,
+    names.AGENT_TAINT: _TAINT,
+    names.MEMORY_TAINT: _TAINT,
+}
+"""The keys that each account that may patch the Node can set, and why."""
+GUARDED = [key for key in TABLE if key.name not in UNGUARDED]
+OF_CLOSING = {
+    names.CLAIMED_BY,
+    names.LENT_SINCE,
+    names.CORDONED_BY,
+    names.AWAY_FOR,
+    names.WANTED_UNTIL,
+    names.HAS_PODS,
+}
+"""Open in a patch that closes the Node: a controller that has lost its other permissions sends them there."""
+OF_KUBELET = {names.LENT, names.AGENT_LABEL}
+"""Open to the Node's own kubelet: a site may have them among the labels in its configuration."""
+
+_POLICY, _ = yaml.safe_load_all((ROOT / "deploy/node-agent/admission.yaml").read_text())
+_VARIABLES = {each["name"]: each["expression"] for each in _POLICY["spec"]["variables"]}
+_LISTS = {
+    (Writer.AGENT, Place.ANNOTATION): ["heartbeat"],
+    (Writer.REQUESTER, Place.ANNOTATION): ["keys", "kept"],
+    (Writer.CONTROLLER, Place.ANNOTATION): ["annotationsOfController", "list"],
+    (Writer.CONTROLLER, Place.LABEL): ["labelsOfController"],
+}
+
+
+def keys_in(variable: str) -> list[str]:
+    value = ast.literal_eval(_VARIABLES[variable].strip())
+    return [value] if isinstance(value, str) else value
+
+
+def test_policy_guards_each_key_by_its_writer() -> None:
+    guards = [(key, *row) for row, lists in _LISTS.items() for each in lists for key in keys_in(each)]
+    assert set(guards) == {(key.name, key.writer, key.place) for key in GUARDED}
+    assert len(guards) == len(GUARDED)
+
+
+def test_policy_and_exceptions_name_only_keys_of_the_table() -> None:
+    named = re.findall(r"'([a-z.-]*5spot\.finos\.org/[^']+)'", " ".join(_VARIABLES.values()))
+    assert {*named, *UNGUARDED} == {key.name for key in TABLE}
+
+
+@pytest.mark.parametrize(("variable", "keys"), [("keysOfClosing", OF_CLOSING), ("keysOfKubelet", OF_KUBELET)])
+def test_policy_has_only_the_exceptions_with_a_reason(variable: str, keys: set[str]) -> None:
+    assert set(keys_in(variable)) == keys
