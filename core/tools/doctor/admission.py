@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, Final, NamedTuple
 
+from fivespot.core.names import RECLAIM_HOLD
 from fivespot.core.text import listed
 from fivespot.core.tools.doctor.checks import Diagnosis, ok, warning
 
@@ -15,6 +16,8 @@ class ShippedPolicy(NamedTuple):
     name: str
     file: str
     risk: str
+    guards: str = ""
+    """A key that the policy of an earlier release does not name."""
 
 
 _CONTROLLER: Final = "deploy/controller/admission.yaml"
@@ -30,6 +33,7 @@ IN_CHILD: Final = (
         "5spot-reclaim-annotations",
         "deploy/node-agent/admission.yaml",
         "every account that may change a Node can reclaim its machine",
+        RECLAIM_HOLD,
     ),
 )
 
@@ -46,6 +50,10 @@ def enforcement(
         names.append(policy.name)
         fix = f"apply {policy.file} again; until then, {policy.risk}"
         found += [warning(subject, gap, fix) for gap in _gaps(policy.name, installed, bindings)]
+        specs = [str(each.get("spec")) for each in policies if policy.name in each["metadata"]["name"]]
+        if specs and not any(policy.guards in spec for spec in specs):
+            old = f"ValidatingAdmissionPolicy {policy.name} is outdated: it does not guard {policy.guards}"
+            found.append(warning(subject, old, f"apply {policy.file} of this release"))
     return found or [ok(subject, f"enforced: {listed(names)}")]
 
 

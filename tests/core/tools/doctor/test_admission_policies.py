@@ -55,6 +55,13 @@ def test_policy_that_refuses_nothing_is_one_warning(subtests: pytest.Subtests) -
                 assert words in found
 
 
+def test_policy_of_an_earlier_release_is_one_warning() -> None:
+    policy = (POLICY, IN_CHILD[0].name)
+    variables = [each for each in OBJECTS[policy]["spec"]["variables"] if "Controller" not in each["name"]]
+    (found,) = warnings(OBJECTS | {policy: changed(OBJECTS[policy], {"spec.variables": variables})})
+    assert "is outdated: it does not guard 5spot.finos.org/reclaim-hold" in found
+
+
 def test_one_part_shows_that_a_policy_is_wanted() -> None:
     (policy,) = IN_CHILD
     assert begun(IN_CHILD, [each for (_, name), each in OBJECTS.items() if name != policy.name]) == []
