@@ -15,11 +15,10 @@ from fivespot.cli.options.selection import require_one_scope, selection_options
 from fivespot.cli.output import echo_json, output_option
 from fivespot.cli.views.words import name_ranges
 from fivespot.core.decision.observation import MachineView
-from fivespot.core.decision.owner.need import stored_need
 from fivespot.core.errors import FivespotError
 from fivespot.core.text import counted
 from fivespot.core.tools.fleet import Fleet
-from fivespot.core.tools.machine_changes import why_overruled
+from fivespot.core.tools.machine_changes import owner_rule, why_overruled
 from fivespot.core.tools.remarks import grouped
 from fivespot.core.tools.selection import Selection
 
@@ -158,7 +157,7 @@ def worded(machine: MachineView, joining: str, plain: str) -> str:
 
 def owner_first(machine: MachineView) -> str:
     """Return a sentence on how the owner keeps a Node closed although the operator offers it, or ""."""
-    rule = stored_need(machine, present()).after_release
+    rule = owner_rule(machine, present())
     return rule and f". Its owner still comes first: {rule}"
 
 

@@ -42,6 +42,7 @@ from fivespot.core.text import listed, one_line
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.machine_changes import (
     current_override,
+    has_pods_while_closed,
     needs_request,
     node_for_request,
     returns_by_itself,
@@ -106,7 +107,7 @@ def request(
     stays out until it is released.
 
     With spec.node, the Node stays in its cluster and is closed. It needs --child-context only with a
-    kubeconfigSecretRef.
+    kubeconfigSecretRef. On a Node that is closed already, a request only ends the pods that have arrived.
 
     If deploy/node-agent is installed, you must be in the group 5spot:reclaimers of the child cluster. --as
     and --as-group apply to both clusters.
@@ -167,6 +168,7 @@ async def _request(
             )
             raise FivespotError(f"this cluster does not have the Node {name} of {key}; {remedy}") from error
     leave = worded(machine, "leave its cluster", "close its Node")
+    leave = "end the pods on its closed Node, without a hold" if has_pods_while_closed(machine) else leave
     told = f"{'would' if dry_run else 'will'} {leave}: {reason}"
     old = current_override(machine, present())
     note = f"has the override '{old}'; a reclaim has precedence over it" if old and old.active else ""

@@ -100,7 +100,7 @@ _EACH_STEP: Final = Step.LOAN | _AFTER_LOAN
 HEARTBEAT: Final = Key(names.AGENT_HEARTBEAT, _ANNOTATION, _AGENT, read_heartbeat, Step.LOAN | Step.LEAVE,
     "what the agent watches for; renewed every two minutes")
 KEPT_UNTIL: Final = Key(names.KEPT_UNTIL, _ANNOTATION, _REQUESTER, instant_or_none, _NONE,
-    "the owner of a plain Node keeps it closed until then")
+    "the owner of a plain Node keeps it closed until then; the controller lowers an end beyond a week")
 LENT_SINCE: Final = Key(names.LENT_SINCE, _ANNOTATION, _CONTROLLER, instant_or_none, Step.RETURN,
     "when the loan of a plain Node began; it stays until the end of the drain")
 AWAY_FOR: Final = Key(names.AWAY_FOR, _ANNOTATION, _CONTROLLER, _duration, Step.LEAVE,

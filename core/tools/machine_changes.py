@@ -15,6 +15,8 @@ from fivespot.core.api.machine_status import Decider
 from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.observation import MachineView, NodeView, Observation
+from fivespot.core.decision.owner.ends import ends_of_hold
+from fivespot.core.decision.owner.need import Why, stored_need
 from fivespot.core.decision.plain_node.consent import LEFT_ALONE
 from fivespot.core.decision.plain_node.messages import close_command, open_command
 from fivespot.core.decision.plain_node.steps import is_closed
@@ -60,8 +62,17 @@ def shortens_off(old: Override, new: Override | None) -> bool:
 
 
 def needs_request(machine: MachineView) -> bool:
-    """Whether a machine is in its cluster or joins it, and no reclaim removes it yet."""
-    return reclaimed(machine) is None and bool(machine.status.node_ref or is_lent(machine.status))
+    """Whether a machine is in its cluster, joins it, or has pods there, and no reclaim removes it yet."""
+    lent = machine.status.node_ref or is_lent(machine.status)
+    return reclaimed(machine) is None and bool(lent or has_pods_while_closed(machine))
+
+
+def has_pods_while_closed(machine: MachineView) -> bool:
+    """Whether a request would only end pods, and start no hold."""
+    found = condition(machine.status.conditions, reasons.NODE_UNDISTURBED)
+    return (
+        machine.intent.reclaim_enabled and found is not None and found.reason == reasons.PODS_ON_CLOSED_NODE
+    )
 
 
 def node_for_request(machine: MachineView) -> tuple[str, str]:
@@ -77,6 +88,8 @@ def node_for_request(machine: MachineView) -> tuple[str, str]:
             problem += f"; this ends {reclaim.ends or 'by itself'}; {keep}"
     elif ready is not None and ready.reason in LEFT_ALONE:
         problem = f"cannot close its Node: {ready.message}"
+    elif has_pods_while_closed(machine) and (last := machine.status.last_node) is not None:
+        return last.name, last.uid
     elif machine.status.node_ref is None:
         problem = f"is not lent, so there is nothing to take back; {keep}"
     else:
@@ -197,6 +210,15 @@ def returns_by_itself(machine: MachineView) -> bool:
     if (reclaim := reclaimed(machine)) is None:
         return machine.status.decided_by == Decider.OWNER.value
     return bool(reclaim.ends or reclaim.until or reclaim.next_window)
+
+
+def owner_rule(machine: MachineView, now: datetime) -> str:
+    """Return how the owner keeps a Node closed despite an override or a release; empty if nothing does."""
+    need, hold = stored_need(machine, now), reclaimed(machine)
+    if hold is None or not ends_of_hold(machine, hold.reason).keeping:
+        return need.after_release
+    presence = need.cause(Why.PRESENCE)
+    return f"the Node opens only {hold.ends}" + (f"; {presence.message}" if presence else "")
 
 
 def why_overruled(machine: MachineView, now: datetime) -> str | None:

@@ -34,8 +34,13 @@ spec:
     expression: >-
       variables.keysOfAgent.filter(key, key in variables.now
         && !(key in variables.was && variables.was[key] == variables.now[key]))
+  # The controller lowers an end beyond a week. That is less than its removal. Instants in UTC sort as texts.
+  - name: lowersKept
+    expression: >-
+      variables.kept in variables.changed && variables.was[?variables.kept].orValue('').matches('^[0-9-]{10}T.*Z$')
+        && variables.now[variables.kept].matches('^[0-9-]{10}T.*Z$') && variables.now[variables.kept] < variables.was[variables.kept]
   - name: requests
-    expression: variables.changed.exists(key, key != variables.heartbeat)
+    expression: variables.changed.exists(key, key != variables.heartbeat && !(key == variables.kept && variables.lowersKept))
   # The service of deploy/node-agent has the credentials of its kubelet.
   - name: isKubelet
     expression: >-
