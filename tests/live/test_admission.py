@@ -27,7 +27,7 @@ from fivespot.core.names import (
     RECLAIM_REQUESTED,
     SYSTEM_NAMESPACE,
 )
-from fivespot.core.protocol.keys import TABLE, Key, Place, Writer
+from fivespot.core.protocol.keys import KEPT_UNTIL, TABLE, Key, Place, Writer
 from tests.core.protocol.test_policy import GUARDED, OF_CLOSING, OF_KUBELET
 from tests.live import product
 from tests.live.product import ROOT
@@ -336,3 +336,11 @@ def test_only_our_machines_refuse_a_foreground_deletion(
     name = plane.kubectl("create", "-f", "-", "-o=name", input=json.dumps(body)).strip()
     with nullcontext() if allowed else pytest.raises(KubectlFailed, match="use --cascade=background"):
         plane.kubectl("delete", name, f"--cascade={cascade}", "--wait=false")
+
+
+def test_end_of_a_keep_may_be_lowered_but_not_raised(accounts: dict[str, Account]) -> None:
+    controller = accounts["own cluster"]
+    assert accounts["its kubelet"].may(setting(KEPT_UNTIL, "2027-03-02T18:00:00Z"), "desk-7")
+    ends = {"2026-03-09T18:00:00Z": True, "2028-03-02T18:00:00Z": False, "1": False}
+    assert {end: controller.may(setting(KEPT_UNTIL, end)) for end in ends} == ends
+    assert controller.may(setting(KEPT_UNTIL, None), "desk-7")
