@@ -185,6 +185,7 @@ _BUILT_IN = (
     ),
     CORE_EVENT,
     _built_in("coordination.k8s.io", "leases", "Lease", "spec", unconditional=False, created_on_update=True),
+    _built_in("apps", "daemonsets", "DaemonSet", *_SPECIFIED, status=_V1, generation=True, short=("ds",)),
     BUDGET,
     CRD,
     _built_in(

@@ -241,7 +241,7 @@ class PodView:
     Attributes:
         owner: its controller, as `kind/name`; empty if it has none.
         controller: the same object, for an Event about it.
-        daemon: whether a DaemonSet owns it.
+        daemon: whether it names a DaemonSet as its controller, and that is not known to be false.
         skips_drain: whether a label of Cluster API exempts it from graceful drains.
         may_complete: whether that label asks a drain to wait for its end, instead of evicting it.
         forced: whether it is being deleted with a grace period of at most a second.

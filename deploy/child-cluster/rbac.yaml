@@ -29,6 +29,10 @@ rules:
 - apiGroups: [events.k8s.io]
   resources: [events]
   verbs: [create]
+# Optional: without it, a pod can stay by naming a DaemonSet that does not exist.
+- apiGroups: [apps]
+  resources: [daemonsets]
+  verbs: [get]
 ---
 # Needed where a ScheduledMachine has `killIfCommands`: the controller writes the configuration of each Node's agent. Bind it too.
 apiVersion: v1

@@ -92,7 +92,7 @@ async def test_forbidden_watch_does_not_begin(given: Given) -> None:
 @contract
 async def test_rights_are_checked_before_the_kind(given: Given) -> None:
     async with given.account(given.server.kubeconfig(f"user-{given.unique}")) as gateway:
-        answer = gateway._document("/apis/nothing.5spot.test/v1/things")
+        answer = gateway.document("/apis/nothing.5spot.test/v1/things")
         with pytest.raises(
             Forbidden, match=r'cannot list resource "things" in API group "nothing\.5spot\.test"'
         ):

@@ -51,6 +51,7 @@ NEEDS = {
     ("pods", "delete"): "a reclaim in the drain",
     ("pods/status", "patch"): "a reclaim in the drain",
     ("child events", "create"): "a reclaim in the drain",
+    ("daemonsets", "get"): "a machine that closes, a budget in its way",
     ("pods/eviction", "create"): "a machine that closes, a budget in its way",
 }
 """The story for each right that not every machine needs. The other rights are tested with OPENS."""
@@ -73,6 +74,7 @@ UNSAID = {
     ("secrets", "watch"),
     ("pods/status", "patch"),
     ("child events", "create"),
+    ("daemonsets", "get"),
 }
 """Rights whose absence is only logged.
 

@@ -469,7 +469,7 @@ def test_unserved_kind_is_never_a_deletion(control_plane: ControlPlane) -> None:
 
             await gateway.create(CRDS, None, crd(group))
             await tried(lambda: gateway.list(oddities), NotFound, Unavailable)
-            await tried(lambda: gateway._document(f"/apis/{group}/v1"), NotFound)
+            await tried(lambda: gateway.document(f"/apis/{group}/v1"), NotFound)
             assert await gateway.resolve(group, "Oddity") == oddities
             await gateway.create(oddities, ns, {"metadata": {"name": "a"}})
             assert await reflector.step() == 0

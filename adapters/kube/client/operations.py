@@ -67,7 +67,7 @@ class Operations:
 
     def __init__(self, transport: Transport, resolver: Resolver | None = None) -> None:
         self._transport = transport
-        self.resolver = resolver or Resolver(self._document, _monotonic)
+        self.resolver = resolver or Resolver(self.document, _monotonic)
 
     async def get(self, resource: Resource, namespace: str | None, name: str) -> Object:
         """Return the current state of an object.
@@ -162,7 +162,7 @@ class Operations:
 
     async def version(self) -> Object:
         """Return the server's version information: `gitVersion` and more."""
-        return await self._document("/version")
+        return await self.document("/version")
 
     async def create(
         self,
@@ -357,7 +357,8 @@ class Operations:
     ) -> Object:
         return decoded(asked, await self._transport.once(asked, method, path, params=query, body=body))
 
-    async def _document(self, path: str) -> Object:
+    async def document(self, path: str) -> Object:
+        """Return what the server has at a path that names no object, such as `/apis`."""
         asked = ApiRequest("get", path)
         return decoded(asked, await self._transport.read(asked, path))
 

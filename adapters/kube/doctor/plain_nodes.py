@@ -6,7 +6,14 @@ from typing import Final
 
 from fivespot.adapters.kube.client.errors import ApiError, NotFound
 from fivespot.adapters.kube.client.gateway import Gateway
-from fivespot.adapters.kube.client.resources import NODES, PERSISTENT_VOLUMES, PODS, Object, Resource
+from fivespot.adapters.kube.client.resources import (
+    DAEMON_SETS,
+    NODES,
+    PERSISTENT_VOLUMES,
+    PODS,
+    Object,
+    Resource,
+)
 from fivespot.adapters.kube.doctor.access import unread
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.names import CONSENT
@@ -14,7 +21,6 @@ from fivespot.core.tools.doctor import plain_nodes
 from fivespot.core.tools.doctor.checks import Diagnosis
 from fivespot.core.tools.doctor.volumes import stranded, tied_volumes
 
-_DAEMON_SETS: Final = Resource("apps", "v1", "daemonsets", "DaemonSet", namespaced=True)
 _CLAIMS: Final = Resource("", "v1", "persistentvolumeclaims", "PersistentVolumeClaim", namespaced=True)
 
 
@@ -39,7 +45,7 @@ async def users_of_nodes(gateway: Gateway, machines: Sequence[MachineView], by: 
 async def lacks_agent_pods(gateway: Gateway) -> bool:
     """Whether the cluster is known to have no DaemonSet of our node agent."""
     try:
-        return not any(map(plain_nodes.is_agent, await _all(gateway, _DAEMON_SETS)))
+        return not any(map(plain_nodes.is_agent, await _all(gateway, DAEMON_SETS)))
     except ApiError:
         return False
 
@@ -57,7 +63,7 @@ async def _daemon_sets(
     gateway: Gateway, lent: Sequence[Object], machines: Sequence[MachineView], subject: str
 ) -> list[Diagnosis]:
     try:
-        return plain_nodes.daemon_sets(await _all(gateway, _DAEMON_SETS), lent, subject, machines)
+        return plain_nodes.daemon_sets(await _all(gateway, DAEMON_SETS), lent, subject, machines)
     except NotFound:  # The sandbox does not serve the kind.
         return []
     except ApiError as error:

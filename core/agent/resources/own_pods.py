@@ -37,11 +37,11 @@ def own_pods_in(text: str) -> OwnPods:
 
 def own_uids(pod_list: Mapping[str, Any]) -> frozenset[str]:
     """Return the uids of the pods that no removal ends: static pods, and those of DaemonSets."""
-    uids = set()
-    for meta in (pod["metadata"] for pod in pod_list["items"] or ()):
+    uids, pods = set(), {pod["metadata"]["uid"]: pod["metadata"] for pod in pod_list["items"] or ()}
+    for meta in pods.values():
         owners = meta.get("ownerReferences") or ()
-        # The annotation has the uid by which the kubelet knows the static pod.
-        if static := (meta.get("annotations") or {}).get(MIRROR_POD):
+        # The annotation has the uid by which the kubelet knows the static pod. A forged one names another.
+        if (static := (meta.get("annotations") or {}).get(MIRROR_POD)) and static not in pods:
             uids.add(static)
         elif any(owner.get("controller") and owner.get("kind") == "DaemonSet" for owner in owners):
             uids.add(meta["uid"])

@@ -22,12 +22,15 @@ _NOTHING: Final = Heartbeat()
 
 
 def names_pods(node: NodeView) -> bool:
-    """Whether the agent of a Node asks to end pods."""
-    return bool(_heartbeat(node).pods_to_end)
+    """Whether the agent of a Node asks to end pods: by their uids, or by reporting a shortage."""
+    return bool(_heartbeat(node).pods_to_end) or _heartbeat(node).memory_short
 
 
 def memory_deletions(context: ReconcileContext) -> list[DeletePod]:
-    """Return the deletions of the named pods. One that the kernel has ended still needs mark and Event."""
+    """Return the deletions of the named pods. One that the kernel has ended still needs mark and Event.
+
+    The agent cannot read DaemonSets, so a shortage also ends each pod whose DaemonSet does not exist.
+    """
     node = context.joined
     if node is None or not names_pods(node) or context.paused_by is not None or not _is_heard(context):
         return []
@@ -35,7 +38,8 @@ def memory_deletions(context: ReconcileContext) -> list[DeletePod]:
     pods = [
         pod
         for pod in value_of(context.obs.pods) or ()
-        if pod.uid in named and not (pod.daemon or pod.mirror or pod.succeeded or pod.deleting)
+        if (pod.uid in named or (pod.owner.startswith("DaemonSet/") and not pod.finished))
+        and not (pod.daemon or pod.mirror or pod.succeeded or pod.deleting)
     ]
     return explained(map(confirmed_deletion, pods), Cause.MEMORY, node, pods)
 

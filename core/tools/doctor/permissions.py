@@ -97,6 +97,7 @@ IN_CHILD: Final = (
     *_rights("storage.k8s.io", "volumeattachments", "list"),
     *_rights("", "pods/status", "patch", loss="a Job counts a reclaim as its own failure"),
     *_rights("events.k8s.io", "events", "create", loss="authors get no Event about their ended pods"),
+    *_rights("apps", "daemonsets", "get", loss="a pod can stay by naming a DaemonSet that does not exist"),
 )
 """Rights in every child cluster, for the user of its kubeconfig."""
 FOR_PLAIN_NODES: Final = tuple(right for right in IN_CHILD if right != Right("", "nodes", "delete"))

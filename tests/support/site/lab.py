@@ -298,7 +298,8 @@ class Lab(Site):
 
     def pod(self, name: str, *, owner: str = "", annotations: Object | None = None, grace: int = 30) -> None:
         """Create a running pod on the Node. Its label `app` is the part of the name before the hyphen."""
-        owners = [{"apiVersion": "apps/v1", "kind": owner, "name": "x", "uid": "u", "controller": True}]
+        uid = self.daemon_set("x") if owner == "DaemonSet" else "u"
+        owners = [{"apiVersion": "apps/v1", "kind": owner, "name": "x", "uid": uid, "controller": True}]
         meta = {
             "name": name,
             "labels": {"app": name.partition("-")[0]},

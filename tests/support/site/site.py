@@ -129,6 +129,8 @@ class Site:
     ) -> None:
         """Create a running pod on a Node. `owner` names its controller, and `claim` its volume claim."""
         entry = {"apiVersion": "apps/v1", "kind": kind, "name": owner, "uid": owner, "controller": True}
+        if kind == "DaemonSet":
+            entry["uid"] = self.daemon_set(owner)
         meta = {"name": name, "ownerReferences": [entry] if owner else [], **metadata}
         spec: Object = {"nodeName": node, "containers": [{"name": "c", "image": "i"}]}
         if claim:
@@ -136,6 +138,12 @@ class Site:
         made = self.child.create("v1", "pods", {"metadata": meta, "spec": spec}, "default")
         status = {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}
         self.child.world.store.put("pods", ("default", name), {**made, "status": status})
+
+    def daemon_set(self, name: str) -> str:
+        """Create a DaemonSet unless it exists, and return its uid."""
+        found = self.child.world.store.get("daemonsets.apps", ("default", name))
+        found = found or self.child.create("apps/v1", "daemonsets", {"metadata": {"name": name}}, "default")
+        return found["metadata"]["uid"]
 
     def attach_volume(self, name: str, node: str = DESK, *, listed: bool = True) -> None:
         """Attach the volume of a claim to a Node. Its status lists it (`listed`) until detaching begins."""

@@ -9,6 +9,7 @@ from fivespot.adapters.kube.client.errors import ApiError, Forbidden, Unauthoriz
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.kubeconfig import KubeconfigRejected
 from fivespot.adapters.kube.control.machine.authors import Authors
+from fivespot.adapters.kube.control.machine.daemon_sets import DaemonSets
 from fivespot.adapters.kube.control.machine.secrets import SecretMissing
 from fivespot.adapters.kube.control.streams import NODES, cached_view
 from fivespot.adapters.kube.runtime.reflector import Reflector
@@ -31,6 +32,7 @@ class Child:
     watches: Watches
     heard: asyncio.Event
     authors: Authors
+    daemon_sets: DaemonSets
     own: bool = False
 
     @property
@@ -68,6 +70,7 @@ class Child:
     async def close(self) -> None:
         """Stop the streams and close the client."""
         await self.watches.close()
+        await self.daemon_sets.close()
         await self.authors.close()
         await self.gateway.close()
 
@@ -78,6 +81,7 @@ class Child:
         """
         await self.watches.close()
         await written()
+        await self.daemon_sets.close()
         await self.authors.close()
         await self.gateway.retire()
 

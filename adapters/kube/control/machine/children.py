@@ -17,6 +17,7 @@ from fivespot.adapters.kube.client.backoff import URGENT
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.control.machine.authors import Authors
 from fivespot.adapters.kube.control.machine.child import Child, unreachable
+from fivespot.adapters.kube.control.machine.daemon_sets import DaemonSets
 from fivespot.adapters.kube.control.machine.pacing import Pacing
 from fivespot.adapters.kube.control.machine.running_writes import RunningWrites
 from fivespot.adapters.kube.control.machine.secrets import ChildKey, SecretMissing, Secrets
@@ -163,6 +164,7 @@ class Children:
         self.pacing.forget(user)
         if entry.child is not None:
             entry.child.watches.want(user, ())
+            entry.child.daemon_sets.want(user, ())
         if not entry.users:
             del self._entries[key]
             if key.secret:
@@ -304,9 +306,10 @@ class Children:
             metrics=self._metrics,
         )
         watches.want("nodes", [NODES])
-        return Child(
-            gateway, watches, heard, Authors(gateway, self._clock, self._metrics), own=key == OWN_CLUSTER
-        )
+        authors = Authors(gateway, self._clock, self._metrics)
+        # This client has no slots, so a check that hangs delays no deletion.
+        daemon_sets = DaemonSets(gateway.unfenced, self._clock, functools.partial(self._on_state, key))
+        return Child(gateway, watches, heard, authors, daemon_sets, own=key == OWN_CLUSTER)
 
     def _kubeconfig(self, key: ChildKey) -> str | None:
         """Return the kubeconfig from the Secret; None while the Secret is being read.

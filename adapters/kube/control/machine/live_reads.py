@@ -87,7 +87,9 @@ class LiveReads:
             stream = pods_stream(node.name)
             async with asyncio.timeout(URGENT_PATIENCE):
                 listed = await client.list(resources.PODS, field_selector=stream.fields)
-            return all_of([stream.read(item, None) for item in listed.each()])
+            # This list ends a reclaim. The other pods are deleted by now, so they do not wait.
+            await child.daemon_sets.tried(obs.machine.metadata.key, seconds=0.5)
+            return child.daemon_sets.corrected(all_of([stream.read(item, None) for item in listed.each()]))
         names = attached_to(node, (await client.list(resources.VOLUME_ATTACHMENTS)).each())
         volumes = {
             name: await unless_gone(client.get(resources.PERSISTENT_VOLUMES, None, name)) for name in names

@@ -188,9 +188,13 @@ def _pods(
     if isinstance(child, Unknown):
         return child
     if (stream := _pods_stream(machine, node, memory)) is None:
+        child.daemon_sets.want(machine.metadata.key, ())
         return Absent()
     cache = _cache(child, stream, "its pods are being listed")
-    return cache if isinstance(cache, Unknown) else all_of(cache.items())
+    pods = cache if isinstance(cache, Unknown) else all_of(cache.items())
+    if isinstance(pods, Present):
+        child.daemon_sets.want(machine.metadata.key, pods.value)
+    return child.daemon_sets.corrected(pods)
 
 
 def _pods_stream(

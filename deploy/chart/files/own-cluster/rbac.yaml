@@ -29,6 +29,10 @@ rules:
 - apiGroups: [events.k8s.io]
   resources: [events]
   verbs: [create]
+# Optional: without it, a pod can stay by naming a DaemonSet that does not exist.
+- apiGroups: [apps]
+  resources: [daemonsets]
+  verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -16,6 +16,7 @@ def test_only_daemonsets_and_static_pods_are_own() -> None:
         {"uid": "daemon", "ownerReferences": [{"kind": "DaemonSet", "controller": True}]},
         {"uid": "mirror", "annotations": {"kubernetes.io/config.mirror": "static"}},
         {"uid": "job", "ownerReferences": [{"kind": "Job", "controller": True}, {"kind": "DaemonSet"}]},
+        {"uid": "forged", "annotations": {"kubernetes.io/config.mirror": "bare"}},
         {"uid": "bare", "labels": {"cluster.x-k8s.io/drain": "skip"}},
     ]
     assert own_uids({"items": [{"metadata": pod} for pod in pods]}) == {"daemon", "static"}

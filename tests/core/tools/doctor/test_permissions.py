@@ -121,6 +121,7 @@ def test_missing_optional_rights_name_their_loss() -> None:
     assert [missing for missing, _ in denials(right for right in IN_CHILD if right.loss)] == [
         "may not patch pods/status, so a Job counts a reclaim as its own failure",
         "may not create events.events.k8s.io, so authors get no Event about their ended pods",
+        "may not get daemonsets.apps, so a pod can stay by naming a DaemonSet that does not exist",
     ]
 
 

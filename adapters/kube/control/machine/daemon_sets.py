@@ -1,0 +1,108 @@
+"""Checks that the DaemonSets exist which pods name as their controllers. Any author can name one."""
+
+import asyncio
+import itertools
+import logging
+import re
+from collections.abc import Callable, Iterable
+from typing import Final, TypeAlias
+
+import attrs
+
+from fivespot.adapters.clock import event_or_time
+from fivespot.adapters.kube.client.backoff import JITTER, REMOVAL, WORK
+from fivespot.adapters.kube.client.discovery import resource_of, versions_of
+from fivespot.adapters.kube.client.errors import ApiError, Forbidden, NotFound
+from fivespot.adapters.kube.client.operations import Operations
+from fivespot.adapters.kube.client.resources import DAEMON_SETS, Resource, group_version_path
+from fivespot.core.api.common import OwnerReference
+from fivespot.core.decision.knowledge import Known, Present
+from fivespot.core.decision.observation import PodView
+from fivespot.core.names import group_of
+from fivespot.core.ports import Clock
+
+_LOG: Final = logging.getLogger(__name__)
+_Ref: TypeAlias = tuple[str, OwnerReference]
+
+
+@attrs.define(eq=False, repr=False)
+class DaemonSets:
+    """The checks of one child cluster: one for each DaemonSet, kept while a watched pod names it."""
+
+    _client: Operations
+    _clock: Clock
+    _enqueue: Callable[[frozenset[str]], None]
+    _named: dict[str, set[_Ref]] = attrs.field(init=False, factory=dict)
+    _checks: dict[_Ref, tuple[asyncio.Task[None], asyncio.Event]] = attrs.field(init=False, factory=dict)
+    _missing: set[_Ref] = attrs.field(init=False, factory=set)
+
+    def want(self, machine: str, pods: Iterable[PodView]) -> None:
+        """Set the pods of a machine, and start the checks that are missing."""
+        before = self._named.pop(machine, set())
+        if named := {(pod.namespace, pod.controller) for pod in pods if pod.daemon and pod.controller}:
+            self._named[machine] = named
+        for ref in named.difference(self._checks):
+            tried = asyncio.Event()
+            self._checks[ref] = asyncio.create_task(self._check(ref, tried), name="check DaemonSet"), tried
+        for ref in before - named:
+            if not any(ref in others for others in self._named.values()):
+                self._checks.pop(ref)[0].cancel()
+                self._missing.discard(ref)
+
+    def corrected(self, pods: Known[tuple[PodView, ...]]) -> Known[tuple[PodView, ...]]:
+        """Return the pods. One whose DaemonSet is known not to exist is no daemon."""
+        if not self._missing or not isinstance(pods, Present):
+            return pods
+        false = {pod.uid for pod in pods.value if (pod.namespace, pod.controller) in self._missing}
+        return Present(tuple(attrs.evolve(it, daemon=False) if it.uid in false else it for it in pods.value))
+
+    async def tried(self, machine: str, seconds: float) -> None:
+        """Wait until each check for a machine has had an answer or an error, or the time is up."""
+        until = self._clock.monotonic() + seconds
+        for _, tried in [self._checks[ref] for ref in self._named.get(machine, ())]:
+            await event_or_time(tried, self._clock, until)
+
+    async def close(self) -> None:
+        """End all checks."""
+        tasks = [task for task, _ in self._checks.values() if task.cancel()]
+        await asyncio.gather(*tasks, return_exceptions=True)
+
+    async def _check(self, ref: _Ref, tried: asyncio.Event) -> None:
+        for failures in itertools.count(1):
+            try:
+                exists = await self._exists(*ref)
+                break
+            except ApiError as error:
+                if failures == 1:
+                    _LOG.warning("pods that name this DaemonSet stay, although it may not exist: %s", error)
+                pause = (WORK if isinstance(error, Forbidden) else REMOVAL).delay(failures, JITTER)
+            finally:
+                tried.set()
+            await self._clock.sleep_until(self._clock.monotonic() + pause)
+        if not exists:
+            self._missing.add(ref)
+            self._enqueue(frozenset(key for key, named in self._named.items() if ref in named))
+
+    async def _exists(self, namespace: str, owner: OwnerReference) -> bool:
+        # No object has another name, and a request for one could fail for ever.
+        valid = re.fullmatch("[a-z0-9][a-z0-9.-]{0,252}", owner.name)
+        if not valid or (resource := await self._resource(group_of(owner.api_version))) is None:
+            return False
+        try:
+            found = await self._client.get(resource, namespace, owner.name)
+        except NotFound as error:
+            if error.kind_not_served:
+                raise
+            return False
+        return bool(found["metadata"]["uid"] == owner.uid)
+
+    async def _resource(self, group: str) -> Resource | None:
+        """Return a group's kind DaemonSet. `resolve` would believe the 404 of a proxy in an outage."""
+        if group == DAEMON_SETS.group:
+            return DAEMON_SETS
+        groups = (await self._client.document("/apis"))["groups"]
+        for version in [version for it in groups if it["name"] == group for version in versions_of(it)]:
+            served = await self._client.document(group_version_path(group, version))
+            if resource := resource_of(served, group, version, DAEMON_SETS.kind):
+                return resource
+        return None
