@@ -77,6 +77,20 @@ def _own_findings() -> Iterator[Correction]:
     yield Correction(_OTHER, "a92d013", "doctor CLUSTER", "29 checks: 2 failed, 6", "31 checks: 2 failed, 8")
 
 
+def _daemon_sets() -> Iterator[Correction]:
+    why = (
+        "doctor asks for one more permission. The test's server now has DaemonSets, so that check runs, too."
+    )
+    granted, found = "are granted to admin", "0 on 1 Node of spec.node, and none needs a change"
+    text = f"all 13 {granted}\n  ok  DaemonSets: {found}"
+    entry = f'"section": "Nodes of this cluster", "level": "ok", "subject": "DaemonSets", "message": "{found}'
+    document = rf"all 13 {granted}\1, {{{entry}\1"
+    yield Correction(why, "a92d013 02f304d", "doctor CLUSTER", f"all 12 {granted}", text)
+    yield Correction(why, "a92d013 02f304d", "doctor -o json", f'all 12 {granted}("[^}}]*}})', document)
+    yield Correction(why, "a92d013", "doctor CLUSTER", "31 checks", "32 checks")
+    yield Correction(why, "02f304d", "doctor CLUSTER", "32 checks", "33 checks")
+
+
 CORRECTIONS = (
     *_own_findings(),
     Correction(
@@ -181,4 +195,5 @@ CORRECTIONS = (
         "",
         status=1,
     ),
+    *_daemon_sets(),
 )
