@@ -64,7 +64,7 @@ async def _daemon_sets(
 ) -> list[Diagnosis]:
     try:
         return plain_nodes.daemon_sets(await _all(gateway, DAEMON_SETS), lent, subject, machines)
-    except NotFound:  # The sandbox does not serve the kind.
+    except NotFound:  # An older sandbox does not serve the kind.
         return []
     except ApiError as error:
         return [unread(subject, error)]
