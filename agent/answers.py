@@ -18,7 +18,7 @@ from fivespot.agent.status import Status
 from fivespot.agent.watcher import Watcher
 from fivespot.core.agent.owner import by_hand
 from fivespot.core.agent.owner.by_hand import Answer
-from fivespot.core.agent.owner.keeping import why_not_until
+from fivespot.core.agent.owner.keeping import CANCELLED, why_not_until
 from fivespot.core.agent.owner.sessions import is_at_desk
 from fivespot.core.agent.owner.status import Loan, status_lines
 from fivespot.core.instant import LAST_SECOND, from_seconds
@@ -81,17 +81,19 @@ class Answers:
             return by_hand.answer_to_request(self._loan())
         if question == CANCEL:
             before = self._loan()
-            reporter.keeper.ask(now)
+            reporter.keeper.ask(CANCELLED)
             return by_hand.answer_to_cancel(before, self._loan())
         until = from_seconds(min(int(seconds), LAST_SECOND))
         if problem := why_not_until(until, now):
             return Answer(ok=False, lines=[f"--until is refused: {problem}."])
+        was_kept = (reporter.keeper.waiting(None, now) or now) > now
         reporter.keeper.ask(until)
         # A Node of Cluster API cannot be kept, but it is given back.
         reporter.submit(KEEP_REASON)
         loan = self._loan()
-        if loan.node is None and loan.is_settled:
-            reporter.keeper.drop(ended_by=until)
+        # The Node of a kept host will register again.
+        if loan.node is None and loan.is_settled and not was_kept:
+            reporter.keeper.ask(CANCELLED)
             loan = attrs.evolve(loan, waiting_until=None)
         return by_hand.answer_to_until(loan)
 

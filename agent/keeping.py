@@ -1,76 +1,75 @@
-"""Delivers `5spot-agent request --until` to the Node. Until then, a file keeps it through a reboot."""
+"""Delivers `5spot-agent request --until` to the Node, and again if the Node registers again."""
 
+from collections.abc import Callable
 from datetime import UTC, datetime
 from pathlib import Path
 from threading import Lock
 from typing import TYPE_CHECKING
 
-from fivespot.adapters.node.files import read_file, remove_file, replace_file
+from fivespot.adapters.kube.client.errors import ApiError, Conflict, Forbidden
+from fivespot.adapters.node.waiting import read_keep, write_keep
+from fivespot.agent.presence import uptime as host_uptime
 from fivespot.agent.status import Status
 from fivespot.core.agent.node import NodeState
-from fivespot.core.instant import format_instant, instant_or_none
+from fivespot.core.agent.owner.keeping import Keep, keep_on
 
 if TYPE_CHECKING:
     from fivespot.core.ports import ReclaimRequester
 
 
 class Keeper:
-    """Has the owner's last wish until the Node has it. From then on, only the Node counts.
+    """Has the last wish of the owner until a Node has it, then follows that Node. `folder` stores it."""
 
-    Args:
-        path: of the file; None for none.
-        status: gets the problems of the file.
-    """
-
-    def __init__(self, path: Path | None, status: Status) -> None:
-        self._path, self._status = path, status
-        self._lock = Lock()
-        self.waiting: datetime | None = None
-        """The end that the Node does not have yet. One that has passed takes the request back."""
+    def __init__(
+        self, folder: Path | None, status: Status, uptime: Callable[[], float] = host_uptime
+    ) -> None:
+        self._folder, self._status, self._uptime, self._lock = folder, status, uptime, Lock()
+        self.keep: Keep | None = None
+        self.has_failed, self.refusals = False, 0
+        """Whether the last write has failed, and how many in a row were forbidden."""
         try:
-            if path is not None:
-                self.waiting = instant_or_none((read_file(path) or b"").decode(errors="replace").strip())
+            self.keep = read_keep(folder) if folder else None
         except OSError as error:
             self._report(error)
+
+    def waiting(self, node: NodeState | None, now: datetime) -> datetime | None:
+        """Return the end that this Node does not have yet. One that has passed takes the request back."""
+        return keep.waiting(node, now, self._uptime()) if (keep := self.keep) else None
 
     def ask(self, until: datetime) -> None:
         """Take a new end."""
         with self._lock:
-            self._store(until)
+            self._store(Keep(until, max((until - datetime.now(UTC)).total_seconds(), 0), self._uptime()))
 
     def deliver(self, client: "ReclaimRequester", node: NodeState) -> NodeState:
-        """Write the waiting end, and return the Node with it. A Node of Cluster API cannot be kept.
-
-        Raises:
-            FivespotError: the request has failed, and the end still waits.
-        """
-        if (until := self.waiting) is None:
+        """Try to write the waiting end, and return the Node. Raise Conflict if the Node has changed."""
+        keep, now = self.keep, datetime.now(UTC)
+        until = self.waiting(node, now)
+        try:
+            if node.is_plain and until is not None and (now < until or node.kept_until):
+                node = client.keep(node, until, now)
+        except Conflict:
+            raise
+        except ApiError as error:
+            self.has_failed, self.refusals = True, self.refusals + 1 if isinstance(error, Forbidden) else 0
+            self._status.problem("keep", f"`request --until` was not written: {error}")
             return node
-        node = client.keep(node, until, datetime.now(UTC)) if node.is_plain else node
+        if self.has_failed:
+            self._status.problem("keep", "")
+        self.has_failed, self.refusals = False, 0
         with self._lock:
-            if self.waiting is until:
-                self._store(None)
+            # A Node of Cluster API cannot be kept. A plain Node looks the same until its machine claims it.
+            if self.keep is keep and (node.is_plain or until is not None) and keep != keep_on(node):
+                self._store(keep_on(node))
         return node
 
-    def drop(self, *, ended_by: datetime) -> None:
-        """Forget an end that is not later than this, because the host has no Node."""
-        with self._lock:
-            if self.waiting is not None and self.waiting <= ended_by:
-                self._store(None)
-
-    def _store(self, until: datetime | None) -> None:
-        self.waiting = until
+    def _store(self, keep: Keep | None) -> None:
+        self.keep = keep
         try:
-            if self._path is not None and until is None:
-                remove_file(self._path)
-            elif self._path is not None and until is not None:
-                self._path.parent.mkdir(exist_ok=True)
-                replace_file(self._path, f"{format_instant(until)}\n".encode())
+            if self._folder:
+                write_keep(self._folder, keep)
         except OSError as error:
             self._report(error)
 
     def _report(self, error: OSError) -> None:
-        why = (
-            f"{self._path}: {error.strerror}; a restart would lose a `request --until` that is not delivered"
-        )
-        self._status.log("warning", why)
+        self._status.log("warning", f"a restart of the agent may lose a `request --until`: {error}")

@@ -1,5 +1,6 @@
 """Delivers matches and heartbeats to the Node, in a thread of its own."""
 
+import math
 import time
 from collections.abc import Callable, Sequence
 from contextlib import suppress
@@ -21,7 +22,7 @@ from fivespot.agent.presence import uptime as host_uptime
 from fivespot.agent.status import Status
 from fivespot.core.agent.node import HostIdentity, NodeState, identity_problem
 from fivespot.core.agent.owner.delivery import Match, awaits_kubelet, was_lent
-from fivespot.core.agent.owner.keeping import with_keeping
+from fivespot.core.agent.owner.keeping import REFUSED_FOR_GOOD, with_keeping
 from fivespot.core.agent.owner.status import Loan
 from fivespot.core.protocol.heartbeat import Heartbeat
 
@@ -43,7 +44,7 @@ _PART: Final = "node"
 class Reporter:
     """Writes the reclaim request, as soon as there is a match and the API server accepts it.
 
-    It is armed while its Node exists, is the Node of this host, is not closed, and has no request. That may
+    It is armed while its Node exists, is the Node of this host, is not idle, and has no request. That may
     have changed since the last read, so it drops a match only after another read.
 
     Args:
@@ -53,7 +54,7 @@ class Reporter:
         uptime: returns the seconds since the boot.
         listed: takes the list on the Node of this host after each read, and returns whether it is a new one.
         duties: see the Node after each read.
-        keeper: has a waiting `request --until`.
+        keeper: has the owner's `request --until`.
         unit: the folder of `owner-first`.
     """
 
@@ -87,7 +88,7 @@ class Reporter:
         self._sent: Match | None = None
         """The match of a patch that has had no answer."""
         self._shown: Match | None = None
-        self._looked_at = 0.0
+        self._looked_at, self._requested_at = 0.0, -math.inf
         self._online_since: float | None = None
         self._changed = Condition()
         self._wake = Event()
@@ -102,6 +103,10 @@ class Reporter:
         """Whether the Node carries a request."""
         node = self._node
         return node is not None and node.requested
+
+    @property
+    def _end_waits(self) -> bool:
+        return self.keeper.waiting(self._node, datetime.now(UTC)) is not None
 
     def keep_in(self, path: Path) -> None:
         """Take over the matches that an earlier agent left in this file, and keep the waiting ones there."""
@@ -156,15 +161,20 @@ class Reporter:
         self._wake.set()
         with self._changed:
             read = self._changed.wait_for(lambda: self._looked_at >= asked_at, seconds)
+            now, keep = datetime.now(UTC), self.keeper.keep
+            until, absence = self.keeper.waiting(self._node, now), "" if self._node else self._absence
             return Loan(
                 name=self._client.name,
-                at=datetime.now(UTC),
+                at=now,
                 node=self._node,
                 problem=self._problem or ("" if read else "the cluster does not answer"),
                 match=self._shown,
                 undelivered=bool(self._waiting),
-                waiting_until=self.keeper.waiting,
-                absence=self._absence if self._node is None else "",
+                just_requested=asked_at - self._requested_at < seconds,
+                waiting_until=None if absence and until and until <= now else until,
+                was_delivered=bool(keep and keep.node_uid),
+                refused=self.keeper.refusals > 0,
+                absence=absence,
             )
 
     def run(self, when_idle: Callable[[], None]) -> None:
@@ -175,9 +185,9 @@ class Reporter:
         failures, random = 0, Random()  # noqa: S311 - for the jitter of retries
         while True:
             matched, requests = bool(self._waiting), self._status.requests
-            failures = 0 if self.look() or not (self._waiting or self.keeper.waiting) else failures + 1
+            failures = 0 if self.look() or not (self._waiting or self._end_waits) else failures + 1
             if matched and requests == self._status.requests:
-                time.sleep(_CLOSED_PAUSE if self._node is not None and self._node.closed else _PAUSE)
+                time.sleep(_CLOSED_PAUSE if self._node is not None and self._node.is_idle else _PAUSE)
             if not self._waiting:
                 when_idle()
             usual = _SOON if self._heartbeats.expects_loan else _REFRESH
@@ -208,21 +218,18 @@ class Reporter:
             self._looked_at = begun
             self._changed.notify_all()
         self._renew_heartbeat()
-        return done
+        return done and (self.keeper.refusals >= REFUSED_FOR_GOOD or not self.keeper.has_failed)
 
     def _look(self, matches: Sequence[Match]) -> bool:
         node = None
-        if self._node is not None and not self._problem and self.keeper.waiting is None:
+        if self._node is not None and not self._problem and not self._end_waits:
             # The Node was read a few seconds ago. If it has not changed since, one request is enough.
             with suppress(Conflict):
                 node = self._deliver(matches, self._node)
         if node is None:
             node = self._client.read()
-            try:
-                node = node if self._identity_problem(node) else self.keeper.deliver(self._client, node)
-            finally:
-                # A refused `--until` must not keep the owner from the host.
-                node = self._deliver(matches, node) or node
+            node = node if self._identity_problem(node) else self.keeper.deliver(self._client, node)
+            node = self._deliver(matches, node) or node
         self._remember(node)
         if self._online_since is None:
             self._online_since = self._uptime()
@@ -237,7 +244,8 @@ class Reporter:
             Conflict: the Node has changed since it was read.
         """
         match = next((match for match in matches if was_lent(match, node, self._uptime())), None)
-        match = with_keeping(match, node, self.keeper.waiting, datetime.now(UTC), self._uptime())
+        now = datetime.now(UTC)
+        match = with_keeping(match, node, self.keeper.waiting(node, now), now, self.keeper.refusals)
         if match is None or node.requested or self._identity_problem(node):
             return None
         self._sent = match
@@ -247,7 +255,7 @@ class Reporter:
         self._problem = self._identity_problem(node)
         # The last scan does not count for a new list: its heartbeat would open a plain Node.
         new_list = not self._problem and self._listed(node.config)
-        armed = not (self._problem or node.requested or node.closed)
+        armed = not (self._problem or node.requested or node.is_idle)
         newly = armed and (new_list or not self._armed or self._loan_id != node.loan_id)
         self._node, self._loan_id, self._armed, self.labelled = node, node.loan_id, armed, node.labelled
         self._heartbeats.see(None if self._problem else node)
@@ -259,7 +267,7 @@ class Reporter:
         self._status.problem(_PART, self._problem)
         sent, self._sent = self._sent, None
         if sent is not None and node.requested and node.reason == sent.reason:
-            self._shown = sent
+            self._shown, self._requested_at = sent, self._uptime()
             self._status.requests += 1
             text = f"requested the machine back: {sent.reason}"
             self._status.log("info", text, node=self._client.name, exe=sent.executable)
@@ -268,7 +276,6 @@ class Reporter:
         self._absence = why
         self._node, self._loan_id, self._armed, self._problem = None, "", False, ""
         self._heartbeats.see(None)
-        self.keeper.drop(ended_by=datetime.now(UTC))
         self._status.problem(_PART, why, level=level)
 
     def _identity_problem(self, node: NodeState) -> str:
@@ -277,7 +284,7 @@ class Reporter:
     def _due_heartbeat(self) -> Heartbeat | None:
         """Return the heartbeat to write now. A match goes first: a heartbeat lets pods onto the Node."""
         node = self._node
-        if node is None or not node.labelled or self._problem or self.keeper.waiting:
+        if node is None or not node.labelled or self._problem or self._end_waits:
             return None
         # On a closed Node, the answer has each match already, and a build may never stop matching.
         wanted = node.is_asked(datetime.now(UTC)) if node.closed else self._armed and not self._waiting

@@ -33,7 +33,6 @@ from fivespot.agent.status import Status
 from fivespot.agent.watcher import Watcher
 from fivespot.core.agent.config.node_list import COPY_PATH, FLAG
 from fivespot.core.agent.install.units import REMOVED, is_old_by_hand
-from fivespot.core.agent.owner.keeping import WAITING_NAME
 from fivespot.core.agent.resources.own_pods import OWN_PODS_NAME
 
 _HUNG: Final = 30
@@ -83,7 +82,7 @@ _HUNG: Final = 30
     default=COPY_PATH,
     metavar="FILE",
     help=f"File in which {FLAG} keeps the last list, for a start without a network. "
-    "A waiting `request --until` is kept beside it.",
+    "The end of `request --until` is kept beside it.",
 )
 @setting(
     "--owner-first-dir",
@@ -143,7 +142,7 @@ def command(
             status,
             listed=listed,
             duties=(presence, sleep_lock, memory),
-            keeper=Keeper(list_copy.with_name(WAITING_NAME), status),
+            keeper=Keeper(list_copy.parent, status),
             unit=owner_first_dir,
         )
         memory.on_news = reporter.ticked

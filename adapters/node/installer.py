@@ -14,10 +14,10 @@ from fivespot.adapters.node.file_set import FileSet
 from fivespot.adapters.node.files import read_file, remove_file, remove_leftovers, staged_path
 from fivespot.adapters.node.service import CONFIG, FILES, OWNER_FIRST_UNIT, PROGRAM, PROXY, UNIT
 from fivespot.adapters.node.systemd import systemctl
+from fivespot.adapters.node.waiting import write_keep
 from fivespot.adapters.node.weights import STATE
 from fivespot.core.agent.config.node_list import COPY_PATH
 from fivespot.core.agent.install import units
-from fivespot.core.agent.owner.keeping import WAITING_NAME
 from fivespot.core.errors import FivespotError
 
 _RUNTIME: Final = Path("/run/5spot")
@@ -216,7 +216,7 @@ def _tidy(*, follows: bool, owner_first: bool) -> None:
             remove_file(_LAST_LIST)
     if not UNIT.exists():
         with contextlib.suppress(OSError):
-            remove_file(_LAST_LIST.with_name(WAITING_NAME))
+            write_keep(_LAST_LIST.parent, None)
             # The folder may have other files, which stay.
             _LAST_LIST.parent.rmdir()
     if not owner_first and STATE.exists():

@@ -1,6 +1,8 @@
 """What the agent reads from its Node, and whether that is the Node of its host."""
 
+import json
 from collections.abc import Mapping
+from contextlib import suppress
 from datetime import datetime, timedelta
 from typing import Any, Final, NamedTuple
 
@@ -12,7 +14,7 @@ from fivespot.core.names import AGENT_CONFIG, LENT_SINCE, RECLAIM_HOLD
 from fivespot.core.protocol import keys
 from fivespot.core.protocol.heartbeat import Heartbeat
 from fivespot.core.protocol.marks import is_closed, is_labelled
-from fivespot.core.protocol.request import read_request
+from fivespot.core.protocol.request import Cause, cause_in, read_request
 
 _SAME_TIME: Final = timedelta(seconds=5)
 """The API server's time has whole seconds, and its answer takes time. A smaller difference may be none."""
@@ -52,7 +54,8 @@ class NodeState:
         lent_since: the value of the annotation; empty unless the Node stays registered, and is lent.
         lent_for: whole seconds from `lent_since` to the API server's time; None if unknown.
         requested_at: the time in the request.
-        held: whether a hold keeps it closed.
+        hold: the cause of the hold that keeps it closed.
+        has_pods: whether pods of borrowers run there although it is closed.
         away_for: `spec.reclaim.awayFor` of its machine.
         skew: how far the API server's clock is ahead of the host's.
         wanted_until, kept_until, awake_until: the instants in these marks, by the host's clock.
@@ -72,7 +75,8 @@ class NodeState:
     lent_for: float | None = None
     config: str = ""
     requested_at: datetime | None = None
-    held: bool = False
+    hold: Cause | None = None
+    has_pods: bool = False
     away_for: Duration | None = None
     skew: timedelta = timedelta()
     wanted_until: datetime | None = None
@@ -83,6 +87,11 @@ class NodeState:
     def is_plain(self) -> bool:
         """Whether it stays registered between two loans."""
         return self.closed or bool(self.lent_since)
+
+    @property
+    def is_idle(self) -> bool:
+        """Whether it is closed, and has no pod that a request would end."""
+        return self.closed and not self.has_pods
 
     def is_asked(self, now: datetime) -> bool:
         """Whether the controller wants to know if the owner is away."""
@@ -132,7 +141,8 @@ def node_state(
         closed=is_closed(taints, marks.annotations),
         lent_since=marks.annotations.get(LENT_SINCE, ""),
         lent_for=_seconds_since(keys.LENT_SINCE.on(marks), server_time),
-        held=RECLAIM_HOLD in marks.annotations,
+        hold=_cause_of_hold(marks.annotations[RECLAIM_HOLD]) if RECLAIM_HOLD in marks.annotations else None,
+        has_pods=keys.HAS_PODS.on(marks) == "true",
         away_for=keys.AWAY_FOR.on(marks),
         skew=skew,
         wanted_until=on_host(keys.WANTED_UNTIL.on(marks)),
@@ -144,6 +154,12 @@ def node_state(
             boot_id=info.get("bootID", ""),
         ),
     )
+
+
+def _cause_of_hold(copy: str) -> Cause:
+    with suppress(ValueError, LookupError, TypeError):
+        return cause_in(str(json.loads(copy)["reason"]))
+    return Cause.BY_HAND
 
 
 def _seconds_since(instant: datetime | None, now: datetime | None) -> float | None:

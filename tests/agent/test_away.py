@@ -16,7 +16,9 @@ from fivespot.agent.client import NodeClient
 from fivespot.agent.keeping import Keeper
 from fivespot.agent.presence import OwnerPresence
 from fivespot.agent.reporter import Reporter
+from fivespot.agent.status import Status
 from fivespot.core import names
+from fivespot.core.agent.owner.keeping import CANCELLED
 from fivespot.core.agent.owner.presence import Sign
 from fivespot.core.instant import format_instant, parse_instant
 from fivespot.core.protocol.request import KEEP_REASON
@@ -33,7 +35,7 @@ MORNING = (datetime.now(UTC) + timedelta(hours=13)).replace(microsecond=0)
 @contextmanager
 def started(scene: Scene, **more: object) -> Iterator[OwnerPresence]:
     """Give the scene a new reporter with its parts, as after a start of the agent."""
-    presence, keeper = OwnerPresence(scene.clock.monotonic), Keeper(scene.list_copy, scene.status)
+    presence, keeper = OwnerPresence(scene.clock.monotonic), Keeper(scene.list_copy.parent, scene.status)
     with closing(NodeClient("desk-7", functools.partial(find_access, str(scene.kubeconfig)))) as client:
         more.setdefault("unit", NO_UNIT)
         scene.reporter = Reporter(
@@ -121,26 +123,73 @@ def test_end_waits_for_a_node_but_not_for_one_of_cluster_api(tmp_path: Path) -> 
     async def story(scene: Scene) -> None:
         missing = scene.api.faults.add(NO_NODE, times=None)
         with started(scene):
-            for end, waiting in ((datetime.now(UTC), None), (MORNING, MORNING)):
+            for end, waiting in ((CANCELLED, None), (MORNING, MORNING)):
                 scene.reporter.keeper.ask(end)
                 await scene.look()
-                assert scene.reporter.keeper.waiting == waiting
+                assert scene.reporter.loan(0).waiting_until == waiting
             missing.remove()
             await scene.look()
-            assert (scene.reporter.keeper.waiting, scene.patches()) == (None, 0)
+            assert (scene.reporter.keeper.keep, scene.patches()) == (None, 0)
 
     run(story, tmp_path)
 
 
-def test_refused_end_does_not_stop_the_request(tmp_path: Path) -> None:
+def test_new_node_gets_the_end_before_a_heartbeat(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
-        lend(scene, 3600)
-        scene.api.faults.add(Answer(403), verb="patch")
+        async def registers(uid: str) -> dict[str, str]:
+            close(scene, **ASKED)
+            scene.change(uid=uid)
+            with started(scene):
+                await scene.look()
+                scan(scene)
+                await scene.look()
+            return scene.annotations()
+
+        close(scene)
         with started(scene):
             scene.reporter.keeper.ask(MORNING)
-            scene.reporter.submit(KEEP_REASON)
-            assert not await scene.look()
-        assert scene.annotations()[names.RECLAIM_REASON].startswith("owner-request"), "its hold has to last"
+            await scene.look()
+        assert not scene.list_copy.with_name("kept-until").exists(), "0.4.0 would write it again"
+        down = scene.api.faults.add(Answer(500), verb="patch", times=2)
+        assert await registers("second") == ASKED
+        down.remove()
+        assert (await registers("third"))[names.KEPT_UNTIL] == format_instant(MORNING)
+        assert names.KEPT_UNTIL not in await registers("third"), "an administrator has removed it"
+        assert names.KEPT_UNTIL not in await registers("fourth")
+
+    run(story, tmp_path)
+
+
+def test_files_of_the_keep_suit_the_previous_release(tmp_path: Path) -> None:
+    def after_start(now: datetime) -> datetime | None:
+        return Keeper(tmp_path, status).waiting(None, now)
+
+    status, file, now = Status(as_json=False), tmp_path / "kept-until", datetime.now(UTC)
+    Keeper(tmp_path, status).ask(MORNING)
+    assert parse_instant(file.read_text().strip()) == MORNING
+    year = timedelta(days=365)
+    assert abs(after_start(now + year) - year - MORNING) < timedelta(hours=1)
+    file.unlink()
+    assert after_start(now) is None, "0.4.0 has delivered it"
+    file.write_text(format_instant(now + year))
+    assert after_start(now) == now + timedelta(days=7)
+    file.write_text(format_instant(now))
+    assert after_start(now - year) == now - year, "a cancel of 0.4.0"
+
+
+@pytest.mark.parametrize(("code", "lasts"), [(500, False), (403, True)])
+def test_failed_end_does_not_stop_the_request(tmp_path: Path, code: int, lasts: bool) -> None:
+    async def story(scene: Scene) -> None:
+        with started(scene):
+            scene.reporter.keeper.ask(MORNING)
+            for expected in (False, lasts):
+                lend(scene, 3600)
+                scene.api.faults.add(Answer(code), verb="patch")
+                await scene.look()
+                assert (scene.annotations()[names.RECLAIM_REASON] != KEEP_REASON) is expected
+            assert scene.reporter.loan(0).refused is lasts
+            await scene.look()
+        assert scene.annotations()[names.KEPT_UNTIL] == format_instant(MORNING)
 
     run(story, tmp_path)
 

@@ -19,6 +19,7 @@ from fivespot.core.names import (
     AGENT_HEARTBEAT,
     AGENT_LABEL,
     CLOSED_TAINT,
+    HAS_PODS,
     LENT_SINCE,
     RECLAIM_REASON,
     RECLAIM_REQUESTED,
@@ -71,6 +72,24 @@ def test_closed_node_gets_no_request_and_no_heartbeat(tmp_path: Path) -> None:
         scan(scene)
         await scene.look()
         assert set(scene.annotations()) == {LENT_SINCE, AGENT_HEARTBEAT}
+
+    run(story, tmp_path)
+
+
+def test_closed_node_with_pods_gets_requests_but_no_heartbeat(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        close(scene)
+        await scene.look()
+        for requests in (0, 1):
+            close(scene, **{HAS_PODS: "true"})
+            await scene.look()
+            assert scene.reporter.newly_armed.is_set(), "a program may run already"
+            scan(scene)
+            await scene.look()
+            assert scene.patches() == requests
+            assert scene.reporter.submit("process-match: java")
+            await scene.look()
+            assert scene.annotations()[RECLAIM_REASON] == "process-match: java"
 
     run(story, tmp_path)
 

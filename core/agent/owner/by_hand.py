@@ -4,7 +4,14 @@ from datetime import tzinfo
 from typing import Final, NamedTuple
 
 from fivespot.core.agent.matching.process import ProcessFacts
-from fivespot.core.agent.owner.status import HOW_TO_KEEP, Loan, keep_lines, lent_line, request_state
+from fivespot.core.agent.owner.status import (
+    HOW_TO_KEEP,
+    Loan,
+    keep_lines,
+    lent_line,
+    other_causes,
+    request_state,
+)
 
 _CANNOT_KEEP: Final = (
     "--until has no effect: only a machine that stays in its cluster can be kept. "
@@ -37,11 +44,15 @@ def refusal(caller: ProcessFacts | None, *, is_allowed: bool, group: str) -> str
 
 def answer_to_request(loan: Loan, zone: tzinfo | None = None) -> Answer:
     """Return the answer to a request without an end."""
-    lines = _about_the_loan(loan, zone)
-    if loan.is_settled and (loan.node is None or loan.is_closed):
-        later = list(keep_lines(loan, zone)) or ["It may be lent later." + f" {HOW_TO_KEEP}" * loan.is_closed]
-        lines += ["So this request has no effect.", *later]
-    return Answer(loan.is_settled, lines)
+    lines, kept = _about_the_loan(loan, zone), list(keep_lines(loan, zone))
+    if loan.is_settled and loan.is_idle:
+        lines += [
+            "The cluster has obeyed your request."
+            if loan.just_requested
+            else "So this request has no effect."
+        ]
+        lines += [] if kept or loan.hold else ["It may be lent later." + f" {HOW_TO_KEEP}" * loan.is_closed]
+    return Answer(loan.is_settled, [*lines, *kept, *(other_causes(loan) if loan.is_closed else ())])
 
 
 def answer_to_until(loan: Loan, zone: tzinfo | None = None) -> Answer:
@@ -49,22 +60,24 @@ def answer_to_until(loan: Loan, zone: tzinfo | None = None) -> Answer:
     plain = loan.node is not None and loan.node.is_plain
     kept = list(keep_lines(loan, zone)) or [_NOT_KEPT if plain else _CANNOT_KEEP]
     ok = loan.is_settled and loan.is_kept and loan.waiting_until is None
-    return Answer(ok, [*_about_the_loan(loan, zone), *kept])
+    return Answer(ok, [*_about_the_loan(loan, zone), *kept, *other_causes(loan)])
 
 
 def answer_to_cancel(before: Loan, loan: Loan, zone: tzinfo | None = None) -> Answer:
     """Return the answer to `request --cancel`."""
+    causes = other_causes(loan)
     if loan.waiting_until is not None:
-        return Answer(ok=False, lines=[lent_line(loan), *keep_lines(loan, zone)])
+        return Answer(ok=False, lines=[lent_line(loan), *keep_lines(loan, zone), *causes])
     if before.is_kept or before.waiting_until is not None:
-        return Answer(ok=True, lines=["You no longer keep this machine. It may be lent by its schedule."])
-    return Answer(ok=True, lines=["This has no effect: no `request --until` keeps this machine."])
+        done = "You no longer keep this machine." + " It may be lent by its schedule." * (not causes)
+        return Answer(ok=True, lines=[done, *causes])
+    return Answer(ok=True, lines=["This has no effect: no `request --until` keeps this machine.", *causes])
 
 
 def _about_the_loan(loan: Loan, zone: tzinfo | None) -> list[str]:
     if loan.problem or loan.runs_kubernetes:
         return [lent_line(loan), *request_state(loan, zone)]
-    if loan.node is None or loan.is_closed:
+    if loan.node is None or loan.is_idle:
         return [lent_line(loan)]
     if not loan.node.requested or loan.overdue_since is not None:
         return list(request_state(loan, zone))

@@ -42,10 +42,11 @@ def was_lent(match: Match, node: NodeState, uptime: float) -> bool:
     """Whether the present loan had begun at the match. This compares durations, so our clock may be wrong.
 
     A Node of Cluster API is lent from its creation, and a plain Node from `lent_since`.
+    On a closed Node with pods of borrowers, each match counts.
     """
     waited = uptime - match.uptime
     if node.closed:
-        return False
+        return node.has_pods
     if node.lent_since:
         # Without a usable time, the owner gets the machine. A bare uid: the Node was open before its claim.
         if node.lent_for is None or node.lent_for < 0 or match.uid in {node.loan_id, node.uid}:
@@ -65,4 +66,4 @@ def awaits_kubelet(
     """
     after_report = attrs.evolve(node.identity, boot_id=host.boot_id)
     waited = uptime - max(match.uptime, online_since)
-    return not (node.closed or identity_problem("", host, after_report)) and waited < _KUBELET_START
+    return not (node.is_idle or identity_problem("", host, after_report)) and waited < _KUBELET_START

@@ -1,21 +1,65 @@
 """`5spot-agent request --until`: the owner keeps a plain Node closed, by an annotation with the end."""
 
-from datetime import datetime
+from datetime import datetime, timedelta
 from typing import Any, Final
 
 import attrs
 
 from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.owner.delivery import Match
-from fivespot.core.instant import format_instant
+from fivespot.core.instant import format_instant, from_seconds, later
 from fivespot.core.names import KEPT_UNTIL
 from fivespot.core.protocol.marks import LONGEST_KEEP, node_patch
 from fivespot.core.protocol.request import KEEP_REASON
 
 WAITING_NAME: Final = "kept-until"
-"""The file beside the last list that has an end until the Node has it."""
+"""The file beside the last list that has an end until the Node has it. Agents of 0.4.0 read it, too."""
+RECORD_NAME: Final = "kept-until.json"
+"""The file beside it that has the whole `Keep`."""
+CANCELLED: Final = from_seconds(0)
+"""The end that stands for `--cancel`. It has passed by every clock."""
+REFUSED_FOR_GOOD: Final = 2
+"""Refusals of the end in a row. A single one may come from an API server that starts."""
 _UNRECORDED: Final = "owner-request: with an end that the Node does not have"
-"""The reason if nothing would keep the Node closed after that hold."""
+"""The reason if the Node cannot get the end. The hold of `KEEP_REASON` would end at once."""
+
+
+@attrs.frozen
+class Keep:
+    """The owner's last `request --until` or `--cancel`.
+
+    Attributes:
+        until: by the host's clock at the request; with `node_uid`, by the cluster's.
+        seconds: from the request to its end.
+        uptime: seconds from the boot to the request; None after a reboot.
+        node_uid: of the Node that has the end; empty while it waits.
+    """
+
+    until: datetime
+    seconds: float = LONGEST_KEEP.total_seconds()
+    uptime: float | None = None
+    node_uid: str = ""
+
+    def waiting(self, node: NodeState | None, now: datetime, uptime: float) -> datetime | None:
+        """Return the end that this Node lacks, by the host's present clock. One that has passed cancels."""
+        latest = now + min(timedelta(seconds=self.seconds), LONGEST_KEEP)
+        by_cluster = later(self.until, -node.skew) if node is not None else self.until
+        if self.node_uid:
+            # On the same Node, an administrator may remove the end.
+            is_new = node is None or (node.is_plain and node.uid != self.node_uid)
+            return min(by_cluster, latest) if is_new and now < by_cluster else None
+        if self.uptime is None:
+            # The reboot may have changed the clock. Take one by which the keep applies.
+            return next(
+                (it for it in (self.until, by_cluster) if now < it <= latest), min(self.until, latest)
+            )
+        counted = now + timedelta(seconds=self.uptime + self.seconds - uptime)
+        return min(self.until if abs(counted - self.until) < timedelta(seconds=1) else counted, latest)
+
+
+def keep_on(node: NodeState) -> Keep | None:
+    """Return the keep that a Node has."""
+    return Keep(later(node.kept_until, node.skew), node_uid=node.uid) if node.kept_until else None
 
 
 def why_not_until(until: datetime, now: datetime) -> str:
@@ -37,16 +81,17 @@ def keep_patch(node: NodeState, until: datetime, now: datetime) -> dict[str, Any
 
 
 def with_keeping(
-    match: Match | None, node: NodeState, waiting: datetime | None, now: datetime, uptime: float
+    match: Match | None, node: NodeState, waiting: datetime | None, now: datetime, refusals: int
 ) -> Match | None:
     """Return the match for a request on this Node. `waiting` is an end that the Node does not have yet.
 
     A loan during a keep counts as a match: an older controller does not know the annotation.
+    If the end is refused for good, only a hold that lasts prevents an endless series of loans and requests.
     """
     kept = node.is_kept(now) if waiting is None else now < waiting
-    if match is None and kept and not node.closed:
-        match = Match(reason=KEEP_REASON, at=now, uptime=uptime, uid=node.loan_id)
-    unrecorded = not node.is_plain or (waiting is not None and kept)
+    if match is None and kept and not node.is_idle:
+        match = Match(reason=KEEP_REASON, at=now, uptime=0, uid=node.loan_id)
+    unrecorded = not node.is_plain or (kept and refusals >= REFUSED_FOR_GOOD)
     if match is not None and match.reason == KEEP_REASON and unrecorded:
         return attrs.evolve(match, reason=_UNRECORDED)
     return match

@@ -14,12 +14,19 @@ from fivespot.core.agent.owner.power import Sleep
 from fivespot.core.agent.owner.presence import Sign, needed_absence
 from fivespot.core.names import AGENT_PROGRAM
 from fivespot.core.protocol.duties import Trigger
+from fivespot.core.protocol.request import Cause, cause_in
 from fivespot.core.text import counted, one_line
 
 LAST_RESORT: Final = (
     'If you cannot wait, call your IT department, or see "If nobody answers" in docs/owners.md of 5-Spot.'
 )
 HOW_TO_KEEP: Final = "To keep it for a while: 5spot-agent request --until 08:00"
+_TRYING: Final = "The agent keeps trying."
+_REFUSED: Final = (
+    "The cluster refuses it; tell your IT department. If the machine is lent during a keep, "
+    "the agent takes it back as with a plain `request`, which does not end at that time."
+)
+_HELD: Final = "It was taken back. It stays yours until that ends by itself, or your IT department ends it."
 _ANSWER: Final = timedelta(seconds=15)
 """A request that is older should have had an answer."""
 
@@ -35,7 +42,9 @@ class Loan:
         problem: why `node` may be wrong now; empty if it was just read.
         match: the cause of the request, else the last match.
         undelivered: whether a match has yet to reach the Node.
+        just_requested: whether the agent has written a request in the last seconds. It may be obeyed already.
         waiting_until: the end of a `request --until` that has yet to reach the Node.
+        was_delivered, refused: whether a Node has had that end before, and whether the cluster forbids it.
         absence: why the agent has found no Node; empty if it has one, or does not know.
         runs_kubernetes: whether a kubelet or a pod runs although the agent has no Node.
         signs, away: why the owner counts as there, and for how many seconds the owner has been away.
@@ -48,7 +57,10 @@ class Loan:
     problem: str = ""
     match: Match | None = None
     undelivered: bool = False
+    just_requested: bool = False
     waiting_until: datetime | None = None
+    was_delivered: bool = False
+    refused: bool = False
     absence: str = ""
     runs_kubernetes: bool = False
     signs: Collection[Sign] = ()
@@ -61,16 +73,28 @@ class Loan:
         return self.node is not None and self.node.closed
 
     @property
+    def is_idle(self) -> bool:
+        """Whether the last read has found no Node, or one on which a request would end no pod."""
+        return self.node is None or self.node.is_idle
+
+    @property
     def is_kept(self) -> bool:
         """Whether the Node had a `request --until` at the last read that still applies."""
         return self.node is not None and self.node.is_kept(self.at)
 
     @property
+    def hold(self) -> Cause | None:
+        """The cause of the hold, also of one that a request begins. That of a keep is no cause of its own."""
+        if (node := self.node) is None:
+            return None
+        cause = cause_in(node.reason) if node.requested and node.lent_since else node.hold
+        return None if cause is Cause.KEEPING else cause
+
+    @property
     def is_settled(self) -> bool:
-        """Whether the cluster has a request, or the machine is not lent."""
-        return not (self.problem or self.runs_kubernetes) and (
-            self.node is None or self.node.closed or self.node.requested
-        )
+        """Whether the cluster has a request, or none is needed."""
+        requested = self.node is not None and self.node.requested
+        return not (self.problem or self.runs_kubernetes) and (self.is_idle or requested)
 
     @property
     def overdue_since(self) -> datetime | None:
@@ -102,10 +126,19 @@ def status_lines(
     yield from request_state(loan, zone)
     # After the lines of earlier releases, which a script may read by their position.
     yield from keep_lines(loan, zone)
-    if loan.node is not None and not loan.problem:
-        yield from _why_closed(loan, loan.node) if loan.is_closed else _why_lent(loan, loan.node, zone)
+    causes = other_causes(loan)
+    if (node := loan.node) is not None and not loan.problem:
+        if not node.closed:
+            yield from _why_lent(loan, node, zone)
+        elif not (loan.is_kept or loan.hold or loan.waiting_until or node.is_asked(loan.at)):
+            away = f", once you have been away for {node.away_for.text}" if node.away_for is not None else ""
+            yield f"The cluster does not ask for it now. It may be lent when its schedule allows that{away}."
+            causes = []
+        elif causes and not loan.is_kept:
+            yield causes.pop(0)
     if source and config.armed:
         yield f"The agent has its list from {source}."
+    yield from causes
 
 
 def lent_line(loan: Loan) -> str:
@@ -126,28 +159,28 @@ def lent_line(loan: Loan) -> str:
         return (
             f"This machine is not lent. It stays in its cluster as {loan.name}, "
             "so the kubelet and the cluster's DaemonSets keep running."
+            + " Other people's work still runs on it, too."
+            * (not loan.is_idle)
         )
     return f"This machine is lent to a cluster, as {loan.name}."
 
 
 def keep_lines(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
     """Yield the state of `request --until`; nothing without one."""
-    if (until := loan.waiting_until) is not None:
+    until = loan.waiting_until
+    if until is not None and not (loan.was_delivered and loan.node is None):
         wish = f"to keep it until {_shown(until, zone)}" if until > loan.at else "to keep it no longer"
-        yield f"Your request {wish} has not reached the cluster. The agent keeps trying."
-    elif loan.is_kept and loan.node is not None and loan.node.kept_until is not None:
-        yield (
-            f"You keep it until {_shown(loan.node.kept_until, zone)}. "
-            "To take that back: 5spot-agent request --cancel"
-        )
+        yield f"Your request {wish} has not reached the cluster. {_REFUSED if loan.refused else _TRYING}"
+    elif until := until or (loan.node.kept_until if loan.node is not None and loan.is_kept else None):
+        yield f"You keep it until {_shown(until, zone)}. To take that back: 5spot-agent request --cancel"
 
 
 def request_state(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
     """Yield how far a request to give the machine back is."""
-    if loan.node is not None and loan.node.requested and not loan.is_closed:
+    if loan.node is not None and loan.node.requested and not loan.is_idle:
         asked = f"The request to give it back ({one_line(loan.node.reason, 100) or 'no reason'})"
         since = f" It was made on {_shown(at, zone)}." if (at := loan.overdue_since) else ""
-        if loan.node.cordoned:
+        if loan.node.cordoned and not loan.is_closed:
             yield (
                 f"{asked} is under way: the cluster starts no more work here, "
                 f"but the machine has not left yet.{since}"
@@ -155,11 +188,8 @@ def request_state(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
         else:
             yield f"{asked} is unanswered. An answer should take only seconds.{since}"
         yield LAST_RESORT
-    elif loan.undelivered and (loan.problem or not loan.is_closed):
-        yield (
-            "The request to give it back is unanswered: it has not reached the cluster. "
-            "The agent keeps trying."
-        )
+    elif loan.undelivered and (loan.problem or not (loan.is_closed and loan.is_idle)):
+        yield f"The request to give it back is unanswered: it has not reached the cluster. {_TRYING}"
         yield LAST_RESORT
     elif loan.runs_kubernetes:
         yield "The agent cannot ask for it back now."
@@ -168,23 +198,23 @@ def request_state(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
         yield "No request is waiting."
 
 
-def _why_closed(loan: Loan, node: NodeState) -> Iterator[str]:
-    if loan.is_kept:
-        return
-    if node.away_for is not None and node.is_asked(loan.at):
-        wait = f"The cluster waits until you have been away for {node.away_for.text}"
-        sign = next((it for it in Sign if it in loan.signs), None)
-        if sign is not None:
-            yield f"{wait}: {sign.value}."
-        elif (left := needed_absence(node.away_for.seconds) - loan.away) > 0:
-            yield f"{wait}: that is in {counted(int(-(-left // 60)), 'minute')}."
-        else:
-            yield f"You have been away for {node.away_for.text}, so the cluster may lend it at any moment."
-    elif node.held:
-        yield "It was taken back. It stays yours until that ends by itself, or your IT department ends it."
-    else:
-        away = f", once you have been away for {node.away_for.text}" if node.away_for is not None else ""
-        yield f"The cluster does not ask for it now. It may be lent when its schedule allows that{away}."
+def other_causes(loan: Loan) -> list[str]:
+    """Return a line for each cause beside a keep for which the owner has the host: a hold, and presence."""
+    if (node := loan.node) is None or loan.problem or not (node.closed or (node.requested and node.is_plain)):
+        return []
+    held = [_HELD] if loan.hold else []
+    if node.away_for is None:
+        return held
+    wait = f"The cluster waits until you have been away for {node.away_for.text}"
+    sign = next((it for it in Sign if it in loan.signs), None)
+    # An absence ends the hold of a program or a trigger, and no other cause.
+    if loan.is_kept or loan.waiting_until or loan.hold is Cause.BY_HAND or not node.is_asked(loan.at):
+        return [*held, f"{wait}{f': {sign.value}' if sign else ''}."]
+    if sign is not None:
+        return [f"{wait}: {sign.value}.", *held]
+    if (left := needed_absence(node.away_for.seconds) - loan.away) > 0:
+        return [f"{wait}: that is in {counted(int(-(-left // 60)), 'minute')}.", *held]
+    return [f"You have been away for {node.away_for.text}, so the cluster may lend it at any moment.", *held]
 
 
 def _why_lent(loan: Loan, node: NodeState, zone: tzinfo | None) -> Iterator[str]:

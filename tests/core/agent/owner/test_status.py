@@ -1,5 +1,6 @@
 """What `5spot-agent status` and `request` tell the owner."""
 
+import json
 from datetime import UTC, timedelta
 
 import attrs
@@ -10,16 +11,25 @@ from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.node import node_state
 from fivespot.core.agent.owner.by_hand import answer_to_cancel, answer_to_request, answer_to_until
 from fivespot.core.agent.owner.delivery import Match
-from fivespot.core.agent.owner.keeping import keep_patch, why_not_until, with_keeping
+from fivespot.core.agent.owner.keeping import (
+    CANCELLED,
+    Keep,
+    keep_on,
+    keep_patch,
+    why_not_until,
+    with_keeping,
+)
 from fivespot.core.agent.owner.power import Sleep
 from fivespot.core.agent.owner.presence import Sign
 from fivespot.core.agent.owner.status import LAST_RESORT, Loan, status_lines
-from fivespot.core.protocol.request import KEEP_REASON
+from fivespot.core.protocol.request import KEEP_REASON, PRESENCE_REASON, Cause
 from tests.core.agent.owner.test_presence import ASKED, CLOSED, NOW
 
 MORNING = NOW + timedelta(hours=13)
 KEPT = attrs.evolve(CLOSED, kept_until=MORNING)
 LENT = attrs.evolve(CLOSED, closed=False, lent_since="x", lent_for=3600)
+BUSY = attrs.evolve(CLOSED, has_pods=True)
+HOUR = timedelta(hours=1)
 JOINED = attrs.evolve(CLOSED, closed=False, age=60)
 
 
@@ -36,7 +46,7 @@ def requested(node, seconds_ago: int):
     [
         (loan(CLOSED), "The cluster does not ask for it now. It may be lent when its schedule allows that."),
         (loan(attrs.evolve(ASKED, wanted_until=NOW)), "once you have been away for 1m."),
-        (loan(attrs.evolve(CLOSED, held=True)), "It was taken back."),
+        (loan(attrs.evolve(CLOSED, hold=Cause.BY_HAND)), "It was taken back."),
         (loan(ASKED, signs={Sign.UNKNOWN, Sign.PROGRAM}), "away for 1m: one of your programs runs."),
         (loan(ASKED, signs={Sign.LOCK_UNREPORTED}), "then log out instead."),
         (loan(ASKED, away=59), "that is in 1 minute."),
@@ -70,7 +80,11 @@ def test_old_request_promises_nothing() -> None:
     ("state", "ok", "last"),
     [
         (loan(KEPT), True, "You keep it until"),
-        (loan(requested(attrs.evolve(LENT, kept_until=MORNING), 0)), True, "You keep it until"),
+        (
+            loan(requested(attrs.evolve(LENT, kept_until=MORNING, reason=KEEP_REASON), 0)),
+            True,
+            "You keep it until",
+        ),
         (loan(KEPT, problem="offline", waiting_until=MORNING), False, "has not reached the cluster"),
         (loan(None), False, "--until has no effect"),
         (loan(requested(JOINED, 0)), False, "--until has no effect"),
@@ -114,17 +128,95 @@ def test_any_mark_on_the_node_has_a_status(text: str, behind: int) -> None:
 
 
 @pytest.mark.parametrize(
-    ("node", "waiting", "asked", "reason"),
+    ("node", "waiting", "refusals", "reason"),
     [
-        (LENT, None, False, None),
-        (KEPT, None, False, None),
-        (attrs.evolve(LENT, kept_until=MORNING), None, False, "owner-keeps"),
-        (attrs.evolve(LENT, kept_until=MORNING), NOW, False, None),
-        (LENT, MORNING, False, "owner-request"),
-        (JOINED, None, True, "owner-request"),
+        (LENT, None, 0, None),
+        (KEPT, None, 0, None),
+        (attrs.evolve(KEPT, has_pods=True), None, 0, "owner-keeps"),
+        (BUSY, None, 0, None),
+        (attrs.evolve(LENT, kept_until=MORNING), None, 0, "owner-keeps"),
+        (attrs.evolve(LENT, kept_until=MORNING), NOW, 0, None),
+        (LENT, MORNING, 1, "owner-keeps"),
+        (LENT, MORNING, 2, "owner-request"),
+        (JOINED, None, 0, "owner-request"),
     ],
 )
-def test_hold_ends_by_itself_only_if_the_node_has_the_end(node, waiting, asked: bool, reason) -> None:
-    match = Match(reason=KEEP_REASON, at=NOW, uptime=0, uid="u") if asked else None
-    found = with_keeping(match, node, waiting, NOW, 0)
+def test_hold_lasts_only_if_the_node_cannot_get_the_end(node, waiting, refusals: int, reason) -> None:
+    match = Match(reason=KEEP_REASON, at=NOW, uptime=0, uid="u") if node is JOINED else None
+    found = with_keeping(match, node, waiting, NOW, refusals)
     assert (found and found.reason.partition(":")[0]) == reason
+
+
+@pytest.mark.parametrize("step", [-365 * 24, -5, 0, 5, 365 * 24])
+@pytest.mark.parametrize("wrong_at_request", [False, True])
+def test_step_of_the_clock_reverses_no_request(step: int, wrong_at_request: bool) -> None:
+    asked, now = (NOW + step * HOUR, NOW + HOUR) if wrong_at_request else (NOW, NOW + (step + 1) * HOUR)
+    node = attrs.evolve(CLOSED, skew=NOW + HOUR - now)
+    keep = Keep(asked + 3 * HOUR, 3 * 3600, uptime=100)
+    assert keep.waiting(node, now, 3700) == now + 2 * HOUR
+    assert keep.waiting(node, now, 100 + 4 * 3600) < now, "it ends by the boot clock"
+    assert all(Keep(CANCELLED, 0, uptime).waiting(node, now, 3700) <= now for uptime in (100, None))
+    rebooted = attrs.evolve(keep, uptime=None).waiting(node, now, 5)
+    assert rebooted <= now + 3 * HOUR
+    assert wrong_at_request or rebooted == now + 2 * HOUR
+
+
+def test_only_another_plain_node_gets_the_end_again() -> None:
+    keep, new = keep_on(KEPT), attrs.evolve(CLOSED, uid="new")
+    assert keep.waiting(new, NOW, 0) == keep.waiting(None, NOW, 0) == MORNING
+    assert keep.waiting(attrs.evolve(new, skew=HOUR), NOW, 0) == MORNING - HOUR
+    assert keep.waiting(new, NOW - 999 * HOUR, 0) == NOW - (999 - 7 * 24) * HOUR
+    for node, now in ((CLOSED, NOW), (attrs.evolve(JOINED, uid="new"), NOW), (new, MORNING)):
+        assert keep.waiting(node, now, 0) is None
+
+
+@pytest.mark.parametrize("kept", [False, True])
+@pytest.mark.parametrize("hold", [None, *Cause])
+@pytest.mark.parametrize("node", [CLOSED, ASKED, attrs.evolve(ASKED, wanted_until=None)])
+@pytest.mark.parametrize("signs", [(), (Sign.UNLOCKED,)])
+def test_no_cause_hides_another(node, hold, kept: bool, signs) -> None:
+    state = loan(attrs.evolve(node, hold=hold, kept_until=MORNING if kept else None), away=60, signs=signs)
+    held = hold in {Cause.BY_HAND, Cause.PRESENCE}
+    by_hand = answer_to_until(state) if kept else answer_to_cancel(loan(KEPT), state)
+    for lines in (status_lines(state, AgentConfig()), answer_to_request(state).lines, by_hand.lines):
+        text = " ".join(lines)
+        said = ("You keep it" in text, "It was taken back" in text, "away for 1m" in text)
+        assert said == (kept, held, node.away_for is not None), text
+        assert not ((kept or held) and "may be lent" in text), text
+        assert not ((kept or hold is Cause.BY_HAND) and "may lend" in text), text
+
+
+def test_cancel_in_a_drain_names_the_coming_hold() -> None:
+    for reason, held in (("process-match: java", True), (KEEP_REASON, False)):
+        lines = answer_to_cancel(loan(KEPT), loan(attrs.evolve(requested(LENT, 0), reason=reason))).lines
+        assert ("taken back" in lines[-1], "may be lent" in lines[0]) == (held, not held)
+
+
+def test_further_cause_moves_no_line() -> None:
+    def lines(node) -> list[str]:
+        return list(status_lines(loan(node), AgentConfig(match_commands=("steam",)), source="a file"))
+
+    for node in (KEPT, ASKED):
+        assert lines(attrs.evolve(node, hold=Cause.PRESENCE))[:-1] == lines(node)
+
+
+@pytest.mark.parametrize(
+    ("copy", "cause"),
+    [
+        (json.dumps({"reason": KEEP_REASON}), Cause.KEEPING),
+        (json.dumps({"reason": PRESENCE_REASON}), Cause.PRESENCE),
+        *((text, Cause.BY_HAND) for text in ("{}", "", "[]", "7", '{"reason": 7}')),
+    ],
+)
+def test_any_copy_of_a_hold_has_a_cause(copy: str, cause: Cause) -> None:
+    metadata = {"uid": "u", "resourceVersion": "1", "annotations": {names.RECLAIM_HOLD: copy}}
+    assert node_state({"metadata": metadata}).hold is cause
+
+
+def test_request_has_an_effect_on_a_closed_node_with_pods() -> None:
+    assert "work still runs" in next(status_lines(loan(BUSY), AgentConfig()))
+    assert not answer_to_request(loan(BUSY, undelivered=True)).ok
+    for state in (loan(requested(BUSY, 0)), loan(CLOSED, just_requested=True)):
+        ok, lines = answer_to_request(state)
+        assert (ok, "no effect" in " ".join(lines)) == (True, False)
+    assert LAST_RESORT in status_lines(loan(requested(BUSY, 60)), AgentConfig())
