@@ -21,7 +21,8 @@ from fivespot.core.decision.observation import NodeView, PodView
 from fivespot.core.decision.plan import Plan, best_effort, required
 from fivespot.core.instant import later
 
-_DETACHING: Final = timedelta(seconds=5)
+DETACHING: Final = timedelta(seconds=5)
+"""How often to read the volumes again: no watch reports that one was detached."""
 
 
 class DrainState(Enum):
@@ -64,11 +65,9 @@ def drain_step(context: ReconcileContext, shutdown: Shutdown, node: NodeView) ->
         known_blocked=shutdown.blocked_by,
         returning=obs.returning,
     )
-    if not drain.remaining and node.unschedulable and node.reachable and (drain.volumes or obs.had_volumes):
-        if obs.volumes is None:
-            return DrainStep(DrainState.VOLUMES_UNREAD, shutdown, drain)
-        if isinstance(obs.volumes, Present):
-            drain = attrs.evolve(drain, volumes=obs.volumes.value)
+    if (read := with_volumes(context, drain, node)) is None:
+        return DrainStep(DrainState.VOLUMES_UNREAD, shutdown, drain)
+    drain = read
     empty = drain.done and node.unschedulable
     shutdown = attrs.evolve(
         shutdown,
@@ -82,6 +81,16 @@ def drain_step(context: ReconcileContext, shutdown: Shutdown, node: NodeView) ->
     if shutdown.drain_deadline is None or now < shutdown.drain_deadline:
         return DrainStep(DrainState.DRAINING, shutdown, drain)
     return DrainStep(DrainState.HELD if holds else DrainState.TIMED_OUT, shutdown, drain)
+
+
+def with_volumes(context: ReconcileContext, drain: Drain, node: NodeView) -> Drain | None:
+    """Return the drain with the volumes that it waits for; None if `Part.VOLUMES` has to be read first."""
+    obs = context.obs
+    if drain.remaining or not (node.unschedulable and node.reachable and (drain.volumes or obs.had_volumes)):
+        return drain
+    if isinstance(obs.volumes, Present):
+        return attrs.evolve(drain, volumes=obs.volumes.value)
+    return None if obs.volumes is None else drain
 
 
 def evictions(context: ReconcileContext, drain: Drain, node: NodeView) -> list[EvictPod]:
@@ -112,8 +121,7 @@ def evict(context: ReconcileContext, step: DrainStep, node: NodeView, between: G
         recreated=[entry.owner for entry in drain.returning if entry.times > 1],
         volumes_unreadable=volumes.why if isinstance(volumes, Unknown) else None,
     )
-    # No watch reports that a volume was detached.
-    detached = later(context.removal_time, _DETACHING) if drain.volumes else None
+    detached = later(context.removal_time, DETACHING) if drain.volumes else None
     return leaving(
         context,
         step.shutdown,

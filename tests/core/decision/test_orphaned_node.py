@@ -1,5 +1,6 @@
 """Nodes whose Machine is gone."""
 
+from datetime import timedelta
 from typing import Any
 
 import attrs
@@ -251,3 +252,43 @@ def test_missing_permission_on_the_last_node_is_reported(part: str) -> None:
 def test_unreachable_child_does_not_change_an_inactive_machine() -> None:
     obs = _down(UNREACHABLE)
     assert look(obs).status == obs.machine.status
+
+
+_ATTACHED = cordoned(uid="uid-2", volumes_attached=("data",))
+_DAY = timedelta(days=1)
+
+
+def _with_volume(**spec: Any) -> Observation:
+    obs, _ = follow(told(_down(_ATTACHED, pods=Present((pod(),))), **spec))
+    return attrs.evolve(obs, pods=Present(()), volumes=Present(("data",)))
+
+
+@pytest.mark.parametrize("timeout", ["Force", "Hold"])
+def test_returned_node_waits_for_its_volumes(timeout: str) -> None:
+    obs = _with_volume(onDrainTimeout=timeout)
+    assert look(attrs.evolve(obs, volumes=None)).confirm == (Part.VOLUMES,)
+    # The Node stops listing a volume before it is detached.
+    unlisted = attrs.evolve(obs, last_node=_CORDONED, had_volumes=True)
+    for waiting in (obs, unlisted, attrs.evolve(obs, volumes=UNREADABLE)):
+        made = look(waiting)
+        assert (made.groups, made.wake_at) == ((), NOW + 5 * SECOND)
+    # The read leaves out the volumes of pods that stay.
+    assert kinds(look(attrs.evolve(obs, volumes=Present(())))) == ["DeleteNode"]
+    silent = cordoned(uid="uid-2", volumes_attached=("data",), reachable=False)
+    assert kinds(look(attrs.evolve(obs, last_node=silent))) == ["DeleteNode"]
+
+
+def test_wait_for_volumes_outlasts_the_timeout_briefly() -> None:
+    obs, end = _with_volume(nodeDrainTimeout="1m"), NOW + 60 * SECOND
+    protected = attrs.evolve(obs, pods=Present((pod(),)))
+    assert (kinds(look(protected, end)), kinds(look(obs, end))) == (["DeletePod"], [])
+    assert kinds(look(obs, end + 30 * SECOND)) == ["DeleteNode"]
+    assert kinds(look(attrs.evolve(protected, last_node=_CORDONED), end)) == ["DeletePod", "DeleteNode"]
+
+
+def test_wait_for_volumes_under_hold_names_its_remedy() -> None:
+    obs, _ = follow(_with_volume(onDrainTimeout="Hold"))
+    made = look(obs, NOW + _DAY)
+    assert made.groups == ()
+    (stalled,) = (it for it in made.status.conditions if it.reason == reasons.STALLED)
+    assert "kubectl delete node node-1" in (stalled.message or "")

@@ -81,7 +81,7 @@ class LiveReads:
             return await _get(
                 client, child.watches, NODES, None, seen.name if seen else last_node_name(obs.machine)
             )
-        if (node := value_of(obs.node)) is None:
+        if (node := value_of(obs.node) or value_of(obs.last_node)) is None:
             return Absent()
         if part is Part.PODS:
             stream = pods_stream(node.name)

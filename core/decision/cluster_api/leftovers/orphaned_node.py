@@ -23,11 +23,18 @@ from fivespot.core.decision.lending import is_lent, owner_waits
 from fivespot.core.decision.node.cordon import cordoned_by_us
 from fivespot.core.decision.node.deadlines import drain_deadline, has_timed_out
 from fivespot.core.decision.node.drain import NEVER_GONE, drain_of, has_to_go, owner_of
-from fivespot.core.decision.node.drain_step import after_timeout, evictions
+from fivespot.core.decision.node.drain_step import (
+    DETACHING,
+    after_timeout,
+    evictions,
+    overdue_deletions,
+    with_volumes,
+)
 from fivespot.core.decision.node.stop_work import pod_deletions
 from fivespot.core.decision.observation import NodeView, machine_named_by, names_of
 from fivespot.core.decision.plan import ConditionState, best_effort, groups_of
 from fivespot.core.decision.records import last_node
+from fivespot.core.instant import later
 
 
 @attrs.define(kw_only=True)
@@ -160,16 +167,12 @@ def _returned(context: CapiContext, last: LastNode, node: NodeView) -> Settlemen
         return Settlement(last_node=last, groups=(best_effort(cordon),), message=message)
     here = NodeReference(name=node.name, uid=node.uid, cluster=last.cluster)
     deadline = _drain_deadline(context)
-    # Evict its pods only after status records the Node.
-    return Settlement(
-        last_node=last,
-        node_ref=here,
-        draining=True,
-        wakes=(deadline,) if deadline is not None else (),
-        groups=_drain(context, node, deadline) if known else (),
-        events=() if known else (Event(reasons.NODE_RETURNED, message),),
-        message=message,
-    )
+    wakes = (deadline,) if deadline is not None else ()
+    step = Settlement(last_node=last, node_ref=here, draining=True, wakes=wakes, message=message)
+    if not known:
+        # Evict its pods only after status records the Node.
+        return attrs.evolve(step, events=(Event(reasons.NODE_RETURNED, message),))
+    return _drain(context, step, node, deadline)
 
 
 def _drain_deadline(context: CapiContext) -> datetime | None:
@@ -181,25 +184,29 @@ def _drain_deadline(context: CapiContext) -> datetime | None:
     return drain_deadline(intent, since, context.now)
 
 
-def _drain(context: CapiContext, node: NodeView, deadline: datetime | None) -> tuple[Group, ...]:
-    pods, deletion = value_of(context.obs.pods), best_effort(DeleteNode(node=node.name, uid=node.uid))
-    returning = context.obs.returning
-    drain = drain_of(
-        node, pods or (), context.obs.blocked, deadline=deadline, now=context.now, returning=returning
-    )
-    if deadline is not None and context.now >= deadline:
-        return groups_of(best_effort(*after_timeout(drain, node)), deletion)
-    if pods is None:
-        return ()
+def _drain(context: CapiContext, step: Settlement, node: NodeView, deadline: datetime | None) -> Settlement:
+    pods, returning, now = value_of(context.obs.pods), context.obs.returning, context.now
+    drain = drain_of(node, pods or (), context.obs.blocked, deadline=deadline, now=now, returning=returning)
     never_gone = {entry.owner for entry in returning if entry.times >= NEVER_GONE}
-    urgent = _is_wanted_back(context, node)
-    running = [pod for pod in pods if urgent and has_to_go(pod) and not pod.deleting]
-    if all(owner_of(pod) in never_gone for pod in (*drain.remaining, *running)):
-        # Without its Node, the kubelet could not report its unmounts. Pods that stay never unmount.
-        kept = any(pod.claims for pod in pods if pod.daemon or pod.mirror or pod.skips_drain)
-        return () if drain.volumes and not kept and deadline is not None else (deletion,)
-    ends = pod_deletions(context, node) if urgent else evictions(context, drain, node)
-    return groups_of(best_effort(*ends))
+    urgent, late = _is_wanted_back(context, node), deadline is not None and now >= deadline
+    running = [pod for pod in pods or () if urgent and has_to_go(pod) and not pod.deleting]
+    if not late and pods is None:
+        return step
+    if not late and any(owner_of(pod) not in never_gone for pod in (*drain.remaining, *running)):
+        ends = pod_deletions(context, node) if urgent else evictions(context, drain, node)
+        return attrs.evolve(step, groups=groups_of(best_effort(*ends)))
+    # Without its Node, the kubelet could not report its unmounts.
+    if (left := with_volumes(context, drain if late else attrs.evolve(drain, remaining=()), node)) is None:
+        return attrs.evolve(step, confirm=(Part.VOLUMES,))
+    if left.volumes and (deadline is None or now < later(deadline, context.policy.unmount_wait)):
+        return attrs.evolve(
+            step,
+            groups=groups_of(best_effort(*overdue_deletions(left, node))),
+            wakes=(*step.wakes, later(now, DETACHING)),
+            message=f"{step.message}; {messages.UNMOUNTING}",
+        )
+    deletion = best_effort(DeleteNode(node=node.name, uid=node.uid))
+    return attrs.evolve(step, groups=groups_of(best_effort(*after_timeout(left, node)), deletion))
 
 
 def wanted_back(context: CapiContext) -> NodeView | None:
