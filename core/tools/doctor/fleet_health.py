@@ -157,4 +157,4 @@ def _describe_command(namespace: str, *names: str) -> str:
 
 def _pitfalls(machine: MachineView) -> tuple[Pitfall, ...]:
     spec = machine.spec
-    return (*pitfalls(spec), *startup_taint_pitfalls(spec)) if spec is not None else ()
+    return (*pitfalls(spec), *startup_taint_pitfalls(spec)) if spec is not None and spec.node is None else ()

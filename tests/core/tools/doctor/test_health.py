@@ -131,3 +131,13 @@ def test_dry_run_fails_only_if_the_machine_cannot_join(subtests: pytest.Subtests
         with subtests.test(reason):
             found = dry_run_problem(view, SpecCheck(digest=view.digest, reason=reason))
             assert (found and found.level) == level
+
+
+def test_start_up_taint_is_not_asked_of_a_plain_node() -> None:
+    agent = {"killIfCommands": ["steam"], "reclaim": {"requireAgent": True}}
+    joining = scheduled_machine(**agent)
+    plain = joining | {"spec": {"schedule": joining["spec"]["schedule"], "node": {"name": "desk"}, **agent}}
+    for document, warned in ((joining, True), (plain, False)):
+        view = read_machine(document)
+        assert view.spec is not None
+        assert ("start-up taint" in str(problems([view], {}, EVENING))) is warned
