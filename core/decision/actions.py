@@ -85,11 +85,15 @@ class ForgetHost:
 
 @attrs.frozen(kw_only=True)
 class AdoptOwner:
-    """Make the ScheduledMachine the owner of an object without one, or correct its uid after a restore."""
+    """Make the ScheduledMachine the owner of an object without one, or correct its uid after a restore.
+
+    With `undo`, remove that owner instead.
+    """
 
     role: Role
     target: ObjectReference
     resource_version: str
+    undo: bool = False
 
 
 @attrs.frozen(kw_only=True)

@@ -95,13 +95,15 @@ def adoptions(
     capi: Known[CapiMachineView],
     host: Known[DependentView],
     bootstrap: Known[DependentView],
+    *,
+    undo: bool = False,
 ) -> tuple[AdoptOwner, ...]:
-    """Return the actions that correct the owner references of our objects."""
-    actions = []
+    """Return the actions that correct the owner references of our objects, or with `undo` remove them."""
+    actions, needed = [], owned_by if undo else _needs_owner
     for role, known in ((Role.MACHINE, capi), (Role.INFRASTRUCTURE, host), (Role.BOOTSTRAP, bootstrap)):
-        if isinstance(known, Present) and _needs_owner(known.value.metadata, machine):
-            version = known.value.metadata.resource_version
-            actions.append(AdoptOwner(role=role, target=reference(known.value), resource_version=version))
+        if isinstance(known, Present) and needed(known.value.metadata, machine):
+            target, version = reference(known.value), known.value.metadata.resource_version
+            actions.append(AdoptOwner(role=role, target=target, resource_version=version, undo=undo))
     return tuple(actions)
 
 

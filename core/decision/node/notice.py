@@ -19,7 +19,7 @@ from fivespot.core.decision.node.taints import applied_taints
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.want.verdict import announced_end
 from fivespot.core.instant import NO_END, format_instant, later
-from fivespot.core.names import AGENT_TAINT, LEAVING_TAINT
+from fivespot.core.names import LEAVING_TAINT
 from fivespot.core.protocol.keys import Place, Step, removed_by
 
 _TAINT: Final = NodeTaint(key=LEAVING_TAINT, effect=TaintEffect.NO_SCHEDULE)
@@ -89,8 +89,7 @@ def notice_events(
 def withdraw_notice(node: NodeView) -> tuple[Action, ...]:
     """Return the action that removes the temporary taints from a Node that 5-Spot leaves."""
     recorded = applied_taints(node.annotations)
-    is_recorded = any(taint.key in _TEMPORARY for taint in recorded)
-    if not is_recorded and all(taint.key != AGENT_TAINT for taint in node.taints):
+    if _TEMPORARY.keys().isdisjoint([it.key for it in recorded] + [it.key for it in node.taints]):
         return ()
     untaint = SetTaints(
         node=node.name,

@@ -166,6 +166,7 @@ class FakeCluster:
             owners = tuple(
                 attrs.evolve(owner, uid=machine.uid) if owner.name == machine.name else owner
                 for owner in found.metadata.owners
+                if not (action.undo and owner.uid == machine.uid)
             )
             setattr(self, _FIELDS[action.role], _with_metadata(found, owners=owners))
 

@@ -11,6 +11,7 @@ from fivespot.core.decision.node.agent_setup import agent_file
 from fivespot.core.decision.node.notice import withdraw_notice
 from fivespot.core.decision.observation import AGENT_STEP, Failure
 from fivespot.core.names import AGENT_CONFIG, AGENT_HEARTBEAT, AGENT_TAINT
+from fivespot.core.protocol.keys import Place, Step, removed_by
 from tests.model.observations import (
     MARK,
     NOW,
@@ -83,8 +84,9 @@ def test_startup_taint_stays_until_the_agent_watches(
     assert condition(made.status, "NodeTainted").reason != "TaintOwnershipConflict"
 
 
-def test_node_that_stays_without_5spot_loses_the_taint() -> None:
-    (action,) = withdraw_notice(node(taints=(taint(), taint(AGENT_TAINT))).value)
+@pytest.mark.parametrize("key", removed_by(Step.LEAVE, Place.TAINT))
+def test_node_that_stays_without_5spot_loses_the_taint(key: str) -> None:
+    (action,) = withdraw_notice(node(taints=(taint(), taint(key))).value)
     assert isinstance(action, SetTaints)
     assert action.taints == (taint(),)
 

@@ -29,6 +29,7 @@ from tests.model.observations import (
     up,
     with_meta,
 )
+from tests.support.orphans import disowned
 
 
 def _at(minute: int) -> datetime:
@@ -109,6 +110,6 @@ def test_removed_notice_leaves_nothing_on_the_node() -> None:
 
 def test_node_that_stays_after_an_uninstall_loses_its_notice() -> None:
     obs = _tainted(nodeTaints=[{"key": "lent", "effect": "NoSchedule"}])
-    obs, _ = _settled(with_meta(deleted(obs), finalizers=(FINALIZER, ORPHAN)))
+    obs, _ = _settled(with_meta(deleted(disowned(obs)), finalizers=(FINALIZER, ORPHAN)))
     assert (_marks(obs), kinds(look(obs))) == ((None, False), ["RemoveFinalizer"])
     assert [taint.key for taint in obs.node.value.taints] == ["lent"]

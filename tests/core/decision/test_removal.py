@@ -60,6 +60,7 @@ from tests.model.observations import (
     with_meta,
     with_status,
 )
+from tests.support.orphans import disowned
 
 _LATE = NOW + timedelta(minutes=5)
 _HOLD = machine(onDrainTimeout="Hold")
@@ -559,7 +560,16 @@ def test_removal_records_the_node_that_status_had_lost() -> None:
 
 
 def _orphaned(obs: Observation, *finalizers: str) -> Observation:
-    return with_meta(obs, deleting_since=NOW, finalizers=(FINALIZER, *finalizers))
+    return with_meta(disowned(obs), deleting_since=NOW, finalizers=(FINALIZER, *finalizers))
+
+
+def test_controller_orphans_the_objects_before_the_finalizer() -> None:
+    (group,) = look(with_meta(up(), deleting_since=NOW, finalizers=(FINALIZER, ORPHAN))).groups
+    assert [(it.role.value, it.undo) for it in group.actions] == [  # type: ignore[union-attr]
+        (role, True) for role in ("machine", "infrastructure", "bootstrap")
+    ]
+    plainly = with_meta(up(), deleting_since=NOW, finalizers=(FINALIZER,))
+    assert "AdoptOwner machine" not in kinds(look(plainly))
 
 
 @pytest.mark.parametrize(

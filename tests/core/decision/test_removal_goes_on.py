@@ -35,12 +35,13 @@ from tests.model.observations import (
     with_status,
     young_capi,
 )
+from tests.support.orphans import disowned
 
 _FAILED = Failure(step="a step", kind=StepKind.OTHER, reason="Forbidden", message="403", since=NOW)
 
 
 def _orphaned(**parts):
-    return with_meta(deleted(up(**parts)), finalizers=(FINALIZER, ORPHAN))
+    return with_meta(deleted(disowned(up(**parts))), finalizers=(FINALIZER, ORPHAN))
 
 
 def test_disabled_machine_with_an_invalid_spec_is_removed():

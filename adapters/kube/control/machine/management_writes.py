@@ -9,7 +9,7 @@ from fivespot.adapters.kube.client.errors import AlreadyExists, Conflict, unless
 from fivespot.adapters.kube.client.operations import Operations
 from fivespot.adapters.kube.client.resources import Object, Resource
 from fivespot.adapters.kube.control.streams import MACHINES, role_stream
-from fivespot.adapters.kube.runtime.deletion import await_deleted, is_deleting
+from fivespot.adapters.kube.runtime.deletion import await_deleted, disown, is_deleting
 from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
 from fivespot.core.api import reasons
 from fivespot.core.api.codec import decode_metadata
@@ -119,6 +119,10 @@ class ManagementWrites:
             meta |= {"annotations": dict(action.annotations)}
         elif isinstance(action, act.LabelMachine):
             meta |= {"labels": dict(action.labels), "annotations": dict(action.annotations)}
+        elif action.undo:
+            body = await disown(self.client, resource, namespace, target.name, machine.metadata.uid)
+            self._feed(role_stream(machine, action.role), body)
+            return
         elif await self._is_going(machine):
             # `--cascade=orphan` removed the owner. With it, the garbage collector would delete the object.
             return

@@ -10,7 +10,7 @@ from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.leftovers.orphaned_node import Settlement, is_left_behind, settle
 from fivespot.core.decision.cluster_api.machine_annotations import marks_of_removal
-from fivespot.core.decision.cluster_api.ownership import reference
+from fivespot.core.decision.cluster_api.ownership import adoptions, reference
 from fivespot.core.decision.knowledge import Unknown, gone, value_of
 from fivespot.core.decision.node.agent_setup import withdraw_list
 from fivespot.core.decision.node.cordon import uncordon
@@ -64,20 +64,20 @@ def finish(context: CapiContext) -> Plan:
 def leave_machine(context: CapiContext) -> Plan:
     """Undo what a removal has begun, because the ScheduledMachine is deleted and its machine stays."""
     capi, node = value_of(context.capi), value_of(context.node)
-    marks = marks_of_removal(context, capi) if capi is not None else {}
-    undo: list[Action] = []
-    if capi is not None and marks:
-        undo.append(AnnotateMachine(target=reference(capi), annotations=marks))
-    if node is not None:
-        undo.extend(uncordon(context, node))
+    undo: list[Action] = list(uncordon(context, node)) if node is not None else []
+    if capi is not None and (marks := marks_of_removal(context, capi)):
+        undo.insert(0, AnnotateMachine(target=reference(capi), annotations=marks))
+    # A Node that cannot be changed must not keep the finalizer.
+    node = node if context.obs.failure is None else None
     # The labels go last: their patch changes the resourceVersion that the uncordon needs.
-    labels = None
-    if node is not None and context.obs.failure is None:
-        labels = best_effort(*withdraw_labels(node), *withdraw_list(node))
+    labels = best_effort(*withdraw_labels(node), *withdraw_list(node)) if node is not None else None
     groups = groups_of(best_effort(*undo), labels, drop_finalizer(context))
-    if node is not None and context.obs.failure is None and (withdrawal := withdraw_notice(node)):
-        # In a step of its own, because it changes the Node's resourceVersion.
-        groups = (required(*withdrawal),)
+    # The garbage collector orphans only kinds that it has discovered, and deletes the others later.
+    parts = (context.capi, context.infrastructure, context.bootstrap)
+    owners = adoptions(context.machine.metadata, *parts, undo=True)
+    # Each is a step of its own. The taints change the Node's resourceVersion.
+    if first := owners or (withdraw_notice(node) if node is not None else ()):
+        groups = (required(*first),)
     return Plan(
         state=None,
         reason=reasons.MACHINE_DELETED,
