@@ -21,6 +21,8 @@ from fivespot.core.text import counted, listed, one_line
 from fivespot.core.tools.machine_changes import (
     closed_node_notes,
     finalizer_patch,
+    kinds_that_stay,
+    left_on_nodes,
     node_warning,
     plain_node,
     propagation,
@@ -80,7 +82,8 @@ def command(
     cluster.
 
     The command also removes the finalizers, so it works without a running controller. It warns of each
-    host that has missed its reset, or may miss it.
+    host that has missed its reset, or may miss it, and prints the commands that remove temporary taints
+    and labels from the Nodes of Cluster API.
 
     Machines with spec.node are different: they need a running controller, which drains and closes their
     Nodes. The command waits for that, and prints the command that opens the Nodes. With --open-nodes, it
@@ -127,6 +130,8 @@ async def _uninstall(
         for machine in machines:
             if warning := reset_warning(machine) or node_warning(machine):
                 click.echo(f"warning: {_name(machine)}: {one_line(warning)}", err=True)
+        for note in left_on_nodes(machines):
+            click.echo(f"note: {note}", err=True)
         # Also with --yes: a user who may not read Nodes learns that before the deletion.
         cleanups = await clean_nodes(gateway, namespace, (), keys, dry_run=True) if open_nodes else []
         if patience is None:
@@ -174,7 +179,10 @@ async def _release(gateway: "Gateway", resource: "Resource", machine: "Object") 
     meta = machine["metadata"]
     namespace, name = meta["namespace"], meta["name"]
     try:
+        # First, so that an interruption loses no Machine. Then again: a controller may have adopted it.
+        await _disown(gateway, machine, warn=True)
         found = await gateway.delete(resource, namespace, name, meta["uid"], propagation=propagation(machine))
+        await _disown(gateway, machine, warn=False)
         while found is not None and (patch := finalizer_patch(found)):
             try:
                 found = await gateway.merge_patch(resource, namespace, name, patch)
@@ -183,6 +191,23 @@ async def _release(gateway: "Gateway", resource: "Resource", machine: "Object") 
     except NotFound as error:
         if error.kind_not_served:
             raise
+
+
+async def _disown(gateway: "Gateway", machine: "Object", *, warn: bool) -> None:
+    """Orphan the objects that stay, if the user may. The garbage collector misses kinds that are new."""
+    from fivespot.adapters.kube.client.errors import Forbidden, KindNotServed, unless_gone  # noqa: PLC0415
+    from fivespot.adapters.kube.runtime.deletion import disown  # noqa: PLC0415 - not for --help
+
+    meta = machine["metadata"]
+    for group, kind in kinds_that_stay(machine):
+        try:
+            resource = await gateway.resolve(group, kind)
+            await unless_gone(disown(gateway, resource, meta["namespace"], meta["name"], meta["uid"]))
+        except KindNotServed:
+            continue
+        except Forbidden as error:
+            if warn:
+                click.echo(f"warning: the garbage collector has to orphan this {kind}: {error}", err=True)
 
 
 async def _remaining(

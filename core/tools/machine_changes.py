@@ -3,6 +3,7 @@
 For `uninstall`, a machine is the stored object: one that cannot be decoded must be deleted, too.
 """
 
+import shlex
 from collections.abc import Mapping, Sequence
 from datetime import datetime
 from typing import Any, Final, Literal, assert_never
@@ -14,6 +15,7 @@ from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.api.machine_status import Decider
 from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.lending import is_lent
+from fivespot.core.decision.node.labels import NOT_LENT
 from fivespot.core.decision.observation import MachineView, NodeView, Observation
 from fivespot.core.decision.owner.ends import ends_of_hold
 from fivespot.core.decision.owner.need import Why, stored_need
@@ -21,13 +23,22 @@ from fivespot.core.decision.plain_node.consent import LEFT_ALONE
 from fivespot.core.decision.plain_node.messages import close_command, open_command
 from fivespot.core.decision.plain_node.steps import is_closed
 from fivespot.core.decision.policy import DEFAULT_POLICY
-from fivespot.core.decision.reading.fields import condition_in, part, text_of
+from fivespot.core.decision.reading.fields import condition_in, entries, part, text_of
 from fivespot.core.decision.reclaim.manual import node_to_ask, reclaimed
 from fivespot.core.decision.want.override import Override, override_of
 from fivespot.core.decision.want.target import Target
 from fivespot.core.decision.ways import way_of
 from fivespot.core.errors import FivespotError
-from fivespot.core.names import CLAIMED_BY, FINALIZER, ORPHAN, OVERRIDE
+from fivespot.core.names import (
+    CAPI_GROUP,
+    CAPI_MACHINE_KIND,
+    CLAIMED_BY,
+    FINALIZER,
+    ORPHAN,
+    OVERRIDE,
+    group_of,
+)
+from fivespot.core.protocol.keys import Place, Step, removed_by
 
 _OUTLASTING: Final = (reasons.PODS_WAIT_FOR_HOST, reasons.PODS_SPARED, reasons.NODE_OUT_OF_SERVICE)
 """What the controller cannot end on a plain Node before it lets the machine go."""
@@ -151,6 +162,33 @@ def propagation(machine: Mapping[str, Any]) -> Literal["Background", "Orphan"]:
     meta = machine["metadata"]
     leaving = meta.get("deletionTimestamp") and ORPHAN not in meta.get("finalizers", ())
     return "Background" if leaving or plain_node(machine) else "Orphan"
+
+
+def kinds_that_stay(machine: Mapping[str, Any]) -> list[tuple[str, str]]:
+    """Return group and kind of the objects that outlive the machine. They have its name."""
+    spec, status = part(machine, "spec"), part(machine, "status")
+    refs = [part(status, f"{it}Ref") or part(spec, f"{it}Spec") for it in ("bootstrap", "infrastructure")]
+    kinds = [(group_of(text_of(ref, "apiVersion")), text_of(ref, "kind")) for ref in refs if ref.get("kind")]
+    return [*kinds, (CAPI_GROUP, CAPI_MACHINE_KIND)] if propagation(machine) == "Orphan" else []
+
+
+def left_on_nodes(machines: Sequence[Mapping[str, Any]]) -> list[str]:
+    """Return, for each Cluster, the commands that remove what only a controller would lift from its Nodes."""
+    commands: dict[str, dict[str, list[str]]] = {}
+    for machine in filter(kinds_that_stay, machines):
+        status = part(machine, "status")
+        cluster = f"{machine['metadata']['namespace']}/{text_of(part(machine, 'spec'), 'clusterName')}"
+        taints = {text_of(it, "key") for it in entries(status, "appliedNodeTaints")}
+        steps = [f"taint node NODES {key}-" for key in removed_by(Step.LEAVE, Place.TAINT) if key in taints]
+        steps += ["uncordon NODES"] if part(status, "shutdown").get("cordoned") else []
+        if node := text_of(part(status, "nodeRef"), "name"):
+            for step in (*steps, f"label node NODES {'- '.join(NOT_LENT)}-"):
+                commands.setdefault(cluster, {}).setdefault(step, []).append(node)
+    return [
+        f"these marks may stay on the Nodes of Cluster {cluster}; after the uninstall, run there:"
+        + "".join(f"\n  kubectl {step.replace('NODES', shlex.join(nodes))}" for step, nodes in found.items())
+        for cluster, found in commands.items()
+    ]
 
 
 def finalizer_patch(machine: Mapping[str, Any]) -> dict[str, Any] | None:

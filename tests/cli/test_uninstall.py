@@ -3,6 +3,7 @@
 import asyncio
 import json
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -14,7 +15,9 @@ from tests.support import builders
 from tests.support.desks import desks, nights, serving, stored
 from tests.support.faultyapi import FakeApi, fake_api
 from tests.support.site.scenario import NAMESPACE, install
-from tests.support.site.site import CAPI, MACHINES
+from tests.support.site.site import BOOTSTRAPS, CAPI, HOSTS, MACHINES
+
+_OTHER_OWNER = {"apiVersion": "cluster.x-k8s.io/v1beta2", "kind": "Machine", "name": "other", "uid": "other"}
 
 
 def _machine(server: FakeApi, name: str) -> None:
@@ -25,8 +28,12 @@ def _machine(server: FakeApi, name: str) -> None:
     status = {"phase": "Active", "machineRef": {"name": name}, "nodeRef": {"name": f"node-{name}"}}
     server.world.store.put(MACHINES, (NAMESPACE, name), {**made, "status": status})
     owner = {"apiVersion": MACHINE_API_VERSION, "kind": "ScheduledMachine", "name": name}
-    meta = {"name": name, "ownerReferences": [{**owner, "uid": made["metadata"]["uid"]}]}
+    meta: dict[str, Any] = {"name": name, "ownerReferences": [{**owner, "uid": made["metadata"]["uid"]}]}
     server.create("cluster.x-k8s.io/v1beta2", "machines", {"metadata": meta, "spec": {}}, NAMESPACE)
+    meta = meta | {"ownerReferences": [*meta["ownerReferences"], _OTHER_OWNER]}
+    for label in (BOOTSTRAPS, HOSTS):
+        plural, _, group = label.partition(".")
+        server.create(f"{group}/v1beta1", plural, {"metadata": meta, "spec": {}}, NAMESPACE)
 
 
 def test_uninstall_leaves_machines_and_asks_first(tmp_path: Path) -> None:
@@ -88,3 +95,34 @@ def test_missed_reset_is_printed_on_standard_error(tmp_path: Path) -> None:
             done = run("uninstall", *options, "--kubeconfig", kubeconfig)
             assert (done.status, "k0s" in done.out) == (0, False)
             assert one_line(done.err, "warning") == f"warning: default/desk-01: {warning}"
+
+
+@pytest.mark.parametrize("refused", ["delete", "other kinds"])
+def test_uninstall_orphans_the_objects_itself_if_it_may(tmp_path: Path, refused: str) -> None:
+    """A refused deletion interrupts the command. A user who may not read Machines needs the collector."""
+
+    async def scenario() -> None:
+        async with fake_api() as server:
+            install(server)
+            _machine(server, "desk-1")
+            kubeconfig = tmp_path / "kubeconfig"
+            kubeconfig.write_text(server.kubeconfig())
+            command = ("uninstall", "--yes", "--kubeconfig", kubeconfig)
+            server.authorizer = lambda _, asked: (
+                asked.is_document
+                or (
+                    asked.verb != "delete"
+                    if refused == "delete"
+                    else asked.resource == SCHEDULED_MACHINE.plural
+                )
+            )
+            first = await asyncio.to_thread(run, *command)
+            assert (first.status, first.err.count("warning")) == ((1, 0) if refused == "delete" else (0, 3))
+            left = [item for kind in (CAPI, BOOTSTRAPS, HOSTS) for _, item in server.world.store.items(kind)]
+            owners = [item["metadata"].get("ownerReferences") or [] for item in left]
+            assert owners == [[], [_OTHER_OWNER], [_OTHER_OWNER]]
+            server.authorizer = lambda _, asked: True
+            assert (await asyncio.to_thread(run, *command)).status == 0
+            assert server.world.store.items(MACHINES) == []
+
+    asyncio.run(scenario())

@@ -1,6 +1,7 @@
 """Uninstall 5-Spot on a real server with its garbage collector. The machines must stay in their cluster."""
 
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -12,6 +13,7 @@ from tests.support.controlplane.waiting import wait_until
 
 NAMESPACE = "leaving"
 NAMES = ("by-hand", "while-down", "by-command")
+KINDS = ("machines.cluster.x-k8s.io", "k0sworkerconfigs", "remotemachines")
 DELETED = ("background", "foreground")
 """Machines that are deleted in these ways before the command runs. They must not stay."""
 
@@ -27,29 +29,36 @@ def test_machines_outlive_their_uninstallation(world: World) -> None:
     product.namespace_with_cluster(world, NAMESPACE, "grid")
     world.apply(product.open_now(NAMESPACE), *(machine(NAMESPACE, name) for name in NAMES + DELETED))
     world.wait_for_phases(NAMESPACE, dict.fromkeys(NAMES + DELETED, "Active"))
-    # The garbage collector orphans only dependents of kinds that it knows, and deletes the others later.
-    # It looks for new kinds at its start, and then every 30 seconds.
-    world.plane.restart("kube-controller-manager")
-    orphan = ("delete", "sm", "-n", NAMESPACE, "--cascade=orphan")
-    world.plane.kubectl(*orphan, NAMES[0])
-    world.controller.stop()
-    world.plane.kubectl(*orphan, NAMES[1], "--wait=false")
 
-    def is_released() -> bool:
-        """Whether the garbage collector has finished. Only then may the controller start again."""
-        found = world.get(NAMESPACE, "sm", NAMES[1])
-        return "orphan" not in found["metadata"]["finalizers"]
+    def is_released(name: str) -> bool:
+        """Whether 5-Spot has orphaned all three objects, and removed its finalizer."""
+        found = [world.get(NAMESPACE, kind, name)["metadata"] for kind in KINDS]
+        owners = [owner["kind"] for meta in found for owner in meta.get("ownerReferences", ())]
+        finalizers = world.get(NAMESPACE, "sm", name)["metadata"]["finalizers"]
+        return "ScheduledMachine" not in owners and finalizers == ["orphan"]
 
-    wait_until(is_released, seconds=60, what="the end of the orphan finalizer")
-    world.controller.start()
-    wait_until(
-        lambda: world.get(NAMESPACE, "sm", NAMES[1]) is None, seconds=60, what="the end of the machine"
-    )
-    world.controller.stop()
-    for name in DELETED:
-        world.plane.kubectl("delete", "sm", name, "-n", NAMESPACE, f"--cascade={name}", "--wait=false")
-    kubeconfig = world.plane.kubeconfig("test:uninstaller", product.ADMINS)
-    assert run("uninstall", "--yes", "--kubeconfig", kubeconfig).status == 0
+    # A stopped garbage collector orphans nothing, like one that has not discovered the kinds yet.
+    world.plane.kill("kube-controller-manager")
+    with ThreadPoolExecutor() as pool:
+        try:
+            orphan = ("delete", "sm", "-n", NAMESPACE, "--cascade=orphan", "--wait=false")
+            world.plane.kubectl(*orphan, NAMES[0])
+            wait_until(lambda: is_released(NAMES[0]), seconds=60, what="the release by a running controller")
+            world.controller.stop()
+            world.plane.kubectl(*orphan, NAMES[1])
+            world.controller.start()
+            wait_until(lambda: is_released(NAMES[1]), seconds=60, what="the release by a new controller")
+            world.controller.stop()
+            for name in DELETED:
+                world.plane.kubectl(
+                    "delete", "sm", name, "-n", NAMESPACE, f"--cascade={name}", "--wait=false"
+                )
+            kubeconfig = world.plane.kubeconfig("test:uninstaller", product.ADMINS)
+            command = pool.submit(run, "uninstall", "--yes", "--kubeconfig", kubeconfig)
+            wait_until(lambda: is_released(NAMES[2]), seconds=60, what="the release by the command")
+        finally:
+            world.plane.restart("kube-controller-manager")
+        assert command.result().status == 0
     wait_until(lambda: world.get(NAMESPACE, "sm") == [], seconds=60, what="the end of all machines")
     wait_until(
         lambda: len(world.get(NAMESPACE, "machines.cluster.x-k8s.io")) <= len(NAMES),

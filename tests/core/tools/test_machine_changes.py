@@ -5,9 +5,12 @@ from typing import Any
 from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.decision.want.override import Override
-from fivespot.core.names import FINALIZER, ORPHAN, OVERRIDE
+from fivespot.core.names import AGENT_LABEL, FINALIZER, MEMORY_TAINT, ORPHAN, OVERRIDE
+from fivespot.core.protocol.keys import Place, Step, removed_by
 from fivespot.core.tools.machine_changes import (
     finalizer_patch,
+    kinds_that_stay,
+    left_on_nodes,
     needs_request,
     override_patch,
     propagation,
@@ -66,3 +69,21 @@ def test_uninstall_names_what_stays() -> None:
     assert what_stays(machine(JOINING)) == "Machine desk"
     assert what_stays(machine()) == "nothing: it is not in a cluster"
     assert what_stays(machine(JOINED, deletionTimestamp=NOON)).startswith("nothing, unless")
+
+
+def test_uninstall_orphans_only_the_objects_that_stay() -> None:
+    edited = machine({"infrastructureRef": {"apiVersion": "example.com/v1", "kind": "Host"}})
+    assert [kind for _, kind in kinds_that_stay(edited)] == ["K0sWorkerConfig", "Host", "Machine"]
+    assert kinds_that_stay(machine(JOINED, deletionTimestamp=NOON)) == []
+    assert kinds_that_stay(machine(JOINED) | {"spec": {"node": {"name": "node"}}}) == []
+
+
+def test_uninstall_names_the_temporary_marks_of_nodes() -> None:
+    marks = {"appliedNodeTaints": [{"key": "gpu"}, {"key": MEMORY_TAINT}], "shutdown": {"cordoned": True}}
+    statuses = (JOINED | marks, {"nodeRef": {"name": "calm"}}, JOINING)
+    leaving = machine({"nodeRef": {"name": "leaving"}}, namespace="ns", deletionTimestamp=NOON)
+    (note,) = left_on_nodes([*(machine(each, namespace="ns") for each in statuses), leaving])
+    taints, cordon, labels = (line.split()[1:] for line in note.splitlines()[1:])
+    assert (taints, cordon) == (["taint", "node", "node", f"{MEMORY_TAINT}-"], ["uncordon", "node"])
+    assert labels[:4] == ["label", "node", "node", "calm"]
+    assert {*labels[4:]} == {f"{key}-" for key in removed_by(Step.LEAVE, Place.LABEL) if key != AGENT_LABEL}
