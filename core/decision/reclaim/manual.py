@@ -25,7 +25,7 @@ class ReclaimedMachine:
         next_window: whether the provider's next window ends the hold.
         ends: when the owner's side ends the hold, in words; empty if it does not.
         owner_event: the same as a noun phrase, for a table.
-        kept_until: the end of a `request --until` that is a cause of its own, beside the hold.
+        kept_until: the end of a `request --until` that may outlast the hold.
         release: the value of the annotation that releases the machine.
         running_pods: pods that end only with the reset of the host.
     """
@@ -62,7 +62,7 @@ def reclaimed(machine: MachineView) -> ReclaimedMachine | None:
         next_window=ends.next_window,
         ends=ends.by_owner + named,
         owner_event=ends.owner_event + named,
-        kept_until=None if ends.keeping else kept_until,
+        kept_until=None if ends.keeping and not (ends.at or ends.next_window) else kept_until,
         release=format_instant(stored.observed_at),
     )
 
