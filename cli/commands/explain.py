@@ -288,7 +288,9 @@ def _reclaim(explained: Explanation, instant: Callable[[datetime], str]) -> Iter
     if reclaim is None or reclaim.state is None:
         return
     state = "in progress" if reclaim.state is ReclaimState.IN_PROGRESS else kept
-    yield "reclaim", f"{state}: {reclaim.reason or 'no reason given'}"
+    # With --at, the stored hold may have ended by then.
+    applies = any(step.decides for step in explained.steps if step.decider is Decider.RECLAIM)
+    yield "reclaim", f"{state if applies else 'has ended'}: {reclaim.reason or 'no reason given'}"
     if reclaim.observed_at is not None:
         yield "", f"noticed {instant(reclaim.observed_at)}"
     if reclaim.running_pods:

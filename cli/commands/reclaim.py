@@ -207,10 +207,11 @@ async def _release(gateway: "Gateway", machine: MachineView, *, dry_run: bool) -
 
     key, out = machine.metadata.key, reclaimed(machine)
     if out is None:
-        waits = owner_first(machine) * returns_by_itself(machine)
+        waits = owner_first(machine) * bool(returns_by_itself(machine) or machine.status.kept_until)
         return MachineResult(key, "unchanged", f"has no reclaim: nothing to release{waits}")
     if dry_run:
-        return MachineResult(key, "changed", f"would be released from its reclaim: {out.reason}")
+        told = f"would be released from its reclaim: {out.reason}{owner_first(machine)}"
+        return MachineResult(key, "changed", told)
     patch = {"metadata": {"annotations": {RECLAIM_RELEASE: out.release}}}
     machine = await patch_machine(gateway, machine, patch, RECLAIM_FIELD_MANAGER)
     if out.leaving:

@@ -48,10 +48,14 @@ def desk(name: str, **reclaim: Any) -> Manifest:
 
 
 def settled(
-    machine: Manifest, words: tuple[str, ...] | None, marks: Mapping[str, str] = {}, *, age: int = 0
+    machine: Manifest,
+    words: tuple[str, ...] | None,
+    marks: Mapping[str, str] = {},
+    *schedules: Manifest,
+    age: int = 0,
 ) -> Manifest:
     """Return a machine after five hours with a heartbeat that has these words and this age in minutes."""
-    world = World.of(Fleet.from_documents([builders.manual(), machine]), NOW)
+    world = World.of(Fleet.from_documents([builders.manual(), *schedules, machine]), NOW)
     ((key, place),) = world.places.items()
     fake, spec = place.fake, place.fake.machine.spec
     world.providers.state(place.provider, NOW)
@@ -154,7 +158,7 @@ def test_explain_repeats_what_the_controller_saw(server: FakeApi, tmp_path: Path
         ("kept-lent", "next", END),
         ("older", "should be down", "waiting for the node agent"),
         ("silent", "warning", "has stopped reporting"),
-        ("unlocked", "warning", "never reported a lock"),
+        ("unlocked", "warning", "has reported no lock since its agent started"),
     ):
         for source in ((), (dump, "--at", "now")):
             out = run("explain", name, *source).out
