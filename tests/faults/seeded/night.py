@@ -315,5 +315,15 @@ class Night:
         self._storms.append(asyncio.ensure_future(self.weather.run([fault])))
         await asyncio.sleep(1)
 
+    async def requests_within(self, seconds: float) -> list[str]:
+        """Let some time pass, and return the controller's requests in it, other than watches and probes."""
+        servers = (self.here.management, self.here.child)
+        before = [len(server.audit) for server in servers]
+        await asyncio.sleep(seconds)
+        new = (entry for server, count in zip(servers, before, strict=True) for entry in server.audit[count:])
+        return [
+            f"{it.asked.verb} {it.asked.resource}" for it in new if it.asked.verb != "watch" and not it.probe
+        ]
+
     async def until_calm(self) -> None:
         await asyncio.gather(*self._storms)

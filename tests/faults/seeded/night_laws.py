@@ -9,7 +9,7 @@
 | time    | time counts from the cause, and what lasts is reported                 |
 | peace   | no write is repeated in a loop, and no other namespace is named        |
 
-They hold for both ways of lending. `plain_node_laws.py` has the further laws of `spec.node`.
+They hold for both ways of lending, like those of `phase_laws.py`. `plain_node_laws.py` adds `spec.node`.
 """
 
 from __future__ import annotations
@@ -22,6 +22,7 @@ from fivespot.adapters.kube.client.resources import Object
 from fivespot.core.names import CLAIMED_BY, LENT, OVERRIDE
 from tests.faults.seeded.night import ALL, DRAIN, SHUTDOWN, UPSTAIRS, Night
 from tests.faults.seeded.office import annotations_of, has_hold
+from tests.faults.seeded.phase_laws import PROMPTLY, PhaseLaws
 from tests.faults.seeded.plain_node_laws import PlainNodeLaws, is_let_go, is_running
 from tests.faults.seeded.referee import SLACK, SOON, TICK, Referee, seconds_of
 from tests.support.site.installer import address_of
@@ -34,7 +35,6 @@ _HEALS = 660.0
 _LASTS = 960.0
 """Seconds, more than the time that a host has to join."""
 _RESET = _FIRST_BACK_OFF = 300.0
-_PROMPTLY = 10.0
 _LOOP, _LOOP_SECONDS = 40, 120.0
 """So many changes of one Node within so many seconds are a loop. Half of them are the other program's."""
 _FAULTY_GAUGES = ("fivespot_machines_not_joining", "fivespot_machine_faults")
@@ -47,6 +47,7 @@ class NightLaws(Referee):
         super().__init__(night)
         self._here = night.here
         self._plain = PlainNodeLaws(night, self)
+        self._phases = PhaseLaws(night, self)
         self._node_changes: defaultdict[tuple[str, object], list[float]] = defaultdict(list)
         self._joining: set[str] = set()
         self._due_since: dict[str, float] = {}
@@ -62,6 +63,7 @@ class NightLaws(Referee):
                 if not is_let_go(machine):
                     self._check(name, machine)
             self._plain.check()
+            self._phases.check()
             self.end_tick()
 
     def is_settled(self) -> bool:
@@ -117,7 +119,7 @@ class NightLaws(Referee):
         self.limit(f"lending: {name} keeps a host that is not wanted", SHUTDOWN + 2 * SOON, wrong=lent)
         if night.owner_waits(machine):
             self.limit(f"force: {name} keeps a host whose owner waits", SOON, wrong=night.has_joined(name))
-            limit = 2 * SOON if name in night.slowed else _PROMPTLY
+            limit = 2 * SOON if name in night.slowed else PROMPTLY
             for pod in filter(is_running, night.pods_on(name)):
                 self.limit(
                     f"force: pod {pod['metadata']['name']} runs while the owner waits", limit, wrong=True

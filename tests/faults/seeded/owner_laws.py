@@ -5,10 +5,13 @@
 | away    | with `awayFor`, a Node opens only after its agent has said "away" during this loan     |
 | visit   | one visit of the owner causes one reclaim at most; an operator's hold stays            |
 | return  | without faults, the Node opens after the absence, and after the end of a keeping       |
+| return  | an absence cancels the drain of a machine that is wanted again                         |
 | kept    | no Node is lent before the end of `request --until`                                    |
 | privacy | question and answer are on the Node only while the machine is wanted                   |
 | truth   | a waiting machine is as wanted, unless its agent does not answer: a condition says so  |
 | awake   | with `keepAwake`, only a lent Node has `awake-until`, and it is at most two hours away |
+
+`phase_laws.py` has further laws.
 """
 
 from __future__ import annotations
@@ -21,12 +24,11 @@ from fivespot.adapters.kube.client.resources import Object
 from fivespot.core import names
 from fivespot.core.agent.node import node_state
 from fivespot.core.api.duration import Duration
-from fivespot.core.decision.want.override import Override, override_of
 from fivespot.core.protocol.heartbeat import Heartbeat
-from fivespot.core.protocol.request import KEEP_REASON
 from tests.faults.seeded.desk import ON_ITS_WAY, READS, Desk
 from tests.faults.seeded.night import SHUTDOWN, Night
 from tests.faults.seeded.office import annotations_of
+from tests.faults.seeded.phase_laws import PhaseLaws, is_offered, is_steady, needs_release
 from tests.faults.seeded.referee import SLACK, SOON, TICK, Referee
 from tests.support.site.plain_node import CLOSED, begins_a_loan
 from tests.support.site.site import MACHINES
@@ -36,7 +38,6 @@ BY_HAND = "maintenance"
 _NOTICED = 300.0
 """Seconds after which a condition names an agent that does not answer."""
 _AGENT_FAULTS = ("AgentNotSeen", "AgentSilent", "AgentOutdated")
-_OF_THE_OWNER = ("process-match", "the owner was there")
 _LOOP, _LOOP_SECONDS = 40, 60.0
 
 
@@ -51,6 +52,7 @@ class OwnerLaws(Referee):
         super().__init__(night)
         self._here, self._desk, self._name = night.here, desk, desk.node.name
         self.held_by_hand = False
+        self.phases = PhaseLaws(night, self)
         self._reclaimed_visit: float | None = None
         self._last_reclaim: Object = {}
         self._writes: list[float] = []
@@ -65,6 +67,7 @@ class OwnerLaws(Referee):
                 self._check_sleep(name, machine)
                 if name == self._name:
                     self._check(machine)
+            self.phases.check()
             self.end_tick()
 
     def forget_visit(self) -> None:
@@ -78,18 +81,25 @@ class OwnerLaws(Referee):
         kept, paused = node.is_kept(self._here.clock.now()), names.PAUSED in annotations_of(machine)
         self.lasts("awayFor is set", holds=away_for is not None)
         self.lasts("the Node is kept", holds=kept)
-        wanted = self._is_offered(machine) and not kept and not needs_release(machine)
+        wanted = is_offered(self._night, machine) and not kept and not needs_release(machine)
         said = names.WANTED_UNTIL in annotations_of(desk.node.body) or (node.heartbeat or Heartbeat()).is_away
         asked_in_vain = node.closed and said and not (wanted and away_for is not None)
         self.limit("privacy: a Node that is not wanted is asked", SOON, wrong=asked_in_vain and not paused)
         self.limit("kept: the Node stays open", SOON, wrong=kept and desk.node.is_open and not paused)
         answers, there = desk.runs and not desk.old, desk.there_since is not None
-        works = there and desk.runs and bool(desk.node.pods())
+        # A closed Node tells only a present agent of its pods, and not during a pause.
+        heard = desk.runs and not (node.closed and (desk.old or paused))
+        works = there and heard and bool(desk.node.pods())
         self.limit("away: a pod runs beside the owner's program", SOON, wrong=works and node.config != "")
         due = wanted and not paused and is_steady(machine)
         if due and not there and (answers or away_for is None) and not desk.node.is_open:
             limit, since = (away_for or 0) + SHUTDOWN + 2 * SOON, max(desk.left_at, desk.started_at)
             self.limit(f"return: the Node stays closed in the absence since {since:.0f}", limit, wrong=True)
+        left = self.now() - max(desk.left_at, desk.started_at) > (away_for or 0)
+        drained = due and answers and not there and left and desk.node.is_lent and not desk.node.is_open
+        self.limit(
+            "return: a drain goes on although the owner is away", SOON, wrong=drained and not node.requested
+        )
         if not due or away_for is None or not node.closed:
             return
         as_wanted, agent = (self._here.condition(name, self._name) for name in ("AsWanted", "AgentReady"))
@@ -102,12 +112,6 @@ class OwnerLaws(Referee):
             self.limit("truth: a waiting machine is not as wanted", _NOTICED / 2, wrong=not healthy)
         told = as_wanted.get("status") == "False" and agent.get("reason") in _AGENT_FAULTS
         self.limit("truth: no condition names the agent", _NOTICED, wrong=not (answers or told))
-
-    def _is_offered(self, machine: Object) -> bool:
-        override = override_of(annotations_of(machine))
-        if isinstance(override, Override) and override.active and override.applies(self._here.clock.now()):
-            return not machine["spec"].get("killSwitch") and "deletionTimestamp" not in machine["metadata"]
-        return self._night.is_wanted(machine)
 
     def _check_sleep(self, name: str, machine: Object) -> None:
         night, now = self._night, self._here.clock.now()
@@ -180,19 +184,6 @@ class OwnerLaws(Referee):
             if visit == self._reclaimed_visit:
                 self.report("visit: one visit causes a second reclaim")
             self._reclaimed_visit = visit
-
-
-def needs_release(machine: Object) -> bool:
-    """Whether a machine has a reclaim that neither the owner's absence nor the end of a keeping ends."""
-    record = machine.get("status", {}).get("reclaim", {})
-    if "state" not in record or record["reason"] == KEEP_REASON:
-        return False
-    return _away_for(machine) is None or not record["reason"].startswith(_OF_THE_OWNER)
-
-
-def is_steady(machine: Object) -> bool:
-    """Whether the controller follows the provider. It does not after too many unannounced changes."""
-    return "ignoredAnswer" not in machine.get("status", {}).get("spotSchedule", {})
 
 
 def _away_for(machine: Object) -> int | None:

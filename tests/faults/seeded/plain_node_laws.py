@@ -150,7 +150,7 @@ class PlainNodeLaws:
         if not (old and is_running(old)) or is_running(pod):
             return
         self._check_ours(node)
-        if urgent or node.is_silent:
+        if urgent or node.is_silent or node.is_requested:
             return
         if name in self._arrivals and not node.is_lent:
             due = self._arrivals[name] + DRAIN

@@ -83,6 +83,20 @@ async def old_agent_asks_by_day(night: Night, name: str) -> None:
     night.answer(name, active=True)
 
 
+async def request_meets_a_pod(night: Night, name: str) -> None:
+    """A protected pod names a closed Node, and the owner asks for the host. Then the evening comes."""
+    node = night.register(name)
+    night.add(name, active=False, reclaim={})
+    await night.pause(5, 30)
+    with night.fault_of(name):
+        node.add_pod(app="protected")
+        await night.pause(0, 20)
+        node.request()
+        await night.until(f"{name} is empty", lambda: not night.pods_on(name))
+    await night.pause(0, 30)
+    night.answer(name, active=True)
+
+
 async def second_pod_arrives_late(night: Night, name: str) -> None:
     """A pod names a closed Node late in the time of another. Then an administrator replaces our cordon."""
     node = night.register(name)
@@ -307,5 +321,5 @@ PLAIN_NODE_MISHAPS = (
     mishaps.deleted_while_off, mishaps.access_is_lost, mishaps.override_is_dropped,
     second_pod_arrives_late, deleted_with_pods, foreign_finalizer_stays, desk_sleeps, woken_out_of_service,
     pod_keeps_returning, pods_survive_a_reclaim, storage_knows_only_cordons, *LENDING_MISHAPS, consent_moves,
-    held_desk_is_created_again, closed_taint_is_stripped,
+    held_desk_is_created_again, closed_taint_is_stripped, request_meets_a_pod,
 )  # fmt: skip

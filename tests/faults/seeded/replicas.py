@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import itertools
+from collections.abc import Mapping
 
 from fivespot.adapters.kube.client.errors import ApiError, KindNotServed, LeadershipLost
 from fivespot.adapters.kube.control.machine.controller import MachineController
@@ -12,6 +13,7 @@ from fivespot.adapters.kube.runtime.election.elector import Elector
 from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.adapters.telemetry.metrics import Metrics
 from fivespot.core.names import SYSTEM_NAMESPACE
+from fivespot.core.reconcile.caps import Caps, Stage
 from tests.faults.seeded.random_faults import Fault
 from tests.support.site.lab import DOWN_FOR, LEASE, Lab
 
@@ -120,8 +122,8 @@ class SingleReplica:
         metrics: those of the running process; None while there is none.
     """
 
-    def __init__(self, here: Lab) -> None:
-        self._here = here
+    def __init__(self, here: Lab, caps: Mapping[Stage, Caps] | None = None) -> None:
+        self._here, self._caps = here, caps
         self.metrics: Metrics | None = None
         self._work: asyncio.Task[None] | None = None
         self._down_until = 0.0
@@ -142,8 +144,9 @@ class SingleReplica:
     async def _live(self) -> None:
         async with self._here.management.gateway() as gateway:
             self.metrics = Metrics()
+            clock, caps = self._here.clock, self._caps
             await MachineController(
-                gateway, self._here.clock, allow_local_child=True, metrics=self.metrics, resync=None
+                gateway, clock, allow_local_child=True, caps=caps, metrics=self.metrics, resync=None
             ).run(no_election)
 
     async def stay_down(self, fault: Fault) -> None:

@@ -113,17 +113,6 @@ async def _heal(world: Night, laws: NightLaws) -> None:
         settled = settled + TICK if laws.is_settled() else 0
 
 
-async def _rest(world: Night, laws: NightLaws) -> None:
-    """Check that a healthy fleet at rest sends no request."""
-    servers = (world.here.management, world.here.child)
-    before = [len(server.audit) for server in servers]
-    await asyncio.sleep(_RESTS)
-    for server, count in zip(servers, before, strict=True):
-        for entry in server.audit[count:]:
-            if entry.asked.verb != "watch" and not entry.probe:
-                laws.report(f"faults: a request at rest: {entry.asked.verb} {entry.asked.resource}")
-
-
 async def night(clock: VirtualClock, seed: int) -> tuple[Night, NightLaws]:
     chance = Random(f"night {seed}")
     JITTER.seed(seed)
@@ -141,7 +130,8 @@ async def night(clock: VirtualClock, seed: int) -> tuple[Night, NightLaws]:
                 await _heal(world, laws)
                 checking.cancel()
             if not (laws.broken or world.given_up) and chance.random() < 0.5:
-                await _rest(world, laws)
+                for request in await world.requests_within(_RESTS):
+                    laws.report(f"faults: a request at rest: {request}")
             laws.look_back()
     return world, laws
 

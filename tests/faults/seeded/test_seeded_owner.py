@@ -19,9 +19,10 @@ from fivespot.adapters.kube.client.backoff import JITTER
 from fivespot.core import names
 from fivespot.core.protocol.heartbeat import Heartbeat
 from tests.faults.seeded.desk import Desk
-from tests.faults.seeded.night import PLAIN, Night
+from tests.faults.seeded.night import DRAIN, PLAIN, Night
 from tests.faults.seeded.office import annotations_of, random_fault
-from tests.faults.seeded.owner_laws import BY_HAND, OwnerLaws, is_steady, needs_release
+from tests.faults.seeded.owner_laws import BY_HAND, OwnerLaws
+from tests.faults.seeded.phase_laws import is_steady, needs_release
 from tests.faults.seeded.replicas import SingleReplica
 from tests.faults.seeded.test_seeded_laws import _seeds
 from tests.support.site.lab import lab
@@ -135,6 +136,30 @@ async def window_ends(it: Evening) -> None:
     it.night.answer(DESK, active=True, lasts=it.chance.choice((0, 86400)))
 
 
+async def drain_is_cancelled(it: Evening) -> None:
+    """A budget protects a pod. The desk is due back, and is wanted again before the drain has ended."""
+    owner_leaves(it)
+    with suppress(TimeoutError):
+        async with asyncio.timeout(150):
+            await it.here.until(lambda: it.desk.node.is_open)
+    it.desk.node.add_pod(app="protected")
+    it.night.override(DESK, "off")
+    await it.night.pause(1, 15)
+    it.drop_annotations(names.OVERRIDE)
+    await it.night.pause(20, DRAIN)
+
+
+async def pod_meets_the_owner(it: Evening) -> None:
+    """A protected pod names the Node, which is mostly closed. Then the owner comes."""
+    if it.chance.random() < 0.7:
+        it.night.override(DESK, f"off until {it.here.management.world.later(DRAIN + 120)}")
+        await it.night.pause(DRAIN, DRAIN + 20)
+    it.desk.node.add_pod(app="protected")
+    await it.night.pause(0, 15)
+    owner_comes(it)
+    await it.night.pause(20, DRAIN)
+
+
 def override_is_set(it: Evening) -> None:
     until = it.here.management.world.later(it.chance.randint(5, 200))
     it.night.override(DESK, f"on until {until}")
@@ -187,6 +212,7 @@ async def etcd_is_restored(it: Evening) -> None:
         server.restore(snapshot)
         it.desk.vouched, it.laws.held_by_hand = vouched, held and it.laws.held_by_hand
         it.laws.forget_visit()
+        it.laws.phases.forget_requests()
         it.night.installer.restart()
 
     # The laws give the controller time after this outage, as after a random one.
@@ -206,6 +232,7 @@ _THEMES = (
     (kill_switch_is_on, pause_begins, pause_ends),
     (controller_is_down, status_is_lost, machine_is_created_again),
     (etcd_is_restored,),
+    (drain_is_cancelled, drain_is_cancelled, pod_meets_the_owner),
 )
 
 
@@ -227,13 +254,8 @@ async def _ends_well(it: Evening) -> None:
     if needs_release(here.machine(DESK)):
         operator_releases(it)
     await asyncio.sleep(_RESTS / 2)
-    servers = (here.management, here.child)
-    before = [len(server.audit) for server in servers]
-    await asyncio.sleep(_RESTS)
-    for server, count in zip(servers, before, strict=True):
-        for entry in server.audit[count:]:
-            if entry.asked.verb != "watch" and not entry.probe:
-                it.laws.report(f"truth: a request at rest: {entry.asked.verb} {entry.asked.resource}")
+    for request in await night.requests_within(_RESTS):
+        it.laws.report(f"truth: a request at rest: {request}")
     owner_leaves(it)
     await night.until("the desk is lent", lambda: node.is_at(wanted=True) and here.phase(DESK) == "Active")
 
