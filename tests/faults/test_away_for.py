@@ -114,6 +114,19 @@ def test_desktop_that_never_locks_gets_a_warning() -> None:
 
 
 @plain_only
+def test_silent_agent_is_not_said_to_close_a_lent_node() -> None:
+    async def story(here: Lab, desk: PlainNode) -> None:
+        for words, lent in ((THERE, False), (AWAY, True)):
+            await say(desk, *words)
+            await say(desk, *words, then=200)
+            found = here.condition("AgentReady")
+            assert (found["reason"], desk.is_open) == ("AgentSilent", lent)
+            assert ("the Node does not open" in found["message"]) is not lent
+
+    run(story)
+
+
+@plain_only
 @pytest.mark.quick(0)
 def test_question_without_an_end_expires_unless_it_is_renewed() -> None:
     async def story(here: Lab, desk: PlainNode) -> None:

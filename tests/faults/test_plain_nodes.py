@@ -81,3 +81,67 @@ async def test_deletion_leaves_the_node_closed_and_says_so(here: Lab) -> None:
     assert not node.body["metadata"].get("annotations")
     command = f"kubectl taint node {node.name} 5spot.finos.org/closed:NoSchedule-"
     assert command in dict(_events(here))["NodeLeftClosed"]
+
+
+def _closed_with_a_budget(here: Lab, **spec: object) -> PlainNode:
+    node = PlainNode(here)
+    node.cluster.budget("protected", 0)
+    node.add_machine(nodeDrainTimeout="60s", **spec)
+    here.schedule(active=False)
+    return node
+
+
+@story_of_a_lab
+async def test_deadline_of_each_pod_outlasts_a_restart(here: Lab) -> None:
+    node = _closed_with_a_budget(here)
+    node.add_pod("before-the-machine", app="protected")
+    await here.rest(100)
+    await here.live()
+    await here.rest(25)
+    node.add_pod("later", app="protected")
+    await here.rest(20)
+    await here.die()
+    await here.live()
+    for seconds, pods in ((10, ["before-the-machine", "later"]), (10, ["later"]), (15, ["later"]), (10, [])):
+        await here.rest(seconds)
+        assert sorted(node.pods()) == pods
+
+
+@pytest.mark.parametrize("reclaims", [True, False])
+@story_of_a_lab
+async def test_request_ends_the_pods_of_a_closed_node(here: Lab, reclaims: bool) -> None:
+    node = _closed_with_a_budget(here, **({"reclaim": {}} if reclaims else {}))
+    await here.live()
+    await here.until_phase("Inactive")
+    node.add_pod("upgrade", **{names.DRAIN: "skip"})
+    node.cluster.add_pod("network", owner="network", kind="DaemonSet")
+    await here.rest(5)
+    assert names.HAS_PODS not in node.body["metadata"]["annotations"]
+    node.add_pod("protected", app="protected")
+    await here.rest(5)
+    assert (names.HAS_PODS in node.body["metadata"]["annotations"]) is reclaims
+    node.request()
+    await here.rest(5)
+    assert sorted(node.pods()) == ["network", *["protected"] * (not reclaims), "upgrade"]
+    assert names.HAS_PODS not in node.body["metadata"]["annotations"]
+    assert (node.is_requested, "reclaim" in here.status()) == (not reclaims, False)
+
+
+@pytest.mark.parametrize("by_day", [True, False])
+@story_of_a_lab
+async def test_only_a_cordon_of_the_day_is_lifted_with_a_warning(here: Lab, by_day: bool) -> None:
+    node = PlainNode(here)
+    node.add_machine()
+    await here.live()
+    await here.until(lambda: bool(node.pods()))
+    here.schedule(active=False)
+    await here.until_phase("Inactive")
+    if by_day:
+        node.add_pod()
+    await here.rest(60)
+    assert (f"5spot override ns/{node.name} off" in here.status()["message"]) is by_day
+    here.schedule(active=True)
+    await here.rest(10)
+    assert node.is_at(wanted=True)
+    events = (event for _, event in here.management.world.store.items("events.events.k8s.io"))
+    assert [it["type"] for it in events if it["reason"] == "CordonLifted"] == ["Warning"] * by_day
