@@ -152,12 +152,13 @@ async def drain_is_cancelled(it: Evening) -> None:
 async def pod_meets_the_owner(it: Evening) -> None:
     """A protected pod names the Node, which is mostly closed. Then the owner comes."""
     if it.chance.random() < 0.7:
-        it.night.override(DESK, f"off until {it.here.management.world.later(DRAIN + 120)}")
+        it.night.override(DESK, "off")
         await it.night.pause(DRAIN, DRAIN + 20)
     it.desk.node.add_pod(app="protected")
     await it.night.pause(0, 15)
     owner_comes(it)
     await it.night.pause(20, DRAIN)
+    it.drop_annotations(names.OVERRIDE)
 
 
 def override_is_set(it: Evening) -> None:
