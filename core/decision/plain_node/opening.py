@@ -12,10 +12,10 @@ from fivespot.core.decision.knowledge import Unknown
 from fivespot.core.decision.node.upkeep import lacks_taints
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.phase import Presence
-from fivespot.core.decision.plain_node import messages, steps
+from fivespot.core.decision.plain_node import messages, pods, steps
 from fivespot.core.decision.plain_node.closed import keep, keep_closed
 from fivespot.core.decision.plain_node.context import PlainContext
-from fivespot.core.decision.plan import ConditionState, Plan, required
+from fivespot.core.decision.plan import ConditionState, Plan, groups_of, required
 from fivespot.core.decision.records import node_reference
 from fivespot.core.instant import later
 from fivespot.core.names import AGENT_HEARTBEAT, OUT_OF_SERVICE
@@ -34,9 +34,11 @@ def begin_loan(context: PlainContext, node: NodeView) -> Plan:
     lifted = (Event(reasons.CORDON_LIFTED, messages.cordon_lifted(node.name, context.mark)),)
     events = lifted * steps.has_our_cordon(node)
     news = events or context.obs.failure is not None or stored != (plan.last_node, plan.reclaim, None)
+    # The loan removes a request from the closed Node, so its pods end first.
+    ends = pods.next_ends(context, node, urgent=True)[0] if pods.must_end_now(context, node) else ()
     return attrs.evolve(
         plan,
-        groups=(required(*steps.lend(context, node, and_open=not waits)),),
+        groups=groups_of(required(*ends), required(*steps.lend(context, node, and_open=not waits))),
         events=events,
         # The Node records the loan, and the next reconcile reports it.
         write_status=bool(news),
@@ -58,8 +60,8 @@ def _obstacle(context: PlainContext, node: NodeView) -> Obstacle | None:
     """Return why the Node keeps its taint. It opens only if it can be taken back."""
     if (obstacle := obstacle_to_loan(context)) is not None:
         return obstacle
-    if isinstance(pods := context.obs.pods, Unknown):
-        return Obstacle(pods.reason, messages.pods_unreadable(node.name, pods.why))
+    if isinstance(unread := context.obs.pods, Unknown):
+        return Obstacle(unread.reason, messages.pods_unreadable(node.name, unread.why))
     if is_out_of_service(node):
         return Obstacle(reasons.NODE_OUT_OF_SERVICE, messages.out_of_service(node.name))
     return None if node.ready else Obstacle(reasons.NODE_NOT_READY, messages.closed_until_ready(node.name))
