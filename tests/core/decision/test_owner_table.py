@@ -1,0 +1,228 @@
+"""The table of `plain_node/owner.py`: in each state of a plain Node, when its owner has the host."""
+
+from datetime import datetime, timedelta
+from typing import Any
+
+import attrs
+import pytest
+
+from fivespot.core import names
+from fivespot.core.agent.config.digest import confirmation
+from fivespot.core.api.machine_status import Manner, ScheduledMachineStatus, Shutdown
+from fivespot.core.decision.actions import ChangeNode, NodeStep
+from fivespot.core.decision.decide import decide
+from fivespot.core.decision.knowledge import Present
+from fivespot.core.decision.node.agent_setup import agent_file
+from fivespot.core.decision.observation import HeartbeatAge, Observation
+from fivespot.core.decision.owner.host import HostReport
+from fivespot.core.decision.plain_node.owner import owner_of
+from fivespot.core.decision.policy import DEFAULT_POLICY
+from fivespot.core.instant import format_instant
+from fivespot.core.protocol import keys
+from fivespot.core.protocol.duties import AWAY_FOR
+from fivespot.core.protocol.heartbeat import Answer, of_duty
+from tests.model import model
+from tests.model.model import NOW
+from tests.model.observations import actions, condition
+from tests.model.plain_node import states
+
+SECOND, MINUTE, HOUR, WEEK = (timedelta(**{unit: 1}) for unit in ("seconds", "minutes", "hours", "weeks"))
+MACHINE = model.machine(node={"name": states.NODE}, reclaim={"awayFor": "10m"})
+_LISTED = confirmation(agent_file(MACHINE.spec))
+AWAY = (_LISTED | of_duty(AWAY_FOR, answer=Answer.AWAY)).words
+THERE = (_LISTED | of_duty(AWAY_FOR)).words
+UNASKED = {names.WANTED_UNTIL: None}
+
+
+def desk(
+    beat: str | None = AWAY,
+    marks: dict[str, Any] | None = None,
+    *,
+    since: datetime | None = None,
+    tainted: bool = True,
+    ready: bool = True,
+    removal: Shutdown | None = None,
+    paused: bool = False,
+    **parts: Any,
+) -> Observation:
+    """Return a wanted machine whose Node asks its agent. A mark that is None is missing."""
+    wanted = {
+        names.CLAIMED_BY: model.MARK,
+        names.AWAY_FOR: "10m",
+        names.WANTED_UNTIL: NOW + HOUR,
+        names.AGENT_HEARTBEAT: beat,
+        names.LENT_SINCE: since,
+        **(marks or {}),
+    }
+    texts = {key: it if isinstance(it, str) else format_instant(it) for key, it in wanted.items() if it}
+    node = attrs.evolve(states.registered(closed=tainted), annotations=texts, ready=ready)
+    meta = attrs.evolve(MACHINE.metadata, annotations={names.PAUSED: ""} if paused else {})
+    status = ScheduledMachineStatus(lent_since=since, shutdown=removal)
+    machine = attrs.evolve(MACHINE, metadata=meta, status=status)
+    return Observation(
+        machine=machine, provider=model.said(active=True), node=Present(node), pods=Present(()), **parts
+    )
+
+
+def report(obs: Observation) -> HostReport:
+    node, since = obs.node.value, obs.machine.status.lent_since
+    return owner_of(obs, node, since, NOW, DEFAULT_POLICY, tainted=not states.is_open(node))
+
+
+def waits(obs: Observation) -> bool:
+    return bool(report(obs).waiting)
+
+
+def begins_loan(obs: Observation) -> bool:
+    return any(map(states.begins_loan, actions(decide(obs, NOW))))
+
+
+# Closed, asked
+
+
+def test_answer_away_begins_a_loan():
+    assert report(desk()).is_away
+    assert begins_loan(desk())
+
+
+@pytest.mark.parametrize(
+    "obs",
+    [
+        pytest.param(desk(None), id="no answer"),
+        pytest.param(desk(THERE), id="the owner is there"),
+        pytest.param(desk(AWAY, {names.AWAY_FOR: "1m"}), id="about an earlier awayFor"),
+        pytest.param(desk(AWAY, {names.WANTED_UNTIL: NOW}), id="to an expired question"),
+        pytest.param(desk(AWAY.replace(_LISTED.digest, "0000")), id="for another list"),
+        pytest.param(desk(tainted=False), id="without the taint"),
+    ],
+)
+def test_no_other_answer_begins_a_loan(obs):
+    assert waits(obs)
+    assert not report(obs).is_away
+    assert not begins_loan(obs)
+
+
+def test_dead_node_is_not_reported_as_waiting_for_its_owner():
+    status = decide(desk(None, ready=False), NOW).status
+    assert condition(status, "Ready").reason == "NodeNotReady"
+    assert status.decided_by != "Owner"
+
+
+def test_pause_waits_for_the_owner_only_after_the_question():
+    assert waits(desk(None, paused=True))
+    assert not waits(desk(None, UNASKED, paused=True))
+    assert waits(desk(None, UNASKED))
+
+
+# About to open
+
+
+@pytest.mark.parametrize(("beat", "limit"), [(AWAY, 3 * MINUTE), (None, DEFAULT_POLICY.scan_wait)])
+def test_opening_has_a_time_limit(beat, limit):
+    in_time = report(desk(beat, since=NOW - limit + SECOND))
+    assert (in_time.waiting, in_time.check_at) == ("", NOW + SECOND)
+    assert waits(desk(beat, since=NOW - limit))
+
+
+def test_second_answer_can_stop_the_opening():
+    assert waits(desk(THERE, since=NOW))
+
+
+def test_loan_from_the_future_does_not_open():
+    """The clock was set back, so the answer may have any age."""
+    assert not waits(desk(since=NOW))
+    assert waits(desk(since=NOW + SECOND))
+
+
+def test_answer_during_a_loan_ends_no_hold():
+    assert not report(desk(since=NOW)).is_away
+
+
+# Open
+
+
+def test_open_node_stays_open_only_if_we_have_opened_it():
+    assert not waits(desk(None, since=NOW - HOUR, tainted=False))
+    assert waits(desk(AWAY, {names.LENT_SINCE: None}, since=NOW, tainted=False))
+
+
+# Being drained
+
+OUR_CORDON = {names.CORDONED_BY: model.MARK}
+
+
+def removal(ago: timedelta) -> Shutdown:
+    return Shutdown(manner=Manner.GRACEFUL, cause="Provider", started_at=NOW - ago)
+
+
+def drained(beat: str | None = AWAY, age: timedelta = SECOND, *, renewed: bool = True, **parts: Any):
+    parts = {"removal": removal(10 * MINUTE), "heartbeat": HeartbeatAge(age=age, renewed=renewed), **parts}
+    return desk(beat, OUR_CORDON, since=NOW - HOUR, **parts)
+
+
+def test_new_answer_cancels_a_drain():
+    obs = drained(age=3 * MINUTE - SECOND)
+    assert not waits(obs)
+    assert decide(obs, NOW).status.shutdown is None
+
+
+@pytest.mark.parametrize(
+    "obs",
+    [
+        pytest.param(drained(None), id="no answer"),
+        pytest.param(drained(THERE), id="the owner is there"),
+        pytest.param(drained(age=MINUTE + SECOND, removal=removal(MINUTE)), id="from before the drain"),
+        pytest.param(drained(renewed=False), id="not seen to change"),
+        pytest.param(drained(heartbeat=None), id="not measured"),
+        pytest.param(drained(age=3 * MINUTE), id="three minutes old"),
+        pytest.param(
+            drained(age=2 * MINUTE, removal=removal(HOUR + MINUTE), clock_set_by=HOUR),
+            id="from before the drain and a step of the clock",
+        ),
+    ],
+)
+def test_no_other_answer_cancels_a_drain(obs):
+    assert waits(obs)
+    assert decide(obs, NOW).status.shutdown is not None
+
+
+@pytest.mark.parametrize("missing", ["removal", "taint", "cordon"])
+def test_any_two_signs_show_a_drain(missing):
+    """Without a heartbeat, an open Node stays so, and a new loan waits for the scan."""
+    stored = None if missing == "removal" else removal(SECOND)
+    marks = {} if missing == "cordon" else OUR_CORDON
+    assert waits(desk(None, marks, since=NOW, tainted=missing != "taint", removal=stored))
+
+
+@pytest.mark.parametrize("sign", ["removal", "taint", "cordon"])
+def test_one_sign_shows_no_drain(sign):
+    stored = removal(SECOND) if sign == "removal" else None
+    marks = OUR_CORDON if sign == "cordon" else {}
+    assert not waits(desk(None, marks, since=NOW, tainted=sign == "taint", removal=stored))
+
+
+# `request --until`
+
+
+@pytest.mark.parametrize(
+    ("written", "counts"),
+    [
+        (NOW, None),
+        (NOW + SECOND, NOW + SECOND),
+        (NOW + WEEK + 10 * MINUTE, NOW + WEEK + 10 * MINUTE),
+        (NOW + WEEK + 10 * MINUTE + SECOND, NOW + WEEK),
+        (NOW + 52 * WEEK, NOW + WEEK),
+    ],
+)
+def test_keep_counts_until_its_end_and_for_a_week(written, counts):
+    obs = desk(AWAY, {names.KEPT_UNTIL: written})
+    decision = decide(obs, NOW)
+    assert decision.status.kept_until == counts
+    assert begins_loan(obs) == (counts is None)
+
+
+def test_end_beyond_a_week_is_lowered_on_the_node():
+    """Otherwise, the week would begin again with each reconcile."""
+    decision = decide(desk(AWAY, {names.KEPT_UNTIL: NOW + 52 * WEEK}), NOW)
+    (claim,) = (it for it in actions(decision) if isinstance(it, ChangeNode))
+    assert (claim.step, keys.KEPT_UNTIL.on(claim)) == (NodeStep.CLAIM, NOW + WEEK)
