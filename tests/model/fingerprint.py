@@ -74,6 +74,7 @@ def _machine_mark(life: Life) -> Any:
         _taken_by(fake.infrastructure, capi),
         _taken_by(fake.bootstrap, capi),
         _node_mark(node, capi),
+        _list_mark(life),
         capi and node and node.volumes_attached and _past(capi.metadata.deleting_since, now, 30),
         tuple((pod.name, pod.deleting, pod.claims) for pod in fake.pods),
         life.wake is not None and life.wake > now,
@@ -81,6 +82,13 @@ def _machine_mark(life: Life) -> Any:
         life.plain and _plain_node_mark(life),
         owner_laws.mark(life),
     )
+
+
+def _list_mark(life: Life) -> Any:
+    """Return which copies of the list have the second program."""
+    node, config = life.fake.node, life.fake.agent_config
+    texts = (node.annotations.get(AGENT_CONFIG, "") if node else "", config.text if config else "")
+    return tuple("blender" in text for text in texts)
 
 
 def _plain_node_mark(life: Life) -> Any:
@@ -209,7 +217,7 @@ def _status_mark(life: Life, status: Any, now: datetime) -> Iterator[Any]:
             reclaim.state, min(len(reclaim.history), 1), released,
             _same(reclaim.node.uid if reclaim.node else None, fake.node),
             _past(reclaim.observed_at, now, 3.5), _past(reclaim.pods_deleted_at, now, 3.5),
-            _same(reclaim.stale_cleared_for, fake.capi),
+            _same(reclaim.stale_cleared_for, fake.capi), _past(reclaim.hold_until, now),
         )  # fmt: skip
     if provisioning is not None:
         yield (

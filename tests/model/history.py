@@ -100,10 +100,12 @@ class History:
         )
 
     def note_restart(self, life: "Life") -> None:
-        """Record that the controller has forgotten the pods of a plain Node."""
+        """Record that the controller has forgotten the pods of a plain Node, unless status has them."""
         if life.plain:
             self.needs_cordon &= not life.lent
-            self.refused_since = self.refused_since if life.lent else None
+            found = condition(life.view.status.conditions, "NodeUndisturbed")
+            reported = found is not None and found.reason == "PodsOnClosedNode"
+            self.refused_since = self.refused_since if life.lent or reported else None
 
     def note_report(self, life: "Life", events: tuple[act.Event, ...]) -> None:
         """Record a status that is stored, with its Events."""
@@ -213,7 +215,7 @@ def _causes(life: "Life") -> set[act.Cause]:
         capi.failure or capi.unhealthy or life.outdated or (ours and not ours.host)
     )
     unsteady = spot is not None and spot.ignored_answer is not None
-    # With `awayFor`, a Node that no agent has vouched for is drained, and a drain is finished.
+    # With `awayFor`, a Node that no agent has vouched for is drained, and only a new answer cancels a drain.
     for_owner = life.kept_until is not None or ("away" in life.edits and not life.view.status.ready)
     ended = unsteady or not model.RESOLVED.get(life.says, spot is not None and spot.active)
     present = {
@@ -223,7 +225,7 @@ def _causes(life: "Life") -> set[act.Cause]:
         act.Cause.LEFT_OVER: not life.lent or act.Part.NODE in life.cache,
         act.Cause.DRAIN_TIMEOUT: _drain_has_timed_out(life),
         act.Cause.RECLAIM: life.history.reclaimed
-        or (states.is_stripped(node) and states.is_asked_back(node)),
+        or (life.plain and node is not None and states.is_asked_back(node)),
         act.Cause.KILL_SWITCH: life.host_is_killed,
     }
     return {cause for cause, holds in present.items() if holds}

@@ -67,18 +67,22 @@ _HEALTHY_AGENT: Final = Policy(agent_silent_after=None)
 POD: Final = PodView(namespace="default", name="web-1", uid="uid-pod")
 DAEMON: Final = PodView(namespace="kube-system", name="cni-1", uid="uid-daemon", daemon=True)
 OF_REMOVALS: Final = (SKIP_REMEDIATION, EXCLUDE_NODE_DRAINING, EXCLUDE_VOLUME_DETACH)
+_LENT: Final = {"key": "lent", "value": "yes", "effect": "NoSchedule"}
 _EDITS: Final[Mapping[str, Mapping[str, Any]]] = {
     "notice": {"notice": "30m"},
     "node": {"node": {"name": states.NODE}},
     "hold": {"onDrainTimeout": "Hold"},
     "invalid": {"priority": 999},
     "agent required": {"reclaim": {"requireAgent": True}},
+    "more programs": {"killIfCommands": ["java", "blender"]},
+    "more taints": {"nodeTaints": [_LENT, {**_LENT, "key": "gpu"}]},
     "no agent": {"killIfCommands": [], "reclaim": {}},
 }
 _OF_RECLAIM: Final[Mapping[frozenset[str], Mapping[str, Any]]] = {
     frozenset({"away"}): {"awayFor": "30s"},
     frozenset({"away", "longer"}): {"awayFor": "1m"},
     frozenset({"awake"}): {"keepAwake": True},
+    frozenset({"rejoins"}): {"rejoinAfter": "10m"},
 }
 """Fields of `spec.reclaim` that can be combined, by the edits that they need."""
 
@@ -97,9 +101,8 @@ def edited(edits: frozenset[str]) -> MachineView:
         enabled="disabled" not in edits,
         killSwitch="killed" in edits,
         nodeDrainTimeout="2m",
-        nodeTaints=[{"key": "lent", "value": "yes", "effect": "NoSchedule"}],
         infrastructureSpec=host["infrastructureSpec"],
-        **fields,
+        **{"nodeTaints": [_LENT], **fields},
     )
 
 
@@ -129,7 +132,7 @@ class Life:
     """One machine and its world.
 
     Attributes:
-        ends_at: the end that an active provider announces.
+        ends_at: the next change that the provider announces.
         set_by: how far the wall clock was set.
         child: whether the child cluster can be reached.
         access_lost: whether its kubeconfig is gone, and the controller has only kept its connection.
@@ -239,6 +242,10 @@ class Life:
         """Whether the answer that decides is past its announced end. An unreadable one keeps its last end."""
         end = self.ends_at if self.says in model.RESOLVED else self.view.status.next_cleanup
         return end is not None and end <= self.now and self.override is None
+
+    @property
+    def provider(self) -> Any:
+        return _provider(self.says, self.history.said_at, self.ends_at)
 
     @property
     def nodes(self) -> list[NodeView]:
@@ -367,7 +374,7 @@ class Life:
         return ports.touched or self.memory.stops_work != before
 
     def _ports(self, crash_after: int | None = None) -> FaultyPorts:
-        provider, hosts = _provider(self.says, self.history.said_at, self.ends_at), self.process.hosts
+        provider, hosts = self.provider, self.process.hosts
         return FaultyPorts(
             life=self, fake=self.fake, provider=provider, at=self.now, hosts=hosts, crash_after=crash_after
         )
@@ -438,6 +445,8 @@ class Life:
         if node is None or AGENT_HEARTBEAT not in node.annotations:
             return False
         self.serial += 1
+        if self.desk is not None:
+            self.desk = attrs.evolve(self.desk, reported_at=self.now)
         beat = {AGENT_HEARTBEAT: " ".join((*owner_laws.words_on(node), str(self.serial)))}
         renewed = attrs.evolve(node, annotations={**node.annotations, **beat})
         self.fake.node, self.stray = (
@@ -552,8 +561,10 @@ def _unkempt(fake: FakeCluster) -> str | None:
         return f"still annotated: {dict(capi.metadata.annotations)}"
     # A provider that cannot be read keeps the end that it has last announced.
     notice = LEAVING_TAINT if fake.machine.status.next_cleanup is not None else None
-    keys = [taint.key for taint in node.taints if taint.key != notice]
-    return None if keys == ["lent"] else f"tainted {node.taints}"
+    keys = sorted(taint.key for taint in node.taints if taint.key != notice)
+    return (
+        None if keys == sorted(it.key for it in fake.machine.spec.node_taints) else f"tainted {node.taints}"
+    )
 
 
 def is_empty(fake: FakeCluster) -> bool:

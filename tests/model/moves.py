@@ -72,15 +72,27 @@ def toggle_notice(life: Life) -> bool:
     return toggle(life, "notice")
 
 
-def _announces(hours: float) -> Move:
+def toggle_program(life: Life) -> bool:
+    return toggle(life, "more programs")
+
+
+def toggle_taint(life: Life) -> bool:
+    return toggle(life, "more taints")
+
+
+def toggle_rejoin_after(life: Life) -> bool:
+    return toggle(life, "rejoins")
+
+
+def _announces(hours: float, says: str = "active") -> Move:
     def move(life: Life) -> bool:
         end = life.now.replace(microsecond=0) + timedelta(hours=hours)
-        if life.says != "active" or life.history.said_at is None or life.ends_at == end:
+        if life.says != says or life.history.said_at is None or life.ends_at == end:
             return False
         life.ends_at = end
         return True
 
-    move.__name__ = f"the provider announces its end in {hours} hours"
+    move.__name__ = f"the provider announces that it is {says} for {hours} hours"
     return move
 
 
@@ -536,6 +548,7 @@ ACTIVE, INACTIVE, NOT_FOUND, NOT_READY = (
     _says(name) for name in ("active", "inactive", "not found", "not ready")
 )
 ENDS_SOON, ENDS_LATE = _announces(1.5), _announces(3.5)
+OPENS_SOON = _announces(0.5, "inactive")
 UNREADABLE: Final = {part: _unreadable(part) for part in act.Part}
 LAGS: Final = {part: lags(part) for part in (act.Part.MACHINE, act.Part.INFRASTRUCTURE, act.Part.BOOTSTRAP)}
 

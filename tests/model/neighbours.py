@@ -111,6 +111,13 @@ def toggle_second(life: Life) -> bool:
     return moves.ACTIVE(life.other) or moves.INACTIVE(life.other)
 
 
+def second_takes_the_slot(life: Life) -> bool:
+    """Begin a drain of the second machine, which a budget blocks."""
+    other = life.other
+    other.budget = True
+    return moves.pods_appear(other) and toggle_second(life) and second_settles(life)
+
+
 def second_settles(life: Life) -> bool:
     """Reconcile the second machine until nothing changes."""
     if (other := life.other) is None:

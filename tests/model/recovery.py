@@ -26,6 +26,8 @@ def mend(life: Life) -> None:
     """End all faults and pauses, and take away what belongs to others."""
     fake, cluster = life.fake, value_of(life.fake.cluster)
     life.child, life.budget, life.unreadable, life.cache, life.fault = True, False, frozenset(), {}, None
+    if life.other is not None:
+        life.other.budget = False
     life.old_crd = life.refuses = life.access_lost = False
     # The model's provider does not keep its word, so the Node would keep the taint of its notice.
     life.ends_at = None

@@ -14,7 +14,7 @@ from fivespot.core.decision.knowledge import Absent, value_of
 from fivespot.core.decision.status.judge import is_joining, judge
 from fivespot.core.decision.want.override import Override, override_of
 from fivespot.core.names import LENT_SINCE, OVERRIDE
-from tests.model import borrower_laws, model
+from tests.model import borrower_laws, hearing_laws, model
 from tests.model.history import deletes_machine, should_join, waits_for_host
 from tests.model.plain_node import node_laws, owner_laws, states
 
@@ -132,9 +132,11 @@ def _is_being_stopped(life: "Life") -> bool:
     return stopped and record is not None and record.state is ReclaimState.IN_PROGRESS
 
 
-def no_work_outlasts_a_kill_switch(life: "Life") -> bool:
+def no_work_outlasts_a_kill_switch_or_a_request(life: "Life") -> bool:
     """This holds after `stop_work`, whichever machine of the host has the switch, and also in a pause."""
-    if not (life.host_is_killed and life.lent and life.faultless) or life.is_let_go:
+    node = life.fake.node
+    asked = node is not None and states.is_asked_back(node) and life.view.intent.reclaim_enabled
+    if not ((life.host_is_killed or asked) and life.lent and life.faultless) or life.is_let_go:
         return False
     joined = life.plain or (life.fake.node and life.fake.node.provider_id == life.fake.capi.provider_id)
     return bool(joined) and any(map(states.works, life.fake.pods)) and not life.memory.drain.returning
@@ -333,6 +335,7 @@ OF_ACTIONS: Final = (
     failed_joins_are_retried_ever_later,
     *borrower_laws.OF_ACTIONS,
     *owner_laws.OF_ACTIONS,
+    *hearing_laws.OF_ACTIONS,
 )
 AT_REST: Final = (
     a_cluster_out_of_reach_is_reported_before_the_join,
@@ -358,8 +361,8 @@ def broken_by(life: "Life", action: act.Action) -> Iterator[str]:
 
 def broken_after_stop(life: "Life") -> Iterator[str]:
     """Return every law that is broken when `stop_work` has nothing more to do."""
-    if no_work_outlasts_a_kill_switch(life):
-        yield no_work_outlasts_a_kill_switch.__name__
+    if no_work_outlasts_a_kill_switch_or_a_request(life):
+        yield no_work_outlasts_a_kill_switch_or_a_request.__name__
 
 
 def broken_after_step(life: "Life", asked_at: datetime | None, *, at_rest: bool) -> Iterator[str]:
@@ -370,4 +373,5 @@ def broken_after_step(life: "Life", asked_at: datetime | None, *, at_rest: bool)
         yield f"{a_reclaim_is_measured_from_the_request.__name__}: {life.history.latency}"
     if at_rest and not life.is_let_go:
         checked = (*AT_REST, *(node_laws.at_rest(life) if life.plain else ()), *owner_laws.at_rest(life))
+        checked += hearing_laws.at_rest(life)
         yield from (f"{law.__name__}: {sorted(_reported(life))}" for law in checked if law(life))

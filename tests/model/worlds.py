@@ -21,6 +21,12 @@ _DRAINING = (*UP, happens(moves.pods_appear, moves.toggle_budget, INACTIVE))
 _OUT = (happens(moves.caches_remember_deletions), *UP, happens(INACTIVE), goes_on)
 EXPIRES = happens(moves.toggle_pause, ACTIVE, moves.ENDS_SOON, moves.an_hour_passes, moves.an_hour_passes)
 """A window passes during a pause, and the provider dies in it."""
+SECOND_DRAINS = (
+    happens(neighbours.second_on_another_host, neighbours.toggle_second),
+    goes_on,
+    happens(neighbours.second_takes_the_slot),
+)
+"""After these steps, a drain has to wait in the queue."""
 KEPT = happens(moves.toggle_foreign_finalizer, moves.toggle_kill, moves.delete_object)
 STARTS: Mapping[str, Sequence[Step]] = {
     "new": (),
@@ -28,6 +34,7 @@ STARTS: Mapping[str, Sequence[Step]] = {
     "refused": (goes_on, happens(moves.next_action_fails), lambda told: ACTIVE(told.life)),
     "busy": (*UP, happens(moves.pods_appear)),
     "draining": _DRAINING,
+    "queued": (*UP, *SECOND_DRAINS, happens(moves.pods_appear, INACTIVE)),
     "draining a volume": (*UP, happens(moves.pod_with_a_volume_appears, INACTIVE)),
     "with a volume": (*UP, happens(moves.pod_with_a_volume_appears)),
     "protecting a volume": (*UP, happens(moves.pod_with_a_volume_appears, moves.toggle_budget, INACTIVE)),
@@ -105,6 +112,11 @@ OF_BOTH_WAYS = {
         (moves.toggle_access, ACTIVE, INACTIVE, moves.toggle_kill, moves.delete_object),
         starts=("new", "busy", "draining"),
         limit=NEAR,
+    ),
+    "a spec that is edited in a drain": World(
+        (moves.toggle_program, moves.toggle_taint, moves.request_reclaim),
+        starts=("draining", "queued"),
+        limit=NEAR // 4,
     ),
     "whose work is stopped": World(
         (

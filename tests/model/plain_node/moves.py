@@ -194,7 +194,7 @@ def agent_scans(life: Life) -> bool:
 
 
 def owner_asks(life: Life) -> bool:
-    """Write a request. On a closed Node only an older agent does, and that is no reclaim."""
+    """Write a request. On a closed Node that is no reclaim, and only ends pods."""
     before, record = life.history.reclaimed, life.view.status.reclaim
     if record is not None and record.state is ReclaimState.IN_PROGRESS:
         return False  # on a Node that has registered again; the reclaim still counts from the first request
@@ -211,7 +211,7 @@ def _pod_arrives(life: Life, pod: PodView) -> bool:
     ):
         return False
     life.serial += 1
-    new = attrs.evolve(pod, uid=f"uid-pod-{life.serial}")
+    new = attrs.evolve(pod, uid=f"uid-pod-{life.serial}", arrived_at=life.server_time)
     others = (it for it in fake.pods if it.name != pod.name and not it.daemon)
     fake.pods = (*sorted((*others, new), key=lambda it: it.name), DAEMON)
     if not (life.lent and states.is_open(fake.node)):

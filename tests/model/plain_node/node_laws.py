@@ -82,7 +82,10 @@ def a_node_opens_after_the_scan_or_its_time_out(life: "Life", action: act.Action
 
 
 def an_unwanted_node_takes_no_pods(life: "Life") -> bool:
-    waits = life.paused and not life.host_is_killed
+    """Unless its drain waits for the end of a pause, or for the slot that another machine has."""
+    removal, ahead = life.view.status.shutdown, life.other and life.other.view.status.shutdown
+    queued = ahead is not None and removal is not None and removal.started_at is None
+    waits = (life.paused or queued) and not life.host_is_killed
     return life.wanted != "Active" and not waits and states.is_open(life.fake.node)
 
 

@@ -1,6 +1,6 @@
 """The owner of a plain Node and its agent, and what the spec says about them: `awayFor` and `keepAwake`.
 
-The agent counts the absence by a clock of its own, as a real one does. So no move here takes time.
+The agent counts the absence by a clock of its own, as a real one does. So its moves take no time.
 """
 
 from datetime import timedelta
@@ -83,6 +83,14 @@ def owner_cancels(life: Life) -> bool:
     return True
 
 
+def half_a_minute_passes(life: Life) -> bool:
+    """Make the last heartbeat older than what follows."""
+    if life.desk.reported_at != life.now:
+        return False
+    life.wait_until(life.now + timedelta(seconds=30))
+    return True
+
+
 def _request(life: Life, reason: str) -> bool:
     if not desk.owner_asks(life):
         return False
@@ -135,11 +143,15 @@ def absence_grows(life: Life) -> bool:
 def agent_reports(life: Life) -> bool:
     """Request the host back, or else write a heartbeat that says something new."""
     node, config, host = _read(life), life.fake.agent_config, life.desk
-    if node is None or config is None or (node.requested and not node.closed):
+    if node is None or config is None:
         return False
-    if not node.closed and host.there:
+    # The agent of the last release rests on each closed Node.
+    watches = not node.closed or (names.HAS_PODS in life.fake.node.annotations and not host.old)
+    if watches and node.requested:
+        return False
+    if watches and host.there:
         return _request(life, model.REQUEST_REASON) and _count_request(life)
-    if not node.closed and not host.old and node.is_kept(life.now):
+    if watches and not host.old and node.is_kept(life.now):
         return _request(life, KEEP_REASON)
     if node.closed and (host.old or not node.is_asked(life.now)):
         return False
@@ -151,7 +163,7 @@ def agent_reports(life: Life) -> bool:
         return False
     _annotate(life, {names.AGENT_HEARTBEAT: beat.words})
     life.scanned |= not node.closed
-    _set(life, vouched=(loan_of(life), node.away_for.text) if beat.is_away else None)
+    _set(life, vouched=(loan_of(life), node.away_for.text) if beat.is_away else None, reported_at=life.now)
     return True
 
 

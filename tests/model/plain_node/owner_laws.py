@@ -4,16 +4,18 @@ Each returns whether it is broken. Like `rules.py`, they know the world and its 
 """
 
 from collections.abc import Callable
-from datetime import timedelta
+from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Any, Final
 
 import attrs
 
 from fivespot.core import names
+from fivespot.core.agent.config.digest import confirmation
 from fivespot.core.agent.owner.presence import Presence
 from fivespot.core.api.common import condition
 from fivespot.core.api.machine_status import Manner, Reclaim, ReclaimState
 from fivespot.core.decision import actions as act
+from fivespot.core.decision.node.agent_setup import agent_file
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.instant import format_instant
 from fivespot.core.protocol import keys
@@ -27,6 +29,7 @@ if TYPE_CHECKING:
 AWAKE: Final = timedelta(hours=2)
 NOTICED: Final = timedelta(minutes=5)
 """After this time, a condition names an agent that does not answer."""
+_ANSWER_COUNTS: Final = timedelta(minutes=3)
 _OF_THE_OWNER: Final = (model.REQUEST_REASON, "the owner was there")
 _AGENT_FAULTS: Final = ("AgentNotSeen", "AgentSilent", "AgentOutdated")
 
@@ -40,6 +43,7 @@ class Desk:
         presence: what the agent has counted.
         old: whether the agent is too old for `awayFor`.
         vouched: the loan and the `awayFor` at the agent's last heartbeat, if that said "away".
+        reported_at: when the agent wrote its last heartbeat.
         requests: how many reclaims the present visit has caused.
     """
 
@@ -47,6 +51,7 @@ class Desk:
     presence: Presence = Presence(frozenset())
     old: bool = False
     vouched: tuple[str | None, str] | None = None
+    reported_at: datetime | None = None
     requests: int = 0
 
 
@@ -66,7 +71,8 @@ def _hold(life: "Life") -> Reclaim | None:
     return record if record is not None and record.state is ReclaimState.HELD else None
 
 
-def _is_asked(life: "Life") -> bool:
+def is_asked(life: "Life") -> bool:
+    """Whether the Node asks its agent if the owner is away."""
     until = keys.WANTED_UNTIL.on(life.fake.node)
     return until is not None and life.now < until
 
@@ -75,7 +81,7 @@ def _opens(life: "Life", action: act.Action) -> bool:
     return life.plain and states.opens(life.fake.node, action)
 
 
-def _is_offered(life: "Life") -> bool:
+def is_offered(life: "Life") -> bool:
     """Whether an override or a steady answer wants the host."""
     spot = life.view.status.spot_schedule
     return life.offered == "Active" and bool(life.override or spot is None or spot.ignored_answer is None)
@@ -86,7 +92,24 @@ def _awaits_owner(life: "Life") -> bool:
     hold, node = _hold(life), life.fake.node
     free = life.kept_until is None and (hold is None or hold.reason in _OF_THE_OWNER)
     fit = states.is_closed(node) and node.ready and not life.paused and not life.answer_has_expired
-    return "away" in life.edits and "invalid" not in life.edits and _is_offered(life) and free and fit
+    return "away" in life.edits and "invalid" not in life.edits and is_offered(life) and free and fit
+
+
+def _is_from_the_drain(life: "Life") -> bool:
+    """Whether the last heartbeat is recent, and not older than the stored removal."""
+    at, removal = life.desk.reported_at, life.view.status.shutdown
+    began = removal.started_at if removal is not None else None
+    return at is not None and life.now < at + _ANSWER_COUNTS and (began is None or began <= at)
+
+
+def has_answered_anew(life: "Life") -> bool:
+    """Whether the controller has seen the agent answer the present question with "away" during the drain."""
+    node, spec = life.fake.node, life.view.spec
+    current = is_asked(life) and keys.AWAY_FOR.on(node) == life.view.intent.away_for
+    if not current or spec is None or "owner-away" not in (words := words_on(node)):
+        return False
+    listed = words[0] == confirmation(agent_file(spec)).digest
+    return listed and life.memory.heartbeat._renewed and _is_from_the_drain(life)
 
 
 def note_action(life: "Life", action: act.Action) -> None:
@@ -104,6 +127,12 @@ def a_node_opens_only_if_a_living_agent_says_away(life: "Life", action: act.Acti
     if "away" not in life.edits or not _opens(life, action):
         return False
     return loan_of(life) is None or life.desk.vouched != (loan_of(life), life.view.intent.away_for.text)
+
+
+def only_a_new_answer_cancels_a_drain(life: "Life", action: act.Action) -> bool:
+    if "away" not in life.edits or not _opens(life, action) or not life.fake.node.unschedulable:
+        return False
+    return not life.foreign_cordon and not has_answered_anew(life)
 
 
 def a_node_that_is_found_open_does_not_stay_so(life: "Life", action: act.Action) -> bool:
@@ -152,7 +181,7 @@ def one_visit_causes_one_reclaim(life: "Life") -> bool:
 
 
 def a_wanted_node_asks_its_agent(life: "Life") -> bool:
-    return _awaits_owner(life) and not _is_asked(life)
+    return _awaits_owner(life) and not is_asked(life)
 
 
 def only_a_wanted_node_is_asked(life: "Life") -> bool:
@@ -199,7 +228,7 @@ def only_an_agent_that_is_asked_is_awaited(life: "Life") -> bool:
     """The controller asks nothing during a pause, or after the death of its provider."""
     status = life.view.status
     reason = condition(status.conditions, "Scheduled").reason
-    return status.phase == "Inactive" and reason == "WaitingForOwner" and not _is_asked(life)
+    return status.phase == "Inactive" and reason == "WaitingForOwner" and not is_asked(life)
 
 
 def status_names_the_end_of_a_keeping(life: "Life") -> bool:
@@ -209,7 +238,7 @@ def status_names_the_end_of_a_keeping(life: "Life") -> bool:
         return False
     if scheduled.reason == "KeptByOwner" and status.next_transition is not None:
         return status.next_transition <= life.now
-    decides = life.kept_until is not None and _is_offered(life) and status.decided_by != "Reclaim"
+    decides = life.kept_until is not None and is_offered(life) and status.decided_by != "Reclaim"
     return (
         decides
         and life.sees_everything
@@ -243,6 +272,7 @@ def no_other_host_stays_awake(life: "Life") -> bool:
 
 OF_ACTIONS: Final = (
     a_node_opens_only_if_a_living_agent_says_away,
+    only_a_new_answer_cancels_a_drain,
     a_node_that_is_found_open_does_not_stay_so,
     a_kept_node_is_not_lent,
     a_keeping_is_not_cut_short,
@@ -291,7 +321,8 @@ def mark(life: "Life") -> Any:
     agent, hold = condition(status.conditions, "AgentReady"), status.reclaim
     vouched = life.desk.vouched and (life.desk.vouched[0] == loan_of(life), life.desk.vouched[1])
     return (
-        awake, attrs.evolve(life.desk, vouched=vouched), tuple(words_on(node)), _is_asked(life),
+        awake, attrs.evolve(life.desk, vouched=vouched, reported_at=None), tuple(words_on(node)),
+        is_asked(life), status.shutdown and _is_from_the_drain(life),
         node.annotations.get(names.AWAY_FOR), node.annotations.get(names.RECLAIM_REASON),
         life.kept_until is None, life.desk.old and agent and agent.reason, status.decided_by == "Owner",
         hold and (hold.reason, hold.owner_done_at is None), status.shutdown and status.shutdown.cause,

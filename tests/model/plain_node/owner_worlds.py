@@ -10,7 +10,7 @@ from tests.model.plain_node.owner import agent_reports, owner_comes, owner_leave
 from tests.model.plain_node.owner_laws import Desk
 from tests.model.plain_node.worlds import begins
 from tests.model.scenarios import UP, Step, Told, goes_on, happens
-from tests.model.worlds import World
+from tests.model.worlds import SECOND_DRAINS, World
 
 LIMIT = 200
 
@@ -25,6 +25,13 @@ def _cannot_close(told: Told) -> None:
         told.life.step(crash_after=1)
 
 
+def _is_held(told: Told) -> None:
+    """End the reclaim, but not its hold."""
+    happens(moves.pods_end)(told)
+    while told.life.lent:
+        happens(moves.time_passes)(told)
+
+
 _NEW = (begins("away"), _has_an_owner)
 _WAITING = (*_NEW, happens(owner_comes, ACTIVE, agent_reports))
 _ANSWERED = (*_WAITING, happens(owner_leaves, owner.absence_grows, agent_reports))
@@ -32,6 +39,8 @@ _OPEN = (*_ANSWERED, goes_on)
 _BUSY = (*_OPEN, happens(desk.pod_arrives))
 _HELD = (*_BUSY, happens(owner_comes), goes_on)
 _DRAINING = (*_BUSY, happens(moves.toggle_budget, INACTIVE))
+_OVERRULED = (*_BUSY, happens(moves.toggle_budget, moves.override_off))
+"""A provider that changed its answer twice would count as unsteady, and cancel no drain."""
 STARTS: Mapping[str, Sequence[Step]] = {
     "new": _NEW,
     "new and open": (begins("away", closed=False), _has_an_owner, lambda told: ACTIVE(told.life)),
@@ -42,7 +51,12 @@ STARTS: Mapping[str, Sequence[Step]] = {
     "open": _OPEN,
     "busy": _BUSY,
     "draining": _DRAINING,
+    "wanted again in a drain": (*_OVERRULED, happens(owner.half_a_minute_passes, moves.clear_override)),
+    "queued": (*_OPEN, *SECOND_DRAINS, happens(desk.pod_arrives, moves.override_off)),
+    "closed, with a pod": (*_NEW, goes_on, happens(moves.toggle_budget, desk.pod_arrives)),
     "held": _HELD,
+    "held for ten minutes": (*_BUSY, happens(moves.toggle_rejoin_after, owner.operator_requests), _is_held),
+    "before its window": (*_OPEN, happens(INACTIVE), goes_on, happens(moves.OPENS_SOON)),
     "held by an operator": (*_BUSY, happens(owner.operator_requests), goes_on),
     "kept": (*_BUSY, happens(owner.owner_keeps, agent_reports)),
     "kept before its window": (*_NEW, goes_on, happens(owner.owner_keeps, ACTIVE)),
@@ -81,6 +95,21 @@ WORLDS = {
         *(owner_leaves, owner.owner_keeps, owner.owner_cancels, moves.restore, moves.toggle_child),
         *(desk.machine_is_created_again, moves.delete_object),
     ),
+    "drains that are cancelled": _world(
+        ("wanted again in a drain", "queued"),
+        *(moves.clear_override, owner_comes, owner.change_away_for, moves.toggle_program, owner.toggle_agent),
+        *(owner.half_a_minute_passes, moves.controller_restarts),
+    ),
+    "requests on a closed Node": _world(
+        ("closed, with a pod",),
+        *(owner_comes, owner.owner_keeps, desk.a_minute_passes, moves.controller_restarts, desk.pod_arrives),
+        *(ACTIVE, moves.toggle_pause, owner.toggle_away_for),
+    ),
+    "keeps and other causes": _world(
+        ("held for ten minutes", "before its window"),
+        *(owner.owner_keeps, owner.owner_cancels, moves.release_reclaim, moves.toggle_enabled),
+        *(moves.override_on_for_an_hour, moves.toggle_child),
+    ),
     "switches while the owner is awaited": _world(
         ("new", "answered once", "with an end", "held"),
         *(owner_leaves, moves.toggle_kill, moves.toggle_pause, moves.override_on_for_an_hour),
@@ -94,4 +123,5 @@ WORLDS = {
 }
 SCENARIOS: Mapping[str, Sequence[Step]] = {
     "an owner: works late, leaves, plays, and leaves": (*_HELD, happens(owner_leaves), goes_on),
+    "an owner: stays away, so the drain is cancelled": (*STARTS["wanted again in a drain"], goes_on),
 }

@@ -11,7 +11,7 @@ from fivespot.core.api.machine_status import ReclaimState
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.node.drain import owner_of
 from fivespot.core.decision.observation import PodView
-from tests.model.plain_node import states
+from tests.model.plain_node import owner_laws, states
 
 if TYPE_CHECKING:
     from tests.model.life import Life
@@ -78,11 +78,12 @@ def only_force_ends_a_pod_that_skips_drains(life: "Life", action: act.Action) ->
 
 
 def no_pod_of_a_wanted_and_lent_node_is_ended(life: "Life", action: act.Action) -> bool:
+    """With `awayFor`, a drain goes on until the agent has answered anew."""
     if not isinstance(action, act.EvictPod | act.DeletePod) or life.cache or not life.lent:
         return False
     spot, asked = life.view.status.spot_schedule, states.is_asked_back(life.fake.node)
-    if "away" in life.edits and not life.view.status.ready:
-        return False  # a drain that has begun is finished, and so is that of a Node that was found open
+    if "away" in life.edits and not owner_laws.has_answered_anew(life):
+        return False
     return life.wanted == "Active" and not asked and (spot is None or spot.ignored_answer is None)
 
 
@@ -118,6 +119,13 @@ def no_pod_of_the_last_loan_is_blamed(life: "Life") -> bool:
     return found is not None and "toleration" in found.message and not suspects
 
 
+def no_restart_gives_a_pod_more_time(life: "Life") -> bool:
+    since = life.history.refused_since
+    if life.lent or since is None or life.history.clock_was_set:
+        return False
+    return life.wake is None or life.wake > since + DRAIN + _SECOND
+
+
 def no_owner_waits_for_a_back_off(life: "Life") -> bool:
     if not (life.host_is_killed or _is_held(life)) or not any(map(states.works, unwanted(life))):
         return False
@@ -151,6 +159,7 @@ IN_CHARGE: Final = (
     a_sleeping_desk_has_no_long_grace_period,
     pods_on_a_closed_node_are_reported,
     no_pod_of_the_last_loan_is_blamed,
+    no_restart_gives_a_pod_more_time,
     no_owner_waits_for_a_back_off,
     pods_that_outlast_a_reclaim_are_named,
     no_program_that_heeds_a_cordon_is_fought,

@@ -11,7 +11,7 @@ from tests.model.moves import ACTIVE, INACTIVE, NOT_FOUND, UNREADABLE, Move
 from tests.model.plain_node import moves as desk
 from tests.model.plain_node import states
 from tests.model.scenarios import UP, Step, Told, goes_on, happens
-from tests.model.worlds import EXPIRES, KEPT, OF_BOTH_WAYS, World
+from tests.model.worlds import EXPIRES, KEPT, OF_BOTH_WAYS, SECOND_DRAINS, World
 
 LIMIT = 800
 
@@ -39,6 +39,7 @@ STARTS: Mapping[str, Sequence[Step]] = {
     "open": _OPEN,
     "busy": _BUSY,
     "draining": _DRAINING,
+    "queued": (*_OPEN, *SECOND_DRAINS, happens(desk.pod_arrives, INACTIVE)),
     "with a volume": (*_OPEN, happens(moves.pod_with_a_volume_appears)),
     "with notice": (*_OPEN, happens(moves.toggle_notice, moves.ENDS_LATE)),
     "stopping": (*_BUSY, happens(desk.owner_asks)),

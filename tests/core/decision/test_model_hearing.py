@@ -1,0 +1,147 @@
+"""The shortest ways to the laws of `hearing_laws.py`, in each phase. Each step checks every law."""
+
+from collections.abc import Sequence
+from datetime import timedelta
+
+import pytest
+
+from fivespot.core import names
+from tests.model import moves, worlds
+from tests.model.life import Life
+from tests.model.moves import ACTIVE, INACTIVE, Move
+from tests.model.plain_node import moves as desk
+from tests.model.plain_node import owner, owner_worlds, states
+from tests.model.plain_node import worlds as plain
+from tests.model.scenarios import Step, Told, goes_on, happens
+from tests.model.worlds import life_after
+
+OWNER = owner_worlds.STARTS
+CLOSED = OWNER["closed, with a pod"]
+PHASES = {
+    **{f"Cluster API, {name}": worlds.STARTS[name] for name in ("busy", "queued", "draining")},
+    **{f"a Node, {name}": plain.STARTS[name] for name in ("busy", "queued", "draining")},
+    "a Node, about to open": (*plain.STARTS["scanning"], happens(desk.pod_arrives)),
+    "a Node, closed": CLOSED,
+}
+"""In each of them, a pod runs."""
+
+
+def lived(start: Sequence[Step], *steps: Step) -> Life:
+    told = Told()
+    told.life = life_after(*start).copy()
+    for step in steps:
+        step(told)
+    return told.life
+
+
+def at_once(*some: Move) -> Step:
+    """Return a step that makes these moves before the next reconcile."""
+    return happens(lambda life: all(move(life) for move in some))
+
+
+def works(life: Life) -> bool:
+    return any(map(states.works, life.fake.pods))
+
+
+# At rest, each Node matches its spec
+
+
+@pytest.mark.parametrize("phase", PHASES)
+def test_edited_list_reaches_the_node(phase):
+    life = lived(PHASES[phase], happens(moves.toggle_program))
+    assert "blender" in life.fake.node.annotations[names.AGENT_CONFIG]
+    assert works(life)
+
+
+@pytest.mark.parametrize("phase", PHASES)
+def test_edited_taints_reach_the_node(phase):
+    life = lived(PHASES[phase], happens(moves.toggle_taint))
+    assert "gpu" in {taint.key for taint in life.fake.node.taints}
+    lived(PHASES[phase], happens(moves.toggle_taint, moves.toggle_taint))
+
+
+@pytest.mark.parametrize("start", ["busy", "queued", "draining", "closed, with a pod"])
+def test_edited_question_reaches_the_node(start):
+    life = lived(OWNER[start], happens(owner.change_away_for))
+    assert life.fake.node.annotations[names.AWAY_FOR] == "1m"
+
+
+# A request ends every borrower's pod
+
+
+@pytest.mark.parametrize("phase", PHASES)
+@pytest.mark.parametrize("paused", [False, True])
+def test_request_ends_the_pod(phase, paused):
+    asks = moves.request_reclaim if phase.startswith("Cluster API") else desk.owner_asks
+    assert not works(lived(PHASES[phase], happens(*[moves.toggle_pause] * paused, asks)))
+
+
+@pytest.mark.parametrize("start", ["busy", "queued", "draining", "closed, with a pod"])
+@pytest.mark.parametrize("sign", [owner.owner_comes, owner.owner_keeps])
+def test_agent_is_heard_while_a_pod_runs(start, sign):
+    assert not works(lived(OWNER[start], happens(sign, owner.agent_reports)))
+
+
+def test_request_on_a_closed_node_leaves_nothing_behind():
+    life = lived(CLOSED, happens(owner.owner_comes, owner.agent_reports))
+    assert life.view.status.reclaim is None
+    assert not life.fake.node.annotations.keys() & {names.HAS_PODS, names.RECLAIM_REQUESTED}
+
+
+def test_request_right_before_a_loan_ends_the_pod():
+    life = lived(CLOSED, happens(owner.toggle_away_for), at_once(desk.owner_asks, ACTIVE))
+    assert life.lent
+    assert not works(life)
+
+
+def test_loan_spares_the_pod_without_a_request():
+    assert works(lived(CLOSED, happens(owner.toggle_away_for, ACTIVE)))
+
+
+def test_request_on_a_closed_node_spares_a_pod_that_skips_drains():
+    assert works(lived(plain.STARTS["closed"], happens(desk.pod_that_skips_drains_arrives, desk.owner_asks)))
+
+
+def test_restart_gives_a_pod_on_a_closed_node_no_more_time():
+    life = lived(CLOSED, happens(desk.a_minute_passes, moves.controller_restarts))
+    assert life.wake == life.now + timedelta(minutes=1)
+
+
+# No view announces a loan before the last cause ends
+
+
+@pytest.mark.parametrize("start", ["held for ten minutes", "before its window", "held", "waiting"])
+def test_no_cause_hides_a_keep(start):
+    life = lived(OWNER[start], happens(owner.owner_keeps))
+    assert life.view.status.kept_until == life.kept_until
+
+
+def test_keep_puts_off_the_announced_window():
+    life = lived(OWNER["before its window"], happens(owner.owner_keeps))
+    assert life.view.status.next_transition == life.kept_until
+
+
+def test_keep_does_not_shorten_a_hold():
+    """The hold of an operator has no end."""
+    life = lived(OWNER["held by an operator"], happens(owner.owner_keeps))
+    assert life.view.status.next_transition is None
+
+
+def test_hold_of_a_machine_announces_no_window():
+    held = (*worlds.STARTS["held"], happens(INACTIVE, moves.OPENS_SOON))
+    assert lived(held).view.status.next_transition is None
+    lived(held, happens(moves.toggle_rejoin_after))
+
+
+# A drain with `awayFor`
+
+
+def test_new_answer_cancels_the_drain_and_spares_the_pod():
+    life = lived(OWNER["wanted again in a drain"], goes_on)
+    assert states.is_open(life.fake.node)
+    assert works(life)
+
+
+def test_drain_goes_on_without_a_new_answer():
+    life = lived(OWNER["wanted again in a drain"], happens(owner.toggle_agent, moves.time_passes))
+    assert not works(life)
