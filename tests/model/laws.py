@@ -669,7 +669,7 @@ def nothing_begins_without_its_slot_and_host(seen: Seen) -> str | None:
     obs = seen.obs
     if (obs.host_taken or obs.slot is Slot.WAITING) and seen.some(act.Create):
         return "creates"
-    scheduled = seen.status.decided_by not in ("Deleted", "ClusterDeleting")
+    scheduled = seen.status.decided_by not in ("Deleted", "ClusterDeleting", "Owner")
     drains = scheduled and begins(seen.stored, seen.decision) is Stage.DRAINING
     return "drains" if drains and obs.slot is Slot.WAITING else None
 

@@ -39,7 +39,6 @@ from fivespot.core.names import (
     KEPT_UNTIL,
     LEAVING_TAINT,
     LENT_SINCE,
-    OVERRIDE,
     PAUSED,
     SKIP_REMEDIATION,
 )
@@ -436,7 +435,7 @@ class Life:
     def only_renews_question(self) -> bool:
         """Whether the next requeue moves the end of a question that has no announced one. That never ends."""
         until = self.fake.node and keys.WANTED_UNTIL.on(self.fake.node)
-        announced = self.ends_at or " until " in self.fake.machine.metadata.annotations.get(OVERRIDE, "")
+        announced = self.ends_at or (self.override and self.override.until)
         return bool(until) and not announced and self.wake == renewal_of(until)
 
     def renew_heartbeat(self, name: str) -> bool:

@@ -160,8 +160,9 @@ def drained(beat: str | None = AWAY, age: timedelta = SECOND, *, renewed: bool =
     return desk(beat, OUR_CORDON, since=NOW - HOUR, **parts)
 
 
-def test_new_answer_cancels_a_drain():
-    obs = drained(age=3 * MINUTE - SECOND)
+@pytest.mark.parametrize("stored", [removal(10 * MINUTE), None], ids=["stored", "status is lost"])
+def test_new_answer_cancels_a_drain(stored):
+    obs = drained(age=3 * MINUTE - SECOND, removal=stored)
     assert not waits(obs)
     assert decide(obs, NOW).status.shutdown is None
 
