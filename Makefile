@@ -52,7 +52,7 @@ test-newest: $(VENV)/.installed ## the fast tests with the newest dependencies, 
 	$(PYTHON) -m venv --clear build/newest
 	build/newest/bin/python -m pip install --quiet --upgrade pip
 	build/newest/bin/python -m pip install --quiet --no-compile --group dev --editable '.[agent,exchanges,ical]'
-	FIVESPOT_SIZE=full $(PYTEST:$(BIN)/%=build/newest/bin/%) $(FAST)
+	FIVESPOT_SIZE=full $(PYTEST:$(BIN)/%=build/newest/bin/%) $(FAST) --timeout 1200
 
 test-packaging: $(VENV)/.installed ## of the slow tests, only those of wheel, chart, image, agent and release
 	$(PYTEST) -n $(LIVE_WORKERS) --dist loadgroup --timeout 2400 tests/packaging

@@ -1,7 +1,7 @@
 """Cluster API is installed late, serves an old version, is upgraded and removed. A backup is restored.
 
 The tests depend on their order: each uses Cluster API, and the machine in the namespace `old`, as the one
-before left them.
+before left them. The restores also run alone, as `make test-release` has them.
 """
 
 import contextlib
@@ -191,8 +191,11 @@ def test_uninstalled_cluster_api_removes_no_machine(world: World, api: ClusterAp
 
 
 @pytest.fixture
-def lost(world: World, request: pytest.FixtureRequest) -> tuple[str, Backup, dict[str, Any]]:
+def lost(world: World, api: ClusterApi, request: pytest.FixtureRequest) -> tuple[str, Backup, dict[str, Any]]:
     """Run a fleet, back it up, and lose its objects. Return its namespace, the backup and its Nodes' uids."""
+    if not api.was_started:
+        api.install()
+        api.start()
     namespace = str(request.param)
     names = [f"{namespace}-{number}" for number in range(3)]
     managed.namespaces_with_clusters(world, namespace)

@@ -41,6 +41,8 @@ class ClusterApi(StoppedAtTheEnd):
         limited: whether each object is reconciled at most once a second, as in production.
     """
 
+    was_started = False
+
     def __init__(
         self, found: Found, plane: ControlPlane, child: ControlPlane | None = None, *, limited: bool = False
     ) -> None:
@@ -67,6 +69,7 @@ class ClusterApi(StoppedAtTheEnd):
                 its log.
         """
         self._processes.start(_NAME, self._command())
+        self.was_started = True
 
         def ready_or_dead() -> bool:
             if (code := self._processes.returncode(_NAME)) is not None:
