@@ -210,7 +210,9 @@ async def _release(gateway: "Gateway", machine: MachineView, *, dry_run: bool) -
         waits = owner_first(machine) * bool(returns_by_itself(machine) or machine.status.kept_until)
         return MachineResult(key, "unchanged", f"has no reclaim: nothing to release{waits}")
     if dry_run:
-        told = f"would be released from its reclaim: {out.reason}{owner_first(machine)}"
+        told = (
+            f"would be released from its reclaim: {out.reason}{owner_first(machine) * bool(out.kept_until)}"
+        )
         return MachineResult(key, "changed", told)
     patch = {"metadata": {"annotations": {RECLAIM_RELEASE: out.release}}}
     machine = await patch_machine(gateway, machine, patch, RECLAIM_FIELD_MANAGER)

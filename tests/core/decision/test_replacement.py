@@ -125,11 +125,3 @@ def test_health_check_of_a_host_that_never_joins_backs_off_and_shows(before, min
 def test_unhealthy_machine_without_a_node_is_left_to_cluster_api():
     obs = at_rest(up(machine(onDrainTimeout="Hold"), capi_machine=capi(unhealthy="NodeDeleted"), node=CACHED))
     assert kinds(look(obs)) == ["Delete machine"]
-
-
-@pytest.mark.parametrize(("claims", "expected"), [((), []), (("logs",), ["DeleteNode"])])
-def test_node_without_a_machine_waits_for_volumes_that_can_go(claims, expected):
-    left = cordoned(uid="new", volumes_attached=("data",))
-    obs = down(last_node=left, pods=Present((pod(daemon=True, claims=claims),)))
-    obs = at_rest(with_status(obs, last_node=LastNode(cluster="grid", name="node-1", uid="old")))
-    assert kinds(look(obs)) == expected

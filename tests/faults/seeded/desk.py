@@ -11,11 +11,10 @@ from fivespot.core.agent.node import NodeState, node_state
 from fivespot.core.agent.owner.delivery import Match, was_lent
 from fivespot.core.agent.owner.keeping import keep_patch
 from fivespot.core.agent.owner.presence import Presence, Sign
-from fivespot.core.names import AGENT_HEARTBEAT, HAS_PODS
+from fivespot.core.names import AGENT_HEARTBEAT
 from fivespot.core.protocol.duties import KEEP_AWAKE
 from fivespot.core.protocol.heartbeat import RENEW_AFTER, Heartbeat, of_duty
 from fivespot.core.protocol.request import KEEP_REASON, request_annotations
-from tests.faults.seeded.office import annotations_of
 from tests.support.site.plain_node import PROGRAM, PlainNode
 
 READS = 10.0
@@ -96,7 +95,7 @@ class Desk:
         self._check()
         node, now, at = self.read(), self._clock.monotonic(), self._clock.now()
         match, self._match = self._match, None
-        has_pods = node.closed and HAS_PODS in annotations_of(self.node.body) and not self.old
+        has_pods = node.closed and node.has_pods and not self.old
         lent = match is not None and not node.closed and was_lent(match, node, now)
         reason = match.reason if match is not None and (lent or has_pods) else ""
         reason = reason or KEEP_REASON * (node.is_kept(at) and (has_pods or not (node.closed or self.old)))
