@@ -6,7 +6,7 @@ from pathlib import Path
 from threading import Lock
 from typing import TYPE_CHECKING
 
-from fivespot.adapters.kube.client.errors import ApiError, Conflict, Forbidden
+from fivespot.adapters.kube.client.errors import ApiError, Conflict, Forbidden, Invalid
 from fivespot.adapters.node.waiting import read_keep, write_keep
 from fivespot.agent.presence import uptime as host_uptime
 from fivespot.agent.status import Status
@@ -26,11 +26,13 @@ class Keeper:
         self._folder, self._status, self._uptime, self._lock = folder, status, uptime, Lock()
         self.keep: Keep | None = None
         self.has_failed, self.refusals = False, 0
-        """Whether the last write has failed, and how many in a row were forbidden."""
+        """Whether the last write has failed, and how many in a row were refused."""
         try:
             self.keep = read_keep(folder) if folder else None
         except OSError as error:
             self._report(error)
+        self._stays = self.keep is not None and bool(self.keep.node_uid)
+        """Whether the host is known to have a plain Node."""
 
     def waiting(self, node: NodeState | None, now: datetime) -> datetime | None:
         """Return the end that this Node does not have yet. One that has passed takes the request back."""
@@ -44,14 +46,15 @@ class Keeper:
     def deliver(self, client: "ReclaimRequester", node: NodeState) -> NodeState:
         """Try to write the waiting end, and return the Node. Raise Conflict if the Node has changed."""
         keep, now = self.keep, datetime.now(UTC)
-        until = self.waiting(node, now)
+        until, self._stays = self.waiting(node, now), self._stays or node.is_plain
         try:
             if node.is_plain and until is not None and (now < until or node.kept_until):
                 node = client.keep(node, until, now)
         except Conflict:
             raise
         except ApiError as error:
-            self.has_failed, self.refusals = True, self.refusals + 1 if isinstance(error, Forbidden) else 0
+            refused = isinstance(error, Forbidden | Invalid)
+            self.has_failed, self.refusals = True, self.refusals + 1 if refused else 0
             self._status.problem("keep", f"`request --until` was not written: {error}")
             return node
         if self.has_failed:
@@ -59,7 +62,8 @@ class Keeper:
         self.has_failed, self.refusals = False, 0
         with self._lock:
             # A Node of Cluster API cannot be kept. A plain Node looks the same until its machine claims it.
-            if self.keep is keep and (node.is_plain or until is not None) and keep != keep_on(node):
+            settled = node.is_plain or (until is not None and (until <= now or not self._stays))
+            if self.keep is keep and settled and keep != keep_on(node):
                 self._store(keep_on(node))
         return node
 

@@ -134,6 +134,22 @@ def test_end_waits_for_a_node_but_not_for_one_of_cluster_api(tmp_path: Path) -> 
     run(story, tmp_path)
 
 
+def test_end_waits_until_a_new_node_is_claimed(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        close(scene)
+        with started(scene):
+            await scene.look()
+            scene.api.world.store.get("nodes", ("", "desk-7"))["spec"] = {}
+            scene.change(uid="without the taint")
+            scene.reporter.keeper.ask(MORNING)
+            await scene.look()
+            close(scene)
+            await scene.look()
+        assert scene.annotations()[names.KEPT_UNTIL] == format_instant(MORNING)
+
+    run(story, tmp_path)
+
+
 def test_new_node_gets_the_end_before_a_heartbeat(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
         async def registers(uid: str) -> dict[str, str]:
@@ -177,7 +193,7 @@ def test_files_of_the_keep_suit_the_previous_release(tmp_path: Path) -> None:
     assert after_start(now - year) == now - year, "a cancel of 0.4.0"
 
 
-@pytest.mark.parametrize(("code", "lasts"), [(500, False), (403, True)])
+@pytest.mark.parametrize(("code", "lasts"), [(500, False), (403, True), (422, True)])
 def test_failed_end_does_not_stop_the_request(tmp_path: Path, code: int, lasts: bool) -> None:
     async def story(scene: Scene) -> None:
         with started(scene):
