@@ -168,7 +168,8 @@ async def _request(
             )
             raise FivespotError(f"this cluster does not have the Node {name} of {key}; {remedy}") from error
     leave = worded(machine, "leave its cluster", "close its Node")
-    leave = "end the pods on its closed Node, without a hold" if has_pods_while_closed(machine) else leave
+    if has_pods_while_closed(machine):
+        leave = "end the pods on its closed Node that are not terminating yet, without a hold"
     told = f"{'would' if dry_run else 'will'} {leave}: {reason}"
     old = current_override(machine, present())
     note = f"has the override '{old}'; a reclaim has precedence over it" if old and old.active else ""

@@ -224,7 +224,7 @@ CLOSED_TAINT_REMOVED: Final = _reason("ClosedTaintRemoved", _WARNING,
     "another program has removed the taint of a closed plain Node; it is set again, with a cordon",
     "let that program keep the taint; to lend the Node now, use `5spot override`")
 CORDON_LIFTED: Final = _reason("CordonLifted", _WARNING,
-    "a plain Node opens that 5-Spot has kept cordoned; a `kubectl drain` meanwhile has left no trace on it",
+    "a Node opens that 5-Spot has long kept cordoned; a `kubectl drain` meanwhile has left no trace on it",
     "to keep a host out for repairs, use `5spot override` with off")
 PODS_SPARED: Final = _reason("PodsSpared", _WARNING,
     "pods with the label `cluster.x-k8s.io/drain: skip` keep running on the closed Node of `spec.node`",

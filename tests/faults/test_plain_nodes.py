@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+from datetime import timedelta
+
 import pytest
 
+from fivespot.adapters.kube.client.resources import NODES
 from fivespot.core import names
+from fivespot.core.instant import format_instant
 from tests.support.site.lab import Lab, story_of_a_lab
 from tests.support.site.plain_node import PROGRAM, PlainNode
 from tests.support.site.site import MACHINES
@@ -145,3 +149,75 @@ async def test_only_a_cordon_of_the_day_is_lifted_with_a_warning(here: Lab, by_d
     assert node.is_at(wanted=True)
     events = (event for _, event in here.management.world.store.items("events.events.k8s.io"))
     assert [it["type"] for it in events if it["reason"] == "CordonLifted"] == ["Warning"] * by_day
+
+
+@story_of_a_lab
+async def test_end_beyond_a_week_is_lowered_on_the_node(here: Lab) -> None:
+    node, now = _closed_with_a_budget(here), here.clock.now()
+    node.change(annotations={names.KEPT_UNTIL: format_instant(now + timedelta(days=365))})
+    await here.live()
+    await here.rest(5)
+    week = format_instant(now + timedelta(days=7))
+    assert (node.body["metadata"]["annotations"][names.KEPT_UNTIL], here.status()["keptUntil"]) == (
+        week,
+        week,
+    )
+
+
+@story_of_a_lab
+async def test_request_that_was_left_ends_no_later_pod(here: Lab) -> None:
+    node = _closed_with_a_budget(here, reclaim={})
+    await here.live()
+    await here.until_phase("Inactive")
+    async with node.server.gateway() as gateway:
+        patch = {"metadata": {"annotations": {names.RECLAIM_REQUESTED: "true"}}}
+        await gateway.merge_patch(NODES, None, node.name, patch, field_manager="person")
+    await here.rest(600)
+    node.add_pod("protected", app="protected")
+    await here.rest(30)
+    assert (node.pods(), node.is_requested) == (["protected"], False)
+
+
+@story_of_a_lab
+async def test_request_in_a_pause_takes_the_mark_of_the_pods_along(here: Lab) -> None:
+    node = _closed_with_a_budget(here, reclaim={})
+    node.add_pod("protected", app="protected")
+    await here.live()
+    await here.rest(5)
+    here.edit(annotations={names.PAUSED: ""})
+    await here.rest(5)
+    node.request()
+    await here.rest(5)
+    assert (node.pods(), node.is_requested) == ([], False)
+    assert names.HAS_PODS not in node.body["metadata"]["annotations"]
+
+
+def _open_with_a_protected_pod(here: Lab, **spec: object) -> PlainNode:
+    node = PlainNode(here, closed=False)
+    node.cluster.budget("protected", 0)
+    node.add_pod("protected", app="protected")
+    node.add_machine(nodeDrainTimeout="60s", **spec)
+    here.schedule(active=False)
+    return node
+
+
+@story_of_a_lab
+async def test_taint_that_evicts_waits_for_the_end_of_a_drain(here: Lab) -> None:
+    taints = [{"key": effect.lower(), "effect": effect} for effect in ("NoSchedule", "NoExecute")]
+    node = _open_with_a_protected_pod(here, nodeTaints=taints)
+    await here.live()
+    for seconds, keys in ((30, {"noschedule"}), (120, {"noschedule", "noexecute"})):
+        await here.rest(seconds)
+        assert {it["key"] for it in node.body["spec"]["taints"] if "/" not in it["key"]} == keys
+
+
+@pytest.mark.parametrize("seconds", [30, 3600])
+@story_of_a_lab
+async def test_cordon_of_a_held_drain_is_lifted_with_a_warning(here: Lab, seconds: int) -> None:
+    node = _open_with_a_protected_pod(here, onDrainTimeout="Hold")
+    await here.live()
+    await here.rest(seconds)
+    here.schedule(active=True)
+    await here.rest(10)
+    assert node.is_open
+    assert [reason for reason, _ in _events(here)].count("CordonLifted") == (seconds > 60)

@@ -1,7 +1,9 @@
 """Our cordon of a Node. A mark in an annotation tells it from the cordons of others."""
 
-from fivespot.core.decision.actions import Cordon, Uncordon
+from fivespot.core.api import reasons
+from fivespot.core.decision.actions import Cordon, Event, Uncordon
 from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.node import messages
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.names import CORDONED_BY
 
@@ -25,3 +27,23 @@ def uncordon(context: ReconcileContext, node: NodeView) -> tuple[Uncordon, ...]:
     """Remove the cordon if it is ours."""
     ours = cordoned_by_us(context, node)
     return (Uncordon(node=node.name, resource_version=node.resource_version),) if ours else ()
+
+
+def lifted_cordon_events(context: ReconcileContext, node: NodeView) -> tuple[Event, ...]:
+    """Return the Warning for a wanted Node whose cordon has outlasted a drain's time-out.
+
+    `kubectl drain` writes nothing to a cordoned Node, so we cannot know whether somebody relies on it.
+    """
+    removal = context.status.shutdown
+    late = (
+        removal is not None
+        and removal.drain_deadline is not None
+        and context.removal_time >= removal.drain_deadline
+    )
+    lifts = late and context.keeps_host and context.paused_by is None and cordoned_by_us(context, node)
+    return (cordon_lifted(context, node),) * lifts
+
+
+def cordon_lifted(context: ReconcileContext, node: NodeView) -> Event:
+    """Return that Warning."""
+    return Event(reasons.CORDON_LIFTED, messages.cordon_lifted(node.name, context.mark))

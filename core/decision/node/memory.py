@@ -38,7 +38,7 @@ def memory_deletions(context: ReconcileContext) -> list[DeletePod]:
     pods = [
         pod
         for pod in value_of(context.obs.pods) or ()
-        if (pod.uid in named or (pod.owner.startswith("DaemonSet/") and not pod.finished))
+        if (pod.uid in named or (pod.controller and pod.controller.kind == "DaemonSet" and not pod.finished))
         and not (pod.daemon or pod.mirror or pod.succeeded or pod.deleting)
     ]
     return explained(map(confirmed_deletion, pods), Cause.MEMORY, node, pods)

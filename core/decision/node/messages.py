@@ -153,6 +153,18 @@ WAITING_FOR_DRAINING_SLOT: Final = "waiting to be drained: the limit --max-drain
 NODE_EMPTY: Final = "its Node is drained"
 
 
+def cordon_stays(machine: str) -> str:
+    return f". 5-Spot has cordoned the Node, and lifts that when it is wanted again{_for_repairs(machine)}"
+
+
+def cordon_lifted(node: str, machine: str) -> str:
+    return f"5-Spot lifts its cordon of Node {node}{_for_repairs(machine)}"
+
+
+def _for_repairs(machine: str) -> str:
+    return f", also after a `kubectl cordon` or `kubectl drain`; for repairs: 5spot override {machine} off"
+
+
 def drain_timed_out(left: str) -> str:
     return f"the drain timed out with {left}"
 

@@ -5,7 +5,7 @@
 * During a pause, only the hours that are left are lowered.
 * Urgent work goes first. So do the status that begins a removal, and a patch of the plan, which would
   conflict. Each of these two causes the next reconcile.
-* A plain Node opens only after its taints: `lacks_taints`.
+* A plain Node opens only after its taints: `lacks_taints`. A Node that leaves gets no new NoExecute taint.
 """
 
 from datetime import datetime
@@ -14,6 +14,7 @@ from typing import Any
 import attrs
 
 from fivespot.core.api import reasons
+from fivespot.core.api.machine_spec import TaintEffect
 from fivespot.core.api.machine_status import Taint
 from fivespot.core.decision.actions import (
     Action,
@@ -32,14 +33,16 @@ from fivespot.core.decision.node import messages
 from fivespot.core.decision.node.agent_readiness import agent_taints, with_startup_taint
 from fivespot.core.decision.node.agent_setup import set_up_agent
 from fivespot.core.decision.node.awake import awake_upkeep
-from fivespot.core.decision.node.cordon import uncordon
+from fivespot.core.decision.node.cordon import lifted_cordon_events, uncordon
 from fivespot.core.decision.node.labels import label_upkeep, withdraw_labels
 from fivespot.core.decision.node.memory import memory_taints
 from fivespot.core.decision.node.notice import Notice, notice_events, notice_of, notice_taints
 from fivespot.core.decision.node.taints import TaintPlan, applied_taints, plan_taints
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plan import ConditionState, Plan, Taints, best_effort
+from fivespot.core.instant import format_instant
 from fivespot.core.names import APPLIED_TAINTS
+from fivespot.core.protocol import keys
 
 
 def with_upkeep(context: ReconcileContext, plan: Plan) -> Plan:
@@ -63,13 +66,15 @@ def with_upkeep(context: ReconcileContext, plan: Plan) -> Plan:
         # Taints first, and also before the Node is Ready: the scheduler must never find it without them.
         reopening = uncordon(context, node) if context.keeps_host and not plan.closes else ()
         actions = (*(_set_taints(node, taints) or reopening), *labelling, *set_up_agent(context, node))
+        actions = actions or _lower_keep(context, node)
+    told = notice_events(context, notice, node, recorded) if context.keeps_host else ()
     taint_at = (notice.taint_at,) if notice is not None and notice.taint_at is not None else ()
     return _extended(
         plan,
         (*actions, *awake),
         (*wakes, *relabel_at, *taint_at),
         taints=_taints_status(context, recorded, taints),
-        events=plan.events + (notice_events(context, notice, node, recorded) if context.keeps_host else ()),
+        events=plan.events + told + (() if plan.closes else lifted_cordon_events(context, node)),
     )
 
 
@@ -98,6 +103,18 @@ def _labels(
     return ((), ()) if closes else label_upkeep(context, node, notice)
 
 
+def _lower_keep(context: ReconcileContext, node: NodeView) -> tuple[ChangeNode, ...]:
+    """Lower an end beyond a week. It goes last and alone, because an older admission policy refuses it."""
+    if (until := context.facts.need.host.kept_until) is None or until == keys.KEPT_UNTIL.on(node):
+        return ()
+    mark, version = {keys.KEPT_UNTIL.name: format_instant(until)}, node.resource_version
+    return (
+        ChangeNode(
+            step=NodeStep.CLAIM, node=node.name, resource_version=version, labels={}, annotations=mark
+        ),
+    )
+
+
 def _set_taints(node: NodeView, plan: TaintPlan | None) -> tuple[SetTaints, ...]:
     if plan is None or not plan.changed:
         return ()
@@ -113,7 +130,16 @@ def _taint_plan(
     if spec is None:
         return None
     leaving = notice_taints(notice, context.now, kept=recorded if closes else ())
-    wanted = spec.node_taints + leaving + agent_taints(context) + memory_taints(context)
+    # A new NoExecute taint would end the pods that a drain protects.
+    present = {(it.key, it.value or None, it.effect) for it in node.taints}
+    lasting = [
+        it
+        for it in spec.node_taints
+        if not closes
+        or it.effect is not TaintEffect.NO_EXECUTE
+        or (it.key, it.value or None, it.effect.value) in present
+    ]
+    wanted = tuple(lasting) + leaving + agent_taints(context) + memory_taints(context)
     ours = with_startup_taint(recorded, node)
     if not wanted and not ours and APPLIED_TAINTS not in node.annotations:
         return None

@@ -2,19 +2,26 @@
 
 import attrs
 
+from fivespot.core.decision.node.messages import cordon_stays
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.phase import Presence
-from fivespot.core.decision.plain_node import messages, pods, steps
+from fivespot.core.decision.plain_node import pods, steps
 from fivespot.core.decision.plain_node.context import PlainContext
 from fivespot.core.decision.plan import Plan, best_effort, groups_of
 from fivespot.core.decision.records import last_node, reclaim_record
+from fivespot.core.names import HAS_PODS
 
 
 def keep_closed(context: PlainContext, node: NodeView, state: Presence, reason: str, message: str) -> Plan:
     """Return the plan. Where the taint has failed, it adds a cordon, and it ends and reports the pods."""
     urgent = pods.must_end_now(context, node)
     unwanted, may_act = pods.unwanted(context), urgent or context.paused_by is None
-    failed = context.stripped or any(not pod.deleting for pod in unwanted)
+    # During a pause, only a step that closes the Node can remove the mark of its pods.
+    failed = (
+        context.stripped
+        or (urgent and HAS_PODS in node.annotations)
+        or any(not pod.deleting for pod in unwanted)
+    )
     plan = keep(context, node, state, reason, message, close=failed and may_act)
     ends, wakes = pods.next_ends(context, node, urgent=urgent) if may_act else ((), ())
     disturbed = pods.condition_of(context, node)
@@ -22,7 +29,7 @@ def keep_closed(context: PlainContext, node: NodeView, state: Presence, reason: 
         plan,
         groups=groups_of(*plan.groups, best_effort(*ends)),
         disturbed=disturbed,
-        remedy=messages.cordon_stays(context.mark) * steps.has_our_cordon(node),
+        remedy=cordon_stays(context.mark) * steps.has_our_cordon(node),
         if_stalled=disturbed.message if unwanted and disturbed is not None else "",
         wakes=(*plan.wakes, *wakes),
     )

@@ -24,6 +24,7 @@ from fivespot.core.decision.reclaim.request import held
 from fivespot.core.decision.records import reclaim_record
 from fivespot.core.decision.returned import drop_finalizer, hold_after_reclaim, why_not_lent
 from fivespot.core.instant import later
+from fivespot.core.names import CLAIMED_BY
 
 _NEVER_HAD_ACCESS: Final = CHILD_OUT_OF_REACH - {reasons.CHILD_CLUSTER_UNREACHABLE}
 
@@ -44,6 +45,12 @@ def plan_for(context: PlainContext) -> Plan:
     else:
         plan = _returned(context, keep_closed(context, node, Presence.GONE, *why_not_lent(context)))
     return _with_deletion_limited(context, _with_taints_of_others(context, plan))
+
+
+def tends_node(context: PlainContext) -> bool:
+    """Whether the Node is ours. Before its claim, a second machine could undo each of our changes."""
+    node = context.joined
+    return node is not None and (CLAIMED_BY in node.annotations or not context.obs.same_host)
 
 
 def node_to_stop(context: PlainContext) -> NodeView | None:

@@ -137,18 +137,6 @@ def taint_removed(node: str) -> str:
     )
 
 
-def cordon_stays(machine: str) -> str:
-    return f". 5-Spot has cordoned the Node, and lifts that at the next loan{_for_repairs(machine)}"
-
-
-def cordon_lifted(node: str, machine: str) -> str:
-    return f"5-Spot lifts its cordon of Node {node}{_for_repairs(machine)}"
-
-
-def _for_repairs(machine: str) -> str:
-    return f", also after a `kubectl cordon` or `kubectl drain`; for repairs: 5spot override {machine} off"
-
-
 def out_of_service(node: str) -> str:
     return (
         f"Node {node} is Ready again, but takes no pods while it has the taint {OUT_OF_SERVICE}; "

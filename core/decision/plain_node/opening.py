@@ -6,9 +6,9 @@ import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.decision import messages as shared
-from fivespot.core.decision.actions import Event
 from fivespot.core.decision.gate import Obstacle, obstacle_to_loan
 from fivespot.core.decision.knowledge import Unknown
+from fivespot.core.decision.node.cordon import cordon_lifted
 from fivespot.core.decision.node.upkeep import lacks_taints
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.phase import Presence
@@ -30,9 +30,7 @@ def begin_loan(context: PlainContext, node: NodeView) -> Plan:
     waits = _has_agent(context) or lacks_taints(context, node)
     plan = keep(context, node, Presence.JOINING, reasons.PROVISIONING, messages.opening(node.name))
     stored = (context.status.last_node, context.status.reclaim, context.status.shutdown)
-    # `kubectl drain` writes nothing to a cordoned Node, so we cannot know whether somebody relies on it.
-    lifted = (Event(reasons.CORDON_LIFTED, messages.cordon_lifted(node.name, context.mark)),)
-    events = lifted * steps.has_our_cordon(node)
+    events = (cordon_lifted(context, node),) * steps.has_our_cordon(node)
     news = events or context.obs.failure is not None or stored != (plan.last_node, plan.reclaim, None)
     # The loan removes a request from the closed Node, so its pods end first.
     ends = pods.next_ends(context, node, urgent=True)[0] if pods.must_end_now(context, node) else ()

@@ -95,7 +95,7 @@ def owner_of(
     machine, away_for = obs.machine, obs.machine.intent.away_for
     if node is None:
         return last_report(machine, now) if isinstance(obs.node, Unknown) else SILENT
-    if (kept_until := _kept_until(node, now)) is not None or away_for is None:
+    if (kept_until := _kept_until(machine, node, now)) is not None or away_for is None:
         return HostReport(kept_until, is_read=True)
     state, answer = _state_of(machine, node, since, tainted=tainted), _answer(machine, node, now)
     away, too_late = answer is not None and answer.is_away, None
@@ -123,12 +123,15 @@ def _state_of(machine: MachineView, node: NodeView, since: datetime | None, *, t
     return _State.DRAINING if sum(signs) > 1 else _State.OPENING if tainted else _State.OPEN
 
 
-def _kept_until(node: NodeView, now: datetime) -> datetime | None:
+def _kept_until(machine: MachineView, node: NodeView, now: datetime) -> datetime | None:
     """Return the owner's end, at most a week from now. An agent's clock may have been wrong."""
     if (until := keys.KEPT_UNTIL.on(node)) is None or until <= now:
         return None
-    week = later(now, LONGEST_KEEP).replace(microsecond=0)
-    return until if until <= later(week, _CLOCKS_DIFFER) else week
+    # An end that status has was checked before. If it seems too far now, our own clock was set back.
+    if until == machine.status.kept_until or until <= later(now, LONGEST_KEEP + _CLOCKS_DIFFER):
+        return until
+    # Whole hours, or status would change in each reconcile until the Node has the new end.
+    return later(now, LONGEST_KEEP).replace(minute=0, second=0, microsecond=0)
 
 
 def _answer(machine: MachineView, node: NodeView, now: datetime) -> Heartbeat | None:

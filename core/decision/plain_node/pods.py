@@ -40,8 +40,16 @@ def unwanted(context: PlainContext) -> list[PodView]:
 
 def must_end_now(context: PlainContext, node: NodeView) -> bool:
     """Whether nothing protects the pods of a closed Node. A request starts no hold there, but it counts."""
-    asked = context.machine.intent.reclaim_enabled and request_on(node) is not None
-    return asked or is_due_back_now(context.target.manner, context.target.decider)
+    return _is_asked(context, node) or is_due_back_now(context.target.manner, context.target.decider)
+
+
+def _is_asked(context: PlainContext, node: NodeView) -> bool:
+    """A request that was left on the Node does not count against pods that have all come after it."""
+    if not context.machine.intent.reclaim_enabled or request_on(node) is None:
+        return False
+    if context.stripped or HAS_PODS in node.annotations or (at := node.requested_at) is None:
+        return True
+    return any(pod.arrived_at is None or pod.arrived_at <= at for pod in unwanted(context))
 
 
 def marks_of_pods(context: PlainContext, node: NodeView) -> Mapping[str, str | None]:
@@ -55,7 +63,7 @@ def marks_of_pods(context: PlainContext, node: NodeView) -> Mapping[str, str | N
         and context.machine.intent.reclaim_enabled
         and any(not it.deleting for it in unwanted(context))
     ):
-        return {HAS_PODS: "true"}
+        return {HAS_PODS: "true", **({} if _is_asked(context, node) else NO_REQUEST)}
     return {HAS_PODS: None, **NO_REQUEST} if HAS_PODS in node.annotations else {}
 
 

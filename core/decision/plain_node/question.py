@@ -34,9 +34,8 @@ def marks_for(context: ReconcileContext, node: NodeView, step: NodeStep) -> dict
     away_for, kept_until = context.machine.intent.away_for, context.facts.need.host.kept_until
     text, question = away_for.text if away_for else None, _question(context, node)
     marks = {names.AWAY_FOR: text, names.WANTED_UNTIL: question}
-    # An older admission policy refuses an end that we lower. That must not keep the Node from closing.
-    if kept_until is None or (step is NodeStep.CLAIM and kept_until != keys.KEPT_UNTIL.on(node)):
-        marks[names.KEPT_UNTIL] = format_instant(kept_until) if kept_until else None
+    if kept_until is None:
+        marks[names.KEPT_UNTIL] = None
     beat = keys.HEARTBEAT.on(node) or Heartbeat()
     if question is None:
         same = not beat.confirms(AWAY_FOR) and names.WANTED_UNTIL not in node.annotations

@@ -94,7 +94,7 @@ def test_request_on_a_closed_node_needs_pods(server: FakeApi, has_pods: bool) ->
     pods = {"type": "NodeUndisturbed", "status": "False", "reason": "PodsOnClosedNode"}
     status["conditions"] += [status["conditions"][0] | pods] * has_pods
     done = run("reclaim", "request", "late")
-    said = "will end the pods on its closed Node, without a hold" if has_pods else "is not lent"
+    said = "will end the pods on its closed Node" if has_pods else "is not lent"
     assert (done.status, said in done.out + done.err) == (int(not has_pods), True)
     marks = store.get("nodes", ("", "late"))["metadata"].get("annotations") or {}
     assert (names.RECLAIM_REQUESTED in marks) is has_pods

@@ -9,7 +9,6 @@ import pytest
 from fivespot.core import names
 from fivespot.core.agent.config.digest import confirmation
 from fivespot.core.api.machine_status import Manner, ScheduledMachineStatus, Shutdown
-from fivespot.core.decision.actions import ChangeNode, NodeStep
 from fivespot.core.decision.decide import decide
 from fivespot.core.decision.knowledge import Present
 from fivespot.core.decision.node.agent_setup import agent_file
@@ -18,7 +17,6 @@ from fivespot.core.decision.owner.host import HostReport
 from fivespot.core.decision.plain_node.owner import owner_of
 from fivespot.core.decision.policy import DEFAULT_POLICY
 from fivespot.core.instant import format_instant
-from fivespot.core.protocol import keys
 from fivespot.core.protocol.duties import AWAY_FOR
 from fivespot.core.protocol.heartbeat import Answer, of_duty
 from tests.model import model
@@ -222,8 +220,9 @@ def test_keep_counts_until_its_end_and_for_a_week(written, counts):
     assert begins_loan(obs) == (counts is None)
 
 
-def test_end_beyond_a_week_is_lowered_on_the_node():
-    """Otherwise, the week would begin again with each reconcile."""
-    decision = decide(desk(AWAY, {names.KEPT_UNTIL: NOW + 52 * WEEK}), NOW)
-    (claim,) = (it for it in actions(decision) if isinstance(it, ChangeNode))
-    assert (claim.step, keys.KEPT_UNTIL.on(claim)) == (NodeStep.CLAIM, NOW + WEEK)
+def test_clock_that_is_set_back_lowers_no_end():
+    obs = desk(AWAY, {names.KEPT_UNTIL: NOW + HOUR})
+    stored = attrs.evolve(obs.machine, status=decide(obs, NOW).status)
+    decision = decide(attrs.evolve(obs, machine=stored), NOW - 2 * WEEK)
+    assert decision.status.kept_until == NOW + HOUR
+    assert not any(names.KEPT_UNTIL in getattr(it, "annotations", ()) for it in actions(decision))
