@@ -117,7 +117,15 @@ def no_request_is_removed_while_a_pod_runs(life: "Life", action: act.Action) -> 
     record = life.view.status.reclaim
     goes_on = life.host_is_killed or (record is not None and record.state is not None and life.lent)
     excused = goes_on or life.cache or life.memory.drain.returning or not life.view.intent.reclaim_enabled
-    return not excused and bool(_running(life)) and not _hold_decides(life)
+    return not excused and bool(_running(life)) and not _hold_decides(life) and not _was_left(life)
+
+
+def _was_left(life: "Life") -> bool:
+    """Whether the request on a closed Node is older than each pod, and no agent was told of these."""
+    node = life.fake.node
+    if not states.is_closed(node) or names.HAS_PODS in node.annotations or node.requested_at is None:
+        return False
+    return all(pod.arrived_at is not None and pod.arrived_at > node.requested_at for pod in _running(life))
 
 
 def _hold_decides(life: "Life") -> bool:
