@@ -250,7 +250,7 @@ class ScheduledMachineStatus:
         default=None,
     )
     kept_until: datetime | None = prop(
-        "The end of the owner's `5spot-agent request --until`, whichever rule decides.",
+        "The end of the owner's `5spot-agent request --until`. It is also set during a hold.",
         default=None,
     )
     return_deadline: datetime | None = prop(

@@ -77,7 +77,7 @@ class Explanation:
         rejoins_at: when the window opens that ends the hold; None if none does, or if it is unknown.
         tree: the provider and its members, down to the cause of the answer. Only `explain` sets it.
         node: `spec.node.name`; empty for a machine of Cluster API.
-        kept_until: the end of `5spot-agent request --until`, whichever step decides.
+        kept_until: the end of `5spot-agent request --until`, also if another step decides.
     """
 
     machine: str

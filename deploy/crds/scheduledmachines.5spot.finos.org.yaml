@@ -742,7 +742,7 @@ spec:
                 format: date-time
                 maxLength: 35
               keptUntil:
-                description: The end of the owner's `5spot-agent request --until`, whichever rule decides.
+                description: The end of the owner's `5spot-agent request --until`. It is also set during a hold.
                 type: string
                 pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                 format: date-time

@@ -6,7 +6,7 @@
 | what can happen       | `moves`, `mishaps`, `neighbours`; `recovery` ends all faults                     |
 | laws of a decision    | `laws`: they know only what was observed                                         |
 | laws of the world     | `effects`, `rules`, `borrower_laws`: they know what exists, and what has happened |
-| the owner is heard    | `hearing_laws`: upkeep, requests and views, in every phase                       |
+| upkeep and requests   | `hearing_laws`: the Node matches its spec, a request ends pods, views are true   |
 | ways through it       | `worlds` for `walk`, which tells states apart by `fingerprint`; `scenarios`      |
 | values for other tests | `model` (all combinations), `observations` (defaults), `situations` (statuses)  |
 

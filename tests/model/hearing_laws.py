@@ -1,4 +1,4 @@
-"""Three laws by which the owner is heard in every phase, with Cluster API and with a plain Node.
+"""Three laws for every phase and both ways: upkeep of the Node, requests, and announced loans.
 
 Each function returns whether its law is broken. Like `rules.py`, they know the world and its history.
 """
@@ -121,7 +121,7 @@ def no_request_is_removed_while_a_pod_runs(life: "Life", action: act.Action) -> 
 
 
 def _was_left(life: "Life") -> bool:
-    """Whether the request on a closed Node is older than each pod, and no agent was told of these."""
+    """Whether the request on a closed Node is older than each pod, and the Node lacks `has-pods`."""
     node = life.fake.node
     if not states.is_closed(node) or names.HAS_PODS in node.annotations or node.requested_at is None:
         return False

@@ -17,7 +17,7 @@ WAITING_NAME: Final = "kept-until"
 RECORD_NAME: Final = "kept-until.json"
 """The file beside it that has the whole `Keep`."""
 CANCELLED: Final = from_seconds(0)
-"""The end that stands for `--cancel`. It has passed by every clock."""
+"""The end that `--cancel` stores. It is in 1970, so a wrong clock cannot turn it into a keep."""
 REFUSED_FOR_GOOD: Final = 2
 """Refusals of the end in a row. A single one may come from an API server that starts."""
 _UNRECORDED: Final = "owner-request: with an end that the Node does not have"

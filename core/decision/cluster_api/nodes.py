@@ -5,7 +5,7 @@ from fivespot.core.api.common import Metadata
 from fivespot.core.api.machine_status import Manner
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, value_of
 from fivespot.core.decision.lending import is_lent, is_reclaimed
-from fivespot.core.decision.node.memory import names_pods
+from fivespot.core.decision.node.memory import asks_to_end_pods
 from fivespot.core.decision.observation import (
     CapiMachineView,
     MachineView,
@@ -136,4 +136,8 @@ def needs_pods(machine: MachineView, node: NodeView) -> bool:
     if reclaimed or (shutdown is not None and shutdown.manner is Manner.NOW):
         # The kill switch deletes the Machine first, so it must not wait for the list.
         return reclaimed and not machine.intent.kill_switch
-    return shutdown is not None or names_pods(node) or (status.last_node is not None and not is_lent(status))
+    return (
+        shutdown is not None
+        or asks_to_end_pods(node)
+        or (status.last_node is not None and not is_lent(status))
+    )

@@ -32,7 +32,7 @@ def uncordon(context: ReconcileContext, node: NodeView) -> tuple[Uncordon, ...]:
 def lifted_cordon_events(context: ReconcileContext, node: NodeView) -> tuple[Event, ...]:
     """Return the Warning for a wanted Node whose cordon has outlasted a drain's time-out.
 
-    `kubectl drain` writes nothing to a cordoned Node, so we cannot know whether somebody relies on it.
+    `kubectl drain` writes nothing to a cordoned Node, so an administrator may be relying on our cordon.
     """
     removal = context.status.shutdown
     late = (
@@ -45,5 +45,5 @@ def lifted_cordon_events(context: ReconcileContext, node: NodeView) -> tuple[Eve
 
 
 def cordon_lifted(context: ReconcileContext, node: NodeView) -> Event:
-    """Return that Warning."""
+    """Return the Warning that the controller lifts its cordon."""
     return Event(reasons.CORDON_LIFTED, messages.cordon_lifted(node.name, context.mark))

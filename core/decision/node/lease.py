@@ -19,7 +19,7 @@ def lease_end(present: datetime | None, now: datetime, policy: Policy) -> dateti
     return later(now, _AHEAD).replace(microsecond=0)
 
 
-def next_look(end: datetime, now: datetime, policy: Policy) -> datetime:
+def next_check_of(end: datetime, now: datetime, policy: Policy) -> datetime:
     """Return when a mark with this end needs its renewal, or else ends."""
     return renewal_of(end) if policy.renew_marks and now < renewal_of(end) else end
 

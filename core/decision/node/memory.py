@@ -21,7 +21,7 @@ _TAINT: Final = NodeTaint(key=MEMORY_TAINT, effect=TaintEffect.NO_SCHEDULE)
 _NOTHING: Final = Heartbeat()
 
 
-def names_pods(node: NodeView) -> bool:
+def asks_to_end_pods(node: NodeView) -> bool:
     """Whether the agent of a Node asks to end pods: by their uids, or by reporting a shortage."""
     return bool(_heartbeat(node).pods_to_end) or _heartbeat(node).memory_short
 
@@ -32,7 +32,7 @@ def memory_deletions(context: ReconcileContext) -> list[DeletePod]:
     The agent cannot read DaemonSets, so a shortage also ends each pod whose DaemonSet does not exist.
     """
     node = context.joined
-    if node is None or not names_pods(node) or context.paused_by is not None or not _is_heard(context):
+    if node is None or not asks_to_end_pods(node) or context.paused_by is not None or not _is_heard(context):
         return []
     named = _heartbeat(node).pods_to_end
     pods = [

@@ -1,11 +1,13 @@
 """Keep a Node up to date in every phase: its cordon, taints, labels, agent and sleep lock.
 
-`decide` adds this to the plan of each machine that may touch its Node. There are three exceptions:
+`decide` adds this to the plan of each machine that may touch its Node. The exceptions:
 
-* During a pause, only the hours that are left are lowered.
-* Urgent work goes first. So do the status that begins a removal, and a patch of the plan, which would
-  conflict. Each of these two causes the next reconcile.
-* A plain Node opens only after its taints: `lacks_taints`. A Node that leaves gets no new NoExecute taint.
+* During a pause, only the label `hours-left` is lowered.
+* While the owner waits for the host, the upkeep waits.
+* If the plan begins a removal or patches the Node, the upkeep waits for the reconcile that follows.
+* A Node that leaves keeps its labels and its cordon, and gets no new NoExecute taint.
+
+A plain Node opens only after the upkeep has set its taints; see `lacks_taints`.
 """
 
 from datetime import datetime
@@ -14,7 +16,7 @@ from typing import Any
 import attrs
 
 from fivespot.core.api import reasons
-from fivespot.core.api.machine_spec import TaintEffect
+from fivespot.core.api.machine_spec import NodeTaint, TaintEffect
 from fivespot.core.api.machine_status import Taint
 from fivespot.core.decision.actions import (
     Action,
@@ -97,14 +99,14 @@ def _extended(plan: Plan, actions: tuple[Action, ...], wakes: tuple[datetime, ..
 def _labels(
     context: ReconcileContext, node: NodeView, notice: Notice | None, *, closes: bool
 ) -> tuple[tuple[SetLabels, ...], tuple[datetime, ...]]:
-    """The labels of a Node that leaves stay until the end of its loan. Its removal withdraws the hours."""
+    """Return the change of labels, and when the next is due. The removal itself withdraws `hours-left`."""
     if not context.keeps_host:
         return withdraw_labels(node), ()
     return ((), ()) if closes else label_upkeep(context, node, notice)
 
 
 def _lower_keep(context: ReconcileContext, node: NodeView) -> tuple[ChangeNode, ...]:
-    """Lower an end beyond a week. It goes last and alone, because an older admission policy refuses it."""
+    """Lower a `kept-until` beyond a week. An older admission policy refuses that, so it goes last."""
     if (until := context.facts.need.host.kept_until) is None or until == keys.KEPT_UNTIL.on(node):
         return ()
     mark, version = {keys.KEPT_UNTIL.name: format_instant(until)}, node.resource_version
@@ -130,20 +132,22 @@ def _taint_plan(
     if spec is None:
         return None
     leaving = notice_taints(notice, context.now, kept=recorded if closes else ())
-    # A new NoExecute taint would end the pods that a drain protects.
-    present = {(it.key, it.value or None, it.effect) for it in node.taints}
-    lasting = [
-        it
-        for it in spec.node_taints
-        if not closes
-        or it.effect is not TaintEffect.NO_EXECUTE
-        or (it.key, it.value or None, it.effect.value) in present
-    ]
-    wanted = tuple(lasting) + leaving + agent_taints(context) + memory_taints(context)
+    of_spec = _harmless_in_drain(spec.node_taints, node) if closes else spec.node_taints
+    wanted = of_spec + leaving + agent_taints(context) + memory_taints(context)
     ours = with_startup_taint(recorded, node)
     if not wanted and not ours and APPLIED_TAINTS not in node.annotations:
         return None
     return plan_taints(wanted, node.taints, ours)
+
+
+def _harmless_in_drain(taints: tuple[NodeTaint, ...], node: NodeView) -> tuple[NodeTaint, ...]:
+    """Return the taints without new NoExecute ones, which would end the pods that a drain protects."""
+    present = {(it.key, it.value or None, it.effect) for it in node.taints}
+    return tuple(
+        it
+        for it in taints
+        if it.effect is not TaintEffect.NO_EXECUTE or (it.key, it.value or None, it.effect.value) in present
+    )
 
 
 def _taints_without_node(context: ReconcileContext) -> Taints | None:

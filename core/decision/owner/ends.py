@@ -39,7 +39,7 @@ class Ends:
 
     @property
     def by_owner(self) -> str:
-        """The same, to follow `ends`."""
+        """`owner_event` after `when` or `at`, to complete the words "this ends"."""
         return self.owner_event and f"{'when' if self.absence else 'at'} {self.owner_event}"
 
     @property

@@ -18,7 +18,7 @@ from typing import Final, NamedTuple
 from fivespot.core import names
 from fivespot.core.decision.knowledge import Unknown
 from fivespot.core.decision.node.agent_duties import is_asked, is_confirmed
-from fivespot.core.decision.node.lease import next_look
+from fivespot.core.decision.node.lease import next_check_of
 from fivespot.core.decision.observation import MachineView, NodeView, Observation
 from fivespot.core.decision.owner import messages
 from fivespot.core.decision.owner.host import SILENT, HostReport, last_report
@@ -103,7 +103,7 @@ def owner_of(
         too_late = later(since, _ANSWER_COUNTS if away else policy.scan_wait)
     asked_until = keys.WANTED_UNTIL.on(node)
     check_at = min(
-        filter(None, (too_late, asked_until and next_look(asked_until, now, policy))), default=None
+        filter(None, (too_late, asked_until and next_check_of(asked_until, now, policy))), default=None
     )
     if not _OWNER_WAITS[state](_Seen(obs, node, now, tainted, away, too_late)):
         return HostReport(is_read=True, is_away=away and state is _State.CLOSED, check_at=check_at)
@@ -127,7 +127,7 @@ def _kept_until(machine: MachineView, node: NodeView, now: datetime) -> datetime
     """Return the owner's end, at most a week from now. An agent's clock may have been wrong."""
     if (until := keys.KEPT_UNTIL.on(node)) is None or until <= now:
         return None
-    # An end that status has was checked before. If it seems too far now, our own clock was set back.
+    # The end in status has passed this check before. If it fails now, our own clock was set back.
     if until == machine.status.kept_until or until <= later(now, LONGEST_KEEP + _CLOCKS_DIFFER):
         return until
     # Whole hours, or status would change in each reconcile until the Node has the new end.

@@ -40,11 +40,11 @@ def unwanted(context: PlainContext) -> list[PodView]:
 
 def must_end_now(context: PlainContext, node: NodeView) -> bool:
     """Whether nothing protects the pods of a closed Node. A request starts no hold there, but it counts."""
-    return _is_asked(context, node) or is_due_back_now(context.target.manner, context.target.decider)
+    return _request_applies(context, node) or is_due_back_now(context.target.manner, context.target.decider)
 
 
-def _is_asked(context: PlainContext, node: NodeView) -> bool:
-    """A request that was left on the Node does not count against pods that have all come after it."""
+def _request_applies(context: PlainContext, node: NodeView) -> bool:
+    """Whether the Node has a request for its present pods. One that is older than all of them is stale."""
     if not context.machine.intent.reclaim_enabled or request_on(node) is None:
         return False
     if context.stripped or HAS_PODS in node.annotations or (at := node.requested_at) is None:
@@ -53,7 +53,7 @@ def _is_asked(context: PlainContext, node: NodeView) -> bool:
 
 
 def marks_of_pods(context: PlainContext, node: NodeView) -> Mapping[str, str | None]:
-    """Return the mark that lets the agent write requests on a closed Node. A request goes with it."""
+    """Return the change of `has-pods` on a closed Node. It also removes a request that is done or stale."""
     if not isinstance(context.obs.pods, Present):
         return {}
     # Under a hold or the kill switch, a request would end no pod sooner.
@@ -63,7 +63,7 @@ def marks_of_pods(context: PlainContext, node: NodeView) -> Mapping[str, str | N
         and context.machine.intent.reclaim_enabled
         and any(not it.deleting for it in unwanted(context))
     ):
-        return {HAS_PODS: "true", **({} if _is_asked(context, node) else NO_REQUEST)}
+        return {HAS_PODS: "true", **({} if _request_applies(context, node) else NO_REQUEST)}
     return {HAS_PODS: None, **NO_REQUEST} if HAS_PODS in node.annotations else {}
 
 

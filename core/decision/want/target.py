@@ -187,7 +187,7 @@ _CHAIN: Final = (
     _Link(Decider.CLUSTER_DELETING, _cluster_deleting, _cluster_text),
     _Link(
         Decider.OWNER,
-        lambda facts: bool(facts.need.causes and facts.need.after_release) and offer_of(facts).up,
+        lambda facts: bool(facts.need.after_release) and offer_of(facts).up,
         lambda facts: facts.need.after_release,
     ),
     _Link(Decider.OVERRIDE, lambda facts: _override(facts) is not None, _override_text, _override_is_on),

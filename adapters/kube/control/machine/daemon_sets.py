@@ -84,7 +84,7 @@ class DaemonSets:
             self._enqueue(frozenset(key for key, named in self._named.items() if ref in named))
 
     async def _exists(self, namespace: str, owner: OwnerReference) -> bool:
-        # No object has another name, and a request for one could fail for ever.
+        # No DaemonSet has an invalid name, and the request for one could fail at every retry.
         valid = re.fullmatch("[a-z0-9][a-z0-9.-]{0,252}", owner.name)
         if not valid or (resource := await self._resource(group_of(owner.api_version))) is None:
             return False
