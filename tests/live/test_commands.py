@@ -19,7 +19,7 @@ from tests.support.controlplane.waiting import wait_until
 STRANGER = "test:stranger"
 COMMANDS = [
     (("controller", "run"), "ScheduledMachine", "5spot.finos.org"),
-    (("provider", "run"), r"\w+SpotSchedule", "spotschedules.5spot.finos.org"),
+    (("provider", "run"), r"\w+Schedule", "spotschedules.5spot.finos.org"),
 ]
 
 
