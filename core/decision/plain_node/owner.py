@@ -70,8 +70,9 @@ def _while_draining(it: _Seen) -> bool:
     beat, removal = it.obs.heartbeat, it.obs.machine.status.shutdown
     if not it.away or beat is None or not beat.renewed or beat.age >= _ANSWER_COUNTS:
         return True
-    began = removal.started_at if removal is not None else None
-    return began is not None and it.now - it.obs.clock_set_by - beat.age < began
+    # Only an answer after its start cancels a removal, and none starts during a pause.
+    answered_at = it.now - it.obs.clock_set_by - beat.age
+    return removal is not None and (removal.started_at is None or answered_at < removal.started_at)
 
 
 _OWNER_WAITS: Final[Mapping[_State, Callable[[_Seen], bool]]] = {

@@ -185,6 +185,15 @@ def test_no_other_answer_cancels_a_drain(obs):
     assert decide(obs, NOW).status.shutdown is not None
 
 
+def test_pause_keeps_a_late_opening_given_up():
+    """No removal starts in a pause. If the same answer cancelled it, status would flip for ever."""
+    obs = desk(since=NOW - HOUR, paused=True, heartbeat=HeartbeatAge(age=SECOND, renewed=True))
+    status = decide(obs, NOW).status
+    assert status.shutdown is not None
+    stored = attrs.evolve(obs, machine=attrs.evolve(obs.machine, status=status))
+    assert decide(stored, NOW).status == status
+
+
 @pytest.mark.parametrize("missing", ["removal", "taint", "cordon"])
 def test_any_two_signs_show_a_drain(missing):
     """Without a heartbeat, an open Node stays so, and a new loan waits for the scan."""
