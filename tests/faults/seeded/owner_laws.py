@@ -111,7 +111,11 @@ class OwnerLaws(Referee):
             )
             self.limit("truth: a waiting machine is not as wanted", _NOTICED / 2, wrong=not healthy)
         told = as_wanted.get("status") == "False" and agent.get("reason") in _AGENT_FAULTS
-        self.limit("truth: no condition names the agent", _NOTICED, wrong=not (answers or told))
+        # A new machine, or a new question, gives the agent its time to start again.
+        question = f"{away_for} s of {machine['metadata']['uid']}"
+        self.limit(
+            f"truth: no condition names the agent for {question}", _NOTICED, wrong=not (answers or told)
+        )
 
     def _check_sleep(self, name: str, machine: Object) -> None:
         night, now = self._night, self._here.clock.now()

@@ -215,6 +215,7 @@ async def etcd_is_restored(it: Evening) -> None:
         it.laws.forget_visit()
         it.laws.phases.forget_requests()
         it.night.installer.restart()
+        it.night.installer.confirm_again(DESK)
 
     # The laws give the controller time after this outage, as after a random one.
     fault = replace(random_fault(it.chance), kind="etcd is restored")

@@ -248,6 +248,10 @@ class Others:
     def wake(self, node: str) -> None:
         """Let a kubelet work again. The grace periods of its deleted pods begin now."""
         self.asleep.discard(node)
+        self.confirm_again(node)
+
+    def confirm_again(self, node: str) -> None:
+        """Let a kubelet end all deleted pods of its Node, also those that a restore has brought back."""
         for child in self._children.values():
             for key, pod in child.world.store.items("pods"):
                 if pod["spec"].get("nodeName") == node and _going(pod):
