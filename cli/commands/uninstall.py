@@ -174,7 +174,12 @@ async def _next_step(gateway: "Gateway", resource: "Resource", advice: str) -> s
 
 async def _release(gateway: "Gateway", resource: "Resource", machine: "Object") -> None:
     """Delete the object without its dependents, and remove our finalizer. The controller may do so, too."""
-    from fivespot.adapters.kube.client.errors import Conflict, NotFound  # noqa: PLC0415 - not for --help
+    from fivespot.adapters.kube.client.conflicts import despite_conflicts  # noqa: PLC0415 - not for --help
+    from fivespot.adapters.kube.client.errors import NotFound  # noqa: PLC0415
+
+    async def drop_finalizer(found: "Object") -> None:
+        if patch := finalizer_patch(found):
+            await gateway.merge_patch(resource, namespace, name, patch)
 
     meta = machine["metadata"]
     namespace, name = meta["namespace"], meta["name"]
@@ -183,11 +188,8 @@ async def _release(gateway: "Gateway", resource: "Resource", machine: "Object") 
         await _disown(gateway, machine, warn=True)
         found = await gateway.delete(resource, namespace, name, meta["uid"], propagation=propagation(machine))
         await _disown(gateway, machine, warn=False)
-        while found is not None and (patch := finalizer_patch(found)):
-            try:
-                found = await gateway.merge_patch(resource, namespace, name, patch)
-            except Conflict:
-                found = await gateway.get(resource, namespace, name)
+        if found is not None:
+            await despite_conflicts(gateway, resource, found, drop_finalizer)
     except NotFound as error:
         if error.kind_not_served:
             raise

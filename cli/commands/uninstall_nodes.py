@@ -9,9 +9,6 @@ if TYPE_CHECKING:
     from fivespot.adapters.kube.client.gateway import Gateway
     from fivespot.adapters.kube.client.resources import Object
 
-_TRIES = 5
-"""For one Node. Its kubelet may change it between our read and our patch."""
-
 
 async def clean_nodes(
     gateway: "Gateway",
@@ -26,25 +23,20 @@ async def clean_nodes(
     Raises:
         ApiError: the Nodes cannot be listed.
     """
-    from fivespot.adapters.kube.client.errors import ApiError, Conflict, NotFound  # noqa: PLC0415 - not for --help
+    from fivespot.adapters.kube.client.conflicts import despite_conflicts  # noqa: PLC0415 - not for --help
+    from fivespot.adapters.kube.client.errors import ApiError, NotFound  # noqa: PLC0415
     from fivespot.adapters.kube.client.resources import NODES  # noqa: PLC0415
 
-    async def clean(node: "Object", tries: int) -> Cleanup | None:
+    async def clean(node: "Object") -> Cleanup | None:
         cleanup = cleanup_of(node, namespace, machines, deleted)
-        if dry_run or cleanup is None or cleanup.patch is None:
-            return cleanup
-        try:
+        if not dry_run and cleanup is not None and cleanup.patch is not None:
             await gateway.merge_patch(NODES, None, cleanup.node, cleanup.patch)
-        except Conflict:
-            if tries == 1:
-                raise
-            return await clean(await gateway.get(NODES, None, cleanup.node), tries - 1)
         return cleanup
 
     results = []
     for node in (await gateway.list(NODES)).each():
         try:
-            results.append(await clean(node, _TRIES))
+            results.append(await despite_conflicts(gateway, NODES, node, clean))
         except NotFound:
             continue
         except ApiError as error:

@@ -1,10 +1,10 @@
 """Apply the answer to a deletion to a cache, and spare an object when its owner is deleted."""
 
 from collections.abc import Awaitable
-from contextlib import suppress
 from typing import Any
 
-from fivespot.adapters.kube.client.errors import Conflict, unless_gone
+from fivespot.adapters.kube.client.conflicts import despite_conflicts
+from fivespot.adapters.kube.client.errors import unless_gone
 from fivespot.adapters.kube.client.operations import Operations
 from fivespot.adapters.kube.client.resources import Object, Resource
 from fivespot.adapters.kube.runtime.reflector import Reflector
@@ -29,14 +29,16 @@ async def await_deleted(
 
 async def disown(client: Operations, resource: Resource, namespace: str, name: str, owner_uid: str) -> Object:
     """Remove one owner reference of an object, so that it outlives this owner. Return the object."""
-    while True:
-        found = await client.get(resource, namespace, name)
+
+    async def without_owner(found: Object) -> Object:
         owners = found["metadata"].get("ownerReferences") or []
         if (others := [owner for owner in owners if owner["uid"] != owner_uid]) == owners:
             return found
         meta = {"resourceVersion": found["metadata"]["resourceVersion"], "ownerReferences": others}
-        with suppress(Conflict):
-            return await client.merge_patch(resource, namespace, name, {"metadata": meta})
+        return await client.merge_patch(resource, namespace, name, {"metadata": meta})
+
+    found = await client.get(resource, namespace, name)
+    return await despite_conflicts(client, resource, found, without_owner)
 
 
 def is_deleting(body: Object) -> bool:

@@ -1,0 +1,23 @@
+"""Change an object that other programs may change between our read and our patch."""
+
+from collections.abc import Awaitable, Callable
+from typing import Final, TypeVar
+
+from fivespot.adapters.kube.client.errors import Conflict
+from fivespot.adapters.kube.client.operations import Operations
+from fivespot.adapters.kube.client.resources import Object, Resource
+
+T = TypeVar("T")
+TRIES: Final = 10
+
+
+async def despite_conflicts(
+    client: Operations, resource: Resource, found: Object, change: Callable[[Object], Awaitable[T]]
+) -> T:
+    """Return `change(found)`. After a Conflict, try again with a new read; the last of `TRIES` raises it."""
+    for _ in range(TRIES - 1):
+        try:
+            return await change(found)
+        except Conflict:
+            found = await client.get(resource, found["metadata"].get("namespace"), found["metadata"]["name"])
+    return await change(found)
