@@ -27,6 +27,7 @@ from fivespot.cli.terminal import progress
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.decision.observation import MachineView
+from fivespot.core.decision.owner.need import stored_need
 from fivespot.core.decision.reclaim import messages
 from fivespot.core.decision.reclaim.manual import (
     ReclaimedMachine,
@@ -208,7 +209,8 @@ async def _release(gateway: "Gateway", machine: MachineView, *, dry_run: bool) -
 
     key, out = machine.metadata.key, reclaimed(machine)
     if out is None:
-        waits = owner_first(machine) * bool(returns_by_itself(machine) or machine.status.kept_until)
+        kept = stored_need(machine, present()).keeping
+        waits = owner_first(machine) * bool(returns_by_itself(machine) or kept)
         return MachineResult(key, "unchanged", f"has no reclaim: nothing to release{waits}")
     if dry_run:
         told = (

@@ -9,7 +9,7 @@ from fivespot.core.api import duration, reasons, reserved
 from fivespot.core.api.kinds import KINDS, SCHEDULED_MACHINE, Kind
 from fivespot.core.api.providers import ProviderStatus
 from fivespot.core.api.schema import Bounds, Rule, Schema, Type, schema_of, walk
-from fivespot.core.protocol.keys import TABLE, Key, Step
+from fivespot.core.protocol.keys import TABLE, Key, NodeStep
 
 _Row = Sequence[str]
 # Where the page first has a rule, or the fields of an object: the section and the path.
@@ -50,9 +50,9 @@ While a machine's schedule has no valid answer, the last valid answer counts. Ou
 """
 
 _STEPS: Final = {
-    Step.LOAN: "a loan begins",
-    Step.RETURN: "a loan has ended",
-    Step.LEAVE: "the machine is deleted",
+    NodeStep.LEND: "a loan begins",
+    NodeStep.RETURN: "a loan has ended",
+    NodeStep.LEAVE: "the machine is deleted",
 }
 
 

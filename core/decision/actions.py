@@ -15,7 +15,7 @@ from fivespot.core.api.machine_status import ReclaimedNode, ScheduledMachineStat
 from fivespot.core.api.reasons import event_type
 from fivespot.core.decision.observation import FoundTaint
 from fivespot.core.names import AGENT_CONFIG, AGENT_LABEL, AGENT_LABEL_VALUE
-from fivespot.core.protocol.keys import REQUEST
+from fivespot.core.protocol.keys import REQUEST, NodeStep
 from fivespot.core.values import TextEnum, short_repr
 
 
@@ -168,17 +168,6 @@ class SetLabels:
     node: str
     uid: str
     labels: Mapping[str, str | None] = attrs.field(hash=False)
-
-
-class NodeStep(TextEnum):
-    """A change to the Node of `spec.node`. The values are the verbs for a message."""
-
-    CLAIM = "claim"
-    LEND = "begin the loan of"
-    OPEN = "open"
-    CLOSE = "close"
-    RETURN = "end the loan of"
-    LEAVE = "give up"
 
 
 @attrs.frozen(kw_only=True)

@@ -47,7 +47,7 @@ def why_not_lent(context: ReconcileContext) -> tuple[str, str]:
     if context.target.decider is Decider.OWNER:
         return need.reason, context.target.why
     reason, text = _other_rule(context)
-    return reason, need.with_keeping(text)
+    return reason, f"{text}; {need.keeping.message}" if need.keeping else text
 
 
 def _other_rule(context: ReconcileContext) -> tuple[str, str]:

@@ -4,9 +4,9 @@ The controller's cache, the patches that begin and end a loan, and docs/api.md f
 A test compares the admission policy with it.
 """
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping
 from datetime import datetime
-from enum import Enum, Flag, auto
+from enum import Enum
 from typing import Any, Final, Generic, Protocol, TypeVar
 
 import attrs
@@ -16,6 +16,7 @@ from fivespot.core.api.duration import Duration
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.instant import from_seconds, instant_or_none
 from fivespot.core.protocol.heartbeat import read_heartbeat
+from fivespot.core.values import TextEnum
 
 T = TypeVar("T")
 
@@ -47,27 +48,29 @@ class Writer(Enum):
     ADMINISTRATOR = "an administrator"
 
 
-class Step(Flag):
-    """The steps that remove keys from a Node that stays. Others go when the rule that has set them ends."""
+class NodeStep(TextEnum):
+    """A change to the Node of `spec.node`. The values are the verbs for a message."""
 
-    NONE = 0
-    LOAN = auto()
-    """A loan begins."""
-    RETURN = auto()
-    """A loan has ended."""
-    LEAVE = auto()
-    """The machine is deleted."""
+    CLAIM = "claim"
+    LEND = "begin the loan of"
+    OPEN = "open"
+    CLOSE = "close"
+    RETURN = "end the loan of"
+    LEAVE = "give up"
 
 
 @attrs.frozen
 class Key(Generic[T]):
-    """A row of the table. `read` gives the key its type, and returns None for a malformed text."""
+    """A row of the table. `read` gives the key its type, and returns None for a malformed text.
+
+    `removed_by` has the steps that remove it from a Node that stays. It also goes when its rule ends.
+    """
 
     name: str
     place: Place
     writer: Writer
     read: Callable[[str], T | None]
-    removed_by: Step
+    removed_by: Collection[NodeStep]
     meaning: str
 
     def on(self, node: Marked) -> T | None:
@@ -92,67 +95,66 @@ def _duration(text: str) -> Duration | None:
 
 _LABEL, _ANNOTATION, _TAINT = Place
 _AGENT, _REQUESTER, _CONTROLLER, _ADMINISTRATOR = Writer
-_NONE: Final = Step.NONE
-_AFTER_LOAN: Final = Step.RETURN | Step.LEAVE
-_EACH_STEP: Final = Step.LOAN | _AFTER_LOAN
+_NONE: Final = frozenset[NodeStep]()
+_LEND, _RETURN, _LEAVE = ({step} for step in (NodeStep.LEND, NodeStep.RETURN, NodeStep.LEAVE))
 
 # fmt: off
-HEARTBEAT: Final = Key(names.AGENT_HEARTBEAT, _ANNOTATION, _AGENT, read_heartbeat, Step.LOAN | Step.LEAVE,
+HEARTBEAT: Final = Key(names.AGENT_HEARTBEAT, _ANNOTATION, _AGENT, read_heartbeat, _LEND | _LEAVE,
     "what the agent watches for; renewed every two minutes")
 KEPT_UNTIL: Final = Key(names.KEPT_UNTIL, _ANNOTATION, _REQUESTER, instant_or_none, _NONE,
     "the owner of a plain Node keeps it closed until then; the controller lowers an end beyond a week")
-LENT_SINCE: Final = Key(names.LENT_SINCE, _ANNOTATION, _CONTROLLER, instant_or_none, Step.RETURN,
+LENT_SINCE: Final = Key(names.LENT_SINCE, _ANNOTATION, _CONTROLLER, instant_or_none, _RETURN,
     "when the loan of a plain Node began; it stays until the end of the drain")
-AWAY_FOR: Final = Key(names.AWAY_FOR, _ANNOTATION, _CONTROLLER, _duration, Step.LEAVE,
+AWAY_FOR: Final = Key(names.AWAY_FOR, _ANNOTATION, _CONTROLLER, _duration, _LEAVE,
     "the value of `spec.reclaim.awayFor`")
-WANTED_UNTIL: Final = Key(names.WANTED_UNTIL, _ANNOTATION, _CONTROLLER, instant_or_none, Step.LEAVE,
+WANTED_UNTIL: Final = Key(names.WANTED_UNTIL, _ANNOTATION, _CONTROLLER, instant_or_none, _LEAVE,
     "until then, the agent of a plain Node reports if the owner is away")
-HAS_PODS: Final = Key(names.HAS_PODS, _ANNOTATION, _CONTROLLER, str, Step.LOAN | Step.LEAVE,
+HAS_PODS: Final = Key(names.HAS_PODS, _ANNOTATION, _CONTROLLER, str, _LEND | _LEAVE,
     "a closed Node has pods of borrowers, so its agent writes requests as during a loan")
-AWAKE_UNTIL: Final = Key(names.AWAKE_UNTIL, _LABEL, _CONTROLLER, _unix_time, _AFTER_LOAN,
+AWAKE_UNTIL: Final = Key(names.AWAKE_UNTIL, _LABEL, _CONTROLLER, _unix_time, _RETURN | _LEAVE,
     "the agent of a lent Node holds the sleep lock until then, in Unix seconds")
 REQUEST: Final = (
-    Key(names.RECLAIM_REQUESTED, _ANNOTATION, _REQUESTER, str, _EACH_STEP,
+    Key(names.RECLAIM_REQUESTED, _ANNOTATION, _REQUESTER, str, _LEND | _RETURN | _LEAVE,
         '`"true"` requests a reclaim: the machine leaves the cluster at once'),
-    Key(names.RECLAIM_REASON, _ANNOTATION, _REQUESTER, str, _EACH_STEP,
+    Key(names.RECLAIM_REASON, _ANNOTATION, _REQUESTER, str, _LEND | _RETURN | _LEAVE,
         "the reason of the request, at most 128 printable characters"),
-    Key(names.RECLAIM_REQUESTED_AT, _ANNOTATION, _REQUESTER, instant_or_none, _EACH_STEP,
+    Key(names.RECLAIM_REQUESTED_AT, _ANNOTATION, _REQUESTER, instant_or_none, _LEND | _RETURN | _LEAVE,
         "the time of the request"),
 )
 TABLE: Final[tuple[Key[Any], ...]] = (
     HEARTBEAT, *REQUEST, KEPT_UNTIL, LENT_SINCE, AWAY_FOR, WANTED_UNTIL, HAS_PODS, AWAKE_UNTIL,
-    Key(names.AGENT_LABEL, _LABEL, _CONTROLLER, str, Step.LEAVE,
+    Key(names.AGENT_LABEL, _LABEL, _CONTROLLER, str, _LEAVE,
         f"with the value `{names.AGENT_LABEL_VALUE}`, the node agent runs here"),
-    Key(names.AGENT_CONFIG, _ANNOTATION, _CONTROLLER, str, Step.LEAVE,
+    Key(names.AGENT_CONFIG, _ANNOTATION, _CONTROLLER, str, _LEAVE,
         "the list for a node agent that has none of its own"),
-    Key(names.CLAIMED_BY, _ANNOTATION, _CONTROLLER, str, Step.LEAVE,
+    Key(names.CLAIMED_BY, _ANNOTATION, _CONTROLLER, str, _LEAVE,
         "the machine that opens and closes a plain Node"),
     Key(names.RECLAIM_HOLD, _ANNOTATION, _CONTROLLER, str, _NONE,
         "a copy of the hold, for the next machine that lends a plain Node"),
     Key(names.CORDONED_BY, _ANNOTATION, _CONTROLLER, str, _NONE,
         "5-Spot has cordoned the Node"),
-    Key(names.APPLIED_TAINTS, _ANNOTATION, _CONTROLLER, str, Step.LEAVE,
+    Key(names.APPLIED_TAINTS, _ANNOTATION, _CONTROLLER, str, _LEAVE,
         "the taints that 5-Spot has set, as JSON"),
-    Key(names.LENT, _LABEL, _CONTROLLER, str, _AFTER_LOAN,
+    Key(names.LENT, _LABEL, _CONTROLLER, str, _RETURN | _LEAVE,
         "the Node is lent; `5spot init --taint` uses the same key for a taint"),
-    Key(names.HOURS_LEFT, _LABEL, _CONTROLLER, str, _AFTER_LOAN,
+    Key(names.HOURS_LEFT, _LABEL, _CONTROLLER, str, _RETURN | _LEAVE,
         "with `spec.notice`, the whole hours that the loan still lasts"),
-    Key(names.LEAVES_AT, _LABEL, _CONTROLLER, _unix_time, _AFTER_LOAN,
+    Key(names.LEAVES_AT, _LABEL, _CONTROLLER, _unix_time, _RETURN | _LEAVE,
         "with `spec.notice`, the announced end, in Unix seconds"),
     Key(names.CONSENT, _LABEL, _ADMINISTRATOR, str, _NONE,
         "the namespace whose machines may lend a plain Node"),
     Key(names.CLOSED_TAINT, _TAINT, _CONTROLLER, str, _NONE,
         "a plain Node is not lent"),
-    Key(names.LEAVING_TAINT, _TAINT, _CONTROLLER, str, Step.LEAVE,
+    Key(names.LEAVING_TAINT, _TAINT, _CONTROLLER, str, _LEAVE,
         "with `spec.notice`, the Node leaves soon"),
-    Key(names.AGENT_TAINT, _TAINT, _CONTROLLER, str, Step.LEAVE,
+    Key(names.AGENT_TAINT, _TAINT, _CONTROLLER, str, _LEAVE,
         "with `requireAgent`, the agent is not ready"),
-    Key(names.MEMORY_TAINT, _TAINT, _CONTROLLER, str, Step.LEAVE,
+    Key(names.MEMORY_TAINT, _TAINT, _CONTROLLER, str, _LEAVE,
         "with `ownerFirst`, the owner needs the memory"),
 )
 # fmt: on
 
 
-def removed_by(step: Step, place: Place) -> dict[str, None]:
+def removed_by(step: NodeStep, place: Place) -> dict[str, None]:
     """Return the keys that a step removes, in the form of a merge patch."""
     return dict.fromkeys(key.name for key in TABLE if key.place is place and step in key.removed_by)

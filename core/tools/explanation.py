@@ -15,13 +15,14 @@ from fivespot.core.api.duration import Duration
 from fivespot.core.api.machine_spec import Rejoin, ScheduleReference
 from fivespot.core.api.machine_status import Decider, ScheduledMachineStatus
 from fivespot.core.arguments import require, require_flag
-from fivespot.core.decision.actions import ChangeNode, Create, Decision, NodeStep
+from fivespot.core.decision.actions import ChangeNode, Create, Decision
 from fivespot.core.decision.decide import decide
 from fivespot.core.decision.knowledge import Present
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.node.notice import Notice, notice_of
 from fivespot.core.decision.observation import MachineView, Observation
 from fivespot.core.decision.owner.messages import awaits_agent
+from fivespot.core.decision.owner.need import not_before
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.plain_node.messages import opening
 from fivespot.core.decision.policy import DEFAULT_POLICY
@@ -34,6 +35,7 @@ from fivespot.core.errors import InvalidSpec
 from fivespot.core.instant import require_aware
 from fivespot.core.names import FINALIZER, RECLAIM_HOLD
 from fivespot.core.protocol.duties import UNLOCK, Trigger
+from fivespot.core.protocol.keys import NodeStep
 from fivespot.core.reconcile.hosts import killed_by
 from fivespot.core.tools.fleet import Fleet, require_fleet
 from fivespot.core.tools.provider_tree import Branch, provider_tree
@@ -113,8 +115,7 @@ class Explanation:
     @property
     def until(self) -> datetime | None:
         """When the machine changes by itself at the earliest; None if a person or provider has to act."""
-        end = self.decides_until
-        return end and max(end, self.kept_until or end)
+        return not_before(self.kept_until, self.decides_until)
 
     @property
     def decides_until(self) -> datetime | None:

@@ -18,7 +18,7 @@ from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.node.labels import NOT_LENT
 from fivespot.core.decision.observation import MachineView, NodeView, Observation
 from fivespot.core.decision.owner.ends import ends_of_hold
-from fivespot.core.decision.owner.need import Why, stored_need
+from fivespot.core.decision.owner.need import stored_need
 from fivespot.core.decision.plain_node.consent import LEFT_ALONE
 from fivespot.core.decision.plain_node.messages import close_command, open_command
 from fivespot.core.decision.plain_node.steps import is_closed
@@ -38,7 +38,7 @@ from fivespot.core.names import (
     OVERRIDE,
     group_of,
 )
-from fivespot.core.protocol.keys import Place, Step, removed_by
+from fivespot.core.protocol.keys import NodeStep, Place, removed_by
 
 _OUTLASTING: Final = (reasons.PODS_WAIT_FOR_HOST, reasons.PODS_SPARED, reasons.NODE_OUT_OF_SERVICE)
 """What the controller cannot end on a plain Node before it lets the machine go."""
@@ -179,7 +179,9 @@ def left_on_nodes(machines: Sequence[Mapping[str, Any]]) -> list[str]:
         status = part(machine, "status")
         cluster = f"{machine['metadata']['namespace']}/{text_of(part(machine, 'spec'), 'clusterName')}"
         taints = {text_of(it, "key") for it in entries(status, "appliedNodeTaints")}
-        steps = [f"taint node NODES {key}-" for key in removed_by(Step.LEAVE, Place.TAINT) if key in taints]
+        steps = [
+            f"taint node NODES {key}-" for key in removed_by(NodeStep.LEAVE, Place.TAINT) if key in taints
+        ]
         steps += ["uncordon NODES"] if part(status, "shutdown").get("cordoned") else []
         if node := text_of(part(status, "nodeRef"), "name"):
             for step in (*steps, f"label node NODES {'- '.join(NOT_LENT)}-"):
@@ -255,8 +257,7 @@ def owner_rule(machine: MachineView, now: datetime) -> str:
     need, hold = stored_need(machine, now), reclaimed(machine)
     if hold is None or not ends_of_hold(machine, hold.reason).keeping:
         return need.after_release
-    presence = need.cause(Why.PRESENCE)
-    return f"the Node opens only {hold.ends}" + (f"; {presence.message}" if presence else "")
+    return f"the Node opens only {hold.ends}" + (f"; {need.presence.message}" if need.presence else "")
 
 
 def why_overruled(machine: MachineView, now: datetime) -> str | None:

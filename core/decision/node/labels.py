@@ -11,9 +11,9 @@ from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.want.verdict import stale_until
 from fivespot.core.instant import NO_END, later
 from fivespot.core.names import HOURS_LEFT, LEAVES_AT, LENT, LENT_VALUE
-from fivespot.core.protocol.keys import Place, Step, removed_by
+from fivespot.core.protocol.keys import NodeStep, Place, removed_by
 
-NOT_LENT: Final[Mapping[str, None]] = removed_by(Step.RETURN, Place.LABEL)
+NOT_LENT: Final[Mapping[str, None]] = removed_by(NodeStep.RETURN, Place.LABEL)
 """The change of labels for a Node that is no longer lent."""
 _HOUR: Final = timedelta(hours=1)
 _EARLY: Final = timedelta(minutes=2)

@@ -18,16 +18,7 @@ import attrs
 from fivespot.core.api import reasons
 from fivespot.core.api.machine_spec import NodeTaint, TaintEffect
 from fivespot.core.api.machine_status import Taint
-from fivespot.core.decision.actions import (
-    Action,
-    ChangeNode,
-    Cordon,
-    Delete,
-    NodeStep,
-    Role,
-    SetLabels,
-    SetTaints,
-)
+from fivespot.core.decision.actions import Action, ChangeNode, Cordon, Delete, Role, SetLabels, SetTaints
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Unknown
 from fivespot.core.decision.lending import is_due_back_now
@@ -45,6 +36,7 @@ from fivespot.core.decision.plan import ConditionState, Plan, Taints, best_effor
 from fivespot.core.instant import format_instant
 from fivespot.core.names import APPLIED_TAINTS
 from fivespot.core.protocol import keys
+from fivespot.core.protocol.keys import NodeStep
 
 
 def with_upkeep(context: ReconcileContext, plan: Plan) -> Plan:

@@ -4,7 +4,6 @@ The decision derives this value in each reconcile, and the commands derive it fr
 """
 
 from datetime import datetime
-from enum import Enum, auto
 from typing import NamedTuple
 
 from fivespot.core.api import reasons
@@ -17,70 +16,60 @@ from fivespot.core.decision.reclaim.request import held, in_progress
 from fivespot.core.protocol.request import Request
 
 
-class Why(Enum):
-    """The kinds of causes, strongest first."""
-
-    RECLAIM = auto()
-    """A request, its reclaim, or the hold after it."""
-    KEEPING = auto()
-    """`5spot-agent request --until`."""
-    PRESENCE = auto()
-    """With `awayFor`, the owner is there, or no agent has said otherwise."""
-
-
 class OwnerCause(NamedTuple):
     """One cause, in a sentence and with its ends."""
 
-    why: Why
     message: str
     ends: Ends
 
 
 class OwnerNeed(NamedTuple):
-    """The causes, strongest first, and the report that they follow from."""
+    """The causes, strongest first. None stands for one that does not apply.
 
-    causes: tuple[OwnerCause, ...]
+    Attributes:
+        reclaim: a request, its reclaim, or the hold after it.
+        keeping: `5spot-agent request --until`.
+        presence: with `awayFor`, the owner is there, or no agent has said otherwise.
+        host: the report that they follow from.
+    """
+
+    reclaim: OwnerCause | None
+    keeping: OwnerCause | None
+    presence: OwnerCause | None
     host: HostReport
-
-    def cause(self, why: Why) -> OwnerCause | None:
-        """Return the cause of this kind; None if it does not apply."""
-        return next((it for it in self.causes if it.why is why), None) if self.causes else None
 
     @property
     def after_release(self) -> str:
         """The causes that no operator can end, in words; empty without one."""
-        return "; ".join([it.message for it in self.causes if it.why is not Why.RECLAIM])
+        return "; ".join([it.message for it in (self.keeping, self.presence) if it])
 
     @property
     def reason(self) -> str:
         """The reason of a condition for `after_release`."""
-        return reasons.KEPT_BY_OWNER if self.host.kept_until else reasons.WAITING_FOR_OWNER
+        return reasons.KEPT_BY_OWNER if self.keeping else reasons.WAITING_FOR_OWNER
 
-    def not_before(self, at: datetime | None) -> datetime | None:
-        """Return the time of an announced loan, put off until the owner's end."""
-        return at and max(at, self.host.kept_until or at)
 
-    def with_keeping(self, text: str) -> str:
-        """Return the message of another rule, with the end of `request --until` if there is one."""
-        return f"{text}; {kept.message}" if (kept := self.cause(Why.KEEPING)) else text
+def not_before(kept_until: datetime | None, at: datetime | None) -> datetime | None:
+    """Return the time of an announced loan, put off until the owner's end."""
+    return at and max(at, kept_until or at)
 
 
 def need_of(machine: MachineView, host: HostReport, requested: Request | None, now: datetime) -> OwnerNeed:
     """Return the need. `requested` is a request that starts a reclaim now."""
-    record, intent, causes = machine.status.reclaim, machine.intent, []
+    record, intent = machine.status.reclaim, machine.intent
+    reclaim = keeping = presence = None
     if requested is not None:
-        text = messages.requested(requested.reason)
-        causes.append(OwnerCause(Why.RECLAIM, text, ends_of_hold(machine, requested.reason)))
+        reclaim = OwnerCause(messages.requested(requested.reason), ends_of_hold(machine, requested.reason))
     elif record is not None and (in_progress(record) or (held(record) and not is_released(machine, now))):
         text = reclaim_in_progress(record.reason) if in_progress(record) else reclaim_held(record.reason)
-        causes.append(OwnerCause(Why.RECLAIM, text, ends_of_hold(machine, record.reason)))
+        reclaim = OwnerCause(text, ends_of_hold(machine, record.reason))
     if (until := host.kept_until) is not None:
-        causes.append(OwnerCause(Why.KEEPING, messages.kept(intent.node_name, until), Ends(at=until)))
-    if intent.away_for is not None and (until is not None or host.waiting):
+        keeping = OwnerCause(messages.kept(intent.node_name, until), Ends(at=until))
+    if intent.away_for is not None and (keeping or host.waiting):
         # A Node that is kept asks its agent only afterwards.
-        text = messages.opens_when_away(intent.away_for.text) if until is not None else host.waiting
-        causes.append(OwnerCause(Why.PRESENCE, text, Ends(absence=intent.away_for)))
-    return OwnerNeed(tuple(causes), host)
+        text = messages.opens_when_away(intent.away_for.text) if keeping else host.waiting
+        presence = OwnerCause(text, Ends(absence=intent.away_for))
+    return OwnerNeed(reclaim, keeping, presence, host)
 
 
 def stored_need(machine: MachineView, now: datetime) -> OwnerNeed:

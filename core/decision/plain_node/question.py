@@ -6,18 +6,18 @@ import attrs
 
 from fivespot.core import names
 from fivespot.core.api.machine_status import Decider
-from fivespot.core.decision.actions import NodeStep
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.node.agent_duties import is_asked
 from fivespot.core.decision.node.lease import lease_end
 from fivespot.core.decision.observation import NodeView
-from fivespot.core.decision.owner.need import Why, need_of
+from fivespot.core.decision.owner.need import need_of
 from fivespot.core.decision.want.target import Facts, offer_of
 from fivespot.core.decision.want.verdict import OVERDUE, Verdict, announced_end, is_punctual
 from fivespot.core.instant import format_instant, later
 from fivespot.core.protocol import keys
 from fivespot.core.protocol.duties import AWAY_FOR
 from fivespot.core.protocol.heartbeat import Heartbeat
+from fivespot.core.protocol.keys import NodeStep
 
 
 def unless_expired(facts: Facts, verdict: Verdict) -> Facts:
@@ -55,8 +55,8 @@ def _question(context: ReconcileContext, node: NodeView) -> str | None:
 
     The end silences the agent also if no controller runs then.
     """
-    facts, hold = context.facts, context.facts.need.cause(Why.RECLAIM)
-    if context.machine.intent.away_for is None or facts.need.cause(Why.KEEPING) or not offer_of(facts).up:
+    facts, hold = context.facts, context.facts.need.reclaim
+    if context.machine.intent.away_for is None or facts.need.keeping or not offer_of(facts).up:
         return None
     if (hold is not None and hold.ends.absence is None) or _has_expired(facts, context.verdict):
         return None

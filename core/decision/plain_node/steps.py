@@ -5,7 +5,7 @@ from typing import Final
 
 from fivespot.core import names
 from fivespot.core.api.machine_status import Reclaim
-from fivespot.core.decision.actions import ChangeNode, NodeStep, differing
+from fivespot.core.decision.actions import ChangeNode, differing
 from fivespot.core.decision.node.labels import NOT_LENT
 from fivespot.core.decision.node.taints import applied_taints, plan_taints
 from fivespot.core.decision.observation import FoundTaint, NodeView
@@ -16,7 +16,7 @@ from fivespot.core.decision.reclaim.hold_copy import copy_for_host
 from fivespot.core.decision.records import reclaim_record
 from fivespot.core.instant import format_instant
 from fivespot.core.protocol import marks
-from fivespot.core.protocol.keys import Place, Step, removed_by
+from fivespot.core.protocol.keys import NodeStep, Place, removed_by
 
 _Texts = Mapping[str, str | None]
 
@@ -55,7 +55,7 @@ def lend(context: PlainContext, node: NodeView, *, and_open: bool) -> tuple[Chan
         NodeStep.LEND,
         taints=_without_taint(node) if and_open else None,
         labels={names.LENT: names.LENT_VALUE},
-        annotations={**removed_by(Step.LOAN, Place.ANNOTATION), names.LENT_SINCE: since},
+        annotations={**removed_by(NodeStep.LEND, Place.ANNOTATION), names.LENT_SINCE: since},
     )
 
 
@@ -77,7 +77,10 @@ def close(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
 
 def give_back(context: PlainContext, node: NodeView, record: Reclaim | None) -> tuple[ChangeNode, ...]:
     """End the loan of a drained Node. `record` is the new `status.reclaim`."""
-    ended = {**removed_by(Step.RETURN, Place.ANNOTATION), names.RECLAIM_HOLD: copy_for_host(context, record)}
+    ended = {
+        **removed_by(NodeStep.RETURN, Place.ANNOTATION),
+        names.RECLAIM_HOLD: copy_for_host(context, record),
+    }
     return _change(context, node, NodeStep.RETURN, labels=NOT_LENT, annotations=ended)
 
 
@@ -90,10 +93,10 @@ def leave(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
         NodeStep.LEAVE,
         taints=plan_taints((), _with_taint(node), applied_taints(node.annotations)).taints,
         labels={
-            **removed_by(Step.LEAVE, Place.LABEL),
+            **removed_by(NodeStep.LEAVE, Place.LABEL),
             names.EXCLUDE_DISRUPTION: None if exclusion == OUR_EXCLUSION else exclusion,
         },
-        annotations=removed_by(Step.LEAVE, Place.ANNOTATION),
+        annotations=removed_by(NodeStep.LEAVE, Place.ANNOTATION),
     )
 
 

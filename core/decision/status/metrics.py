@@ -11,8 +11,9 @@ import attrs
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.api.machine_status import Decider, ScheduledMachineStatus
-from fivespot.core.decision.actions import ChangeNode, Decision, Delete, DeleteNode, Event, NodeStep, Role
+from fivespot.core.decision.actions import ChangeNode, Decision, Delete, DeleteNode, Event, Role
 from fivespot.core.decision.reclaim.request import in_progress
+from fivespot.core.protocol.keys import NodeStep
 
 DRAINED = "drained"
 TIMED_OUT = "timed_out"

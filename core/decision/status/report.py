@@ -14,6 +14,7 @@ from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Unknown, value_of
 from fivespot.core.decision.node.agent_readiness import agent_readiness
 from fivespot.core.decision.observation import Failure, StepKind
+from fivespot.core.decision.owner.need import not_before
 from fivespot.core.decision.phase import Phase, Presence, phase_of
 from fivespot.core.decision.plan import ConditionState, Findings, Plan
 from fivespot.core.decision.status.conditions import Sources, conditions_of
@@ -177,7 +178,7 @@ def _next_changes(context: ReconcileContext) -> tuple[datetime | None, datetime 
     target = context.target
     # If a stronger rule decides, the provider's next change moves nothing.
     change = (closes if target.up else opens) if target.decider is context.schedule.decider else target.until
-    return change if target.up else context.facts.need.not_before(change), opens, closes
+    return change if target.up else not_before(context.facts.need.host.kept_until, change), opens, closes
 
 
 def _throttled_until(context: ReconcileContext, status: ScheduledMachineStatus) -> datetime | None:

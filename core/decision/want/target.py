@@ -15,7 +15,7 @@ from fivespot.core.decision.lending import is_lent, must_leave_now
 from fivespot.core.decision.observation import Observation
 from fivespot.core.decision.owner.ends import is_released
 from fivespot.core.decision.owner.host import SILENT, HostReport
-from fivespot.core.decision.owner.need import OwnerNeed, Why, need_of
+from fivespot.core.decision.owner.need import OwnerNeed, need_of
 from fivespot.core.decision.policy import Policy
 from fivespot.core.decision.reclaim import request as reclaim
 from fivespot.core.decision.want import messages
@@ -134,7 +134,7 @@ def _kill_switch_text(facts: Facts) -> str:
 
 
 def _reclaim_text(facts: Facts) -> str:
-    return cause.message if (cause := facts.need.cause(Why.RECLAIM)) else messages.NO_RECLAIM
+    return facts.need.reclaim.message if facts.need.reclaim else messages.NO_RECLAIM
 
 
 def _cluster_deleting(facts: Facts) -> bool:
@@ -178,7 +178,7 @@ _CHAIN: Final = (
         lambda facts: facts.obs.machine.intent.kill_switch,
         _kill_switch_text,
     ),
-    _Link(Decider.RECLAIM, lambda facts: facts.need.cause(Why.RECLAIM) is not None, _reclaim_text),
+    _Link(Decider.RECLAIM, lambda facts: facts.need.reclaim is not None, _reclaim_text),
     _Link(
         Decider.DISABLED,
         lambda facts: not facts.obs.machine.intent.enabled,
@@ -242,5 +242,5 @@ def _target(facts: Facts, decider: Decider, why: str, *, up: bool) -> Target:
 
 def _kept_until(facts: Facts, decider: Decider) -> datetime | None:
     """Return the end of the owner's `request --until`, if it or its hold decides."""
-    hold = facts.need.cause(Why.RECLAIM) if decider is Decider.RECLAIM else None
+    hold = facts.need.reclaim if decider is Decider.RECLAIM else None
     return facts.need.host.kept_until if decider is Decider.OWNER or (hold and hold.ends.keeping) else None

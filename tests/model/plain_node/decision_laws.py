@@ -8,6 +8,7 @@ from fivespot.core.decision.knowledge import Present, Unknown, value_of
 from fivespot.core.decision.node.drain import owner_of
 from fivespot.core.decision.phase import RESTING_VALUES
 from fivespot.core.names import CLAIMED_BY, CONSENT, CORDONED_BY, NODE_MACHINE
+from fivespot.core.protocol.keys import NodeStep
 from tests.model.plain_node import states
 
 if TYPE_CHECKING:
@@ -69,7 +70,7 @@ def a_loan_ends_only_on_a_closed_and_drained_node(seen: "Seen") -> str | None:
     if not any(map(states.ends_loan, seen.actions)):
         return None
     # A program that keeps removing the taint must not keep the loan going.
-    closes = any(getattr(action, "step", None) is act.NodeStep.CLOSE for action in seen.actions)
+    closes = any(getattr(action, "step", None) is NodeStep.CLOSE for action in seen.actions)
     if (states.is_open(node) and not closes) or not isinstance(pods, Present):
         return f"with {node} and {pods}"
     if seen.urgent and seen.obs.pods_cached:
@@ -89,8 +90,8 @@ def only_the_owner_overrules_hold(seen: "Seen") -> str | None:
 
 
 def a_pause_neither_opens_nor_closes(seen: "Seen") -> str | None:
-    steps = {a.step for a in seen.actions if isinstance(a, act.ChangeNode)} - {act.NodeStep.LEAVE}
-    allowed = {act.NodeStep.CLOSE, act.NodeStep.RETURN} if seen.urgent else set()
+    steps = {a.step for a in seen.actions if isinstance(a, act.ChangeNode)} - {NodeStep.LEAVE}
+    allowed = {NodeStep.CLOSE, NodeStep.RETURN} if seen.urgent else set()
     return str(steps) if seen.paused and not steps <= allowed else None
 
 

@@ -6,6 +6,7 @@ from typing import Final
 from fivespot.core import names
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.observation import FoundTaint, NodeView, PodView
+from fivespot.core.protocol.keys import NodeStep
 
 NODE: Final = "desk-7"
 NAMESPACE: Final = "desks"
@@ -72,7 +73,7 @@ def ended_by(pods: Iterable[PodView], action: act.Action) -> PodView | None:
 
 
 def begins_loan(action: act.Action) -> bool:
-    return isinstance(action, act.ChangeNode) and action.step is act.NodeStep.LEND
+    return isinstance(action, act.ChangeNode) and action.step is NodeStep.LEND
 
 
 def records_loan(action: act.Action) -> bool:
