@@ -62,7 +62,7 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> PlainContext:
     opened = untainted and node is not None and keys.LENT_SINCE.on(node) is not None
     begun = opened and not (is_lent(status) or status.shutdown is not None or decided_by_override(status))
     lent = opened or (is_lent(status) and since is not None and (node is None or untainted))
-    host = owner_of(obs, node, since, now, policy, tainted=not untainted)
+    host = owner_of(obs, node, since, now, policy)
     verdict, spot, facts = targets.facts_of(obs, now, policy, requested, begun=begun, lent=lent, host=host)
     facts = unless_expired(facts, verdict) if since is None else facts
     target = targets.target_of(facts)

@@ -22,6 +22,7 @@ from fivespot.core.decision.node.lease import next_check_of
 from fivespot.core.decision.observation import MachineView, NodeView, Observation
 from fivespot.core.decision.owner import messages
 from fivespot.core.decision.owner.host import SILENT, HostReport, last_report
+from fivespot.core.decision.plain_node.steps import has_taint
 from fivespot.core.decision.policy import Policy
 from fivespot.core.instant import later
 from fivespot.core.protocol import keys
@@ -46,7 +47,6 @@ class _Seen(NamedTuple):
     obs: Observation
     node: NodeView
     now: datetime
-    tainted: bool
     away: bool
     too_late: datetime | None
 
@@ -54,7 +54,7 @@ class _Seen(NamedTuple):
 def _while_closed(it: _Seen) -> bool:
     # No agent can be asked on a Node that is not Ready, or during a pause. The gate reports these.
     paused = names.PAUSED in it.obs.machine.metadata.annotations and not is_asked(it.node, it.now)
-    return it.node.ready and not paused and not (it.away and it.tainted)
+    return it.node.ready and not paused and not (it.away and has_taint(it.node))
 
 
 def _while_opening(it: _Seen) -> bool:
@@ -84,13 +84,7 @@ _OWNER_WAITS: Final[Mapping[_State, Callable[[_Seen], bool]]] = {
 
 
 def owner_of(
-    obs: Observation,
-    node: NodeView | None,
-    since: datetime | None,
-    now: datetime,
-    policy: Policy,
-    *,
-    tainted: bool,
+    obs: Observation, node: NodeView | None, since: datetime | None, now: datetime, policy: Policy
 ) -> HostReport:
     """Return what our Node says. `since` is the beginning of its loan, and None without one."""
     machine, away_for = obs.machine, obs.machine.intent.away_for
@@ -98,7 +92,7 @@ def owner_of(
         return last_report(machine, now) if isinstance(obs.node, Unknown) else SILENT
     if (kept_until := _kept_until(machine, node, now)) is not None or away_for is None:
         return HostReport(kept_until, is_read=True)
-    state, answer = _state_of(machine, node, since, tainted=tainted), _answer(machine, node, now)
+    state, answer = _state_of(machine, node, since), _answer(machine, node, now)
     away, too_late = answer is not None and answer.is_away, None
     if state is _State.OPENING and since is not None and since <= now:
         too_late = later(since, _ANSWER_COUNTS if away else policy.scan_wait)
@@ -106,7 +100,7 @@ def owner_of(
     check_at = min(
         filter(None, (too_late, asked_until and next_check_of(asked_until, now, policy))), default=None
     )
-    if not _OWNER_WAITS[state](_Seen(obs, node, now, tainted, away, too_late)):
+    if not _OWNER_WAITS[state](_Seen(obs, node, now, away, too_late)):
         return HostReport(is_read=True, is_away=away and state is _State.CLOSED, check_at=check_at)
     if answer is None or away:
         text = messages.awaits_agent(node.name, away_for.text)
@@ -116,9 +110,10 @@ def owner_of(
     return HostReport(waiting=text, is_read=True, check_at=check_at)
 
 
-def _state_of(machine: MachineView, node: NodeView, since: datetime | None, *, tainted: bool) -> _State:
+def _state_of(machine: MachineView, node: NodeView, since: datetime | None) -> _State:
     if since is None:
         return _State.CLOSED
+    tainted = has_taint(node)
     # A removal, the taint and our cordon: any two show a drain. One may be yet to come, or gone already.
     signs = (machine.status.shutdown is not None, tainted, names.CORDONED_BY in node.annotations)
     return _State.DRAINING if sum(signs) > 1 else _State.OPENING if tainted else _State.OPEN

@@ -64,7 +64,7 @@ def desk(
 
 def report(obs: Observation) -> HostReport:
     node, since = obs.node.value, obs.machine.status.lent_since
-    return owner_of(obs, node, since, NOW, DEFAULT_POLICY, tainted=not states.is_open(node))
+    return owner_of(obs, node, since, NOW, DEFAULT_POLICY)
 
 
 def waits(obs: Observation) -> bool:
