@@ -6,7 +6,7 @@ from typing import ClassVar
 
 import attrs
 
-from fivespot.core.api.machine_status import Decider, ScheduledMachineStatus, SpotScheduleStatus
+from fivespot.core.api.machine_status import Decider, Manner, ScheduledMachineStatus, SpotScheduleStatus
 from fivespot.core.decision.actions import AdoptOwner
 from fivespot.core.decision.knowledge import CHILD_OUT_OF_REACH, Known, Unknown
 from fivespot.core.decision.lending import is_lent
@@ -105,6 +105,11 @@ class ReconcileContext(ABC):
             reclaiming=self.facts.requested is not None or reclaims.in_progress(self.status.reclaim),
             disabled=not intent.enabled or self.target.decider is Decider.RECLAIM,
         )
+
+    @property
+    def is_due_back_now(self) -> bool:
+        """Whether the target leaves no time for a drain. A hold counts only if it decides."""
+        return self.target.manner is Manner.NOW or self.target.decider is Decider.RECLAIM
 
     @property
     def may_join(self) -> bool:

@@ -6,9 +6,11 @@
 | `must_leave_now`  | yes         | yes                              |      | yes                   |
 | `owner_waits`     | yes         | yes                              | yes  |                       |
 | `is_due_back_now` | yes         | yes                              | yes  | yes                   |
+
+The last is a property of the context, because it needs the target.
 """
 
-from fivespot.core.api.machine_status import Decider, Manner, ScheduledMachineStatus
+from fivespot.core.api.machine_status import Manner, ScheduledMachineStatus
 from fivespot.core.decision.observation import MachineView, NodeView
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.names import FINALIZER
@@ -48,8 +50,3 @@ def owner_waits(machine: MachineView, node: NodeView | None) -> bool:
     record = machine.status.reclaim
     reclaimed = reclaims.in_progress(record) or reclaims.held(record) or reclaims.is_requested(machine, node)
     return machine.intent.kill_switch or reclaimed
-
-
-def is_due_back_now(manner: Manner, decider: Decider) -> bool:
-    """Whether a `Target` leaves no time for a drain. A hold counts only if it decides."""
-    return manner is Manner.NOW or decider is Decider.RECLAIM

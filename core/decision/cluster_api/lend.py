@@ -12,7 +12,7 @@ from fivespot.core.decision.cluster_api.leftovers import orphaned_node
 from fivespot.core.decision.cluster_api.leftovers.stray_nodes import with_stray_nodes_cordoned
 from fivespot.core.decision.cluster_api.up.provisioning import plan_up
 from fivespot.core.decision.knowledge import Absent, Present, value_of
-from fivespot.core.decision.lending import is_due_back_now, is_lent
+from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.node.labels import withdraw_hours
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plan import Plan, ask, best_effort
@@ -78,8 +78,7 @@ def node_to_stop(context: CapiContext) -> NodeView | None:
         return orphaned_node.wanted_back(context) if context.name_is_free else None
     # Without a Machine, status may name a Node that a user has taken over.
     lent = isinstance(context.capi, Present) or is_lent(context.status)
-    waits = is_due_back_now(context.target.manner, context.target.decider)
-    return context.joined if lent and waits else None
+    return context.joined if lent and context.is_due_back_now else None
 
 
 def needs_proof(context: CapiContext) -> bool:

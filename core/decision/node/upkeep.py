@@ -21,7 +21,6 @@ from fivespot.core.api.machine_status import Taint
 from fivespot.core.decision.actions import Action, ChangeNode, Cordon, Delete, Role, SetLabels, SetTaints
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Unknown
-from fivespot.core.decision.lending import is_due_back_now
 from fivespot.core.decision.node import messages
 from fivespot.core.decision.node.agent_readiness import agent_taints, with_startup_taint
 from fivespot.core.decision.node.agent_setup import set_up_agent
@@ -47,7 +46,7 @@ def with_upkeep(context: ReconcileContext, plan: Plan) -> Plan:
     if any(map(_ends_loan, steps)):
         return plan
     awake, wakes = awake_upkeep(context)
-    if context.keeps_host and is_due_back_now(context.target.manner, context.target.decider):
+    if context.keeps_host and context.is_due_back_now:
         return _extended(plan, awake, wakes)
     recorded, notice = applied_taints(node.annotations), notice_of(context)
     taints = _taint_plan(context, node, notice, closes=plan.closes)

@@ -15,7 +15,6 @@ from fivespot.core.api.machine_status import Decider, Manner, Shutdown
 from fivespot.core.decision import messages as shared
 from fivespot.core.decision.actions import Action, Part
 from fivespot.core.decision.knowledge import Present, Unknown
-from fivespot.core.decision.lending import is_due_back_now
 from fivespot.core.decision.node.deadlines import current_removal
 from fivespot.core.decision.node.drain_step import DrainState, DrainStep, drain_step, evict, overdue_deletions
 from fivespot.core.decision.node.leaving import leaving, not_begun
@@ -40,7 +39,7 @@ _NO_PROVIDER: Final = (reasons.PROVIDER_NOT_FOUND, reasons.PROVIDER_CRD_NOT_INST
 def plan_closing(context: PlainContext, node: NodeView) -> Plan:
     """Return the next step."""
     shutdown = current_removal(context)
-    if is_due_back_now(context.target.manner, context.target.decider):
+    if context.is_due_back_now:
         return _stop(context, shutdown, node)
     if shutdown.started_at is None or context.paused_by is not None:
         plan = not_begun(context, shutdown)

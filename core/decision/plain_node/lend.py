@@ -10,7 +10,6 @@ from fivespot.core.api.machine_status import Decider
 from fivespot.core.decision import messages as shared
 from fivespot.core.decision.actions import DeleteAgentConfig
 from fivespot.core.decision.knowledge import CHILD_OUT_OF_REACH, Present, Unknown, value_of
-from fivespot.core.decision.lending import is_due_back_now
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.phase import Presence
 from fivespot.core.decision.plain_node import messages, pods, steps
@@ -55,8 +54,7 @@ def tends_node(context: PlainContext) -> bool:
 
 def node_to_stop(context: PlainContext) -> NodeView | None:
     """Return the Node on which no work may run any more; None if there is none, or if it is closed."""
-    waits = is_due_back_now(context.target.manner, context.target.decider)
-    return context.joined if waits and context.keeps_host else None
+    return context.joined if context.is_due_back_now and context.keeps_host else None
 
 
 def _with_taints_of_others(context: PlainContext, plan: Plan) -> Plan:

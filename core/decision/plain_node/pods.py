@@ -9,7 +9,6 @@ from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.decision.actions import NO_REQUEST, DeletePod, EvictPod
 from fivespot.core.decision.knowledge import Present, value_of
-from fivespot.core.decision.lending import is_due_back_now
 from fivespot.core.decision.node.deadlines import drain_deadline
 from fivespot.core.decision.node.drain import (
     LONGEST_WAIT,
@@ -40,7 +39,7 @@ def unwanted(context: PlainContext) -> list[PodView]:
 
 def must_end_now(context: PlainContext, node: NodeView) -> bool:
     """Whether nothing protects the pods of a closed Node. A request starts no hold there, but it counts."""
-    return _request_applies(context, node) or is_due_back_now(context.target.manner, context.target.decider)
+    return _request_applies(context, node) or context.is_due_back_now
 
 
 def _request_applies(context: PlainContext, node: NodeView) -> bool:
@@ -57,7 +56,7 @@ def marks_of_pods(context: PlainContext, node: NodeView) -> Mapping[str, str | N
     if not isinstance(context.obs.pods, Present):
         return {}
     # Under a hold or the kill switch, a request would end no pod sooner.
-    may_wait = not is_due_back_now(context.target.manner, context.target.decider)
+    may_wait = not context.is_due_back_now
     if (
         may_wait
         and context.machine.intent.reclaim_enabled

@@ -11,7 +11,6 @@ import attrs
 from fivespot.core.api import reasons
 from fivespot.core.api.machine_status import Decider
 from fivespot.core.decision.context import ReconcileContext
-from fivespot.core.decision.lending import is_due_back_now
 from fivespot.core.decision.plan import ConditionState
 from fivespot.core.decision.status import messages
 from fivespot.core.decision.status.due_since import unwanted_since, urgent_since
@@ -63,7 +62,7 @@ def _by_announcement(context: ReconcileContext) -> Return:
 
 def _by_removal(context: ReconcileContext, why: str) -> Return:
     """Return a deadline that can only become earlier. It also runs during a pause or a wait for a slot."""
-    urgent = is_due_back_now(context.target.manner, context.target.decider)
+    urgent = context.is_due_back_now
     graceful = timedelta(seconds=context.machine.intent.graceful_shutdown_timeout.seconds) + _RESET
     causes = (
         (context.removal_time, _RESET if urgent else graceful),
