@@ -1,4 +1,4 @@
-"""Plan for a machine that is not wanted. The first step in the tables at the end that returns a plan decides.
+"""Plan for a machine that is not wanted. The first step in the table at the end that returns a plan decides.
 
 A decision that starts a removal, or makes it more urgent, only stores `status.shutdown`, and may annotate and
 cordon. Steps that cannot be undone require this stored intent. So status always says why a Machine was
@@ -38,9 +38,12 @@ from fivespot.core.instant import later
 
 def plan_down(context: CapiContext) -> Plan:
     """Return the plan for a machine that should not exist."""
-    for check in _WITHOUT_REMOVAL:
-        if (plan := check(context)) is not None:
-            return plan
+    if machine_stays(context):
+        return leave_machine(context)
+    if context.nothing_exists:
+        return finish(context)
+    if (wait := _cannot_begin(context)) is not None:
+        return wait
     shutdown = current_removal(context)
     return next(plan for step in _REMOVAL if (plan := step(context, shutdown)) is not None)
 
@@ -58,14 +61,6 @@ def plan_replacement(context: CapiContext, kept: Plan) -> Plan:
     shutdown = attrs.evolve(current_removal(going), cause=REPLACEMENT)
     plan = _store_removal(going, shutdown) or _drain(going, shutdown)
     return attrs.evolve(plan, state=Presence.JOINING, provisioning=kept.provisioning)
-
-
-def _stays(context: CapiContext) -> Plan | None:
-    return leave_machine(context) if machine_stays(context) else None
-
-
-def _gone(context: CapiContext) -> Plan | None:
-    return finish(context) if context.nothing_exists else None
 
 
 def _cannot_begin(context: CapiContext) -> Plan | None:
@@ -164,5 +159,4 @@ def _adoption_events(context: CapiContext) -> tuple[Event, ...]:
     return (Event(reasons.ORPHAN_ADOPTED, messages.removing_unrecorded(capi.metadata.name)),)
 
 
-_WITHOUT_REMOVAL: Final = (_stays, _gone, _cannot_begin)
 _REMOVAL: Final = (_kill, _store_reclaim, _store_removal, _drain_first, urgent)
