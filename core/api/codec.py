@@ -28,6 +28,7 @@ from fivespot.core.instant import format_instant, parse_instant
 from fivespot.core.values import TextEnum
 
 T = TypeVar("T")
+D = TypeVar("D")
 
 _Hook = Callable[[Any, Any], Any]
 
@@ -42,6 +43,14 @@ def decode(value: Any, model: type[T]) -> T:
         return cast("T", _decoder(cast("type", model))(value, model))
     except Exception as error:  # the value is untrusted and can cause any exception
         raise _refusal(value, model, error) from error
+
+
+def decode_or(value: Any, model: type[T], default: D) -> T | D:
+    """Decode a value; `default` if it cannot be read."""
+    try:
+        return decode(value, model)
+    except InvalidSpec:
+        return default
 
 
 def decode_valid(value: Any, model: type[T]) -> T:

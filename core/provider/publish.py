@@ -11,7 +11,7 @@ from typing import Any
 import attrs
 
 from fivespot.core.api import reasons
-from fivespot.core.api.codec import decode
+from fivespot.core.api.codec import decode_or
 from fivespot.core.api.common import Condition, condition, in_brief
 from fivespot.core.api.providers import ProviderStatus
 from fivespot.core.decision.actions import Event, EventType
@@ -136,7 +136,4 @@ def is_transition(stored: ProviderStatus, new: ProviderStatus) -> bool:
 
 def stored_status(status: Mapping[str, Any] | None) -> ProviderStatus:
     """Decode the stored status. An unreadable one counts as empty, and is replaced at the next write."""
-    try:
-        return decode(dict(status or {}), ProviderStatus)
-    except InvalidSpec:
-        return ProviderStatus()
+    return decode_or(dict(status or {}), ProviderStatus, ProviderStatus())

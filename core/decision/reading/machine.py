@@ -9,7 +9,7 @@ from typing import Any, TypeVar
 import attrs
 
 from fivespot.core.api.allowed import AllowedGroups
-from fivespot.core.api.codec import decode, decode_metadata
+from fivespot.core.api.codec import decode, decode_metadata, decode_or
 from fivespot.core.api.common import Metadata
 from fivespot.core.api.duration import Duration
 from fivespot.core.api.kinds import SCHEDULED_MACHINE, Kind
@@ -108,11 +108,7 @@ def _with_allowed_kinds(
 
 
 def _is_status(raw: Mapping[str, Any]) -> bool:
-    try:
-        decode(raw, ScheduledMachineStatus)
-    except InvalidSpec:
-        return False
-    return True
+    return decode_or(raw, ScheduledMachineStatus, None) is not None
 
 
 def _intent(spec: ScheduledMachineSpec) -> Intent:
@@ -138,10 +134,7 @@ def _intent_of_invalid(raw: Any) -> Intent:
     fields = raw if isinstance(raw, Mapping) else {}
 
     def read(name: str, model: type[T], default: T) -> T:
-        try:
-            return decode(fields[name], model) if fields.get(name) is not None else default
-        except InvalidSpec:
-            return default
+        return decode_or(fields[name], model, default) if fields.get(name) is not None else default
 
     timeout = _DEFAULTS.graceful_shutdown_timeout
     commands, reclaim = fields.get("killIfCommands"), fields.get("reclaim")
@@ -164,9 +157,7 @@ def _intent_of_invalid(raw: Any) -> Intent:
 
 
 def _reference_of_invalid(raw: Any) -> ScheduleReference | None:
-    try:
-        reference = decode(raw, ScheduleReference)
-    except InvalidSpec:
+    if (reference := decode_or(raw, ScheduleReference, None)) is None:
         return None
     # This is the third check of the group, after schema and CEL.
     bounds = SCHEDULED_MACHINE.schema.properties["spec"].properties["schedule"]

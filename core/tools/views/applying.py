@@ -12,10 +12,9 @@ import attrs
 
 from fivespot.core.api.admission import problems_of_update
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
-from fivespot.core.api.codec import decode, encode
+from fivespot.core.api.codec import decode_or, encode
 from fivespot.core.api.kinds import SCHEDULED_MACHINE, kind_of
 from fivespot.core.api.merge_patch import merged
-from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import CAPI_GROUP, MACHINE_KIND
 from fivespot.core.tools.fleet import Document, Fleet, Machine, Problem, Provider, object_label
 from fivespot.core.tools.pauses import Pauses
@@ -103,10 +102,7 @@ def applied_pauses(documents: Iterable[Document]) -> Pauses:
 def provider_spec(provider: Provider) -> object:
     """Return the spec with its defaults, so that a manifest equals the stored object."""
     kind, spec = kind_of(provider.api_version, provider.kind), provider.body.get("spec") or {}
-    try:
-        return decode(spec, kind.model) if kind is not None else spec
-    except InvalidSpec:
-        return spec
+    return decode_or(spec, kind.model, spec) if kind is not None else spec
 
 
 def _refused_edits(new: Fleet, old_fleet: Fleet) -> Iterator[Problem]:
