@@ -4,7 +4,7 @@ from collections.abc import Mapping
 
 from fivespot.core import names
 from fivespot.core.api.machine_spec import EmbeddedMetadata
-from fivespot.core.decision.actions import Action, AnnotateMachine, LabelMachine
+from fivespot.core.decision.actions import Action, AnnotateMachine, LabelMachine, differing
 from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.manifest import template_keys
 from fivespot.core.decision.cluster_api.ownership import reference
@@ -52,7 +52,5 @@ def machine_actions(context: CapiContext, capi: CapiMachineView) -> tuple[Action
 
 def _changed(wanted: Mapping[str, str], present: Mapping[str, str], recorded: str) -> dict[str, str | None]:
     """Return the values to set, and None for each recorded key that is no longer wanted."""
-    changes: dict[str, str | None] = {
-        key: value for key, value in wanted.items() if present.get(key) != value
-    }
-    return changes | {key: None for key in recorded.split(",") if key in present and key not in wanted}
+    unwanted = {key: None for key in recorded.split(",") if key in present and key not in wanted}
+    return {**differing(present, wanted), **unwanted}
