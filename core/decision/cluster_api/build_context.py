@@ -20,6 +20,7 @@ from fivespot.core.decision.observation import (
     DependentView,
     MachineView,
     Observation,
+    owned_by,
 )
 from fivespot.core.decision.policy import Policy
 from fivespot.core.decision.reclaim import request as reclaims
@@ -37,7 +38,7 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> CapiContext:
     if (
         isinstance(capi, Present)
         and ownership.is_elsewhere(capi.value, machine)
-        and ownership.lacks_owner(capi.value, meta)
+        and owned_by(capi.value.metadata, meta) is None
     ):
         # If we adopted it, we could not drain its Node.
         foreign.append(Role.MACHINE)

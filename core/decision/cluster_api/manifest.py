@@ -29,11 +29,6 @@ _BOOTSTRAP: Final = "bootstrapSpec"
 _INFRASTRUCTURE: Final = "infrastructureSpec"
 
 
-def labels_of(machine: Metadata, spec: ScheduledMachineSpec) -> dict[str, str]:
-    """Return the two labels that all objects of a machine have."""
-    return {names.MACHINE_LABEL: machine.name, names.CLUSTER_LABEL: spec.cluster_name}
-
-
 def made_of(spec: ScheduledMachineSpec) -> str:
     """Return digests of the spec fields that a machine is created from and that no later edit changes.
 
@@ -143,7 +138,7 @@ def _metadata(
     return {
         "name": machine.name,
         "namespace": machine.namespace,
-        "labels": {**labels, **labels_of(machine, spec)},
+        "labels": {**labels, names.MACHINE_LABEL: machine.name, names.CLUSTER_LABEL: spec.cluster_name},
         "annotations": {**annotations, names.CREATED_FROM: origin},
         "ownerReferences": [owner_reference(machine, controller=controller)],
     }

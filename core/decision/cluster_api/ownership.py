@@ -53,11 +53,6 @@ def only_ours(
     return Absent(live=True)
 
 
-def lacks_owner(capi: CapiMachineView, machine: Metadata) -> bool:
-    """Whether a Machine has no owner reference to the ScheduledMachine."""
-    return owned_by(capi.metadata, machine) is None
-
-
 def is_elsewhere(capi: CapiMachineView, machine: MachineView) -> bool:
     """Whether a Machine is in another Cluster than the spec says. Only an older CRD allows such an edit."""
     cluster = machine.intent.cluster_name
