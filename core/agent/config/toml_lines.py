@@ -4,6 +4,7 @@ tomllib must have accepted the text before: it is split into tokens, but not che
 """
 
 import re
+import tomllib
 from collections.abc import Mapping
 
 _TOKEN = re.compile(
@@ -12,8 +13,6 @@ _TOKEN = re.compile(
     r"|(?P<mark>[\[\]{},=])|(?P<bare>[^\s\[\]{},=#\"']+)",
     re.DOTALL,
 )
-_ESCAPE = re.compile(r"\\(?:u([0-9a-fA-F]{4})|U([0-9a-fA-F]{8})|([btnfre\"\\]))")
-_NAMED = {"b": "\b", "t": "\t", "n": "\n", "f": "\f", "r": "\r", "e": "\x1b", '"': '"', "\\": "\\"}
 
 Place = tuple[str, int | None]
 """A top-level key, and the index of an entry in its list; None for the key itself."""
@@ -63,10 +62,5 @@ def _escaped(match: re.Match[str]) -> str:
 
 def _plain(string: str) -> str:
     """Return the text of a quoted key."""
-    inner = string[1:-1]
-    return inner if string[0] == "'" else _ESCAPE.sub(_unescaped, inner)
-
-
-def _unescaped(match: re.Match[str]) -> str:
-    four, eight, named = match.groups()
-    return _NAMED[named] if named else chr(int(four or eight, 16))
+    (key,) = tomllib.loads(f"{string} = 0")
+    return key
