@@ -17,11 +17,12 @@ from fivespot.agent.status import Status
 from fivespot.agent.unlocks import Unlocks
 from fivespot.core.agent.config.digest import list_digest
 from fivespot.core.agent.config.file import AgentConfig
-from fivespot.core.agent.matching.match import Hit, Matcher, reason
+from fivespot.core.agent.matching.match import Hit, Matcher
 from fivespot.core.agent.matching.proc_events import EventsLost
 from fivespot.core.agent.owner.presence import Sign
 from fivespot.core.protocol.duties import UNLOCK, Trigger
 from fivespot.core.protocol.heartbeat import Heartbeat
+from fivespot.core.protocol.request import reason_of_program
 from fivespot.core.text import one_line
 
 _TICK: Final = 1.0
@@ -209,7 +210,7 @@ class Watcher:
         at, process = datetime.now(UTC), (facts.pid, facts.started)
         self._found.add(process)
         self._running.add(process)
-        if process in self._reported or not self._report(reason(hit), hit.executable):
+        if process in self._reported or not self._report(reason_of_program(hit.pattern), hit.executable):
             return
         self._reported.add(process)
         self._status.matches += 1

@@ -25,7 +25,6 @@ from fivespot.core.agent.matching.programs import (
     started,
     undeleted,
 )
-from fivespot.core.protocol.request import reason_of_program
 from fivespot.core.text import one_line
 
 COMM_BYTES = 15
@@ -75,11 +74,6 @@ MatchResult = Hit | Miss | Undecided
 MISS = Miss()
 UNDECIDED = Undecided()
 NOBODY = Itself()
-
-
-def reason(hit: Hit) -> str:
-    """Return the reason that a reclaim request carries."""
-    return reason_of_program(hit.pattern)
 
 
 class Matcher:

@@ -5,7 +5,7 @@ import pytest
 from fivespot.core.agent.config.commands import config_from, origins, render
 from fivespot.core.agent.config.config_map import FULL_KEY, data_for, text_in
 from fivespot.core.agent.config.file import parse
-from fivespot.core.agent.matching.match import UNDECIDED, Hit, Matcher, Miss, reason
+from fivespot.core.agent.matching.match import UNDECIDED, Hit, Matcher, Miss
 from fivespot.core.agent.matching.near import NearMiss, NearMisses, Nearness
 from fivespot.core.agent.matching.process import Exclusion
 from tests.core.agent.corpus import JVM, facts
@@ -85,10 +85,10 @@ def test_prefix_counts_in_match_commands() -> None:
     assert matched('match_commands = ["exact:node"]') == {"node"}
 
 
-def test_hit_has_the_executable_and_the_plain_reason() -> None:
+def test_hit_has_the_executable_and_the_plain_pattern() -> None:
     hit = Matcher(parse(b'programs = ["exact:nocase:matlab"]')).match(PROCESSES["matlab"])
     assert isinstance(hit, Hit)
-    assert (reason(hit), hit.executable) == ("process-match: matlab", "/usr/local/MATLAB/bin/MATLAB")
+    assert (hit.pattern, hit.executable) == ("matlab", "/usr/local/MATLAB/bin/MATLAB")
 
 
 def test_exception_waits_for_the_arguments() -> None:

@@ -4,8 +4,9 @@ import attrs
 import pytest
 
 from fivespot.core.agent.config.file import AgentConfig, Scope
-from fivespot.core.agent.matching.match import MISS, UNDECIDED, Field, Hit, Matcher, MatchResult, Miss, reason
+from fivespot.core.agent.matching.match import MISS, UNDECIDED, Field, Hit, Matcher, MatchResult, Miss
 from fivespot.core.agent.matching.process import Exclusion, Itself, ProcessFacts, is_pod_cgroup
+from fivespot.core.protocol.request import reason_of_program
 from tests.core.agent.corpus import CORPUS, PATTERNS, SYSTEMD_POD, Row, facts
 
 
@@ -54,7 +55,7 @@ def test_hit_names_the_pattern_and_the_field(process: ProcessFacts, pattern: str
 
 
 def test_reason_names_only_the_pattern() -> None:
-    assert reason(Hit("java", Field.EXE)) == "process-match: java"
+    assert reason_of_program("java") == "process-match: java"
 
 
 def test_first_of_two_matching_patterns_is_reported() -> None:
