@@ -77,20 +77,16 @@ class Watcher:
         """The processes that match, and have not ended."""
         self._hidden = ""
         self._stamp = self.source.stamp()
-        self._config = AgentConfig()
-        self._config = self.source.load() if isinstance(self.source, FileList) else self._load()
-        self._matcher = Matcher(self._config)
+        self.config = AgentConfig()
+        """The configuration in force."""
+        self.config = self.source.load() if isinstance(self.source, FileList) else self._load()
+        self._matcher = Matcher(self.config)
         self._detector = self._open()
         self.sources = {trigger: source(self._report, self._status) for trigger, source in _SOURCES.items()}
         self._working: dict[Trigger, bool] = {}
         """Whether each trigger's source worked at the last tick. One that is off, or starts, is missing."""
         self._next_tick = self._next_scan = 0.0
         self._stepped_at = time.monotonic()
-
-    @property
-    def config(self) -> AgentConfig:
-        """The configuration in force."""
-        return self._config
 
     @property
     def stalled_for(self) -> float:
@@ -132,13 +128,13 @@ class Watcher:
             self._reported &= self._found
             self._running &= self._found
             # A heartbeat that says nothing about a trigger would look like that of an older agent.
-            connecting = any(it not in self._working for it in self._config.triggers)
+            connecting = any(it not in self._working for it in self.config.triggers)
             # A heartbeat for the previous list would open a plain Node.
             outdated = self.source.stamp() != self._stamp
             if not (connecting or outdated or self._procfs.hidden_problem()):
-                failed = frozenset([it for it in self._config.triggers if not self._working[it]])
-                working = frozenset(self._config.triggers) - failed
-                self._scanned(Heartbeat(digest=list_digest(self._config), fulfilled=working, failed=failed))
+                failed = frozenset([it for it in self.config.triggers if not self._working[it]])
+                working = frozenset(self.config.triggers) - failed
+                self._scanned(Heartbeat(digest=list_digest(self.config), fulfilled=working, failed=failed))
 
     def _step(self) -> None:
         """Compare the next program that starts with the configuration, and then one process of a full scan.
@@ -169,7 +165,7 @@ class Watcher:
             self._replace_detector()
         self._reload()
         for trigger, source in self.sources.items():
-            source.turn(on=trigger in self._config.triggers)
+            source.turn(on=trigger in self.config.triggers)
         problems = {trigger: source.problem for trigger, source in self.sources.items()}
         before, self._working = (
             self._working,
@@ -191,7 +187,7 @@ class Watcher:
             self._running.remove(first)
         signs = [source.sign for source in self.sources.values()]
         signs += [Sign.PROGRAM] if self._running else []
-        signs += [Sign.UNKNOWN] if self._hidden or not self._config.armed else []
+        signs += [Sign.UNKNOWN] if self._hidden or not self.config.armed else []
         self.presence.checked([sign for sign in signs if sign is not None])
 
     def _report(self, why: str, executable: str) -> bool:
@@ -225,7 +221,7 @@ class Watcher:
         except NothingToMatch as error:
             config, problem = AgentConfig(), str(error)
         except UnusableConfig as error:
-            config, problem = self._config, f"{error}; the previous configuration stays in force"
+            config, problem = self.config, f"{error}; the previous configuration stays in force"
         self._status.problem("configuration", problem)
         return config
 
@@ -234,11 +230,11 @@ class Watcher:
             return
         # A scan that has ended since the change was not reported.
         self._stamp, self._next_scan = stamp, 0.0
-        if (config := self._load()) == self._config:
+        if (config := self._load()) == self.config:
             return
         self._status.log("info", f"read {self.source.name}")
-        interval = self._config.poll_interval
-        self._config, self._matcher = config, Matcher(config)
+        interval = self.config.poll_interval
+        self.config, self._matcher = config, Matcher(config)
         self.presence.interrupt()
         # A new detector would lose the events that wait in the present one.
         if self._detector.name is Choice.POLL and config.poll_interval != interval:
@@ -247,7 +243,7 @@ class Watcher:
 
     def _open(self) -> Detector:
         self._next_try = time.monotonic() + _RETRY
-        detector = open_detector(self._choice, self._procfs, self._config.poll_interval.total_seconds())
+        detector = open_detector(self._choice, self._procfs, self.config.poll_interval.total_seconds())
         self._status.use_detector(detector.name, detector.reason)
         return detector
 
