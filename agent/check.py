@@ -13,7 +13,6 @@ from fivespot.adapters.node.detector import Choice, open_detector
 from fivespot.adapters.node.power import power_supplies
 from fivespot.adapters.node.service import installed_unit
 from fivespot.adapters.options import is_given
-from fivespot.agent.client import NodeClient
 from fivespot.agent.lists import parse_listed
 from fivespot.agent.match import survey
 from fivespot.agent.options import Options, shared_options
@@ -161,18 +160,14 @@ def _sleep_lock(options: Options) -> Iterator[str]:
 
 def _node(options: Options) -> Iterator[str]:
     with closing(options.client()) as client:
-        yield from _node_of(client, options)
-
-
-def _node_of(client: NodeClient, options: Options) -> Iterator[str]:
-    node = client.read()
-    yield f"{client.name} exists{', and carries a reclaim request' if node.requested else ''}"
-    host = options.host()
-    if host is not None:
-        if problem := identity_problem(client.name, host, node.identity):
-            raise FivespotError(problem)
-        yield "it is the Node of this host"
-    if node.closed:
-        yield "it is closed, so this machine is not lent; the kubelet and the DaemonSets keep running"
-    client.patch(node_patch(node.uid, request_annotations("check", datetime.now(UTC))), dry_run=True)
-    yield "the API server would accept a reclaim request"
+        node = client.read()
+        yield f"{client.name} exists{', and carries a reclaim request' if node.requested else ''}"
+        host = options.host()
+        if host is not None:
+            if problem := identity_problem(client.name, host, node.identity):
+                raise FivespotError(problem)
+            yield "it is the Node of this host"
+        if node.closed:
+            yield "it is closed, so this machine is not lent; the kubelet and the DaemonSets keep running"
+        client.patch(node_patch(node.uid, request_annotations("check", datetime.now(UTC))), dry_run=True)
+        yield "the API server would accept a reclaim request"
