@@ -4,7 +4,7 @@ from datetime import UTC, datetime
 from threading import Event, Thread
 from typing import TYPE_CHECKING, Final
 
-from fivespot.adapters.node.power import SUPPLIES, power_supplies
+from fivespot.adapters.node.power import power_supplies
 from fivespot.agent.status import Status
 from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.owner.power import Sleep, wanted_sleep
@@ -24,11 +24,10 @@ class SleepLock:
 
     Args:
         status: gets the changes, and the problem.
-        supplies: the folder with the host's power supplies.
     """
 
-    def __init__(self, status: Status, supplies: str = SUPPLIES) -> None:
-        self._status, self._supplies = status, supplies
+    def __init__(self, status: Status) -> None:
+        self._status = status
         self._until: datetime | None = None
         self._lock: Inhibitor | None = None
         self._thread: Thread | None = None
@@ -63,7 +62,7 @@ class SleepLock:
     def _check(self) -> Sleep:
         from fivespot.adapters.node import logind  # noqa: PLC0415 - saves memory
 
-        state = wanted_sleep(self._until, datetime.now(UTC), power_supplies(self._supplies))
+        state = wanted_sleep(self._until, datetime.now(UTC), power_supplies())
         old, problem = self._lock, ""
         if state is not Sleep.BLOCKED:
             self._lock = None

@@ -8,9 +8,9 @@ from typing import Final
 SUPPLIES: Final = "/sys/class/power_supply"
 
 
-def power_supplies(folder: str = SUPPLIES) -> Iterator[dict[str, str]]:
+def power_supplies() -> Iterator[dict[str, str]]:
     """Yield the attributes of each supply that `is_on_battery` needs, as far as it has them."""
-    for supply in Path(folder).glob("*"):
+    for supply in Path(SUPPLIES).glob("*"):
         found = {}
         for name in ("type", "scope", "status", "online"):
             with suppress(OSError):
