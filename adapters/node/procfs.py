@@ -269,14 +269,10 @@ def _content(name: str, folder: int | None, limit: int) -> bytes | None:
 def _read(descriptor: int, limit: int) -> bytes:
     """Return at most `limit` bytes. proc returns large files in pieces, and a short one may not be last."""
     try:
-        data = os.read(descriptor, min(_CHUNK, limit))
-        if not data:
-            return data
-        pieces, size = [data], len(data)
-        while size < limit and (data := os.read(descriptor, min(_CHUNK, limit - size))):
-            pieces.append(data)
-            size += len(data)
-        return b"".join(pieces)
+        data = b""
+        while len(data) < limit and (piece := os.read(descriptor, min(_CHUNK, limit - len(data)))):
+            data += piece
+        return data
     finally:
         os.close(descriptor)
 
