@@ -19,7 +19,6 @@ from fivespot.cli.simulation.spreadsheet import print_records
 from fivespot.cli.simulation.timelines import print_run, print_script
 from fivespot.cli.simulation.verdicts import print_verdicts
 from fivespot.cli.terminal import progress
-from fivespot.cli.views.pictures import PICTURES, print_picture
 from fivespot.core.names import PAUSED
 from fivespot.core.text import listed
 from fivespot.core.tools.explanation import answers, verdicts
@@ -35,6 +34,7 @@ if TYPE_CHECKING:
     from fivespot.core.api.allowed import AllowedGroups
 
 _DEFAULT = Delays()
+_PICTURES = ("calendar", "html")
 _OF_A_RUN = {
     "start": "--from",
     "end": "--to",
@@ -63,7 +63,7 @@ _OF_A_RUN = {
     "[default: none]",
 )
 @click.option("--display-tz", type=ZONE, help="Time zone of the local times.  [default: each provider's]")
-@output_option("table", *PICTURES, "json", "yaml", "csv", default_help="calendar on a terminal, else table")
+@output_option("table", *_PICTURES, "json", "yaml", "csv", default_help="calendar on a terminal, else table")
 @click.option(
     "--only",
     "machines",
@@ -160,8 +160,15 @@ def command(
     _warn(run.warnings)
     if ctx.get_parameter_source("output") is ParameterSource.DEFAULT and sys.stdout and sys.stdout.isatty():
         output = "calendar"
-    if output in PICTURES:
-        print_picture(run, output, display_tz)
+    if output == "calendar":
+        from fivespot.cli.views.calendar import print_calendar  # noqa: PLC0415 - the other formats need no rich
+
+        print_calendar(run, display_tz)
+    elif output == "html":
+        from fivespot.cli.views.page import page_of  # noqa: PLC0415 - the other formats need no jinja2
+        from fivespot.core.tools.views.overview import of_run  # noqa: PLC0415
+
+        click.echo(page_of(of_run(run.fleet, run), display_tz))
     elif output == "csv":
         if not run.machines:
             _warn(("-o csv has the phases of machines, and PATH has no machine; -o json has the providers",))
@@ -171,7 +178,7 @@ def command(
 
 
 def _refuse_beside_at(ctx: click.Context, at: TypedTime | None) -> None:
-    if at is not None and ctx.params["output"] in (*PICTURES, "csv"):
+    if at is not None and ctx.params["output"] in (*_PICTURES, "csv"):
         raise click.UsageError(f"-o {ctx.params['output']} and --at exclude each other; use --from")
     for name, option in _OF_A_RUN.items():
         if at is not None and ctx.get_parameter_source(name) is not ParameterSource.DEFAULT:

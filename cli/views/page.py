@@ -6,7 +6,6 @@ from collections.abc import Iterator
 from datetime import datetime, timedelta
 from importlib.resources import files
 
-import click
 import jinja2
 
 from fivespot.cli.views.page_data import NAMES_OF_STYLES, UNANSWERED, PageData, style_of
@@ -16,11 +15,6 @@ from fivespot.core.tools.views.activity import Activity
 from fivespot.core.tools.views.overview import Overview
 from fivespot.core.tools.views.timelines import machine_hours, main_zone
 from fivespot.core.zones import zone
-
-
-def print_page(overview: Overview, display_tz: str | None, scope: str = "") -> None:
-    """Print the page."""
-    click.echo(page_of(overview, display_tz, scope))
 
 
 def page_of(overview: Overview, display_tz: str | None, scope: str = "") -> str:

@@ -9,7 +9,7 @@ from rich.text import Text
 
 from fivespot.cli.output import echo_json
 from fivespot.cli.terminal import console, folded_text, terminal_width
-from fivespot.cli.views.page import print_page
+from fivespot.cli.views.page import page_of
 from fivespot.cli.views.status import as_json, as_text
 from fivespot.core.text import one_line
 from fivespot.core.tools.views.overview import Overview
@@ -56,7 +56,7 @@ class StatusScreen:
         elif facts == self._printed:
             return
         elif self._output == "html":
-            print_page(overview, self._display_tz, self._scope)
+            click.echo(page_of(overview, self._display_tz, self._scope))
         elif self._output == "json":
             echo_json(as_json(overview))
         else:

@@ -1,13 +1,12 @@
 """The page of `-o html`, in a real Chromium."""
 
-import contextlib
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
 from fivespot import show
-from fivespot.cli.views.page import print_page
+from fivespot.cli.views.page import page_of as page_text
 from fivespot.core import simulate
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.views.overview import of_cluster
@@ -92,8 +91,7 @@ def test_markup_in_a_status_stays_text(browser: Browser, tmp_path: Path) -> None
     text = "</script><!--<em>\"'&amp; {{ 1 }}</em>"
     fleet = Fleet.from_documents(stored([nights(), reclaimed(desks(1)[0], text)]))
     page = tmp_path / "status.html"
-    with page.open("w", encoding="utf-8") as file, contextlib.redirect_stdout(file):
-        print_page(of_cluster(fleet, EVENING), None, text)
+    page.write_text(page_text(of_cluster(fleet, EVENING), None, text), encoding="utf-8")
     browser.open(page, EVENING)
     browser.click(".row summary")
     for part in (".dates", ".attention", ".why", ".steps", ".periods"):
