@@ -33,11 +33,6 @@ def kustomize_option(command: F) -> F:
     )(command)
 
 
-def paths_argument(command: F) -> F:
-    """Add `PATH...` to a command that needs at least one; see `path_arguments`."""
-    return path_arguments("PATH...")(command)
-
-
 def path_arguments(metavar: str, *, required: bool = True) -> Callable[[F], F]:
     """Add `-k`, and `paths` as arguments or with `-f`: files, folders, or `-` for standard input."""
 

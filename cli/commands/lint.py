@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from fivespot.cli.fleets import load_fleet, paths_argument, require_something
+from fivespot.cli.fleets import load_fleet, path_arguments, require_something
 from fivespot.cli.options.groups import group_options
 from fivespot.cli.options.instants import TIME, instant_of
 from fivespot.cli.options.selection import selection_options
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 
 
 @click.command("lint")
-@paths_argument
+@path_arguments("PATH...")
 @click.option(
     "--strict",
     is_flag=True,

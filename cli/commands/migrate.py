@@ -2,13 +2,13 @@
 
 import click
 
-from fivespot.cli.fleets import load_documents, paths_argument, require_sound
+from fivespot.cli.fleets import load_documents, path_arguments, require_sound
 from fivespot.cli.output import echo_manifests, output_option
 from fivespot.core.text import one_line
 
 
 @click.command("migrate")
-@paths_argument
+@path_arguments("PATH...")
 @output_option("yaml", "json")
 def command(paths: tuple[str, ...], output: str) -> None:
     """Convert manifests of finos/5-spot v1alpha1 and of earlier releases.

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 import click
 from click.core import ParameterSource
 
-from fivespot.cli.fleets import PATH, load_fleet, paths_argument, require_sound
+from fivespot.cli.fleets import PATH, load_fleet, path_arguments, require_sound
 from fivespot.cli.options.groups import group_options
 from fivespot.cli.options.instants import SPAN, TIME, ZONE, instant_of
 from fivespot.cli.options.objects import MACHINE
@@ -47,7 +47,7 @@ _OF_A_RUN = {
 
 
 @click.command("simulate")
-@paths_argument
+@path_arguments("PATH...")
 @range_options("Start of the simulation.", "End of the simulation, or its duration: at most ten years.")
 @click.option(
     "--at",
