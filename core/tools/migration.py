@@ -6,6 +6,7 @@ from typing import Any, Final
 from fivespot.core.api.codec import decode_valid
 from fivespot.core.api.kinds import PROMETHEUS, TIME_BASED
 from fivespot.core.api.providers import PrometheusSpec
+from fivespot.core.decision.reading.fields import part
 from fivespot.core.deprecated.prometheus import CREDENTIAL_FIELDS
 from fivespot.core.names import LAST_APPLIED, MACHINE_API_VERSION, MACHINE_KIND, OLD_API_VERSION
 from fivespot.core.tools.fleet import Document, Origin
@@ -22,7 +23,7 @@ def migrate(documents: Iterable[Document]) -> Iterator[Document]:
         body = document.body
         if body.get("apiVersion") != OLD_API_VERSION or body.get("kind") != MACHINE_KIND:
             yield document
-        elif "kind" in _mapping(_mapping(body.get("spec")).get("schedule")):
+        elif "kind" in part(part(body, "spec"), "schedule"):
             # The machine refers to a schedule already, so only its version is old.
             yield Document({**body, "apiVersion": MACHINE_API_VERSION}, document.origin)
         else:
@@ -44,8 +45,8 @@ def without_credentials(body: Mapping[str, Any]) -> tuple[Mapping[str, Any], str
 
 
 def _split(body: Mapping[str, Any], origin: Origin) -> Iterator[Document]:
-    metadata, spec = _mapping(body.get("metadata")), _mapping(body.get("spec"))
-    window = dict(_mapping(spec.get("schedule")))
+    metadata, spec = part(body, "metadata"), part(body, "spec")
+    window = dict(part(spec, "schedule"))
     # This switch was the machine's: it disabled the machine, whatever the hours were.
     enabled = window.pop("enabled", True)
     name = metadata.get("name")
@@ -67,14 +68,10 @@ def _split(body: Mapping[str, Any], origin: Origin) -> Iterator[Document]:
     yield Document(machine, _below(origin, "spec.enabled", "spec.schedule.enabled"))
 
 
-def _mapping(value: Any) -> Mapping[str, Any]:
-    return value if isinstance(value, Mapping) else {}
-
-
 def _manifest_metadata(metadata: Mapping[str, Any]) -> dict[str, Any]:
     """Return what belongs into a manifest; the API server and controllers write the rest."""
     kept = {key: metadata[key] for key in _OF_A_MANIFEST if key in metadata}
-    if LAST_APPLIED in _mapping(kept.get("annotations")):
+    if LAST_APPLIED in part(kept, "annotations"):
         kept["annotations"] = {
             key: value for key, value in kept["annotations"].items() if key != LAST_APPLIED
         }
