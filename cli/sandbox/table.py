@@ -19,6 +19,7 @@ from fivespot.cli.sandbox.phases import MACHINES
 from fivespot.core.api.kinds import kind_of
 from fivespot.core.api.reasons import SPOT_SCHEDULE_RESOLVED
 from fivespot.core.decision.phase import Phase
+from fivespot.core.decision.reading.fields import condition_in, part
 from fivespot.core.decision.want.messages import answer
 from fivespot.core.instant import format_instant, parse_instant
 from fivespot.core.text import counted, natural_order, one_line
@@ -99,18 +100,18 @@ class View:
         rate = "paused" if not self.speed else f"{self.speed:g} times as fast as real time"
         shown = f"{now:%a} {format_instant(now.replace(microsecond=0))}"
         rows = machines[first : first + space]
-        part = f"; rows {first + 1}-{first + len(rows)}" if len(rows) < len(machines) else ""
+        visible = f"; rows {first + 1}-{first + len(rows)}" if len(rows) < len(machines) else ""
         told = [*[""] * lines, *self.told][-lines:]
         return Group(
             Text.assemble(("5-Spot sandbox  ", "bold"), (shown, "bold cyan"), f"  {rate}"),
-            _Shortened(_totals(machines, part)),
+            _Shortened(_totals(machines, visible)),
             self._table(rows, first, now, width, _names([key for key, _ in machines], width // 3)),
             "",
             *(_Shortened(Text(one_line(line), style="dim")) for line in told),
             "",
             Text(f"kubectl --kubeconfig {self.kubeconfig} get sm -A -w", style="cyan"),
             *(
-                Text.assemble(*(part for name, does in keys for part in ((name, "bold"), f" {does}  ")))
+                Text.assemble(*(text for name, does in keys for text in ((name, "bold"), f" {does}  ")))
                 for keys in _KEYS
             ),
         )
@@ -130,7 +131,7 @@ class View:
         table.add_column("WHY", ratio=1, **shared)
         table.add_column("NEXT CHANGE", **shared)
         for place, (key, item) in enumerate(rows, first):
-            status = _status(item)
+            status = part(item, "status")
             phase = status.get("phase")
             table.add_row(
                 names[key],
@@ -143,13 +144,13 @@ class View:
 
     def _next(self, item: Object, now: datetime, *, wide: bool) -> str:
         """Return when the answer of the provider changes, in its own time zone."""
-        if not (at := _status(item).get("nextTransition")):
+        if not (at := part(item, "status").get("nextTransition")):
             return ""
         schedule, instant = item["spec"]["schedule"], parse_instant(at)
         kind, home = kind_of(schedule["apiVersion"], schedule["kind"]), item["metadata"]["namespace"]
         provider = self.store.get(f"{kind.plural}.{kind.group}", (home, schedule["name"])) if kind else None
         fallback = self.timezones.get(f"{home}/{item['metadata']['name']}", "UTC")
-        timezone = _status(provider or {}).get("effectiveTimezone") or fallback
+        timezone = part(provider, "status").get("effectiveTimezone") or fallback
         local = f"{instant.astimezone(zone(timezone)):%a %H:%M} {timezone}"
         # Seconds would change too fast to read.
         left = timedelta(minutes=(instant - now) // _MINUTE)
@@ -164,20 +165,14 @@ def _names(keys: Sequence[Key], room: int) -> dict[Key, str]:
     return {key: name if len(name) <= room else f"…{name[1 - room :]}" for key, name in whole.items()}
 
 
-def _status(item: Object) -> Object:
-    return item.get("status") or {}
-
-
 def _provider_fault(item: Object) -> str:
     """Return the reason why the provider of a machine cannot be read; empty if it can."""
-    for one in _status(item).get("conditions") or ():
-        if (one["type"], one["status"]) == (SPOT_SCHEDULE_RESOLVED, "False"):
-            return str(one["reason"])
-    return ""
+    found = condition_in(part(item, "status"), SPOT_SCHEDULE_RESOLVED)
+    return str(found["reason"]) if found.get("status") == "False" else ""
 
 
 def _why(item: Object) -> Text:
-    message, schedule = one_line(_status(item).get("message") or ""), item["spec"]["schedule"]
+    message, schedule = one_line(part(item, "status").get("message") or ""), item["spec"]["schedule"]
     if message == answer(f"{schedule['kind']}/{schedule['name']}", active=False):
         # The kind of the provider would fill the column.
         message = answer(schedule["name"], active=False)
@@ -186,7 +181,7 @@ def _why(item: Object) -> Text:
 
 
 def _totals(machines: Sequence[tuple[Key, Object]], rows: str) -> Text:
-    phases = Counter(_status(item).get("phase") or "new" for _, item in machines)
+    phases = Counter(part(item, "status").get("phase") or "new" for _, item in machines)
     broken = sum(bool(_provider_fault(item)) for _, item in machines)
     return Text.assemble(
         f"{counted(len(machines), 'machine')}: "
