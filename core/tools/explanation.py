@@ -20,7 +20,7 @@ from fivespot.core.decision.decide import decide
 from fivespot.core.decision.knowledge import Present
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.node.notice import Notice, notice_of
-from fivespot.core.decision.observation import MachineView, Observation
+from fivespot.core.decision.observation import Observation
 from fivespot.core.decision.owner.messages import awaits_agent
 from fivespot.core.decision.owner.need import not_before
 from fivespot.core.decision.phase import Phase
@@ -39,6 +39,7 @@ from fivespot.core.protocol.keys import NodeStep
 from fivespot.core.reconcile.hosts import killed_by
 from fivespot.core.tools.fleet import Fleet, require_fleet
 from fivespot.core.tools.provider_tree import Branch, provider_tree
+from fivespot.core.tools.remarks import grouped
 from fivespot.core.tools.selection import UnknownMachine, one_called
 from fivespot.core.tools.simulation.periods import next_window
 from fivespot.core.tools.simulation.plain_nodes import is_left_alone, with_answer
@@ -271,10 +272,7 @@ def verdicts(fleet: Fleet, at: datetime, *, stored: bool = False) -> tuple[Expla
     """
     require_fleet(fleet)
     world = _world(fleet, require_aware(at), stored=stored)
-    killed: dict[str, list[MachineView]] = {}
-    for each in fleet.machines:
-        if each.view.intent.kill_switch:
-            killed.setdefault(each.view.host, []).append(each.view)
+    killed = grouped((it.view for it in fleet.machines if it.view.intent.kill_switch), lambda it: it.host)
     return tuple(
         _placed(world, each.key, killed_by(each.view, killed.get(each.view.host, ())), stored=stored)
         for each in sorted(fleet.machines, key=lambda each: each.key)
@@ -285,9 +283,7 @@ def answers(fleet: Fleet, at: datetime) -> tuple[Answer, ...]:
     """Return each provider's answer at `at`, by namespace, name and kind. A naive `at` raises TypeError."""
     require_fleet(fleet)
     at = require_aware(at)
-    world = World.of(fleet, at)
-    for key in world.providers.members_first():
-        world.providers.state(key, at)
+    world = _world(fleet, at, stored=False)
     found = (_answer(world, key, at) for key in world.providers)
     return tuple(sorted(found, key=lambda it: (it.namespace, it.name, it.kind)))
 
