@@ -6,12 +6,12 @@ import os
 import secrets
 import socket
 from collections.abc import Awaitable, Callable, Sequence
-from typing import Any, Protocol
+from typing import Protocol
 
 import attrs
 
 from fivespot._version import VERSION
-from fivespot.adapters.clock import BootClock
+from fivespot.adapters.clock import BootClock, cancel_and_wait
 from fivespot.adapters.kube.client.errors import ApiError
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.runtime.election.election_state import Timing
@@ -130,7 +130,7 @@ async def lead(
                 )
     finally:
         finished = work.done()
-        await _cancelled(work, electing, asked)
+        await cancel_and_wait(work, electing, asked)
     if not electing.cancelled():
         electing.result()
     if finished:
@@ -213,12 +213,6 @@ async def _run_all(controllers: Sequence[Controller], won: Callable[[], Awaitabl
 
 async def no_election() -> None:
     """Return at once: without an election, this process always leads."""
-
-
-async def _cancelled(*tasks: "asyncio.Future[Any]") -> None:
-    for task in tasks:
-        task.cancel()
-    await asyncio.gather(*tasks, return_exceptions=True)
 
 
 async def readiness(process: Process) -> Sequence[Check]:

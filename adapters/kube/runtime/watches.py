@@ -9,7 +9,7 @@ from typing import Any, Final, Generic, TypeAlias
 
 import attrs
 
-from fivespot.adapters.clock import event_or_time
+from fivespot.adapters.clock import cancel_and_wait, event_or_time
 from fivespot.adapters.kube.client.backoff import JITTER, URGENT
 from fivespot.adapters.kube.client.errors import ApiError, Forbidden, KindNotServed
 from fivespot.adapters.kube.client.gateway import Gateway
@@ -226,9 +226,7 @@ class Watches:
             try:
                 await self._until_lost(stream, resource, lost)
             finally:
-                for task in (following, reporting):
-                    task.cancel()
-                await asyncio.gather(following, reporting, return_exceptions=True)
+                await cancel_and_wait(following, reporting)
             running.earlier |= reflector.last_known()
             running.reflector, running.served, running.denied = None, not lost.is_set(), None
             self._report(stream, running)

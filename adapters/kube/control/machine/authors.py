@@ -6,6 +6,7 @@ import logging
 from collections.abc import Coroutine
 from typing import Any, Final
 
+from fivespot.adapters.clock import cancel_and_wait
 from fivespot.adapters.kube.client.errors import ApiError, LeadershipLost, NotFound
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import PODS
@@ -67,9 +68,7 @@ class Authors:
             tasks.append(self._publishing)
             self._events.stop()
             await self._events.finish()
-        for task in tasks:
-            task.cancel()
-        await asyncio.gather(*tasks, return_exceptions=True)
+        await cancel_and_wait(*tasks)
 
     async def _yield_to_deletions(self) -> None:
         await asyncio.sleep(max(0, min(self._quiet_until - self._clock.monotonic(), _YIELD_SECONDS)))

@@ -12,7 +12,7 @@ from typing import Any, Final
 
 import attrs
 
-from fivespot.adapters.clock import event_or_time
+from fivespot.adapters.clock import cancel_and_wait, event_or_time
 from fivespot.adapters.kube.client.backoff import URGENT
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.control.machine.authors import Authors
@@ -173,8 +173,7 @@ class Children:
 
     async def _stop(self, key: ChildKey, entry: _Entry) -> None:
         if entry.task is not None:
-            entry.task.cancel()
-            await asyncio.gather(entry.task, return_exceptions=True)
+            await cancel_and_wait(entry.task)
         if entry.child is not None:
             await self.writes.finished(key)
             await entry.child.close()

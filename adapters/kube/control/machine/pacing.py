@@ -5,6 +5,7 @@ from collections.abc import Callable
 
 import attrs
 
+from fivespot.adapters.clock import cancel_and_wait
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.ports import Clock
 from fivespot.core.reconcile.outcome import StepFailed
@@ -52,10 +53,7 @@ class Pacing:
 
     async def close(self) -> None:
         """End all timers."""
-        timers = list(self._timers.values())
-        for timer in timers:
-            timer.cancel()
-        await asyncio.gather(*timers, return_exceptions=True)
+        await cancel_and_wait(*self._timers.values())
 
     async def _wake(self, machine: str, at: float) -> None:
         await self._clock.sleep_until(at)

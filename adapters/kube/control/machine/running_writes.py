@@ -11,6 +11,7 @@ from typing import Final, TypeAlias
 
 import attrs
 
+from fivespot.adapters.clock import cancel_and_wait
 from fivespot.adapters.kube.control.machine.secrets import ChildKey
 from fivespot.core.decision.actions import Action
 from fivespot.core.errors import FivespotError, Outdated
@@ -52,10 +53,7 @@ class RunningWrites:
 
     async def cancel(self) -> None:
         """End all writes now."""
-        tasks = [write.task for write in self._writes.values()]
-        for task in tasks:
-            task.cancel()
-        await asyncio.gather(*tasks, return_exceptions=True)
+        await cancel_and_wait(*(write.task for write in self._writes.values()))
 
     def _ended(self, child: ChildKey, action: Action) -> None:
         """Forget a write, and log an error that no reconcile waits for."""

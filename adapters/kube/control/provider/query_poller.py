@@ -7,6 +7,7 @@ from typing import Final, TypeAlias
 
 import attrs
 
+from fivespot.adapters.clock import cancel_and_wait
 from fivespot.adapters.kube.client.backoff import JITTER
 from fivespot.adapters.telemetry.metrics import ANSWERED, FAILED, Metrics
 from fivespot.core.api import reasons
@@ -73,10 +74,7 @@ class QueryPoller:
 
     async def close(self) -> None:
         """Stop all queries."""
-        tasks = [poll.task for poll in self._polls.values()]
-        for task in tasks:
-            task.cancel()
-        await asyncio.gather(*tasks, return_exceptions=True)
+        await cancel_and_wait(*(poll.task for poll in self._polls.values()))
 
     async def _repeat(self, key: str) -> None:
         await self._started.wait()

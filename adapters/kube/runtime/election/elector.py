@@ -8,7 +8,7 @@ import asyncio
 import contextlib
 import logging
 
-from fivespot.adapters.clock import event_or_time
+from fivespot.adapters.clock import cancel_and_wait, event_or_time
 from fivespot.adapters.kube.client.errors import (
     AlreadyExists,
     ApiError,
@@ -121,8 +121,7 @@ class Elector:
                 if until > self._clock.monotonic():
                     await event_or_time(self._news, self._clock, until)
         finally:
-            following.cancel()
-            await asyncio.gather(following, return_exceptions=True)
+            await cancel_and_wait(following)
 
     async def release(self) -> None:
         """Release the Lease, so that the next leader starts at once. `run` and all writes must have ended."""
