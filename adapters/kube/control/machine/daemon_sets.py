@@ -12,7 +12,7 @@ import attrs
 from fivespot.adapters.clock import event_or_time
 from fivespot.adapters.kube.client.backoff import JITTER, REMOVAL, WORK
 from fivespot.adapters.kube.client.discovery import resource_of, versions_of
-from fivespot.adapters.kube.client.errors import ApiError, Forbidden, NotFound
+from fivespot.adapters.kube.client.errors import ApiError, Forbidden, unless_gone
 from fivespot.adapters.kube.client.operations import Operations
 from fivespot.adapters.kube.client.resources import DAEMON_SETS, Resource, group_version_path
 from fivespot.core.api.common import OwnerReference
@@ -88,13 +88,8 @@ class DaemonSets:
         valid = re.fullmatch("[a-z0-9][a-z0-9.-]{0,252}", owner.name)
         if not valid or (resource := await self._resource(group_of(owner.api_version))) is None:
             return False
-        try:
-            found = await self._client.get(resource, namespace, owner.name)
-        except NotFound as error:
-            if error.kind_not_served:
-                raise
-            return False
-        return bool(found["metadata"]["uid"] == owner.uid)
+        found = await unless_gone(self._client.get(resource, namespace, owner.name))
+        return found is not None and found["metadata"]["uid"] == owner.uid
 
     async def _resource(self, group: str) -> Resource | None:
         """Return a group's kind DaemonSet. `resolve` would believe the 404 of a proxy in an outage."""
