@@ -32,7 +32,7 @@ async def users_of_nodes(gateway: Gateway, machines: Sequence[MachineView], by: 
     if not (names := {machine.intent.node_name for machine in machines} - {""}):
         return []
     try:
-        nodes = await _all(gateway, NODES)
+        nodes = (await gateway.list(NODES)).items
     except ApiError as error:
         return [unread(f"{subject}{by}", error) for subject in ("DaemonSets", "volumes")]
     lent = [node for node in nodes if node["metadata"]["name"] in names]
@@ -45,7 +45,7 @@ async def users_of_nodes(gateway: Gateway, machines: Sequence[MachineView], by: 
 async def lacks_agent_pods(gateway: Gateway) -> bool:
     """Whether the cluster is known to have no DaemonSet of our node agent."""
     try:
-        return not any(map(plain_nodes.is_agent, await _all(gateway, DAEMON_SETS)))
+        return not any(map(plain_nodes.is_agent, (await gateway.list(DAEMON_SETS)).items))
     except ApiError:
         return False
 
@@ -63,7 +63,7 @@ async def _daemon_sets(
     gateway: Gateway, lent: Sequence[Object], machines: Sequence[MachineView], subject: str
 ) -> list[Diagnosis]:
     try:
-        return plain_nodes.daemon_sets(await _all(gateway, DAEMON_SETS), lent, subject, machines)
+        return plain_nodes.daemon_sets((await gateway.list(DAEMON_SETS)).items, lent, subject, machines)
     except NotFound:  # An older sandbox does not serve the kind.
         return []
     except ApiError as error:
@@ -74,16 +74,12 @@ async def _volumes(
     gateway: Gateway, nodes: Sequence[Object], lent: Collection[str], subject: str
 ) -> list[Diagnosis]:
     try:
-        tied = tied_volumes(await _all(gateway, PERSISTENT_VOLUMES), nodes, lent)
+        tied = tied_volumes((await gateway.list(PERSISTENT_VOLUMES)).items, nodes, lent)
     except ApiError as error:
         return [unread(subject, error)]
-    claims: list[Object] = []
+    claims: Sequence[Object] = ()
     if tied:
         # Claims only spare volumes, so without them the report errs towards a warning.
         with contextlib.suppress(ApiError):
-            claims = await _all(gateway, _CLAIMS)
+            claims = (await gateway.list(_CLAIMS)).items
     return stranded(tied, claims, subject)
-
-
-async def _all(gateway: Gateway, resource: Resource) -> list[Object]:
-    return list((await gateway.list(resource)).each())
