@@ -13,9 +13,7 @@ CONTRACT: Final = "v1beta2"
 """The version of Cluster API's provider contract that the stand-ins implement."""
 
 
-def crd(
-    group: str, version: str, kind: str, plural: str, *, status: bool = True, older: tuple[str, ...] = ()
-) -> dict[str, Any]:
+def crd(group: str, version: str, kind: str, plural: str, *, older: tuple[str, ...] = ()) -> dict[str, Any]:
     """Return a CRD that accepts any fields.
 
     Args:
@@ -23,7 +21,6 @@ def crd(
         version: the version in which objects are stored.
         kind: such as `Machine`.
         plural: such as `machines`.
-        status: whether the status is a subresource.
         older: other versions that are served, with the same fields.
     """
     return {
@@ -45,7 +42,7 @@ def crd(
                     "name": name,
                     "served": True,
                     "storage": name == version,
-                    "subresources": {"status": {}} if status else {},
+                    "subresources": {"status": {}},
                     "schema": {
                         "openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
                     },

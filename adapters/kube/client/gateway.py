@@ -158,7 +158,6 @@ class Gateway(Operations):
         text: str,
         *,
         allow_local: bool,
-        in_flight: int = IN_FLIGHT,
         fence: Fence = unfenced,
         answered: Answered = uncounted,
         slow_after: float | None = None,
@@ -181,7 +180,7 @@ class Gateway(Operations):
             raise KubeconfigRejected("", remedy) from error
         return cls(
             _Connection(credentials, allow_local=allow_local),
-            in_flight=in_flight,
+            in_flight=IN_FLIGHT,
             bound=CHILD_ANSWER_BYTES,
             fence=fence,
             answered=answered,

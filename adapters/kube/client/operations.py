@@ -191,13 +191,7 @@ class Operations:
         with self._learning(resource):
             return await self._write(asked, "POST", resource.path(namespace), _typed(resource, body), query)
 
-    async def update(
-        self,
-        resource: Resource,
-        namespace: str | None,
-        body: Mapping[str, Any],
-        field_manager: str = FIELD_MANAGER,
-    ) -> Object:
+    async def update(self, resource: Resource, namespace: str | None, body: Mapping[str, Any]) -> Object:
         """PUT a whole object. The body needs the `metadata.resourceVersion` of the object that it replaces.
 
         Raises:
@@ -211,7 +205,7 @@ class Operations:
             message = f"an update of {resource.label} {name!r} needs the resourceVersion that it replaces"
             raise ValueError(message)
         asked = ApiRequest("update", resource.label, namespace, name)
-        query = {"fieldManager": field_manager}
+        query = {"fieldManager": FIELD_MANAGER}
         path = resource.path(namespace, name)
         with self._learning(resource):
             return await self._write(asked, "PUT", path, _typed(resource, body), query)
@@ -269,8 +263,6 @@ class Operations:
         name: str,
         operations: Sequence[Mapping[str, Any]],
         subresource: str | None = None,
-        *,
-        field_manager: str = FIELD_MANAGER,
     ) -> Object:
         """Send a JSON patch (RFC 6902).
 
@@ -278,7 +270,7 @@ class Operations:
             Conflict: a `test` fails, or another operation does not apply to the object as it is.
             Invalid: the patched object would be invalid.
         """
-        target, query = (resource, namespace, name, subresource), {"fieldManager": field_manager}
+        target, query = (resource, namespace, name, subresource), {"fieldManager": FIELD_MANAGER}
         try:
             return await self._patch(target, query, operations, "application/json-patch+json")
         except Invalid as error:

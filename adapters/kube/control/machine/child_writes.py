@@ -180,7 +180,7 @@ class ChildWrites:
         tested = {"/metadata/uid": action.node.uid, **request}
         patch = [{"op": "test", "path": path, "value": value} for path, value in tested.items()]
         patch += [{"op": "remove", "path": path} for path in request]
-        body = await self.client.json_patch(NODES, None, action.node.name, patch, field_manager=FIELD_MANAGER)
+        body = await self.client.json_patch(NODES, None, action.node.name, patch)
         if self.child.nodes is not None:
             self.child.nodes.feed(body)
 
