@@ -8,10 +8,10 @@ import attrs
 
 from fivespot.adapters.apiserver.store import Revision, Store
 from fivespot.core.api.kinds import SCHEDULED_MACHINE
+from fivespot.core.api.machine_status import reason_of
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.tools.remarks import Remark, remark_on
-from fivespot.core.tools.simulation.history import reason_of
 
 MACHINES: Final = f"{SCHEDULED_MACHINE.plural}.{SCHEDULED_MACHINE.group}"
 

@@ -4,7 +4,8 @@ from datetime import datetime
 
 import attrs
 
-from fivespot.core.api.common import MOST_CONDITIONS, Condition, ObjectReference
+from fivespot.core.api.common import MOST_CONDITIONS, Condition, ObjectReference, condition
+from fivespot.core.api.reasons import READY
 from fivespot.core.api.schema import Bounds, prop
 from fivespot.core.values import TextEnum, short_repr
 
@@ -265,3 +266,9 @@ class ScheduledMachineStatus:
     )
 
     __repr__ = short_repr()
+
+
+def reason_of(status: ScheduledMachineStatus, of_type: str = READY) -> str:
+    """Return the reason of a condition, by default of Ready; empty without that condition."""
+    found = condition(status.conditions, of_type)
+    return found.reason if found is not None else ""

@@ -9,8 +9,7 @@ from datetime import datetime, timedelta
 import attrs
 
 from fivespot.core.api import reasons
-from fivespot.core.api.common import condition
-from fivespot.core.api.machine_status import Decider, ScheduledMachineStatus
+from fivespot.core.api.machine_status import Decider, ScheduledMachineStatus, reason_of
 from fivespot.core.decision.actions import ChangeNode, Decision, Delete, DeleteNode, Event, Role
 from fivespot.core.decision.reclaim.request import in_progress
 from fivespot.core.protocol.keys import NodeStep
@@ -98,10 +97,5 @@ def _drain(before: ScheduledMachineStatus, after: ScheduledMachineStatus) -> str
     if after.shutdown is not None and after.shutdown.drained_at is not None:
         counted = before.shutdown is not None and before.shutdown.drained_at is not None
         return None if counted else DRAINED
-    entered = _ready_reason(after) == reasons.NODE_DRAIN_TIMED_OUT != _ready_reason(before)
+    entered = reason_of(after) == reasons.NODE_DRAIN_TIMED_OUT != reason_of(before)
     return TIMED_OUT if entered else None
-
-
-def _ready_reason(status: ScheduledMachineStatus) -> str:
-    found = condition(status.conditions, reasons.READY)
-    return found.reason if found is not None else ""

@@ -5,8 +5,8 @@ from collections.abc import Iterable, Sequence
 from typing import Final, NamedTuple
 
 from fivespot.core.api import reasons
-from fivespot.core.api.common import condition
 from fivespot.core.api.machine_spec import ScheduledMachineSpec, TaintEffect
+from fivespot.core.api.machine_status import reason_of
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.node.taints import applied_taints
 from fivespot.core.decision.observation import MachineView
@@ -115,8 +115,7 @@ def _awaits_agent(machine: MachineView) -> bool:
 
 
 def _agent_reason(machine: MachineView) -> str:
-    ready = condition(machine.status.conditions, reasons.AGENT_READY)
-    return ready.reason if ready is not None else ""
+    return reason_of(machine.status, reasons.AGENT_READY)
 
 
 def _desk(node: Object, spec: ScheduledMachineSpec | None) -> _Desk:

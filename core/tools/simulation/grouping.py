@@ -13,12 +13,11 @@ from typing import Any, Final, TypeVar
 import attrs
 
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
-from fivespot.core.api.machine_status import ScheduledMachineStatus
+from fivespot.core.api.machine_status import ScheduledMachineStatus, reason_of
 from fivespot.core.decision.cluster_api.spec_check import blocks_creation
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.tools.fleet import Machine
 from fivespot.core.tools.remarks import grouped
-from fivespot.core.tools.simulation.history import reason_of
 from fivespot.core.tools.simulation.plain_nodes import lasting_conditions
 from fivespot.core.tools.simulation.script.effects import edited_hosts
 from fivespot.core.tools.simulation.script.events import ScriptEvent, Verb

@@ -10,7 +10,7 @@ import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
-from fivespot.core.api.machine_status import ScheduledMachineStatus
+from fivespot.core.api.machine_status import ScheduledMachineStatus, reason_of
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.reclaim.messages import reclaim_held
@@ -90,12 +90,6 @@ class Transition(NamedTuple):
     summary: str = ""
     reason: str = ""
     hold: Hold | None = None
-
-
-def reason_of(status: ScheduledMachineStatus) -> str:
-    """Return the reason of the condition Ready; empty without one."""
-    ready = condition(status.conditions, reasons.READY)
-    return ready.reason if ready is not None else ""
 
 
 def cause_of(status: ScheduledMachineStatus) -> tuple[str, str]:

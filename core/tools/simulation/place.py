@@ -5,21 +5,14 @@ from datetime import UTC, datetime
 import attrs
 
 from fivespot.core.api import reasons
-from fivespot.core.api.machine_status import Decider, ScheduledMachineStatus
+from fivespot.core.api.machine_status import Decider, ScheduledMachineStatus, reason_of
 from fivespot.core.decision.actions import Decision
 from fivespot.core.decision.phase import Phase, may_follow
 from fivespot.core.errors import FivespotError
 from fivespot.core.names import KEPT_UNTIL, LEAVES_AT
 from fivespot.core.reconcile.memory import Memory
 from fivespot.core.tools.simulation.fake_cluster import FakeCluster
-from fivespot.core.tools.simulation.history import (
-    GivenNotice,
-    History,
-    Transition,
-    cause_of,
-    hold_of,
-    reason_of,
-)
+from fivespot.core.tools.simulation.history import GivenNotice, History, Transition, cause_of, hold_of
 from fivespot.core.tools.simulation.schedules import ProviderKey, SimulatedProvider
 
 

@@ -10,7 +10,8 @@ from fivespot.core import names
 from fivespot.core.agent.config.digest import confirmation
 from fivespot.core.agent.owner.presence import answer
 from fivespot.core.api import reasons
-from fivespot.core.api.common import Condition, condition
+from fivespot.core.api.common import Condition
+from fivespot.core.api.machine_status import reason_of
 from fivespot.core.decision.node.agent_readiness import AGENT_PROBLEMS
 from fivespot.core.decision.node.agent_setup import agent_file
 from fivespot.core.decision.observation import FoundTaint, MachineView, NodeView
@@ -24,7 +25,6 @@ from fivespot.core.instant import format_instant, later
 from fivespot.core.protocol.marks import LONGEST_KEEP
 from fivespot.core.tools.fleet import Machine
 from fivespot.core.tools.simulation.agents import ALWAYS_AWAY, SimulatedOwner
-from fivespot.core.tools.simulation.history import reason_of
 
 _NO_ANSWER: Final = AGENT_PROBLEMS | {reasons.LOCK_NOT_REPORTED}
 _LASTING: Final[Mapping[str, Collection[str]]] = {
@@ -47,14 +47,9 @@ def lasting_conditions(machine: MachineView) -> tuple[Condition, ...]:
     return tuple(
         Condition(type=of_type, status="False", reason=reason)
         for of_type, lasting in _LASTING.items()
-        if (reason := _reason(machine, of_type)) in lasting
+        if (reason := reason_of(machine.status, of_type)) in lasting
         and (of_type != reasons.AGENT_READY or awaits_absence(machine))
     )
-
-
-def _reason(machine: MachineView, of_type: str) -> str:
-    found = condition(machine.status.conditions, of_type)
-    return found.reason if found is not None else ""
 
 
 def awaits_absence(machine: MachineView) -> bool:
@@ -62,14 +57,14 @@ def awaits_absence(machine: MachineView) -> bool:
     if machine.intent.away_for is None:
         return False
     held = (hold := reclaimed(machine)) is not None and bool(ends_of_hold(machine, hold.reason).absence)
-    return held or _reason(machine, reasons.SCHEDULED) == reasons.WAITING_FOR_OWNER
+    return held or reason_of(machine.status, reasons.SCHEDULED) == reasons.WAITING_FOR_OWNER
 
 
 def owner_from_status(machine: MachineView, start: datetime) -> SimulatedOwner:
     """Return the owner of a machine's Node. A present owner leaves at `start`, if the agent reports."""
     if not awaits_absence(machine):
         return ALWAYS_AWAY
-    unseen = _reason(machine, reasons.AGENT_READY) in _NO_ANSWER
+    unseen = reason_of(machine.status, reasons.AGENT_READY) in _NO_ANSWER
     return _NEVER_AWAY if unseen else SimulatedOwner(left_at=start)
 
 
@@ -116,7 +111,7 @@ def node_of(machine: MachineView) -> NodeView | None:
     since = {names.LENT_SINCE: format_instant(status.lent_since)} if status.lent_since else {}
     taints = [] if since and status.phase == Phase.ACTIVE.value else [TAINT]
     kept = {names.KEPT_UNTIL: format_instant(until)} if (until := _kept_until(machine)) else {}
-    if _reason(machine, reasons.NODE_UNDISTURBED) == reasons.NODE_OUT_OF_SERVICE:
+    if reason_of(machine.status, reasons.NODE_UNDISTURBED) == reasons.NODE_OUT_OF_SERVICE:
         taints.append(FoundTaint(key=names.OUT_OF_SERVICE, effect="NoExecute"))
     return NodeView(
         name=name,

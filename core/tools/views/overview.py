@@ -8,11 +8,11 @@ from typing import Final
 
 import attrs
 
+from fivespot.core.api.machine_status import reason_of
 from fivespot.core.tools.doctor.checks import Diagnosis, Grade
 from fivespot.core.tools.explanation import Explanation, verdicts
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.remarks import grouped, remark_on, statements
-from fivespot.core.tools.simulation.history import reason_of
 from fivespot.core.tools.simulation.results import Run
 from fivespot.core.tools.simulation.run import simulate
 from fivespot.core.tools.views.activity import WANTED, Activity, activity_of
