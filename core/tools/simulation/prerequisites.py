@@ -4,11 +4,10 @@ from collections.abc import Iterable, Mapping
 from typing import Any, Final
 
 from fivespot.core.decision.observation import NodeView
-from fivespot.core.names import CAPI_GROUP
+from fivespot.core.names import CAPI_GROUP, V1BETA2
 from fivespot.core.tools.fleet import DEFAULT_NAMESPACE, Fleet
 from fivespot.core.tools.simulation.plain_nodes import by_node, node_of
 
-CLUSTER_VERSION: Final = "v1beta2"
 _LONGEST_LABEL: Final = 63
 
 
@@ -30,7 +29,7 @@ def missing_objects(
     for machine in fleet.machines:
         home, intent = machine.view.metadata.namespace, machine.view.intent
         if not intent.node_name:
-            cluster = _object(f"{CAPI_GROUP}/{CLUSTER_VERSION}", "Cluster", home, intent.cluster_name)
+            cluster = _object(f"{CAPI_GROUP}/{V1BETA2}", "Cluster", home, intent.cluster_name)
             wanted[f"{home}/{intent.cluster_name}"] = {**cluster, "spec": {}}
         if not intent.in_own_cluster:
             named, key = intent.kubeconfig_secret
