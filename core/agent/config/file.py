@@ -134,8 +134,9 @@ def _text(data: bytes) -> str:
     try:
         return data.decode("utf-8-sig").replace("\r\n", "\n")
     except UnicodeDecodeError as error:
-        line = data.count(b"\n", 0, error.start) + 1
-        raise InvalidConfig(line, "", data[error.start : error.end], "save the file as UTF-8") from None
+        read = error.object  # without the byte order mark
+        line = read.count(b"\n", 0, error.start) + 1
+        raise InvalidConfig(line, "", read[error.start : error.end], "save the file as UTF-8") from None
 
 
 def _document(text: str) -> dict[str, Any]:

@@ -141,3 +141,9 @@ def test_name_with_blanks_or_argv_is_read_as_an_entry():
     config = parse(b'match_commands = [" java ", "Web Content", "argv:render"]')
     assert config.match_commands == ("java", "Web Content")
     assert [it.entry for it in config.programs] == ["argv:render"]
+
+
+@pytest.mark.parametrize("mark", [b"", b"\xef\xbb\xbf"], ids=["plain", "byte order mark"])
+def test_wrong_byte_is_named_with_its_line(mark: bytes) -> None:
+    with pytest.raises(InvalidConfig, match=r"line 2: b'\\xe4'"):
+        parse(mark + b'scope = "all"\n#\xe4\n')
