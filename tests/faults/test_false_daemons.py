@@ -98,7 +98,9 @@ async def test_check_that_hangs_delays_no_other_pod(here: Lab) -> None:
 @pytest.mark.one_way("with Cluster API, no closed Node stays in the cluster")
 @pytest.mark.quick(1)
 @pytest.mark.parametrize(
-    "fault", [Answer(403), Answer(503), Answer(404, body=b"no route")], ids=["403", "503", "404"]
+    "fault",
+    [Answer(403), Answer(503), Answer(404, body=b"no route"), Answer(200, body=b"{}")],
+    ids=["403", "503", "404", "another document"],
 )
 @story_of_a_lab
 async def test_failed_check_spares_the_pod_and_is_repeated(here: Lab, fault: Effect) -> None:

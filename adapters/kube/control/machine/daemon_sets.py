@@ -12,7 +12,7 @@ import attrs
 from fivespot.adapters.clock import event_or_time
 from fivespot.adapters.kube.client.backoff import JITTER, REMOVAL, WORK
 from fivespot.adapters.kube.client.discovery import resource_of, versions_of
-from fivespot.adapters.kube.client.errors import ApiError, Forbidden, unless_gone
+from fivespot.adapters.kube.client.errors import Forbidden, unless_gone
 from fivespot.adapters.kube.client.operations import Operations
 from fivespot.adapters.kube.client.resources import DAEMON_SETS, Resource, group_version_path
 from fivespot.core.api.common import OwnerReference
@@ -72,7 +72,7 @@ class DaemonSets:
             try:
                 exists = await self._exists(*ref)
                 break
-            except ApiError as error:
+            except Exception as error:  # noqa: BLE001 - no code awaits this task, so an error would end it
                 if failures == 1:
                     _LOG.warning("pods that name this DaemonSet stay, although it may not exist: %s", error)
                 pause = (WORK if isinstance(error, Forbidden) else REMOVAL).delay(failures, JITTER)
