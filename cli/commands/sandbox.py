@@ -93,8 +93,8 @@ def command(
     else:
         begin, script = demo.START, [*demo.SCRIPT]
     length = instant_of(end, "--to", fleet, after=begin) - begin if end else None
-    if length is not None and length < timedelta():
-        raise click.UsageError("the end is before the start; check --from and --to")
+    if length is not None and length <= timedelta():
+        raise click.UsageError("the end is not after the start; check --from and --to")
     options = SandboxOptions(
         start=begin,
         length=length,

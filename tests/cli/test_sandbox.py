@@ -86,3 +86,9 @@ def test_table_of_sixty_desks_fits_a_small_terminal() -> None:
     assert len(shown.splitlines()) == 24
     assert one_line(shown, "60 machines", "1 with a broken provider")
     assert one_line(shown, "desk-11 ", "Active", "ProviderNotFound")
+
+
+def test_run_without_a_length_is_refused() -> None:
+    done = run("sandbox", "--for", "0s")
+    assert done.status == 2
+    assert "the end is not after the start" in done.err
