@@ -63,7 +63,7 @@ def build() -> bytes:
 def _own_modules() -> dict[str, bytes]:
     """Return the sources of 5-Spot that the agent can import, by their path in the archive."""
     files: dict[str, bytes] = {}
-    pending, seen = [_START], {"", *_NEVER_IMPORTED}
+    pending, seen = [_START], {""}
     while pending:
         name = pending.pop()
         if name in seen or name.startswith(_NEVER_IMPORTED):

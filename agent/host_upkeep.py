@@ -55,7 +55,7 @@ def _stamps(host_root: str) -> list[object]:
     return [file_stamp(Path(host_root, path.relative_to("/"))) for path in service.FILES]
 
 
-def _call_itself(arguments: list[str], host_root: str, text: bytes = b"") -> None:
+def _call_itself(arguments: list[str], host_root: str, text: bytes) -> None:
     """Run another command of this agent in its own process, because it changes its root to the host's."""
     command = [*own_command(), *arguments, "--host-root", host_root]
     done = subprocess.run(command, input=text, check=False)  # noqa: S603 - our own program

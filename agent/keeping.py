@@ -1,6 +1,5 @@
 """Delivers `5spot-agent request --until` to the Node, and again if the Node registers again."""
 
-from collections.abc import Callable
 from datetime import UTC, datetime
 from pathlib import Path
 from threading import Lock
@@ -8,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from fivespot.adapters.kube.client.errors import ApiError, Conflict, Forbidden, Invalid
 from fivespot.adapters.node.waiting import read_keep, write_keep
-from fivespot.agent.presence import uptime as host_uptime
+from fivespot.agent.presence import uptime
 from fivespot.agent.status import Status
 from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.owner.keeping import Keep, keep_on
@@ -20,10 +19,8 @@ if TYPE_CHECKING:
 class Keeper:
     """Has the last wish of the owner until a Node has it, then follows that Node. `folder` stores it."""
 
-    def __init__(
-        self, folder: Path | None, status: Status, uptime: Callable[[], float] = host_uptime
-    ) -> None:
-        self._folder, self._status, self._uptime, self._lock = folder, status, uptime, Lock()
+    def __init__(self, folder: Path | None, status: Status) -> None:
+        self._folder, self._status, self._lock = folder, status, Lock()
         self.keep: Keep | None = None
         self.has_failed, self.refusals = False, 0
         """Whether the last write has failed, and how many in a row were refused."""
@@ -36,12 +33,12 @@ class Keeper:
 
     def waiting(self, node: NodeState | None, now: datetime) -> datetime | None:
         """Return the end that this Node does not have yet. One that has passed takes the request back."""
-        return keep.waiting(node, now, self._uptime()) if (keep := self.keep) else None
+        return keep.waiting(node, now, uptime()) if (keep := self.keep) else None
 
     def ask(self, until: datetime) -> None:
         """Take a new end."""
         with self._lock:
-            self._store(Keep(until, max((until - datetime.now(UTC)).total_seconds(), 0), self._uptime()))
+            self._store(Keep(until, max((until - datetime.now(UTC)).total_seconds(), 0), uptime()))
 
     def deliver(self, client: "ReclaimRequester", node: NodeState) -> NodeState:
         """Try to write the waiting end, and return the Node. Raise Conflict if the Node has changed."""

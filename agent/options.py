@@ -51,11 +51,6 @@ class Options:
         """The reader of this host's processes."""
         return Procfs(self.proc_root)
 
-    @property
-    def node(self) -> str:
-        """The name of this host's Node."""
-        return self.client().current_name()
-
     def access(self) -> Access:
         """Read the credentials for the API server."""
         return find_access(self.kubeconfig)

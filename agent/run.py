@@ -183,7 +183,8 @@ def command(
 
 def _copy_from_cluster(options: Options, status: Status) -> None:
     """Keep the file of --config up to date, in a thread. Without a usable file, wait for the first copy."""
-    config, changes = Path(options.config), configurations(options.access, options.node, status)
+    config = Path(options.config)
+    changes = configurations(options.access, options.client().current_name(), status)
     try:
         # After a restart during an outage, the last copy is all there is.
         load_armed(options.config)
