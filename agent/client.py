@@ -140,8 +140,7 @@ class NodeClient(ApiClient):
 
     def read(self) -> NodeState:
         """Return the Node as it is now. Raise ApiError if that fails, NoAccess without credentials."""
-        path = self._path()
-        return self._node_request("get", path)
+        return self._node_request("get", self._path())
 
     def own_pods(self) -> frozenset[str]:
         """Return the uids of the Node's own pods, from the server's cache. It fails like `read`."""

@@ -167,10 +167,8 @@ class Watcher:
         for trigger, source in self.sources.items():
             source.turn(on=trigger in self.config.triggers)
         problems = {trigger: source.problem for trigger, source in self.sources.items()}
-        before, self._working = (
-            self._working,
-            {it: not why for it, why in problems.items() if why is not None},
-        )
+        before = self._working
+        self._working = {it: not why for it, why in problems.items() if why is not None}
         if self._newly_armed.is_set():
             self._newly_armed.clear()
             self._reported.clear()

@@ -70,12 +70,9 @@ class ProcConnector:
 
     def close(self) -> None:
         """Stop the events, and close the socket."""
-        try:
+        # The send fails if the socket was never subscribed.
+        with contextlib.closing(self._socket), contextlib.suppress(OSError):
             self._socket.send(subscription(0, listen=False))
-        except OSError:
-            pass  # it was never subscribed
-        finally:
-            self._socket.close()
 
     def _next(self, deadline: float) -> Event | None:
         """Return the next event; None if the buffer is empty until the deadline."""

@@ -63,8 +63,9 @@ class Procfs:
     def read(self, pid: int) -> ProcessFacts | None:
         """Return all facts about a process; None if no process has this pid."""
         with self._folder(pid) as folder:
-            facts = _names(pid, folder) if folder is not None else None
-            return None if facts is None or folder is None else self._complete(facts, folder)
+            if folder is None or (facts := _names(pid, folder)) is None:
+                return None
+            return self._complete(facts, folder)
 
     def examine(
         self, pid: int, matcher: Matcher, itself: Itself = NOBODY, *, announced: bool = False
@@ -76,8 +77,7 @@ class Procfs:
         process that ended unread, the result may be that of its fork.
         """
         with self._folder(pid) as folder:
-            facts = _names(pid, folder) if folder is not None else None
-            if facts is None or folder is None:
+            if folder is None or (facts := _names(pid, folder)) is None:
                 return None
             facts = self.with_links(facts, matcher)
             answer = matcher.match(facts, itself, announced=announced)
