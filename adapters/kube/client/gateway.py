@@ -252,7 +252,7 @@ class Gateway(Operations):
             connection.use() as session,
             session.request(
                 method,
-                connection.url(path),
+                connection.base + path,
                 params=params,
                 data=content,
                 headers=headers,
@@ -297,7 +297,7 @@ class _Connection:
     def __init__(self, credentials: Credentials, *, allow_local: bool = True) -> None:
         self.credentials, self.allow_local = credentials, allow_local
         context = credentials.context
-        self._base = context.server.rstrip("/")
+        self.base = context.server.rstrip("/")  # the server's own URL may have a path, too
         # With a proxy, this process connects only to the proxy. The operator chose it, so it may be local.
         self._guarded = not allow_local and context.proxy is None
         checks = [NameCheck()] if context.proxy and not allow_local else []
@@ -316,10 +316,6 @@ class _Connection:
         )
         self._uses = 0
         self._retired = False
-
-    def url(self, path: str) -> str:
-        """Return the URL of a path. The server's own URL may have a path, too."""
-        return self._base + path
 
     @contextlib.asynccontextmanager
     async def use(self) -> AsyncIterator[aiohttp.ClientSession]:

@@ -7,6 +7,8 @@ import asyncio
 from collections.abc import Callable, Coroutine
 from typing import Any, Final, TypeVar
 
+from fivespot.adapters.clock import cancel_and_wait
+
 T = TypeVar("T")
 HEDGE_AFTER: Final = 2.5
 """Seconds without an answer after which an urgent request is sent again."""
@@ -25,7 +27,4 @@ async def hedged(attempt: Callable[[], Coroutine[Any, Any, T]]) -> T:
                 latest.cancel()
             tasks.append(asyncio.create_task(attempt()))
     finally:
-        if tasks:
-            for task in tasks:
-                task.cancel()
-            await asyncio.gather(*tasks, return_exceptions=True)
+        await cancel_and_wait(*tasks)

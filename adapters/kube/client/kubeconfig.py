@@ -81,13 +81,16 @@ def inline_kubeconfig(text: str, *, allow_local: bool) -> Object:
     Raises:
         KubeconfigRejected: a field is refused.
     """
-    (cluster_at, cluster), (user_at, user) = _entries_in_use(_parse(text))
+    config = _parse(text)
+    context_at, context = _current(config)
+    cluster_at, cluster = _named(config, "cluster", context.get("cluster"), f"{context_at}.cluster")
+    user_at, user = _named(config, "user", context.get("user"), f"{context_at}.user")
     _only(cluster_at, cluster, _CLUSTER_FIELDS, _CLUSTER_REFUSED)
     _only(user_at, user, _USER_FIELDS, _USER_REFUSED)
     _check_server(f"{cluster_at}.server", cluster.get("server"), allow_local=allow_local)
     if name := cluster.get("tls-server-name"):
         _text(f"{cluster_at}.tls-server-name", name)
-    kept_cluster = _kept(cluster, "server", "tls-server-name")
+    kept_cluster = {field: cluster[field] for field in ("server", "tls-server-name") if cluster.get(field)}
     kept_cluster |= _pem(cluster_at, cluster, "certificate-authority-data", "CERTIFICATE")
     kept_user = _credentials(user_at, user)
     return single_context(kept_cluster, kept_user)
@@ -111,15 +114,6 @@ def _parse(text: str) -> Mapping[str, Any]:
     return config
 
 
-def _entries_in_use(config: Mapping[str, Any]) -> tuple[Entry, Entry]:
-    """Return the current context's cluster and user. Raise KubeconfigRejected if one has no entry."""
-    where, context = _current(config)
-    return (
-        _named(config, "clusters", "cluster", context.get("cluster"), f"{where}.cluster"),
-        _named(config, "users", "user", context.get("user"), f"{where}.user"),
-    )
-
-
 def _current(config: Mapping[str, Any]) -> Entry:
     """Return position and fields of the current context. A single context needs no `current-context`."""
     name = config.get("current-context")
@@ -128,10 +122,11 @@ def _current(config: Mapping[str, Any]) -> Entry:
         if not isinstance(contexts, list) or len(contexts) != 1 or not isinstance(contexts[0], Mapping):
             raise KubeconfigRejected("current-context", "name the context to use")
         name = contexts[0].get("name")
-    return _named(config, "contexts", "context", name, "current-context")
+    return _named(config, "context", name, "current-context")
 
 
-def _named(config: Mapping[str, Any], plural: str, singular: str, name: object, wanted_by: str) -> Entry:
+def _named(config: Mapping[str, Any], singular: str, name: object, wanted_by: str) -> Entry:
+    plural = f"{singular}s"
     entries = config.get(plural)
     if not isinstance(entries, list):
         raise KubeconfigRejected(plural, f"write a list of named {plural}")
@@ -151,10 +146,6 @@ def _only(where: str, value: Mapping[str, Any], known: set[str], refused: Mappin
             continue
         remedy = refused.get(str(field), "it is not one of the fields that are used here; leave it out")
         raise KubeconfigRejected(f"{where}.{str(field)[:60]}", remedy)
-
-
-def _kept(value: Mapping[str, Any], *fields: str) -> Object:
-    return {field: value[field] for field in fields if value.get(field)}
 
 
 def _text(where: str, value: object) -> str:
