@@ -69,7 +69,7 @@ StateChanged: TypeAlias = Callable[[WatchSpec[Any], frozenset[str]], None]
 @attrs.define(kw_only=True, eq=False)
 class _Running:
     users: set[str] = attrs.field(factory=set)
-    task: "asyncio.Task[None] | None" = None
+    task: asyncio.Task[None] = attrs.field(init=False)
     reflector: Reflector[Any] | None = None
     served: bool = True
     denied: Forbidden | None = None
@@ -207,10 +207,9 @@ class Watches:
             self._stop(running)
 
     def _stop(self, running: _Running) -> None:
-        if running.task is not None:
-            running.task.cancel()
-            self._stopping.add(running.task)
-            running.task.add_done_callback(self._stopping.discard)
+        running.task.cancel()
+        self._stopping.add(running.task)
+        running.task.add_done_callback(self._stopping.discard)
 
     async def _run(self, stream: WatchSpec[Any], running: _Running) -> None:
         """Resolve the kind and watch it, until cancelled. If the kind is no longer served, start again.

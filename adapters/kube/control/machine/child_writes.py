@@ -9,8 +9,8 @@ import attrs
 from fivespot.adapters.kube.client.errors import AlreadyExists, Forbidden, NotFound, Throttled, unless_gone
 from fivespot.adapters.kube.client.operations import Operations
 from fivespot.adapters.kube.client.resources import CONFIG_MAPS, NODES, PODS, Object
+from fivespot.adapters.kube.control import streams
 from fivespot.adapters.kube.control.machine.children import Child
-from fivespot.adapters.kube.control.streams import AGENT_CONFIGS
 from fivespot.adapters.kube.runtime.deletion import await_deleted
 from fivespot.adapters.telemetry.metrics import BLOCKED, EVICTED, FAILED, Metrics
 from fivespot.core.agent.config.config_map import FULL_KEY, data_for
@@ -72,7 +72,7 @@ class ChildWrites:
             case act.DeleteAgentConfig():
                 name = f"{AGENT_CONFIG_PREFIX}{action.node}"
                 deletion = self.client.delete(CONFIG_MAPS, SYSTEM_NAMESPACE, name, uid=action.uid)
-                configs = self.child.watches.reflector(AGENT_CONFIGS)
+                configs = self.child.watches.reflector(streams.AGENT_CONFIGS)
                 await await_deleted(deletion, configs, SYSTEM_NAMESPACE, name, action.uid)
             case act.LabelNode():
                 marks = {"labels": dict(action.labels), "annotations": dict(action.annotations)}
@@ -88,8 +88,7 @@ class ChildWrites:
 
     async def _patch_node(self, node: str, patch: Mapping[str, Any], manager: str) -> None:
         body = await self.client.merge_patch(NODES, None, node, patch, field_manager=manager)
-        if self.child.nodes is not None:
-            self.child.nodes.feed(body)
+        self.child.watches.feed(streams.NODES, body)
 
     async def _write_agent_config(self, action: act.WriteAgentConfig) -> None:
         name = f"{AGENT_CONFIG_PREFIX}{action.node}"
@@ -114,7 +113,7 @@ class ChildWrites:
             written = await self.client.merge_patch(
                 CONFIG_MAPS, SYSTEM_NAMESPACE, name, body, field_manager=AGENT_FIELD_MANAGER
             )
-        self.child.watches.feed(AGENT_CONFIGS, written)
+        self.child.watches.feed(streams.AGENT_CONFIGS, written)
 
     async def _set_taints(self, action: act.SetTaints) -> None:
         taints = [_taint(taint) for taint in action.taints]
@@ -181,8 +180,7 @@ class ChildWrites:
         patch = [{"op": "test", "path": path, "value": value} for path, value in tested.items()]
         patch += [{"op": "remove", "path": path} for path in request]
         body = await self.client.json_patch(NODES, None, action.node.name, patch)
-        if self.child.nodes is not None:
-            self.child.nodes.feed(body)
+        self.child.watches.feed(streams.NODES, body)
 
 
 def _budget(error: Throttled) -> str:

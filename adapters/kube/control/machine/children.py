@@ -20,7 +20,7 @@ from fivespot.adapters.kube.control.machine.child import Child, unreachable
 from fivespot.adapters.kube.control.machine.daemon_sets import DaemonSets
 from fivespot.adapters.kube.control.machine.pacing import Pacing
 from fivespot.adapters.kube.control.machine.running_writes import RunningWrites
-from fivespot.adapters.kube.control.machine.secrets import ChildKey, SecretMissing, Secrets
+from fivespot.adapters.kube.control.machine.secrets import ChildKey, Secrets
 from fivespot.adapters.kube.control.streams import NODES
 from fivespot.adapters.kube.runtime.watch_state import Key
 from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
@@ -65,7 +65,7 @@ class _Entry:
     """One kubeconfig. `kept_until` is set while `child` outlives it; then `why` says how it was lost."""
 
     users: set[str] = attrs.field(factory=set)
-    task: "asyncio.Task[None] | None" = None
+    task: asyncio.Task[None] = attrs.field(init=False)
     news: asyncio.Event = attrs.field(factory=asyncio.Event)
     child: Child | None = None
     text: str | None = None
@@ -172,8 +172,7 @@ class Children:
             self._end(self._stop(key, entry))
 
     async def _stop(self, key: ChildKey, entry: _Entry) -> None:
-        if entry.task is not None:
-            await cancel_and_wait(entry.task)
+        await cancel_and_wait(entry.task)
         if entry.child is not None:
             await self.writes.finished(key)
             await entry.child.close()
@@ -213,7 +212,7 @@ class Children:
                 await self._swap(key, entry, self._made(key, entry, gateway), "")
             return
         try:
-            text = self._kubeconfig(key)
+            text = self._secrets.text(key)
         except FivespotError as error:
             self._refuse(key, entry, None, unreachable(error, ""))
             return
@@ -309,14 +308,3 @@ class Children:
         # This client has no slots, so a check that hangs delays no deletion.
         daemon_sets = DaemonSets(gateway.unfenced, self._clock, functools.partial(self._on_state, key))
         return Child(gateway, watches, heard, authors, daemon_sets, own=key == OWN_CLUSTER)
-
-    def _kubeconfig(self, key: ChildKey) -> str | None:
-        """Return the kubeconfig from the Secret; None while the Secret is being read.
-
-        Raises:
-            SecretMissing: the Secret or its key does not exist, or the value is not text.
-            FivespotError: the Secret cannot be read.
-        """
-        if not key.secret:
-            raise SecretMissing("spec.kubeconfigSecretRef cannot be read")
-        return self._secrets.text(key)

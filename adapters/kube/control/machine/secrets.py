@@ -76,6 +76,8 @@ class Secrets:
             SecretMissing: the Secret or its key does not exist, or the value is not text.
             FivespotError: the Secret cannot be read.
         """
+        if not key.secret:
+            raise SecretMissing("spec.kubeconfigSecretRef cannot be read")
         if (denied := self._watches.denied(key.stream)) is not None:
             raise denied
         reflector = self._watches.reflector(key.stream)
