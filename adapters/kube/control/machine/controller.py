@@ -125,9 +125,8 @@ class MachineController:
             reconciler = reserved if urgent else ordinary
             return reconciler.reconcile(key, self._views[key], self._memory.setdefault(key, Memory()))
 
-        def stop_work(key: str, *, urgent: bool) -> Awaitable[Result]:
-            reconciler = reserved if urgent else ordinary
-            return reconciler.stop_work(self._views[key], self._memory.setdefault(key, Memory()))
+        def stop_work(key: str, **_: bool) -> Awaitable[Result]:
+            return reserved.stop_work(self._views[key], self._memory.setdefault(key, Memory()))
 
         async def check_spec(key: str) -> None:
             if key in self._views and key in self._memory:

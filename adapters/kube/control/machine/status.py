@@ -21,7 +21,6 @@ from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reading import read_status
 from fivespot.core.decision.status.metrics import tally
 from fivespot.core.decision.status.pruned import Pruned, pruned_of, status_refused
-from fivespot.core.names import FIELD_MANAGER
 from fivespot.core.ports import Clock
 from fivespot.core.reconcile.memory import Memory
 
@@ -62,9 +61,7 @@ class KubeStatusWriter:
         gateway = self._gateway.operations(urgent=self._urgent)
         resource, events = self._resource, decision.events
         try:
-            body = await gateway.merge_patch(
-                resource, meta.namespace, meta.name, patch, subresource="status", field_manager=FIELD_MANAGER
-            )
+            body = await gateway.merge_patch(resource, meta.namespace, meta.name, patch, subresource="status")
             memory.pruned = pruned_of(decision.status, patch["status"], body.get("status"))
         except Conflict:
             # Read the machine now: the watch may report the other change late.
