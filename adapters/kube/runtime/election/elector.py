@@ -62,6 +62,8 @@ class Elector:
         self._gateway = gateway
         self._clock = clock
         self._namespace, self._name = namespace, name
+        self._shown = f"{namespace}/{name}"
+        self._log = logging.LoggerAdapter(_LOG, {"lease": self._shown})
         self._electing = Electing(identity, timing)
         self._standing = asyncio.Event()
         self._won = asyncio.Event()
@@ -108,7 +110,7 @@ class Elector:
             LeaseNamespaceMissing: the namespace does not exist.
         """
         await self._standing.wait()
-        _LOG.info("trying to acquire the Lease as %s", self._electing.identity, extra={"lease": self._shown})
+        self._log.info("trying to acquire the Lease as %s", self._electing.identity)
         following = asyncio.create_task(self._reflector.run(), name=f"follow Lease {self._shown}")
         try:
             while True:
@@ -134,19 +136,11 @@ class Elector:
                         # A cancelled renewal was applied after all: read the new version and try again.
                         await self._read()
                     except ApiError as error:
-                        _LOG.info(
-                            "the Lease could not be released, and expires by itself: %s",
-                            error,
-                            extra={"lease": self._shown},
-                        )
+                        self._log.info("the Lease could not be released, and expires by itself: %s", error)
                         return
                     else:
-                        _LOG.info("leadership is released", extra={"lease": self._shown})
+                        self._log.info("leadership is released")
                         return
-
-    @property
-    def _shown(self) -> str:
-        return f"{self._namespace}/{self._name}"
 
     def _changed(self, _key: Key, old: Object | None, new: Object | None) -> None:
         self._seen(read_lease(new) if new is not None else None)
@@ -224,11 +218,11 @@ class Elector:
         """Log a change of leader, and wake `won` if this process leads."""
         if self.leads():
             if not self._won.is_set():
-                _LOG.info("leading", extra={"lease": self._shown})
+                self._log.info("leading")
             self._won.set()
         holder = self._electing.record.holder if self._electing.record is not None else ""
         if holder not in ("", self._leader, self._electing.identity):
-            _LOG.info("standby: %s is the leader", holder, extra={"lease": self._shown})
+            self._log.info("standby: %s is the leader", holder)
         self._leader = holder
 
     def _failed(self, error: ApiError | TimeoutError) -> None:
@@ -236,7 +230,7 @@ class Elector:
         # A person has to fix missing permissions, so warn about them. A standby retries every few seconds, so
         # log a repeated error only at DEBUG.
         level = logging.WARNING if isinstance(error, Forbidden | Unauthorized) else logging.INFO
-        _LOG.log(level if said != self._fault else logging.DEBUG, "%s", said, extra={"lease": self._shown})
+        self._log.log(level if said != self._fault else logging.DEBUG, "%s", said)
         self._fault = said
 
     def _lost(self) -> LeadershipLost:
