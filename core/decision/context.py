@@ -11,7 +11,7 @@ from fivespot.core.decision.actions import AdoptOwner
 from fivespot.core.decision.knowledge import CHILD_OUT_OF_REACH, Known, Unknown
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.observation import MachineView, NodeView, Observation
-from fivespot.core.decision.phase import Goal, goal_of
+from fivespot.core.decision.phase import Goal
 from fivespot.core.decision.policy import Policy
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.want import target as targets
@@ -97,14 +97,15 @@ class ReconcileContext(ABC):
 
     @property
     def goal(self) -> Goal:
-        """Why the machine is wanted or not."""
+        """Why the machine is wanted or not: the strongest goal that applies."""
         intent = self.machine.intent
-        return goal_of(
-            wanted=self.target.up,
-            killed=intent.kill_switch,
-            reclaiming=self.facts.requested is not None or reclaims.in_progress(self.status.reclaim),
-            disabled=not intent.enabled or self.target.decider is Decider.RECLAIM,
-        )
+        if intent.kill_switch:
+            return Goal.KILLED
+        if self.facts.requested is not None or reclaims.in_progress(self.status.reclaim):
+            return Goal.RECLAIMED
+        if not intent.enabled or self.target.decider is Decider.RECLAIM:
+            return Goal.DISABLED
+        return Goal.WANTED if self.target.up else Goal.UNSCHEDULED
 
     @property
     def is_due_back_now(self) -> bool:

@@ -70,17 +70,6 @@ _PHASES: Final[Mapping[Goal, Mapping[Presence, Phase]]] = {
 }
 
 
-def goal_of(*, wanted: bool, killed: bool, reclaiming: bool, disabled: bool) -> Goal:
-    """Return the strongest goal that applies."""
-    if killed:
-        return Goal.KILLED
-    if reclaiming:
-        return Goal.RECLAIMED
-    if disabled:
-        return Goal.DISABLED
-    return Goal.WANTED if wanted else Goal.UNSCHEDULED
-
-
 def phase_of(goal: Goal, state: Presence | None, stored: str | None) -> str | None:
     """Return the new `status.phase`.
 

@@ -118,10 +118,8 @@ def facts_of(
         verdict, status.spot_schedule, reference, now, begun=begun, due=due, window=policy.unsteady_window
     )
     stays = lent and status.shutdown is None and status.decided_by != Decider.OVERRIDE.value
-    schedule, override = (
-        effective(verdict, spot, machine_exists=stays),
-        override_of(obs.machine.metadata.annotations),
-    )
+    schedule = effective(verdict, spot, machine_exists=stays)
+    override = override_of(obs.machine.metadata.annotations)
     need = need_of(obs.machine, host, requested, now)
     facts = Facts(obs=obs, schedule=schedule, requested=requested, override=override, now=now, need=need)
     return verdict, spot, facts
