@@ -6,17 +6,15 @@ instants, with the offsets of the zone (`offsets.py`). `lint.py` warns about val
 """
 
 from fivespot.core.schedule.engine import Interval, Schedule, compile_schedule
-from fivespot.core.schedule.lint import Advice, lint_schedule
-from fivespot.core.schedule.spec import CAPITAL_MARKETS, KINDS, TIME_BASED, ScheduleSpec, read_spec
+from fivespot.core.schedule.lint import lint_schedule
+from fivespot.core.schedule.spec import CAPITAL_MARKETS, KINDS, TIME_BASED, read_spec
 
 __all__ = [
     "CAPITAL_MARKETS",
     "KINDS",
     "TIME_BASED",
-    "Advice",
     "Interval",
     "Schedule",
-    "ScheduleSpec",
     "compile_schedule",
     "lint_schedule",
     "read_spec",

@@ -8,11 +8,9 @@ from fivespot.core.decision.reading.cluster_api import (
     read_dependent,
     read_pooled_host,
 )
-from fivespot.core.decision.reading.fields import part
 from fivespot.core.decision.reading.machine import read_machine, read_provider, read_status
 
 __all__ = [
-    "part",
     "read_access",
     "read_agent_config",
     "read_capi_machine",

@@ -8,7 +8,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from fivespot.core.decision.observation import NodeView, PodView
-from fivespot.core.decision.reading import part
+from fivespot.core.decision.reading.fields import part
 
 
 def attached_to(node: NodeView, attachments: Iterable[Mapping[str, Any]]) -> list[str]:
