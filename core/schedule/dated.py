@@ -13,7 +13,7 @@ from typing import Final
 from attrs import frozen
 
 from fivespot.core.schedule.dates import weekday
-from fivespot.core.schedule.line import DAY, Line, edges_of
+from fivespot.core.schedule.line import DAY, edges_of
 from fivespot.core.schedule.week import Week
 
 BEGINNING: Final = -(10**12)
@@ -59,7 +59,8 @@ class Border:
 class Dated:
     """A sequence of pieces. Piece `i` covers the local times from `starts[i]` up to `starts[i + 1]`.
 
-    The first piece has no beginning. A border is built when a search first reaches it, and kept.
+    The spans ascend from BEGINNING, so the first piece has no beginning. A border is built when a search
+    first reaches it, and kept.
     """
 
     __slots__ = ("_firsts", "_pieces", "_spans", "_starts")
@@ -156,8 +157,3 @@ class Dated:
             week = self._spans[bisect_right(self._firsts, day) - 1].week
             for start, stop in week.days[weekday(day)]:
                 yield day * DAY + start, day * DAY + stop
-
-
-def line_of(spans: Sequence[Span]) -> Line:
-    """Return the line of `spans`. They are ascending, and the first starts at BEGINNING."""
-    return spans[0].week if len(spans) == 1 else Dated(spans)

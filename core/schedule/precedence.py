@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterable, Sequence
 
 from fivespot.core.api.schedules import DateOverride, OverrideWindow, TimeBasedSpec
 from fivespot.core.schedule import grammar
-from fivespot.core.schedule.dated import BEGINNING, Span, line_of
+from fivespot.core.schedule.dated import BEGINNING, Dated, Span
 from fivespot.core.schedule.dates import Days, day_of, days_of
 from fivespot.core.schedule.line import DAY, Line, Segments, edges_of
 from fivespot.core.schedule.spec import ScheduleSpec
@@ -56,7 +56,8 @@ def line_for(spec: ScheduleSpec) -> Line:
         return week(overridden, closes.get(day))
 
     changes = _changes([valid, *holidays, *override_days, *(Days(day, day) for day in closes)])
-    return line_of(_spans(changes, week_on))
+    spans = _spans(changes, week_on)
+    return spans[0].week if len(spans) == 1 else Dated(spans)
 
 
 def _usual_days(spec: ScheduleSpec) -> SevenDays:
