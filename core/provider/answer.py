@@ -145,15 +145,8 @@ class Logic(Protocol):
 class Unaided(ABC):
     """Base class of a Logic that needs neither other providers nor a query."""
 
-    @property
-    def references(self) -> tuple[ScheduleReference, ...]:
-        """None."""
-        return ()
-
-    @property
-    def query(self) -> Query | None:
-        """None."""
-        return None
+    references: tuple[ScheduleReference, ...] = ()
+    query: Query | None = None
 
     @abstractmethod
     def answer(self, now: datetime, inputs: Inputs) -> LogicAnswer:

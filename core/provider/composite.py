@@ -94,14 +94,13 @@ class Composite:
         outcome = self._outcome(seen)
         if outcome.active is None:
             return self._unknown(outcome, now)
-        word = "active" if outcome.active else "inactive"
-        told = ", ".join(f"{member.name} is {_word(member.verdict)}" for member in outcome.by)
+        told = ", ".join(messages.answer(member.name, bool(member.active)) for member in outcome.by)
         change = Forecast(members, now).change(self, outcome.active)
         lasts = Forecast(members, now, sure=True).active_until(self, change) if outcome.active else None
         return LogicAnswer(
             active=outcome.active,
             reason=reasons.MEMBERS_ACTIVE if outcome.active else reasons.MEMBERS_INACTIVE,
-            message=f"{self.operator} is {word}: {told}",
+            message=f"{messages.answer(self.operator, outcome.active)}: {told}",
             next_transition=change,
             lasts_until=lasts if lasts != change else None,
         )
@@ -199,10 +198,6 @@ def _first_of(seen: Sequence[S]) -> _Outcome[S]:
         if not member.abstains:
             return _Outcome(active=member.active, by=(member,), passed=tuple(seen[:index]))
     return _Outcome(active=None, by=tuple(seen), abstains=True)
-
-
-def _word(verdict: Verdict) -> str:
-    return "active" if verdict.active else "inactive"
 
 
 def read_composite(spec: Mapping[str, Any]) -> Composite:
