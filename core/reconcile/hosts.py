@@ -46,6 +46,52 @@ def killed_by(machine: MachineView, known: Iterable[MachineView] = ()) -> str:
     return "(see HostUnique)" if by_other else ""
 
 
+class Sharing(Generic[T]):
+    """Finds keys that share a thing although each should have its own."""
+
+    def __init__(self) -> None:
+        self._thing: dict[str, T] = {}
+        self._keys: dict[T, list[str]] = {}
+
+    def get(self, key: str) -> T | None:
+        """Return the thing of a key."""
+        return self._thing.get(key)
+
+    def put(self, key: str, thing: T | None) -> tuple[str, ...]:
+        """Set the thing of a key; None removes it. Return the keys for which `other` may have changed."""
+        before = self._thing.pop(key, None)
+        if thing is not None:
+            self._thing[key] = thing
+        changed: list[str] = []
+        for of, add in ((before, False), (thing, True)) if before != thing else ():
+            if of is None:
+                continue
+            keys = self._keys.setdefault(of, [])
+            first = keys[:2]
+            if add:
+                insort(keys, key)
+            else:
+                keys.remove(key)
+            changed += keys if keys[:2] != first else ()
+            if not keys:
+                del self._keys[of]
+        return tuple(changed)
+
+    def having(self, thing: T | None) -> Sequence[str]:
+        """Return the keys with this thing, in order."""
+        return self._keys.get(thing, ()) if thing is not None else ()
+
+    def other(self, key: str) -> str:
+        """Return the first other key with the same thing; empty if there is none."""
+        return next(self.others(key), "")
+
+    def others(self, key: str) -> Iterator[str]:
+        """Yield the other keys with the same thing, in order."""
+        if (thing := self._thing.get(key)) is not None:
+            yield from (other for other in self._keys[thing] if other != key)
+
+
+@attrs.define(eq=False, repr=False)
 class Hosts:
     """The hosts of all machines. No method awaits, so two workers cannot both get a host.
 
@@ -56,22 +102,15 @@ class Hosts:
         installed: returns the host in a machine's infrastructure object; empty without one.
     """
 
-    def __init__(
-        self,
-        views: Mapping[str, MachineView],
-        exists: Callable[[MachineView], bool],
-        enqueue: Callable[[Iterable[str]], None],
-        installed: Callable[[MachineView], str] = lambda _: "",
-    ) -> None:
-        self._views = views
-        self._exists = exists
-        self._enqueue = enqueue
-        self._installed = installed
-        self._sharing: Sharing[tuple[str, str]] = Sharing()
-        self._killed: Sharing[tuple[str, str]] = Sharing()
-        self._creating: set[str] = set()
-        # For each machine that has a host: the machines that wait for it, and the message that each got.
-        self._waiting: dict[str, dict[str, str]] = {}
+    _views: Mapping[str, MachineView]
+    _exists: Callable[[MachineView], bool]
+    _enqueue: Callable[[Iterable[str]], None]
+    _installed: Callable[[MachineView], str] = lambda _: ""
+    _sharing: Sharing[tuple[str, str]] = attrs.field(init=False, factory=Sharing)
+    _killed: Sharing[tuple[str, str]] = attrs.field(init=False, factory=Sharing)
+    _creating: set[str] = attrs.field(init=False, factory=set)
+    # For each machine that has a host: the machines that wait for it, and the message that each got.
+    _waiting: dict[str, dict[str, str]] = attrs.field(init=False, factory=dict)
 
     def changed(self, key: str) -> None:
         """Index a machine that was added, changed or deleted."""
@@ -147,48 +186,3 @@ class Hosts:
     def _wake(self, key: str) -> None:
         if key in self._waiting and set(self._waiting[key].values()) != {self._use(key)}:
             self._enqueue(self._waiting.pop(key))
-
-
-class Sharing(Generic[T]):
-    """Finds keys that share a thing although each should have its own."""
-
-    def __init__(self) -> None:
-        self._thing: dict[str, T] = {}
-        self._keys: dict[T, list[str]] = {}
-
-    def get(self, key: str) -> T | None:
-        """Return the thing of a key."""
-        return self._thing.get(key)
-
-    def put(self, key: str, thing: T | None) -> tuple[str, ...]:
-        """Set the thing of a key; None removes it. Return the keys for which `other` may have changed."""
-        before = self._thing.pop(key, None)
-        if thing is not None:
-            self._thing[key] = thing
-        changed: list[str] = []
-        for of, add in ((before, False), (thing, True)) if before != thing else ():
-            if of is None:
-                continue
-            keys = self._keys.setdefault(of, [])
-            first = keys[:2]
-            if add:
-                insort(keys, key)
-            else:
-                keys.remove(key)
-            changed += keys if keys[:2] != first else ()
-            if not keys:
-                del self._keys[of]
-        return tuple(changed)
-
-    def having(self, thing: T | None) -> Sequence[str]:
-        """Return the keys with this thing, in order."""
-        return self._keys.get(thing, ()) if thing is not None else ()
-
-    def other(self, key: str) -> str:
-        """Return the first other key with the same thing; empty if there is none."""
-        return next(self.others(key), "")
-
-    def others(self, key: str) -> Iterator[str]:
-        """Yield the other keys with the same thing, in order."""
-        if (thing := self._thing.get(key)) is not None:
-            yield from (other for other in self._keys[thing] if other != key)
