@@ -133,8 +133,7 @@ class SlotTable:
         """
         if (table := self._tables.get(stage)) is None:
             return Slot.GRANTED
-        claim = claim_of(machine)
-        claim = attrs.evolve(claim, failed=claim.failed or failed)
+        claim = claim_of(machine, failed=failed)
         if claim.key in table.busy:
             return Slot.GRANTED
         if claim.key in table.waiting:
@@ -186,13 +185,13 @@ class SlotTable:
         return min((busy.ends for table in tables for busy in table.busy.values()), default=None)
 
 
-def claim_of(machine: MachineView) -> Claim:
-    """Return the claim of a machine."""
+def claim_of(machine: MachineView, *, failed: bool = False) -> Claim:
+    """Return the claim of a machine. `failed`: its last try has failed, even if status does not say so."""
     meta, spec = machine.metadata, machine.spec
     claim = Claim(
         key=meta.key,
         cluster=_cluster_of(machine),
-        failed=bool(machine.status.failed_joins),
+        failed=failed or bool(machine.status.failed_joins),
         created_at=meta.created_at,
     )
     # A machine with an invalid spec can only drain. It has the default priority.
@@ -203,9 +202,8 @@ def _cluster_of(machine: MachineView) -> Cluster:
     intent = machine.intent
     if intent.in_own_cluster:
         return "", ""
-    return machine.metadata.namespace, intent.kubeconfig_secret[
-        0
-    ] if intent.node_name else intent.cluster_name
+    name = intent.kubeconfig_secret[0] if intent.node_name else intent.cluster_name
+    return machine.metadata.namespace, name
 
 
 def admit(waiting: Iterable[Claim], under_way: Iterable[Claim], caps: Caps) -> tuple[str, ...]:

@@ -126,9 +126,8 @@ class Reconciler:
             obs = await self.observer.confirm(context.obs, [Part.MACHINE])
             context = way.context_of(obs, self.clock.now(), self.policy)
         node, followed = node_to_stop(context), memory.stops_work
-        if (
-            until := memory.head_start_until(self.clock.monotonic(), owner_waits=node is not None)
-        ) is not None:
+        until = memory.head_start_until(self.clock.monotonic(), owner_waits=node is not None)
+        if until is not None:
             return Result(Progress.WAITING, at=(until,))
         if followed or memory.stops_work:
             self.observer.follow(view, memory)
