@@ -31,8 +31,6 @@ def for_missing(schema: Schema) -> str:
 
 def for_unknown(name: str, schema: Schema, mapping: Mapping[str, Any]) -> str:
     """Return the remedy for a field of `mapping` that its schema does not have."""
-    if name in schema.bounds.removed:
-        return schema.bounds.removed[name]
     for parent, child in schema.properties.items():
         if name in (child.item or child).properties and not difflib.get_close_matches(
             name, schema.properties, cutoff=0.8

@@ -61,7 +61,7 @@ class Rule:
 class Bounds:
     """The limits of a value beyond its type. Patterns are anchored, and mean the same in RE2 and in Python.
 
-    `removed` has earlier versions' fields, which the CRD lacks, with their remedies. `states`: see `Rule`.
+    `states`: see `Rule`.
     """
 
     pattern: str | None = None
@@ -78,7 +78,6 @@ class Bounds:
     enum: tuple[str, ...] = ()
     map_keys: tuple[str, ...] = ()
     forbidden: tuple[str, ...] = ()
-    removed: Mapping[str, str] = attrs.field(factory=dict)
     rules: tuple[Rule, ...] = ()
     item: "Bounds | None" = None
 
@@ -111,11 +110,11 @@ def prop(
     return attrs.field(default=default, kw_only=True, metadata={_META: meta})
 
 
-def rules(*given: Rule, removed: Mapping[str, str] | None = None) -> Callable[[type], type]:
-    """Return a decorator that adds rules about the whole object, and `Bounds.removed`, to an attrs model."""
+def rules(*given: Rule) -> Callable[[type], type]:
+    """Return a decorator that adds rules about the whole object to an attrs model."""
 
     def mark(cls: type) -> type:
-        cls.__fivespot_bounds__ = Bounds(rules=given, removed=removed or {})  # type: ignore[attr-defined]
+        cls.__fivespot_bounds__ = Bounds(rules=given)  # type: ignore[attr-defined]
         return cls
 
     return mark
