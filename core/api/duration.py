@@ -2,7 +2,7 @@
 
 import functools
 import re
-from typing import Any, ClassVar, Final
+from typing import Final
 
 import attrs
 
@@ -16,7 +16,8 @@ _UNITS: Final = {"s": 1, "m": 60, "h": 3600}
 _GRAMMAR: Final = re.compile(r"([0-9]{1,8})([smh])")
 
 
-def _within_limit(text: str) -> bool:
+def within_limit(text: str) -> bool:
+    """Whether a duration is at most 24 h. True for a malformed text, which the pattern refuses."""
     match = _GRAMMAR.fullmatch(text)
     return match is None or int(match.group(1)) * _UNITS[match.group(2)] <= LIMIT_SECONDS
 
@@ -33,18 +34,6 @@ class Duration:
     seconds: int
     text: str = attrs.field(eq=False)
 
-    BOUNDS: ClassVar[dict[str, Any]] = {
-        "pattern": PATTERN,
-        "remedy": REMEDY,
-        "max_length": 9,
-        # The pattern alone would let 99999999h pass; CEL's own duration() reads the same units.
-        "rule": {
-            "cel": "!self.matches('^[0-9]{1,8}[smh]$') || duration(self) <= duration('24h')",
-            "holds": _within_limit,
-            "remedy": REMEDY,
-        },
-    }
-
     @classmethod
     def parse(cls, text: object) -> "Duration":
         """Read a duration. Raise InvalidSpec, without a field, if it is malformed or above 24 h."""
@@ -56,6 +45,6 @@ class Duration:
 @functools.lru_cache(maxsize=1024)
 def _parse(text: str) -> Duration:
     match = _GRAMMAR.fullmatch(text)
-    if match is None or not _within_limit(text):
+    if match is None or not within_limit(text):
         raise InvalidSpec("", text, REMEDY)
     return Duration(int(match.group(1)) * _UNITS[match.group(2)], text)

@@ -16,22 +16,17 @@ from typing import Any, Union
 
 import attrs
 
-from fivespot.core.api.duration import Duration
+from fivespot.core.api.duration import PATTERN, REMEDY, Duration, within_limit
 from fivespot.core.values import TextEnum
 
 _META = "fivespot"
 
 # The server's check of `format: date-time` accepts odd texts (any character before the fraction, an offset of
 # 99 hours), and refuses the year 0. This pattern accepts the same texts as `core/instant.py`.
-_INSTANT: Mapping[str, Any] = {
-    "format": "date-time",
-    "pattern": (
-        "^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?"
-        "(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$"
-    ),
-    "max_length": 35,
-    "remedy": "write an RFC 3339 instant with an offset, such as 2026-03-02T09:00:00Z",
-}
+_INSTANT_PATTERN = (
+    "^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?"
+    "(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$"
+)
 
 
 @attrs.frozen(kw_only=True)
@@ -203,9 +198,9 @@ def _of_type(hint: Any, bounds: Bounds) -> Schema:
 
 def _of_scalar(hint: Any, bounds: Bounds) -> Schema:
     if hint is Duration:
-        return Schema(type=Type.STRING, bounds=_and(bounds, Duration.BOUNDS))
+        return Schema(type=Type.STRING, bounds=_of_duration(bounds))
     if hint is datetime:
-        return Schema(type=Type.STRING, bounds=_and(bounds, _INSTANT))
+        return Schema(type=Type.STRING, bounds=_of_instant(bounds))
     if isinstance(hint, type) and issubclass(hint, TextEnum):
         return Schema(
             type=Type.STRING, bounds=attrs.evolve(bounds, enum=tuple(member.value for member in hint))
@@ -216,11 +211,16 @@ def _of_scalar(hint: Any, bounds: Bounds) -> Schema:
     return Schema(type=kinds[hint], bounds=bounds)
 
 
-def _and(bounds: Bounds, more: Mapping[str, Any]) -> Bounds:
-    """Return `bounds` with those of the scalar type added."""
-    extra = {name: value for name, value in more.items() if name != "rule"}
-    more_rules = (Rule(**more["rule"]),) if "rule" in more else ()
-    return attrs.evolve(bounds, **extra, rules=(*bounds.rules, *more_rules))
+def _of_duration(bounds: Bounds) -> Bounds:
+    # The pattern alone would let 99999999h pass; CEL's own duration() reads the same units.
+    cel = f"!self.matches('{PATTERN}') || duration(self) <= duration('24h')"
+    limit = Rule(cel=cel, holds=within_limit, remedy=REMEDY)
+    return attrs.evolve(bounds, pattern=PATTERN, remedy=REMEDY, max_length=9, rules=(*bounds.rules, limit))
+
+
+def _of_instant(bounds: Bounds) -> Bounds:
+    remedy = "write an RFC 3339 instant with an offset, such as 2026-03-02T09:00:00Z"
+    return attrs.evolve(bounds, format="date-time", pattern=_INSTANT_PATTERN, max_length=35, remedy=remedy)
 
 
 def json_path(parent: str, name: str | int) -> str:
