@@ -12,7 +12,7 @@ import types
 import typing
 from collections.abc import Callable, Mapping, Sequence
 from datetime import datetime
-from typing import Any, Union
+from typing import Any, Literal, Union
 
 import attrs
 
@@ -62,7 +62,7 @@ class Bounds:
     pattern: str | None = None
     remedy: str = ""
     states: str = ""
-    format: str | None = None
+    format: Literal["date-time"] | None = None
     min_length: int | None = None
     max_length: int | None = None
     minimum: int | None = None

@@ -13,12 +13,11 @@ from fivespot.core.api import advice
 from fivespot.core.api.openapi import forbidden_rule
 from fivespot.core.api.schema import Bounds, Rule, Schema, Type, json_path
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.instant import parse_instant
+from fivespot.core.instant import instant_or_none
 
 _Check = Callable[[Any, str], Sequence[InvalidSpec]]
 """Returns the problems of a value at a path."""
 _INT64 = 2**63
-_FORMATS: Mapping[str, Callable[[str], object]] = {"date-time": parse_instant}
 
 
 def problems_of(schema: Schema, value: Any, path: str = "") -> tuple[InvalidSpec, ...]:
@@ -106,14 +105,6 @@ def _repeated(bounds: Bounds, value: Any, path: str) -> Iterator[InvalidSpec]:
         seen.add(key)
 
 
-def _is_format(name: str, value: Any) -> bool:
-    try:
-        _FORMATS[name](value)
-    except ValueError:
-        return False
-    return True
-
-
 def _limits(schema: Schema) -> Iterator[tuple[Callable[[Any], object], str]]:
     """Yield a test and its remedy for each bound of the schema."""
     bounds = schema.bounds
@@ -137,8 +128,8 @@ def _limits(schema: Schema) -> Iterator[tuple[Callable[[Any], object], str]]:
     if bounds.pattern is not None:
         # Python's `$` also matches before a final newline, RE2's does not.
         yield re.compile(re.sub(r"\$$", r"\\Z", bounds.pattern)).search, f"it must match {bounds.pattern}"
-    if bounds.format is not None:
-        yield functools.partial(_is_format, bounds.format), f"write a {bounds.format}"
+    if bounds.format == "date-time":
+        yield instant_or_none, "write a date-time"
 
 
 def _mapping_type(value: Any) -> str | None:
