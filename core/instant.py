@@ -21,7 +21,7 @@ _RFC3339 = re.compile(
 )
 
 FIRST_SECOND = int((_FIRST - _EPOCH) / _SECOND)
-LAST_SECOND = (datetime.max.replace(tzinfo=UTC) - _EPOCH) // _SECOND
+LAST_SECOND = (_LAST - _EPOCH) // _SECOND
 """First and last second since 1970 that a datetime can express."""
 NO_END: Final = _LAST.replace(microsecond=0)
 """The last second of the year 9999. In a status, it means that there is no end."""

@@ -98,8 +98,8 @@ def _remedy(name: str) -> str:
     same = [known for known in names() if known.lower() == name.strip().lower()]
     if same:
         return f"write {canonical(same[0])}; upper and lower case count, and there are no blanks"
-    place = f"/{name.strip().replace(' ', '_').lower()}"
-    cities = sorted(known for known in names() if known.lower().endswith(place))
+    typed = name.strip().replace(" ", "_").lower()
+    cities = sorted(known for known in names() if known.lower().endswith(f"/{typed}"))
     if cities:
         return f"write {canonical(cities[-1])}; a place comes with its region"
     first, _, rest = name.partition("/")
@@ -109,7 +109,6 @@ def _remedy(name: str) -> str:
         return f"every replica must read the same clock; {_WANTED}"
     if _ABBREVIATION.fullmatch(name):
         return f"an abbreviation is not a zone name; {_WANTED}"
-    typed = name.strip().replace(" ", "_").lower()
     close = {canonical(known) for known in names() if _is_typo(typed, known.lower())}
     if len(close) == 1:
         return f"did you mean {close.pop()}? {_WANTED[0].upper()}{_WANTED[1:]}"

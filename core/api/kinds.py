@@ -102,7 +102,7 @@ SCHEDULED_MACHINE: Final = Kind(
         PrinterColumn(name="Phase", path=".status.phase"),
         PrinterColumn(name="Ready", path=".status.ready", type="boolean"),
         PrinterColumn(name="InSchedule", path=".status.inSchedule", type="boolean"),
-        PrinterColumn(name="Enabled", path=".spec.enabled", type="boolean"),
+        _ENABLED,
         PrinterColumn(name="Schedule", path=".spec.schedule.kind"),
         PrinterColumn(name="Reason", path=".status.decidedBy"),
         PrinterColumn(name="Next", path=".status.nextTransition"),

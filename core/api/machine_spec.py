@@ -60,7 +60,7 @@ class ScheduleReference:
     api_version: str = prop(
         "Group and version of the schedule.",
         bounds=Bounds(
-            pattern=f"^{PROVIDER_GROUP.replace('.', '[.]')}/v[0-9][a-z0-9]{{0,62}}$",
+            pattern=f"^{PROVIDER_GROUP.replace('.', '[.]')}/{VERSION_PATTERN}$",
             max_length=253,
             states="group and version",
             remedy=f"only providers of the group {PROVIDER_GROUP} are trusted; "

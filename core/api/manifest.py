@@ -26,12 +26,11 @@ def _one_controller(metadata: Mapping[str, Any]) -> bool:
 
 _ANNOTATIONS: Final = Bounds(
     rules=(
-        Rule(
+        attrs.evolve(
+            QUALIFIED_KEYS,
             cel="",
             # The server accepts upper case in the prefixes of annotations, but not in those of labels.
             holds=lambda value: all(is_qualified_key(key.lower()) for key in value),
-            states="keys are qualified names",
-            remedy=f"every key must be a qualified name: {QUALIFIED_KEY.remedy}",
         ),
         Rule(cel="", holds=_small, remedy="keys and values together may have 256 KiB"),
     )

@@ -58,7 +58,7 @@ def forbidden_rule(name: str) -> Rule:
     escaped = "__namespace__" if name == "namespace" else name
     return Rule(
         cel=f"!has(self.{escaped})",
-        holds=lambda value: name not in value or value[name] is None,
+        holds=lambda value: value.get(name) is None,
         remedy=f"leave `{name}` out: it is the machine's",
         field=name,
     )

@@ -227,7 +227,7 @@ def _rows(root: str, schema: Schema, above: Schema | None) -> dict[str, tuple[st
             dict.fromkeys([*_rules(node), *(_stated(rule) for field, rule in outer if field == path)])
         )
         default = "*required*" if path in required else _default(node)
-        rows[path] = (_type(node), default, rule, _line(node.description))
+        rows[path] = (_type(node), default, rule, " ".join(node.description.split()))
     return rows
 
 
@@ -285,10 +285,6 @@ def _default(node: Schema) -> str:
     if node.default is None:
         return ""
     return f"`{node.default if isinstance(node.default, str) else json.dumps(node.default)}`"
-
-
-def _line(text: str) -> str:
-    return " ".join(text.split())
 
 
 def _table(header: _Row, rows: Sequence[_Row]) -> str:
