@@ -2,8 +2,8 @@
 
 import contextlib
 import re
-from collections.abc import Collection, Mapping, Sequence
-from typing import Any, Final
+from collections.abc import Collection, Sequence
+from typing import Final
 
 import attrs
 
@@ -80,7 +80,7 @@ def without_own_labels(
     spec = str(machine["spec"])
     if left := [pair for pair in own if re.search(rf"\b{re.escape(pair)}(?![\w.-])", spec)]:
         notes.append(f"its spec contains {listed(left)}, and so do the copies; remove that from the pattern")
-    if kept := _pairs(machine["metadata"].get("labels", {})):
+    if kept := [f"{key}={value}" for key, value in machine["metadata"].get("labels", {}).items()]:
         notes.append(f"every machine gets the pattern's labels {listed(kept, 20)}")
     return attrs.evolve(pattern, machine=machine), notes
 
@@ -92,7 +92,3 @@ def _is_own(pattern: FleetPattern, path: Sequence[str], value: str, columns: Col
         or value in pattern.identity
         or any(value_at(other, *path) != value for other in pattern.others)
     )
-
-
-def _pairs(labels: Mapping[str, Any]) -> list[str]:
-    return [f"{key}={value}" for key, value in labels.items()]

@@ -87,12 +87,8 @@ def _duplicates(made: Sequence[tuple[SheetRow, Mapping[str, Any]]], file: str) -
             ("address", host["address"], host.get("port", 22)),
         ):
             if (first := seen.setdefault(key, row.line)) != row.line:
-                yield _problem(
-                    file,
-                    row,
-                    key[0],
-                    f"line {first} has the same {key[0]}; correct or delete one of the rows",
-                )
+                remedy = f"line {first} has the same {key[0]}; correct or delete one of the rows"
+                yield _problem(file, row, key[0], remedy)
 
 
 def _merged(rows: Sequence[SheetRow], label_columns: Sequence[str], file: str) -> Iterator[Problem]:

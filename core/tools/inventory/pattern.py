@@ -152,10 +152,8 @@ def pattern_in(
             f"{file}: {machine['metadata']['name']} has no spec.infrastructureSpec.spec.address; "
             "--like needs a machine that names its host there"
         )
-    namespace, schedule = (
-        machine["metadata"].get("namespace") or DEFAULT_NAMESPACE,
-        machine["spec"]["schedule"],
-    )
+    namespace = machine["metadata"].get("namespace") or DEFAULT_NAMESPACE
+    schedule = machine["spec"]["schedule"]
     unused = {(one.kind, one.name): one for one in fleet.providers if one.namespace == namespace}
     wanted, providers = [(schedule["kind"], schedule["name"])], []
     while wanted:
