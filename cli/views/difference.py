@@ -25,14 +25,8 @@ _MANY: Final = 10
 
 def as_text(found: Difference) -> Iterator[Text]:
     """Yield the lines. Their number depends on the days, not on the machines."""
-    for verb, machines, style in (("leave", found.leaving, "red"), ("join", found.joining, "green")):
-        if machines:
-            yield Text(f"{counted(len(machines), 'machine')} would {verb} right now:", f"bold {style}")
-            yield from (Text(f"  {names}: {why}") for names, why in _by_reason(machines, _FEW))
-    if not found.leaving and not found.joining:
-        yield Text(f"{_no_machine(found)}.", "bold")
-    for title, machines in _conditional(found):
-        yield Text(f"{title}:", "bold yellow")
+    for title, style, machines in _sections(found):
+        yield Text(f"{title}:" if machines else f"{title}.", style)
         yield from (Text(f"  {names}: {why}") for names, why in _by_reason(machines, _FEW))
     yield Text()
     yield Text(_range(found))
@@ -51,13 +45,7 @@ def as_text(found: Difference) -> Iterator[Text]:
 
 def as_markdown(found: Difference) -> Iterator[str]:
     """Yield the lines. Users' text is in code spans, where it is neither markup nor a mention."""
-    for verb, machines in (("leave", found.leaving), ("join", found.joining)):
-        if machines:
-            yield f"### {counted(len(machines), 'machine')} would {verb} right now"
-            yield from (f"- {_code(names)}: {_code(why)}" for names, why in _by_reason(machines, _MANY))
-    if not found.leaving and not found.joining:
-        yield f"### {_no_machine(found)}"
-    for title, machines in _conditional(found):
+    for title, _, machines in _sections(found):
         yield f"### {title}"
         yield from (f"- {_code(names)}: {_code(why)}" for names, why in _by_reason(machines, _MANY))
     yield from ("", f"**{_hours(found)}**, {_range(found)}")
@@ -127,19 +115,21 @@ def _by_reason(machines: Mapping[str, str], limit: int) -> Iterator[tuple[str, s
         yield name_ranges(keys, 3 * limit), one_line(why, 200)
 
 
-def _no_machine(found: Difference) -> str:
-    uncertain = found.possible or found.may_drain
-    return f"No machine {'is certain to' if uncertain else 'would'} leave or join right now"
-
-
-def _conditional(found: Difference) -> Iterator[tuple[str, Mapping[str, str]]]:
+def _sections(found: Difference) -> Iterator[tuple[str, str, Mapping[str, str]]]:
+    """Yield each title above the hours, its style on a terminal, and its machines with their reasons."""
+    for verb, machines, colour in (("leave", found.leaving, "red"), ("join", found.joining, "green")):
+        if machines:
+            yield f"{counted(len(machines), 'machine')} would {verb} right now", f"bold {colour}", machines
+    if not found.leaving and not found.joining:
+        uncertain = found.possible or found.may_drain
+        yield f"No machine {'is certain to' if uncertain else 'would'} leave or join right now", "bold", {}
     for machines, words in (
         (found.may_drain, "may drain a Node that works now"),
         (found.after_pause, "would follow the change only after a pause"),
         (found.possible, "may change, depending on an answer that cannot be foreseen"),
     ):
         if machines:
-            yield f"{counted(len(machines), 'machine')} {words}", machines
+            yield f"{counted(len(machines), 'machine')} {words}", "bold yellow", machines
 
 
 def _range(found: Difference) -> str:
