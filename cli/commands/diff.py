@@ -122,7 +122,7 @@ def command(
     with _errors_above_one():
         with progress("comparing"):
             if old_paths:
-                change = _Change(*_from_files(old_paths[0], new_path, selection, allowed))
+                change = _from_files(old_paths[0], new_path, selection, allowed)
             else:
                 from fivespot.adapters.kube.client.apply_preview import ApplyFlags  # noqa: PLC0415 - not for two paths
 
@@ -184,9 +184,7 @@ def _sound(fleet: Fleet) -> Fleet:
     return fleet
 
 
-def _from_files(
-    old_path: str, new_path: str, selection: Selection, allowed: AllowedGroups
-) -> tuple[Fleet, Fleet]:
+def _from_files(old_path: str, new_path: str, selection: Selection, allowed: AllowedGroups) -> _Change:
     namespace = selection.namespace or DEFAULT_NAMESPACE
     old = _sound(Fleet.from_documents(_placed(_documents(old_path), namespace), allowed=allowed))
     new = _sound(applied(_placed(_documents(new_path), namespace), old, prune=True, allowed=allowed))
@@ -197,7 +195,7 @@ def _from_files(
             "or leave out OLD to compare with the cluster"
         )
         raise click.ClickException(message)
-    return old, new
+    return _Change(old, new)
 
 
 async def _from_cluster(
