@@ -8,10 +8,10 @@ from pathlib import Path
 from typing import Any, Final
 
 import click
-from click.core import ParameterSource
 
 from fivespot.adapters.calendars.exchanges import ExchangeCalendar
 from fivespot.adapters.calendars.ics import EventFile
+from fivespot.adapters.options import is_given
 from fivespot.cli.calendars.check import compare_manifest
 from fivespot.cli.calendars.sources import read_events, read_sessions, zone_warning
 from fivespot.cli.fleets import kustomize_option
@@ -145,7 +145,7 @@ def command(
 
     Exit status: 0 if the command succeeds and finds no difference, else 1.
     """
-    given = {name for name in ctx.params if ctx.get_parameter_source(name) is not ParameterSource.DEFAULT}
+    given = set(filter(is_given, ctx.params))
     try:
         margins = Margins(before or timedelta(), after or timedelta())
     except InvalidSpec as error:

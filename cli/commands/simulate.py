@@ -6,8 +6,8 @@ from datetime import timedelta
 from typing import TYPE_CHECKING
 
 import click
-from click.core import ParameterSource
 
+from fivespot.adapters.options import is_given
 from fivespot.cli.fleets import PATH, load_fleet, path_arguments, require_sound
 from fivespot.cli.options.groups import group_options
 from fivespot.cli.options.instants import SPAN, TIME, ZONE, instant_of
@@ -93,9 +93,7 @@ _OF_A_RUN = {
     help="Time from the deletion of a machine until it is gone.  [default: 30s]",
 )
 @group_options
-@click.pass_context
 def command(
-    ctx: click.Context,
     paths: tuple[str, ...],
     start: TypedTime,
     end: TypedTime,
@@ -133,7 +131,8 @@ def command(
     """  # noqa: D301 - click's mark for a paragraph that is not wrapped
     from fivespot.adapters.files.script import open_script  # noqa: PLC0415 - the YAML reader is not for --help
 
-    _refuse_beside_at(ctx, at)
+    if at is not None:
+        _refuse_beside_at(output)
     if script == "-" and "-" in paths:
         raise click.UsageError("--script and PATH cannot both be standard input; put one into a file")
     # Refuse a wrong range before a large fleet is read, unless the range depends on the fleet.
@@ -158,7 +157,7 @@ def command(
         run = simulate(fleet, start=begin, end=until, delays=delays, script=events)
     print_script(run, display_tz)
     _warn(run.warnings)
-    if ctx.get_parameter_source("output") is ParameterSource.DEFAULT and sys.stdout and sys.stdout.isatty():
+    if not is_given("output") and sys.stdout and sys.stdout.isatty():
         output = "calendar"
     if output == "calendar":
         from fivespot.cli.views.calendar import print_calendar  # noqa: PLC0415 - the other formats need no rich
@@ -177,11 +176,11 @@ def command(
         print_run(run, output, display_tz)
 
 
-def _refuse_beside_at(ctx: click.Context, at: TypedTime | None) -> None:
-    if at is not None and ctx.params["output"] in (*_PICTURES, "csv"):
-        raise click.UsageError(f"-o {ctx.params['output']} and --at exclude each other; use --from")
+def _refuse_beside_at(output: str) -> None:
+    if output in (*_PICTURES, "csv"):
+        raise click.UsageError(f"-o {output} and --at exclude each other; use --from")
     for name, option in _OF_A_RUN.items():
-        if at is not None and ctx.get_parameter_source(name) is not ParameterSource.DEFAULT:
+        if is_given(name):
             raise click.UsageError(f"{option} and --at exclude each other; remove one of them")
 
 
