@@ -4,7 +4,7 @@ import contextlib
 import os
 import sys
 import threading
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, Any, Final, TextIO
 
 from fivespot.adapters.streams import escaped_streams, lay_out, unescaped
@@ -15,8 +15,8 @@ if TYPE_CHECKING:
     from rich.text import Text
 
 _PROGRESS_AFTER_SECONDS: Final = 2.0
-_spinners: Final[list[tuple[str, Callable[[], None]]]] = []
-"""The text of the present spinner, if there is one, and the function that stops it."""
+_spinners: Final[list[tuple[str, threading.Event, threading.Thread]]] = []
+"""The text of the present spinner, if there is one, the event that stops it, and its thread."""
 
 
 @contextlib.contextmanager
@@ -106,7 +106,7 @@ def progress(doing: str, *, after_seconds: float = _PROGRESS_AFTER_SECONDS) -> I
 @contextlib.contextmanager
 def without_progress() -> Iterator[None]:
     """Hide the spinner during the block, because another program may use the terminal."""
-    paused = [doing for doing, _ in _spinners]
+    paused = [doing for doing, _, _ in _spinners]
     _stop_spinner()
     yield
     for doing in paused:
@@ -116,19 +116,15 @@ def without_progress() -> Iterator[None]:
 def _start_spinner(doing: str, after_seconds: float) -> None:
     done = threading.Event()
     thread = threading.Thread(target=_spin, args=(doing, after_seconds, done), daemon=True)
-
-    def stop() -> None:
-        done.set()
-        thread.join()
-
     thread.start()
-    _spinners.append((doing, stop))
+    _spinners.append((doing, done, thread))
 
 
 def _stop_spinner() -> None:
     if _spinners:
-        _, stop = _spinners.pop()
-        stop()
+        _, done, thread = _spinners.pop()
+        done.set()
+        thread.join()
 
 
 def _spin(doing: str, after_seconds: float, done: threading.Event) -> None:
