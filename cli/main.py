@@ -114,7 +114,10 @@ def run(arguments: list[str]) -> int:
         drop_output()
         return _failed(error.strerror or str(error))
     except Exception as error:
-        if not _is_ours(error):
+        from fivespot.core.errors import FivespotError  # noqa: PLC0415 - not for --version
+
+        # Only our errors have a message for users.
+        if not isinstance(error, FivespotError):
             raise
         return _failed(str(error))
     return 0
@@ -123,10 +126,3 @@ def run(arguments: list[str]) -> int:
 def _failed(message: str) -> int:
     click.echo(f"Error: {message}", err=True)
     return 1
-
-
-def _is_ours(error: Exception) -> bool:
-    """Whether an error's message is for users. The import is late because `--version` does not need it."""
-    from fivespot.core.errors import FivespotError  # noqa: PLC0415
-
-    return isinstance(error, FivespotError)

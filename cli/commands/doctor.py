@@ -104,10 +104,10 @@ def command(
             text = "there are no machines with a kubeconfig yet; create machines, then print the Roles"
             click.echo(text, err=True)
         return
-    if output == "json":
-        echo_json([_entry(section, finding) for section in found for finding in section.findings])
     findings = [finding for section in found for finding in section.findings]
-    if output == "text":
+    if output == "json":
+        echo_json([{"section": it.title, **finding_as_json(each)} for it in found for each in it.findings])
+    else:
         click.echo(_summary(findings))
     if any(finding.level is Grade.FAILED for finding in findings):
         raise click.exceptions.Exit(1)
@@ -127,7 +127,3 @@ def _summary(findings: list[Diagnosis]) -> str:
     if not wrong and not doubtful:
         return f"{counted(len(findings), 'check')}, nothing to do"
     return f"{counted(len(findings), 'check')}: {wrong} failed, {counted(doubtful, 'warning')}"
-
-
-def _entry(section: "Section", finding: Diagnosis) -> dict[str, Any]:
-    return {"section": section.title, **finding_as_json(finding)}

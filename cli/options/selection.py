@@ -56,7 +56,10 @@ def selection_options(
             selection = Selection(
                 names=names, namespace=namespace, all_namespaces=all_namespaces, selector=joined
             )
-            _check(selection)
+            scope = selection.scope()
+            for key in selection.full_names():
+                if scope and not key.startswith(f"{scope}/"):
+                    raise click.UsageError(f"{key} is not in namespace {scope}; leave out -n")
             return command(*args, selection=selection, **others)
 
         return with_options(gathered, namespace, everywhere, *([selector] if labels else []))
@@ -68,13 +71,6 @@ def require_one_scope(selection: Selection) -> None:
     """Refuse `-n` with `-A`. A command that changes machines must not ignore `-n`, as those that read do."""
     if selection.namespace and selection.all_namespaces:
         raise click.UsageError("-n and -A exclude each other; remove one of them")
-
-
-def _check(selection: Selection) -> None:
-    scope = selection.scope()
-    for key in selection.full_names():
-        if scope and not key.startswith(f"{scope}/"):
-            raise click.UsageError(f"{key} is not in namespace {scope}; leave out -n")
 
 
 def checked_selector(selector: str, option: str = "--selector") -> str:
