@@ -35,9 +35,9 @@ class Phases:
     _report: Callable[[PhaseChange], None]
     seen: dict[str, list[tuple[datetime, Phase]]] = attrs.field(factory=dict)
 
-    def follow(self, store: Store) -> Callable[[], None]:
-        """Record every change in a store, until the returned function is called."""
-        return store.listen(self._changed)
+    def follow(self, store: Store) -> None:
+        """Record every future change in a store."""
+        store.listen(self._changed)
 
     def hours_active(self, end: datetime) -> float:
         """Return the hours in phase Active until `end`, of all machines together."""
