@@ -8,10 +8,9 @@ from fivespot.core.decision.actions import Role
 from fivespot.core.decision.cluster_api import ownership
 from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.nodes import joined_node, our_node
-from fivespot.core.decision.cluster_api.ownership import V
 from fivespot.core.decision.cluster_api.spec_check import current_check, next_check
 from fivespot.core.decision.context import decided_by_override
-from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, value_of
+from fivespot.core.decision.knowledge import Absent, Known, T, Unknown, value_of
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.messages import PAUSED_ITSELF
 from fivespot.core.decision.observation import (
@@ -20,7 +19,6 @@ from fivespot.core.decision.observation import (
     DependentView,
     MachineView,
     Observation,
-    owned_by,
 )
 from fivespot.core.decision.policy import Policy
 from fivespot.core.decision.reclaim import request as reclaims
@@ -33,22 +31,11 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> CapiContext:
     obs = targets.with_kill_switch_of_host(obs, now)
     machine = obs.machine
     meta, status = machine.metadata, machine.status
-    foreign: list[Role] = []
-    capi = ownership.only_ours(obs.capi_machine, meta, status.machine_ref, Role.MACHINE, foreign)
-    if (
-        isinstance(capi, Present)
-        and ownership.is_elsewhere(capi.value, machine)
-        and owned_by(capi.value.metadata, meta) is None
-    ):
-        # If we adopted it, we could not drain its Node.
-        foreign.append(Role.MACHINE)
-        capi = Absent(live=True)
-    # The Machine that refers to the other two objects, also if it is not ours.
-    seen, referring = value_of(capi), value_of(obs.capi_machine)
-    bootstrap = ownership.only_our_dependent(obs.bootstrap, machine, referring, Role.BOOTSTRAP, foreign)
-    infrastructure = ownership.only_our_dependent(
-        obs.infrastructure, machine, referring, Role.INFRASTRUCTURE, foreign
-    )
+    foreign = ownership.foreign_roles(obs)
+    capi = Absent(live=True) if Role.MACHINE in foreign else obs.capi_machine
+    bootstrap = Absent(live=True) if Role.BOOTSTRAP in foreign else obs.bootstrap
+    infrastructure = Absent(live=True) if Role.INFRASTRUCTURE in foreign else obs.infrastructure
+    seen = value_of(capi)
     cluster = value_of(obs.cluster)
     paused_by = _paused_by(machine, seen, cluster)
     node = our_node(obs, meta, capi)
@@ -82,7 +69,7 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> CapiContext:
         node=node if target.up else joined,
         request=request,
         stale=stale,
-        foreign=tuple(foreign),
+        foreign=foreign,
         cluster=cluster,
         paused_by=paused_by,
         joined=value_of(joined),
@@ -93,8 +80,8 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> CapiContext:
 
 
 def _without_unserved(
-    known: "Known[V]", recorded: ObjectReference | None, capi: Known[CapiMachineView] | None, *, up: bool
-) -> "Known[V]":
+    known: "Known[T]", recorded: ObjectReference | None, capi: Known[CapiMachineView] | None, *, up: bool
+) -> "Known[T]":
     """Return `known`, or absent if its kind is not served and no such object can exist.
 
     Args:

@@ -1,14 +1,16 @@
 """Which CAPI Machine, bootstrap and infrastructure object belong to a machine."""
 
-from typing import TypeVar
-
 from fivespot.core.api.common import Metadata, ObjectReference
 from fivespot.core.decision.actions import AdoptOwner, Role
-from fivespot.core.decision.knowledge import Absent, Known, Present
-from fivespot.core.decision.observation import CapiMachineView, DependentView, MachineView, owned_by
+from fivespot.core.decision.knowledge import Known, Present, value_of
+from fivespot.core.decision.observation import (
+    CapiMachineView,
+    DependentView,
+    MachineView,
+    Observation,
+    owned_by,
+)
 from fivespot.core.names import CAPI_MACHINE_KIND, CLUSTER_LABEL, MACHINE_LABEL
-
-V = TypeVar("V", CapiMachineView, DependentView)
 
 
 def reference(view: CapiMachineView | DependentView) -> ObjectReference:
@@ -43,46 +45,38 @@ def has_capi_owner(view: DependentView) -> bool:
     return any(owner.kind == CAPI_MACHINE_KIND for owner in view.metadata.owners)
 
 
-def only_ours(
-    seen: "Known[V]", machine: Metadata, recorded: ObjectReference | None, role: Role, foreign: list[Role]
-) -> "Known[V]":
-    """Return `seen`, or absent if the object is not ours."""
-    if not isinstance(seen, Present) or is_ours(seen.value.metadata, machine, recorded):
-        return seen
-    foreign.append(role)
-    return Absent(live=True)
-
-
 def is_elsewhere(capi: CapiMachineView, machine: MachineView) -> bool:
     """Whether a Machine is in another Cluster than the spec says. Only an older CRD allows such an edit."""
     cluster = machine.intent.cluster_name
     return capi.metadata.labels.get(CLUSTER_LABEL, cluster) != cluster
 
 
-def only_our_dependent(
-    seen: Known[DependentView],
-    machine: MachineView,
-    capi: CapiMachineView | None,
-    role: Role,
-    foreign: list[Role],
-) -> Known[DependentView]:
-    """Return `seen`, or absent if the object is not ours.
+def foreign_roles(obs: Observation) -> tuple[Role, ...]:
+    """Return the roles of the objects that have the machine's name, and are not ours.
 
-    If the Machine of our name refers to the object, they belong together. When a user has taken the Machine
+    If the Machine of our name refers to an object, they belong together. When a user has taken the Machine
     over, a deletion of its infrastructure object would stop the host.
     """
-    if not isinstance(seen, Present):
-        return seen
-    if role is Role.BOOTSTRAP:
-        recorded, named = machine.status.bootstrap_ref, capi.bootstrap if capi else None
-    else:
-        recorded, named = machine.status.infrastructure_ref, capi.infrastructure if capi else None
-    if named is None or named.kind != seen.value.kind or named.name != seen.value.metadata.name:
-        return only_ours(seen, machine.metadata, recorded, role, foreign)
-    if Role.MACHINE not in foreign:
-        return seen
-    foreign.append(role)
-    return Absent(live=True)
+    machine, status, capi = obs.machine, obs.machine.status, value_of(obs.capi_machine)
+    foreign = [Role.MACHINE] if capi is not None and not _is_our_machine(capi, machine) else []
+    bootstrap, infrastructure = (capi.bootstrap, capi.infrastructure) if capi else (None, None)
+    for role, known, recorded, named in (
+        (Role.BOOTSTRAP, obs.bootstrap, status.bootstrap_ref, bootstrap),
+        (Role.INFRASTRUCTURE, obs.infrastructure, status.infrastructure_ref, infrastructure),
+    ):
+        if (view := value_of(known)) is None:
+            continue
+        together = named is not None and (named.kind, named.name) == (view.kind, view.metadata.name)
+        ours = Role.MACHINE not in foreign if together else is_ours(view.metadata, machine.metadata, recorded)
+        if not ours:
+            foreign.append(role)
+    return tuple(foreign)
+
+
+def _is_our_machine(capi: CapiMachineView, machine: MachineView) -> bool:
+    if is_elsewhere(capi, machine) and owned_by(capi.metadata, machine.metadata) is None:
+        return False  # if we adopted it, we could not drain its Node
+    return is_ours(capi.metadata, machine.metadata, machine.status.machine_ref)
 
 
 def adoptions(
