@@ -18,14 +18,10 @@ from fivespot.core.names import HOST_IN_USE, K0SMOTRON_KIND, MACHINE_KIND, MACHI
 def host_user(context: CapiContext) -> DependentView | None:
     """Return an object that has the host of the spec, or is about to get it."""
     # A ScheduledMachine's object without a Machine does not count: two such would block each other.
-    return next(
-        (
-            other
-            for other in _others(context, context.machine.host)
-            if other.done or has_capi_owner(other) or MACHINE_LABEL not in other.metadata.labels
-        ),
-        None,
-    )
+    for other in _others(context, context.machine.host):
+        if other.done or has_capi_owner(other) or MACHINE_LABEL not in other.metadata.labels:
+            return other
+    return None
 
 
 def kind_of_user(user: DependentView) -> str:

@@ -116,12 +116,9 @@ def condition_of(context: PlainContext, node: NodeView) -> ConditionState | None
     """Return the condition NodeUndisturbed; None if the Node has only the pods of DaemonSets and the like."""
     if not (pods := unwanted(context)):
         # Any borrower can set the label, and no reset ends these pods.
-        spared = _to_go(context)
-        return (
-            ConditionState("True", reasons.PODS_SPARED, messages.pods_spared(node.name, spared))
-            if spared
-            else None
-        )
+        if spared := _to_go(context):
+            return ConditionState("True", reasons.PODS_SPARED, messages.pods_spared(node.name, spared))
+        return None
     if not node.reachable:
         return ConditionState("Unknown", reasons.PODS_WAIT_FOR_HOST, messages.pods_wait(node.name, pods))
     if all(map(is_completing, pods)) and not must_end_now(context, node):

@@ -212,11 +212,9 @@ def _drain(context: CapiContext, step: Settlement, node: NodeView, deadline: dat
 def wanted_back(context: CapiContext) -> NodeView | None:
     """Return the Node without a Machine whose owner waits. Change it only if `context.name_is_free`."""
     node = value_of(context.obs.last_node) if isinstance(context.capi, Absent) else None
-    return (
-        node
-        if node is not None and is_left_behind(context, node) and _is_wanted_back(context, node)
-        else None
-    )
+    if node is None or not is_left_behind(context, node):
+        return None
+    return node if _is_wanted_back(context, node) else None
 
 
 def _is_wanted_back(context: CapiContext, node: NodeView) -> bool:
