@@ -23,7 +23,6 @@ from fivespot.core.decision.cluster_api.down.graceful import graceful
 from fivespot.core.decision.cluster_api.stale_request import clear_stale, stale_request
 from fivespot.core.decision.knowledge import Present, Unknown, value_of
 from fivespot.core.decision.lending import is_lent
-from fivespot.core.decision.messages import RUN_DOCTOR
 from fivespot.core.decision.node.cordon import cordon
 from fivespot.core.decision.node.deadlines import current_removal, must_be_stored
 from fivespot.core.decision.node.disruption import REPLACEMENT
@@ -74,7 +73,7 @@ def _cannot_begin(context: CapiContext) -> Plan | None:
         state=None,
         reason=unknown.reason,
         message=messages.unreadable(unknown.why),
-        if_stalled=RUN_DOCTOR if is_lent(context.status) else "",
+        if_stalled=shared.RUN_DOCTOR if is_lent(context.status) else "",
         reclaim=reclaim_record(context),
         provisioning=context.status.provisioning,
         last_node=context.status.last_node,

@@ -17,7 +17,6 @@ from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.ownership import has_capi_owner, reference
 from fivespot.core.decision.cluster_api.provider_errors import with_provider_error
 from fivespot.core.decision.knowledge import gone, value_of
-from fivespot.core.decision.messages import RUN_DOCTOR, paused
 from fivespot.core.decision.observation import DependentView, HostAccess
 from fivespot.core.decision.plan import Plan, ask, best_effort
 from fivespot.core.decision.reading import read_access
@@ -33,7 +32,7 @@ _POOL_INTERVAL: Final = timedelta(seconds=30)
 def await_deletion(context: CapiContext, plan: Plan) -> Plan:
     """Extend a plan that waits for a deletion: say what delays it, and end the delay if that is safe."""
     if context.paused_by is not None:
-        return attrs.evolve(plan, message=f"{plan.message}; {paused(context.paused_by)}")
+        return attrs.evolve(plan, message=f"{plan.message}; {shared.paused(context.paused_by)}")
     plan = attrs.evolve(plan, message=with_provider_error(context, plan.message), if_stalled=_advice(context))
     host = value_of(context.infrastructure)
     if host is None or host.access is None or host.metadata.deleting_since is None:
@@ -105,4 +104,4 @@ def _advice(context: CapiContext) -> str:
             key = view.access.ssh_key if isinstance(view, DependentView) and view.access else ""
             command = shared.remove_finalizers(resource, meta.namespace, meta.name)
             return messages.held_by_finalizers(f"{kind} {meta.name}", meta.finalizers, key, command)
-    return RUN_DOCTOR
+    return shared.RUN_DOCTOR

@@ -12,8 +12,7 @@ from fivespot.core.decision.cluster_api.provider_errors import failure_of, with_
 from fivespot.core.decision.cluster_api.up import replacement
 from fivespot.core.decision.cluster_api.up.creation import WITHOUT_MACHINE
 from fivespot.core.decision.cluster_api.up.existing import keep_machine, was_ready
-from fivespot.core.decision.knowledge import Present, Unknown, value_of
-from fivespot.core.decision.messages import RUN_DOCTOR
+from fivespot.core.decision.knowledge import Unknown, value_of
 from fivespot.core.decision.observation import CapiMachineView
 from fivespot.core.decision.phase import Phase, Presence
 from fivespot.core.decision.plan import ConditionState, Plan
@@ -28,7 +27,7 @@ def plan_up(context: CapiContext) -> Plan:
 
 
 def _active(context: CapiContext, capi: CapiMachineView) -> Plan | None:
-    node = context.node.value if isinstance(context.node, Present) else None
+    node = value_of(context.node)
     if node is None or not node.ready:
         return None
     return keep_machine(
@@ -48,7 +47,7 @@ def _node_unknown(context: CapiContext, capi: CapiMachineView) -> Plan | None:
         context, capi, None, None if context.status.phase in possible else state, why.reason, text
     )
     return attrs.evolve(
-        plan, machine_ready=ConditionState("Unknown", why.reason, why.why), if_stalled=RUN_DOCTOR
+        plan, machine_ready=ConditionState("Unknown", why.reason, why.why), if_stalled=shared.RUN_DOCTOR
     )
 
 
