@@ -55,9 +55,7 @@ def _group(name: str, versions: list[str]) -> Object:
 def _resources(kinds: Kinds, group: str, version: str) -> Object:
     served = kinds.in_version(group, version)
     if not served:
-        raise (
-            no_such_path() if any(kind.group == group and not kind.custom for kind in kinds) else NotServed()
-        )
+        raise kinds.unknown_path(group)
     return {
         "kind": "APIResourceList",
         "apiVersion": "v1",

@@ -5,7 +5,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Literal, TypeAlias
 
-from fivespot.adapters.apiserver.errors import NotUnderstood, Object, label
+from fivespot.adapters.apiserver.errors import NotServed, NotUnderstood, Object, label, no_such_path
 
 Path: TypeAlias = tuple[str, ...]
 """Field names from the top of an object, without list indexes."""
@@ -231,6 +231,11 @@ class Kinds:
     def in_version(self, group: str, version: str) -> list[ApiKind]:
         """Return the kinds that a group serves in a version."""
         return [kind for kind in self._kinds.values() if kind.group == group and version in kind.versions]
+
+    def unknown_path(self, group: str) -> Exception:
+        """Return the 404 for an unknown path: a Status in built-in groups, plain text elsewhere."""
+        built_in = any(kind.group == group and not kind.custom for kind in self)
+        return no_such_path() if built_in else NotServed()
 
 
 def kind_of(crd: Object) -> ApiKind:

@@ -16,7 +16,6 @@ from fivespot.adapters.apiserver import (
     writing,
 )
 from fivespot.adapters.apiserver.errors import (
-    NotServed,
     NotUnderstood,
     Object,
     Refused,
@@ -61,9 +60,9 @@ def target_of(world: ApiWorld, asked: RequestInfo) -> ApiTarget:
     """
     kind = world.kinds.find(asked.group, asked.version, asked.resource)
     if kind is None or (asked.namespace and not kind.namespaced):
-        raise _nowhere(world, asked.group)
+        raise world.kinds.unknown_path(asked.group)
     if kind.namespaced and not asked.namespace and not asked.collection:
-        raise _nowhere(world, asked.group)
+        raise world.kinds.unknown_path(asked.group)
     if asked.collection != (asked.verb in ("list", "watch", "create") and not asked.subresource):
         raise method_not_allowed()
     if asked.verb == "create" and kind.namespaced and not asked.namespace:
@@ -79,12 +78,6 @@ def target_of(world: ApiWorld, asked: RequestInfo) -> ApiTarget:
         name="" if asked.collection else asked.name,
         subresource=asked.subresource,
     )
-
-
-def _nowhere(world: ApiWorld, group: str) -> Exception:
-    """Return the 404 for an unknown path: a Status in built-in groups, plain text elsewhere."""
-    built_in = any(kind.group == group and not kind.custom for kind in world.kinds)
-    return no_such_path() if built_in else NotServed()
 
 
 def perform(world: ApiWorld, asked: RequestInfo, content: Content) -> tuple[int, Object]:
