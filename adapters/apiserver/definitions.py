@@ -13,8 +13,8 @@ def defined(world: ApiWorld, target: ApiTarget, crd: Object) -> None:
     storage = next(version["name"] for version in crd["spec"]["versions"] if version["storage"])
     status = {
         "conditions": [
-            condition(world, "NamesAccepted", "NoConflicts", "no conflicts found"),
-            condition(world, "Established", "InitialNamesAccepted", "the initial names have been accepted"),
+            world.condition("NamesAccepted", "NoConflicts", "no conflicts found"),
+            world.condition("Established", "InitialNamesAccepted", "the initial names have been accepted"),
         ],
         "acceptedNames": crd["spec"]["names"],
         "storedVersions": [storage],
@@ -32,14 +32,3 @@ def undefined(world: ApiWorld, name: str) -> None:
     """Stop serving a custom kind, and end its watches."""
     world.kinds.drop(name)
     world.unserved(name)
-
-
-def condition(world: ApiWorld, kind: str, reason: str, message: str) -> Object:
-    """Return a condition with status True."""
-    return {
-        "type": kind,
-        "status": "True",
-        "lastTransitionTime": world.now(),
-        "reason": reason,
-        "message": message,
-    }

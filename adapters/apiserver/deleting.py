@@ -3,7 +3,6 @@
 There is no garbage collector: dependents stay. The policy `Orphan` removes their owner reference at once.
 """
 
-from dataclasses import replace
 from typing import Any
 
 from fivespot.adapters.apiserver import definitions
@@ -95,7 +94,7 @@ def _empty(world: ApiWorld, target: ApiTarget, item: Object) -> Object:
     if crd:
         metadata["finalizers"] = [*(metadata.get("finalizers") or []), CLEANUP]
         said = "CustomResourceDefinition marked for deletion; CustomResource deletion will begin soon"
-        ending = definitions.condition(world, "Terminating", "InstanceDeletionPending", said)
+        ending = world.condition("Terminating", "InstanceDeletionPending", said)
         status["conditions"] = [*(status.get("conditions") or []), ending]
     marked = world.store.put(target.kind.label, target.key, {**item, "metadata": metadata, "status": status})
     world.ending.append((target.kind.label, target.key))
@@ -124,7 +123,6 @@ def _preconditions(target: ApiTarget, item: Object, wanted: Object) -> None:
     if unknown := set(wanted) - {"uid", "resourceVersion"}:
         raise NotUnderstood(f"preconditions on {unknown}")
     kind, metadata = target.kind, item["metadata"]
-    special = kind in (NAMESPACE, CRD)
     for field, shown, happened in (
         ("uid", "UID", "deleted and then recreated"),
         ("resourceVersion", "ResourceVersion", "modified"),
@@ -132,7 +130,7 @@ def _preconditions(target: ApiTarget, item: Object, wanted: Object) -> None:
         asked, stored = wanted.get(field), metadata[field]
         if not asked or asked == stored:
             continue
-        if special:
+        if kind in (NAMESPACE, CRD):
             first = "P" if kind is NAMESPACE else "p"
             why = (
                 f"{first}recondition failed: {shown} in precondition: {asked}, {shown} in object meta: "
@@ -176,16 +174,10 @@ def _success(target: ApiTarget, item: Object) -> Object:
 def remove_pod(world: ApiWorld, target: ApiTarget, options: Object) -> None:
     """Delete an evicted pod, after setting its condition DisruptionTarget."""
     item = world.current(target)
-    _preconditions(replace(target, subresource=""), item, options.get("preconditions") or {})
-    reason = {
-        "type": "DisruptionTarget",
-        "status": "True",
-        "lastTransitionTime": world.now(),
-        "reason": "EvictionByEvictionAPI",
-        "message": "Eviction API: evicting",
-    }
+    _preconditions(target, item, options.get("preconditions") or {})
+    reason = world.condition("DisruptionTarget", "EvictionByEvictionAPI", "Eviction API: evicting")
     others = [c for c in item["status"].get("conditions") or [] if c["type"] != reason["type"]]
     status = {**item["status"], "conditions": [*others, reason]}
     world.store.put(target.kind.label, target.key, {**item, "status": status})
     wanted = {key: value for key, value in (options.get("preconditions") or {}).items() if key == "uid"}
-    delete(world, replace(target, subresource=""), {**options, "preconditions": wanted})
+    delete(world, target, {**options, "preconditions": wanted})

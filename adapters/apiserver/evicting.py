@@ -28,12 +28,8 @@ def evict(world: ApiWorld, target: ApiTarget, body: Object) -> Object:
     if metadata.get("name") != target.name:
         raise bad_request("name in URL does not match name in Eviction object")
     pod = world.current(target)
-    going = pod["metadata"].get("deletionTimestamp") or pod["status"].get("phase") in (
-        "Pending",
-        "Succeeded",
-        "Failed",
-    )
-    if not going:
+    idle = pod["status"].get("phase") in ("Pending", "Succeeded", "Failed")
+    if not idle and not pod["metadata"].get("deletionTimestamp"):
         _ask_budgets(world, target, pod)
     remove_pod(world, target, body.get("deleteOptions") or {})
     return {"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Success", "code": 201}

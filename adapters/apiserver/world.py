@@ -68,6 +68,16 @@ class ApiWorld:
         """Return the time in `seconds` seconds, as objects write it."""
         return stamp(datetime.fromtimestamp(self._now().timestamp() + seconds, UTC))
 
+    def condition(self, kind: str, reason: str, message: str) -> Object:
+        """Return a condition that becomes True now."""
+        return {
+            "type": kind,
+            "status": "True",
+            "lastTransitionTime": self.now(),
+            "reason": reason,
+            "message": message,
+        }
+
     def current(self, target: ApiTarget) -> Object:
         """Return the target's current state. Raise Refused if the object does not exist."""
         if (item := self.store.get(target.kind.label, target.key)) is None:
