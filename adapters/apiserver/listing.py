@@ -1,7 +1,6 @@
 """Lists in pages. All pages of a list show the objects at the same version."""
 
 import base64
-import binascii
 import json
 from collections.abc import Mapping
 from typing import Any
@@ -75,5 +74,5 @@ def _read(token: str) -> tuple[Key, int]:
         fields: Any = json.loads(base64.urlsafe_b64decode(token + "=" * (-len(token) % 4)))
         namespace, _, name = fields["start"].rpartition("/")
         return (namespace, name), int(fields["rv"])
-    except (binascii.Error, ValueError, KeyError, TypeError) as error:
+    except (ValueError, KeyError, TypeError) as error:
         raise bad_request(f"invalid continue token: continue key is not valid: {error}") from error

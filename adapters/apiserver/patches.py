@@ -34,16 +34,14 @@ def _operate(document: Any, operation: Mapping[str, Any]) -> Any:
                 raise ValueError(path)
         case "remove":
             _remove(document, path)
+        case "replace" | "add" if not path:
+            return operation["value"]
         case "replace":
-            if not path:
-                return operation["value"]
             # Like the real server's library, accept `replace` for a missing key of a mapping.
             if isinstance(_get(document, path[:-1]), list):
                 _remove(document, path)
             _add(document, path, operation["value"])
         case "add":
-            if not path:
-                return operation["value"]
             _add(document, path, operation["value"])
         case "move" | "copy":
             source = _pointer(operation["from"])

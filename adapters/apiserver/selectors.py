@@ -19,7 +19,7 @@ def selector(kind: ApiKind, labels: str, fields: str) -> Selector:
     Raises:
         Refused: a selector is malformed, or names a field that the kind cannot be selected by.
     """
-    wanted = [*_labels(labels), *_fields(kind, fields)]
+    wanted = [*_labels(labels), *(_field_selector(kind, part) for part in fields.split(",") if part)]
     if kind is CORE_EVENT:
         return lambda item: all(test(core_event(item)) for test in wanted)
     return lambda item: all(test(item) for test in wanted)
@@ -56,21 +56,14 @@ def _holds(labels: Mapping[str, str], key: str, operator: str, values: list[str]
     raise NotUnderstood(f"the label operator {operator}")
 
 
-def _fields(kind: ApiKind, text: str) -> list[Selector]:
-    selectors: list[Selector] = []
-    for part in filter(None, text.split(",")):
-        if not (match := re.fullmatch(r"([A-Za-z.]+)(==|=|!=)(.*)", part)):
-            raise bad_request(f"invalid selector: '{part}'; can't understand '{part}'")
-        path, operator, value = match.groups()
-        if path not in kind.selectable:
-            raise _no_such_field(kind, path)
-        wanted = operator != "!="
-        selectors.append(
-            lambda item, path=path, value=value, wanted=wanted: (  # type: ignore[misc]
-                (_field(item, path) == value) is wanted
-            )
-        )
-    return selectors
+def _field_selector(kind: ApiKind, text: str) -> Selector:
+    if not (match := re.fullmatch(r"([A-Za-z.]+)(==|=|!=)(.*)", text)):
+        raise bad_request(f"invalid selector: '{text}'; can't understand '{text}'")
+    path, operator, value = match.groups()
+    if path not in kind.selectable:
+        raise _no_such_field(kind, path)
+    equal = operator != "!="
+    return lambda item: (_field(item, path) == value) is equal
 
 
 def _no_such_field(kind: ApiKind, path: str) -> Refused:

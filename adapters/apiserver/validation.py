@@ -1,7 +1,6 @@
 """Validation and defaults of built-in kinds, only as far as the product relies on them."""
 
 import base64
-import binascii
 import re
 from typing import Any
 
@@ -98,7 +97,7 @@ def decodes(kind: ApiKind, item: Object) -> None:
         try:
             for value in (item.get("data") or {}).values():
                 base64.b64decode(value, validate=True)
-        except (binascii.Error, ValueError) as error:
+        except ValueError as error:
             raise bad_request(f"Secret in version cannot be handled: illegal base64 data: {error}") from error
 
 
@@ -193,13 +192,9 @@ def _particular(kind: ApiKind, item: Object) -> list[Cause]:
     if kind is POD and not spec.get("containers"):
         return [missing("spec.containers")]
     if kind is CRD:
-        wanted = f"{spec['names']['plural']}.{spec['group']}"
-        if item["metadata"].get("name") != wanted:
-            return [
-                wrong(
-                    "metadata.name", item["metadata"].get("name"), 'must be spec.names.plural+"."+spec.group'
-                )
-            ]
+        name = item["metadata"].get("name")
+        if name != f"{spec['names']['plural']}.{spec['group']}":
+            return [wrong("metadata.name", name, 'must be spec.names.plural+"."+spec.group')]
     if kind.plural == "leases":
         return _lease(spec)
     if kind.plural == "events":
@@ -219,10 +214,8 @@ def _lease(spec: Object) -> list[Cause]:
 def _event(item: Object) -> list[Cause]:
     needed = ("eventTime", "reportingController", "reportingInstance", "action", "reason")
     causes = [missing(field) for field in needed if not item.get(field)]
-    if not _QUALIFIED.fullmatch(item.get("reportingController") or ""):
-        causes.append(
-            wrong("reportingController", item.get("reportingController") or "", "name part must consist of")
-        )
+    if not _QUALIFIED.fullmatch(controller := item.get("reportingController") or ""):
+        causes.append(wrong("reportingController", controller, "name part must consist of"))
     if (kind := item.get("type") or "") not in ("Normal", "Warning"):
         causes.append(wrong("type", "", f"has invalid value: {kind}"))
     if len(item.get("note") or "") > _LONGEST_NOTE:

@@ -3,6 +3,7 @@
 import secrets
 from collections.abc import Callable
 from dataclasses import replace
+from uuid import UUID
 
 from fivespot.adapters.apiserver import definitions, schemas, validation
 from fivespot.adapters.apiserver.errors import (
@@ -107,7 +108,7 @@ def _create(world: ApiWorld, target: ApiTarget, item: Object, *, dry_run: bool =
     metadata.pop("resourceVersion", None)
     if kind.generation:
         metadata["generation"] = 1
-    metadata |= {"uid": _uid(), "creationTimestamp": world.now()}
+    metadata |= {"uid": str(UUID(secrets.token_hex(16))), "creationTimestamp": world.now()}
     gone = () if kind.created_with_status or target.version not in kind.status else ("status",)
     item = {key: value for key, value in item.items() if key not in gone} | {"metadata": metadata}
     item = validation.completed(kind, item) if metadata.get("name") else item
@@ -150,8 +151,3 @@ def _storage_key(target: ApiTarget) -> str:
     kind = target.kind
     parts = ["/registry", kind.group if kind.custom else "", kind.plural, target.namespace, target.name]
     return "/".join(part for part in parts if part)
-
-
-def _uid() -> str:
-    text = secrets.token_hex(16)
-    return "-".join((text[:8], text[8:12], text[12:16], text[16:20], text[20:]))
