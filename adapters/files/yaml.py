@@ -8,7 +8,7 @@ import re
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from functools import reduce
-from itertools import chain, pairwise
+from itertools import accumulate, chain, islice, pairwise
 from typing import Any, Final
 
 import attrs
@@ -132,14 +132,19 @@ def _has_huge_object(document: dict[str, Any]) -> bool:
         others = [item for item in items if not _is_listed_object(item)]
         objects = [{**document, "items": others}, *filter(_is_listed_object, items)]
     for one in objects:
-        level: list[Any] = [one]
-        left = MAX_VALUES
-        while level:
-            if (left := left - sum(map(len, level))) < 0:
-                return True
-            below = chain.from_iterable(it.values() if isinstance(it, dict) else it for it in level)
-            level = [it for it in below if isinstance(it, (dict, list))]
+        sizes = (sum(map(len, level)) for level in _levels(one))
+        if any(total > MAX_VALUES for total in accumulate(sizes)):
+            return True
     return False
+
+
+def _levels(document: Any) -> Iterator[list[Any]]:
+    """Yield the mappings and lists at each depth, beginning with the document itself."""
+    level = [document]
+    while level:
+        yield level
+        below = chain.from_iterable(it.values() if isinstance(it, dict) else it for it in level)
+        level = [it for it in below if isinstance(it, (dict, list))]
 
 
 def _read_json(text: str) -> Any:
@@ -149,12 +154,7 @@ def _read_json(text: str) -> Any:
         ValueError: the text is not JSON, has a key twice, nests too deep, or has half of a surrogate pair.
     """
     value = json.loads(text, object_pairs_hook=_object, parse_float=read_float, parse_constant=int)
-    level = [value]
-    for _ in range(MAX_DEPTH):
-        below = chain.from_iterable(it.values() if isinstance(it, dict) else it for it in level)
-        if not (level := [it for it in below if isinstance(it, (dict, list))]):
-            break
-    else:
+    if any(islice(_levels(value), MAX_DEPTH, None)):
         raise ValueError(TOO_DEEP)
     if re.search(r"\\u[dD]", text):
         json.dumps(value, ensure_ascii=False).encode()
