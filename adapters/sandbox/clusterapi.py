@@ -33,11 +33,6 @@ def waits_for_volumes(machine: Object, node: Object) -> bool:
     return not excluded and conditions.get("Ready") != "Unknown" and bool(status.get("volumesAttached"))
 
 
-def provider_id(namespace: str, name: str) -> str:
-    """Return the provider id of a host."""
-    return f"stand-in://{namespace}/{name}"
-
-
 class ClusterApi(Worker):
     """Reconciles the Machines of a management cluster. The kubelets of their hosts join the child cluster.
 
@@ -62,7 +57,7 @@ class ClusterApi(Worker):
         self._hosts = hosts
         self._provision, self._remove = provision, remove
         self._due: dict[tuple[str, bool], float] = {}
-        self._nodes: dict[str, tuple[str, str]] = {}
+        self._first_namespace: dict[str, str] = {}
 
     async def look_at(self, resource: Resource, body: Object) -> None:
         """Reconcile a Machine once."""
@@ -128,9 +123,9 @@ class ClusterApi(Worker):
 
     async def _join(self, namespace: str, name: str) -> None:
         """Start the host's kubelet, and name its Node in the Machine."""
-        wanted, node = provider_id(namespace, name), self._node_of(namespace, name)
-        await self._gateway.merge_patch(MACHINES, namespace, name, {"spec": {"providerID": wanted}})
-        await self._hosts.switch_on(node, wanted)
+        provider_id, node = f"stand-in://{namespace}/{name}", self._node_of(namespace, name)
+        await self._gateway.merge_patch(MACHINES, namespace, name, {"spec": {"providerID": provider_id}})
+        await self._hosts.switch_on(node, provider_id)
         named = {NODE_MACHINE: name, NODE_CLUSTER_NAMESPACE: namespace}
         await self._child.merge_patch(NODES, None, node, {"metadata": {"annotations": named}})
         status = {"phase": "Running", "nodeRef": {"name": node}}
@@ -138,8 +133,8 @@ class ClusterApi(Worker):
 
     def _node_of(self, namespace: str, name: str) -> str:
         """Return the name of a host's Node. Two namespaces may have machines with the same name."""
-        first = self._nodes.setdefault(name, (namespace, name))
-        return name if first == (namespace, name) else f"{namespace}-{name}"
+        first = self._first_namespace.setdefault(name, namespace)
+        return name if first == namespace else f"{namespace}-{name}"
 
     async def _has_volumes(self, machine: Object) -> bool:
         """Whether a deleted Machine has to wait for the volumes of its Node."""
