@@ -360,18 +360,15 @@ class _Reader:
                 self._add(found)
 
     def _add(self, document: Document) -> None:
-        body, origin = document.body, document.origin
+        body = document.body
         kind, api_version = body.get("kind"), body.get("apiVersion")
         if not isinstance(kind, str) or not isinstance(api_version, str):
             field = "apiVersion" if not isinstance(api_version, str) else "kind"
-            self._refuse(
-                body,
-                origin,
-                [InvalidSpec(field, body.get(field), "every document needs apiVersion and kind")],
-            )
+            remedy = "every document needs apiVersion and kind"
+            self._refuse(document, InvalidSpec(field, body.get(field), remedy))
             return
         if kind == "List" and body.get("items") is not None:
-            self._refuse(body, origin, [InvalidSpec("items", body["items"], "write a list of objects")])
+            self._refuse(document, InvalidSpec("items", body["items"], "write a list of objects"))
             return
         group = group_of(api_version)
         if group not in _OURS and kind not in _OUR_KINDS:
@@ -384,19 +381,19 @@ class _Reader:
         strange = group == PROVIDER_GROUP and kind_of(api_version, kind) is None
         errors = problems_of_stranger(body) if strange else problems_of_document(body, self.allowed)
         if errors:
-            self._refuse(body, origin, errors)
-            return
-        self._accept(body, origin, kind, api_version)
+            self._refuse(document, *errors)
+        else:
+            self._accept(document, kind, api_version)
 
-    def _accept(self, body: Mapping[str, Any], origin: Origin, kind: str, api_version: str) -> None:
-        meta = body["metadata"]
+    def _accept(self, document: Document, kind: str, api_version: str) -> None:
+        body, origin, meta = document.body, document.origin, document.body["metadata"]
         namespace, name = meta.get("namespace") or DEFAULT_NAMESPACE, meta["name"]
         if (before := self.seen.get((kind, namespace, name))) is not None:
             where = (
                 f"{before.file}:{before.line_of('metadata.name')}" if before.file else "an earlier document"
             )
             remedy = f"{where} already defines this object; rename one of the two, or leave one out"
-            self._refuse(body, origin, [InvalidSpec("metadata.name", name, remedy)])
+            self._refuse(document, InvalidSpec("metadata.name", name, remedy))
             return
         self.seen[kind, namespace, name] = origin
         if kind == SCHEDULED_MACHINE.name:
@@ -404,13 +401,11 @@ class _Reader:
             if (status := body.get("status")) and status.get("phase") not in _PHASES:
                 # Like every other invalid field of status, it counts as absent.
                 placed["status"] = {**status, "phase": None}
-            known = scheduled_machine(self.allowed)
             try:
-                self.machines.append(
-                    Machine(view=read_machine(placed, kind=known, admitted=True), origin=origin)
-                )
+                view = read_machine(placed, kind=scheduled_machine(self.allowed), admitted=True)
+                self.machines.append(Machine(view=view, origin=origin))
             except InvalidSpec as error:
-                self._refuse(body, origin, [error])
+                self._refuse(document, error)
             return
         self.providers.append(
             Provider(
@@ -423,8 +418,8 @@ class _Reader:
             )
         )
 
-    def _refuse(self, body: Mapping[str, Any], origin: Origin, errors: Iterable[InvalidSpec]) -> None:
-        self.problems += (origin.problem(object_label(body), error) for error in errors)
+    def _refuse(self, document: Document, *errors: InvalidSpec) -> None:
+        self.problems += (document.origin.problem(object_label(document.body), error) for error in errors)
 
 
 def problems_of_stranger(body: Mapping[str, Any]) -> tuple[InvalidSpec, ...]:
