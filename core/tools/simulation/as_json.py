@@ -8,11 +8,6 @@ from fivespot.core.instant import format_instant
 from fivespot.core.tools.simulation.results import MachineStory, Run
 
 
-def _notices_as_json(story: MachineStory) -> dict[str, Any]:
-    found = [{"at": format_instant(it.at), "leavesAt": format_instant(it.leaves_at)} for it in story.notices]
-    return {"notices": found} if found else {}
-
-
 def as_json(run: Run) -> Mapping[str, Any]:
     """Return the run as `5spot simulate -o json` prints it; see docs/simulate.schema.json."""
     events = [{"at": format_instant(it.at), "event": str(it), "ignored": it.ignored} for it in run.script]
@@ -54,6 +49,7 @@ def as_json(run: Run) -> Mapping[str, Any]:
 
 def story_as_json(story: MachineStory) -> dict[str, Any]:
     """Return one entry of `machines`."""
+    given = [{"at": format_instant(it.at), "leavesAt": format_instant(it.leaves_at)} for it in story.notices]
     return {
         "namespace": story.namespace,
         "name": story.name,
@@ -69,5 +65,5 @@ def story_as_json(story: MachineStory) -> dict[str, Any]:
         ],
         "hoursActive": round(story.hours_active, 4),
         "transitions": story.transitions,
-        **_notices_as_json(story),
+        **({"notices": given} if given else {}),
     }

@@ -24,6 +24,7 @@ from fivespot.core.decision.reclaim.manual import reclaimed
 from fivespot.core.instant import format_instant, later
 from fivespot.core.protocol.marks import LONGEST_KEEP
 from fivespot.core.tools.fleet import Machine
+from fivespot.core.tools.remarks import grouped
 from fivespot.core.tools.simulation.agents import ALWAYS_AWAY, SimulatedOwner
 
 _NO_ANSWER: Final = AGENT_PROBLEMS | {reasons.LOCK_NOT_REPORTED}
@@ -90,11 +91,9 @@ def _kept_until(machine: MachineView) -> datetime | None:
 
 def by_node(machines: Iterable[Machine]) -> list[list[Machine]]:
     """Return the machines of each Node. The first one has it, and the others are refused."""
-    found: dict[object, list[Machine]] = {}
-    for machine in machines:
-        if machine.view.intent.node_name:
-            # An invalid spec has no host.
-            found.setdefault(machine.host_key if machine.view.host else machine.key, []).append(machine)
+    plain = (it for it in machines if it.view.intent.node_name)
+    # An invalid spec has no host.
+    found = grouped(plain, lambda it: it.host_key if it.view.host else it.key)
     return [sorted(sharing, key=_claim_order) for sharing in found.values()]
 
 

@@ -11,6 +11,7 @@ from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
 from fivespot.core.errors import InvalidSpec, InvalidType
 from fivespot.core.instant import format_instant, require_aware
 from fivespot.core.tools.fleet import Fleet, Machine, require_fleet
+from fivespot.core.tools.remarks import grouped
 from fivespot.core.tools.simulation.delays import Delays
 from fivespot.core.tools.simulation.grouping import MachineGroup, Script, group_machines, is_one_reclaim
 from fivespot.core.tools.simulation.history import Shift
@@ -62,10 +63,7 @@ def simulate(
     if end - start > MAX_LENGTH:
         raise InvalidSpec("end", format_instant(end), f"simulate at most {MAX_LENGTH.days} days (ten years)")
     events = read_script(_entries(script), fleet, start)
-    scripted: dict[str, list[ScriptEvent]] = {}
-    for event in events:
-        if event.at < end:
-            scripted.setdefault(event.machine or "", []).append(event)
+    scripted = grouped((it for it in events if it.at < end), lambda it: it.machine or "")
     groups = group_machines(fleet.machines, scripted)
 
     series = {
@@ -115,20 +113,21 @@ def simulate(
         for group in groups
         for member in group.members
     ]
+    answers = [
+        ProviderStory(
+            kind=kind,
+            namespace=namespace,
+            name=name,
+            timezone=world.providers.timezone((kind, namespace, name)),
+            intervals=_answers(answering.flips, end),
+        )
+        for (kind, namespace, name), answering in world.providers.items()
+    ]
     return Run(
         start=start,
         end=end,
         machines=tuple(sorted(stories, key=lambda story: (story.namespace, story.name))),
-        providers=tuple(
-            ProviderStory(
-                kind=kind,
-                namespace=namespace,
-                name=name,
-                timezone=world.providers.timezone((kind, namespace, name)),
-                intervals=_answers(answering.flips, end),
-            )
-            for (kind, namespace, name), answering in sorted(world.providers.items(), key=_place)
-        ),
+        providers=tuple(sorted(answers, key=lambda story: (story.namespace, story.name, story.kind))),
         problems=fleet.problems,
         warnings=tuple(dict.fromkeys(warnings)),
         script=tuple(_with_effects(events, places, end)),
@@ -183,11 +182,6 @@ def _with_effects(
             yield event if why == event.ignored else attrs.evolve(event, ignored=why)
         elif event.verb not in ENDS.values():
             yield attrs.evolve(event, ignored="the simulation ends before it")
-
-
-def _place(entry: tuple[tuple[str, str, str], object]) -> tuple[str, str, str]:
-    kind, namespace, name = entry[0]
-    return namespace, name, kind
 
 
 def _answers(flips: Sequence[tuple[datetime, bool | None]], end: datetime) -> tuple[AnswerInterval, ...]:

@@ -13,6 +13,7 @@ from fivespot.core.instant import format_instant, later, require_aware
 from fivespot.core.names import MACHINE_KIND
 from fivespot.core.text import listed
 from fivespot.core.tools.fleet import Fleet
+from fivespot.core.tools.remarks import grouped
 from fivespot.core.tools.simulation.schedules import Providers
 from fivespot.core.tools.simulation.script.events import ENDS, ScriptEvent, Verb
 from fivespot.core.typed_time import parse_span, parse_time
@@ -62,9 +63,7 @@ class _Reader:
         for machine in fleet.machines:
             meta = machine.view.metadata
             self._provider_of[MACHINE_KIND, meta.namespace, meta.name] = machine.provider_key
-        self._by_name: dict[str, list[_Key]] = {}
-        for key in self._provider_of:
-            self._by_name.setdefault(key[2], []).append(key)
+        self._by_name = grouped(self._provider_of, lambda key: key[2])
 
     def events(self, index: int, entry: Any) -> Iterator[ScriptEvent]:
         if isinstance(entry, ScriptEvent):
