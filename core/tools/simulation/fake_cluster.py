@@ -104,9 +104,9 @@ class FakeCluster:
             case act.Delete():
                 self._delete(action, now)
             case act.AnnotateMachine():
-                self._annotate(action.annotations)
+                self._patch_machine({}, action.annotations)
             case act.LabelMachine():
-                self._label(action)
+                self._patch_machine(action.labels, action.annotations)
             case act.EvictPod() | act.DeletePod():
                 self.pods = tuple(pod for pod in self.pods if pod.uid != action.uid)
             case act.AdoptOwner():
@@ -150,15 +150,11 @@ class FakeCluster:
             going = _with_metadata(found, deleting_since=found.metadata.deleting_since or now)
         setattr(self, _FIELDS[action.role], going)
 
-    def _annotate(self, annotations: Mapping[str, str | None]) -> None:
+    def _patch_machine(self, labels: Mapping[str, str | None], annotations: Mapping[str, str | None]) -> None:
         if self.capi is not None:
-            merged = _merged(self.capi.metadata.annotations, annotations)
-            self.capi = _with_metadata(self.capi, annotations=merged)
-
-    def _label(self, action: act.LabelMachine) -> None:
-        self._annotate(dict(action.annotations))
-        if self.capi is not None:
-            self.capi = _with_metadata(self.capi, labels=_merged(self.capi.metadata.labels, action.labels))
+            labelled = _merged(self.capi.metadata.labels, labels)
+            annotated = _merged(self.capi.metadata.annotations, annotations)
+            self.capi = _with_metadata(self.capi, labels=labelled, annotations=annotated)
 
     def _adopt(self, action: act.AdoptOwner) -> None:
         machine, found = self.machine.metadata, getattr(self, _FIELDS[action.role])
@@ -189,10 +185,8 @@ class FakeCluster:
             case act.SetLabels():
                 self.node = attrs.evolve(self.node, labels=_merged(self.node.labels, action.labels))
             case act.LabelNode():
-                labels, listed = (
-                    _merged(self.node.labels, action.labels),
-                    _merged(annotations, action.annotations),
-                )
+                labels = _merged(self.node.labels, action.labels)
+                listed = _merged(annotations, action.annotations)
                 self.node = attrs.evolve(self.node, labels=labels, annotations=listed)
             case act.WriteAgentConfig():
                 self.agent_config = AgentConfigView(
@@ -237,10 +231,8 @@ class FakeCluster:
         owner = OwnerReference(
             api_version=self.capi.api_version, kind=CAPI_MACHINE_KIND, name=name, uid=uid, controller=True
         )
-        self.bootstrap, self.infrastructure = (
-            _owned(self.bootstrap, owner),
-            _owned(self.infrastructure, owner),
-        )
+        self.bootstrap = _owned(self.bootstrap, owner)
+        self.infrastructure = _owned(self.infrastructure, owner)
         provider_id = f"sim://{self.machine.metadata.namespace}/{name}"
         self.capi = attrs.evolve(self.capi, phase="Provisioned", provider_id=provider_id, node_name=name)
         self.node = NodeView(
