@@ -1,6 +1,7 @@
 """How long simulated hosts take to start and stop."""
 
 from datetime import timedelta
+from typing import Final
 
 import attrs
 
@@ -27,3 +28,6 @@ class Delays:
         for name, span in attrs.asdict(self).items():
             if span < timedelta():
                 raise InvalidSpec(name, span, "a delay cannot be negative")
+
+
+NO_DELAYS: Final = Delays(provision=timedelta(), join=timedelta(), remove=timedelta())

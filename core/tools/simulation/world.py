@@ -8,7 +8,7 @@ ends, and that phases change only as `may_follow` permits.
 import heapq
 from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
-from datetime import datetime, timedelta
+from datetime import datetime
 from typing import Any, Final
 
 import attrs
@@ -22,7 +22,7 @@ from fivespot.core.instant import later
 from fivespot.core.reconcile.hosts import Hosts
 from fivespot.core.tools.fleet import Fleet, Machine
 from fivespot.core.tools.simulation.agents import ALWAYS_AWAY
-from fivespot.core.tools.simulation.delays import Delays
+from fivespot.core.tools.simulation.delays import NO_DELAYS, Delays
 from fivespot.core.tools.simulation.fake_cluster import cluster_from_status
 from fivespot.core.tools.simulation.fake_ports import FakePorts, complete
 from fivespot.core.tools.simulation.history import History
@@ -33,7 +33,6 @@ from fivespot.core.tools.simulation.script.effects import change_machine, change
 from fivespot.core.tools.simulation.script.events import ScriptEvent, Verb
 from fivespot.core.tools.simulation.shortcuts import may_copy_windows
 
-_AT_ONCE: Final = Delays(provision=timedelta(), join=timedelta(), remove=timedelta())
 _PASSES: Final = 64
 """Reconciles of one machine at one instant. A machine that still changes after so many would never stop."""
 
@@ -79,12 +78,8 @@ class World:
         references: dict[ProviderKey, list[str]] = {}
         for machine in fleet.machines:
             key = machine.provider_key
-            view = attrs.evolve(
-                machine.view,
-                metadata=attrs.evolve(
-                    machine.view.metadata, uid=machine.view.metadata.uid or f"uid-{machine.key}"
-                ),
-            )
+            uid = machine.view.metadata.uid or f"uid-{machine.key}"
+            view = attrs.evolve(machine.view, metadata=attrs.evolve(machine.view.metadata, uid=uid))
             places[machine.key] = Place(
                 key=machine.key,
                 fake=cluster_from_status(view, machine.cluster, start),
@@ -145,7 +140,7 @@ class World:
 
     def _begin_up(self) -> None:
         """Start machines whose window opened long ago in their present phase, without a transition."""
-        delays, self.delays = self.delays, _AT_ONCE
+        delays, self.delays = self.delays, NO_DELAYS
         settled = later(self.now, -(delays.provision + delays.join))
         keys = [place.key for place in self.places.values() if self._has_been_open(place, settled)]
         self._settle(keys)

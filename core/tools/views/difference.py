@@ -1,7 +1,7 @@
 """Compare two fleets: the machines that would leave or join at once, and the hours gained and lost."""
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from datetime import datetime, timedelta
+from datetime import datetime
 from typing import Any, Final
 
 import attrs
@@ -11,7 +11,7 @@ from fivespot.core.tools.calendar.intervals import Interval, hours_of, merged, w
 from fivespot.core.tools.explanation import verdicts
 from fivespot.core.tools.fleet import Fleet, Machine
 from fivespot.core.tools.remarks import grouped
-from fivespot.core.tools.simulation.delays import Delays
+from fivespot.core.tools.simulation.delays import NO_DELAYS
 from fivespot.core.tools.simulation.run import simulate
 from fivespot.core.tools.simulation.unknown_answers import unknown_answers
 from fivespot.core.tools.views.activity import Activity
@@ -21,8 +21,6 @@ from fivespot.core.tools.views.possible_answers import MOST_COMBINED, scenarios
 from fivespot.core.tools.views.right_now import Explained, held_answers, leaving, with_answers
 from fivespot.core.tools.views.timelines import Timeline, machine_hours, main_zone, timelines
 
-_NO_DELAYS: Final = Delays(provision=timedelta(), join=timedelta(), remove=timedelta())
-"""With these, the times of a difference are the times in the schedules."""
 _NOW: Final = "right now"
 
 
@@ -241,10 +239,9 @@ def _compare(old: Fleet, new: Fleet, start: datetime, end: datetime, timezone: s
 
 def _outcome(fleet: Fleet, start: datetime, end: datetime) -> tuple[dict[str, Timeline], Explained]:
     """Return the timeline of each machine, and whether and why it is wanted at `start`."""
-    run = simulate(fleet, start=start, end=end, delays=_NO_DELAYS)
-    groups = {
-        keys[0]: keys for group in run.groups if (keys := [f"{it.namespace}/{it.name}" for it in group])
-    }
+    # Without delays, the times of a difference are the times in the schedules.
+    run = simulate(fleet, start=start, end=end, delays=NO_DELAYS)
+    groups = {group[0].key: [it.key for it in group] for group in run.groups}
     first = attrs.evolve(fleet, machines=tuple(it for it in fleet.machines if it.key in groups))
     wanted = {key: verdict for verdict in verdicts(first, start) for key in groups[verdict.machine]}
     return {key: group for group in timelines(run) for key in group.machines}, dict(sorted(wanted.items()))
