@@ -2,7 +2,7 @@
 
 import difflib
 import functools
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator
 from datetime import datetime
 from typing import Any, Final
 
@@ -33,7 +33,7 @@ from fivespot.core.tools.linting.queries import query_advice
 from fivespot.core.tools.linting.reservation import memory_advice
 from fivespot.core.tools.linting.startup_taint import closed_taint_advice, startup_taint_pitfalls
 from fivespot.core.tools.linting.timing import timing_pitfalls
-from fivespot.core.tools.simulation.schedules import Providers
+from fivespot.core.tools.simulation.schedules import Providers, answer_in
 from fivespot.core.values import TextEnum, short_repr
 
 
@@ -196,9 +196,10 @@ def _references(fleet: Fleet) -> Iterator[Finding]:
 
     @functools.cache
     def missing(key: tuple[str, str, str]) -> str | None:
-        return (
-            _missing(key, providers) if key not in providers and refused.isdisjoint(_labels(*key)) else None
-        )
+        kind, namespace, name = key
+        # The label of a problem has no namespace if its document has none.
+        is_refused = f"{kind} {namespace}/{name}" in refused or f"{kind} {name}" in refused
+        return None if key in providers or is_refused else _missing(key, providers)
 
     for machine in fleet.machines:
         if (key := machine.provider_key) is None:
@@ -274,11 +275,6 @@ def _overrides(fleet: Fleet) -> Iterator[Finding]:
             yield _advice(machine, FIELD, str(override), text, Level.NOTE)
 
 
-def _labels(kind: str, namespace: str, name: str) -> tuple[str, str]:
-    """Return the labels that a problem of this provider may have: with and without the namespace."""
-    return f"{kind} {namespace}/{name}", f"{kind} {name}"
-
-
 def _missing(key: tuple[str, str, str], providers: Iterable[tuple[str, str, str]]) -> str:
     kind, namespace, name = key
     text = (
@@ -315,11 +311,10 @@ def _providers(fleet: Fleet) -> Iterator[Finding]:
             text = "no machine refers to it" + ("" if complete else ", unless one with an error does")
             yield _advice(provider, "metadata.name", provider.name, text)
         elif provider.kind not in BY_KIND:
-            status = provider.body.get("status")
-            active = status.get("active") if isinstance(status, Mapping) else None
+            active = answer_in(provider.body.get("status"))
             what = (
                 f"status.active: {str(active).lower()}"
-                if isinstance(active, bool)
+                if active is not None
                 else "without status.active, its machines stay as they are"
             )
             text = f"5-Spot cannot compute this kind, so simulations use its status: {what}"

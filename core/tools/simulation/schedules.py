@@ -7,7 +7,6 @@ keep the `status` that they have in the documents.
 import heapq
 from collections.abc import Iterable, Iterator, Mapping
 from datetime import datetime
-from typing import Any
 
 import attrs
 
@@ -83,7 +82,7 @@ class SimulatedProvider:
         """Publish the answer for `now`. Return whether the published status changed."""
         disturbed, self.disturbed = self.disturbed, False
         if self.logic is None:
-            self._note(now, _active(self.view.status))
+            self._note(now, answer_in(self.view.status))
             return disturbed
         made = publish(self.logic, members, self.generation, self.status, now)
         self.wake_at = made.wake_at
@@ -243,6 +242,7 @@ def answering(provider: Provider) -> SimulatedProvider:
     )
 
 
-def _active(status: Mapping[str, Any] | None) -> bool | None:
-    active = (status or {}).get("active")
+def answer_in(status: object) -> bool | None:
+    """Return `active` of a provider's stored status; None if it is absent or has another type."""
+    active = status.get("active") if isinstance(status, Mapping) else None
     return active if isinstance(active, bool) else None

@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterator
 from fivespot.core.text import counted, listed
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.simulation.plain_nodes import awaits_absence
-from fivespot.core.tools.simulation.schedules import ProviderKey, Providers
+from fivespot.core.tools.simulation.schedules import ProviderKey, Providers, answer_in
 
 
 def unknown_answers(fleet: Fleet, scripted: Collection[ProviderKey] = ()) -> tuple[str, ...]:
@@ -33,12 +33,8 @@ def unknown_answers(fleet: Fleet, scripted: Collection[ProviderKey] = ()) -> tup
                 "add its manifest, or export all kinds with `kubectl get fivespot -A -o yaml`"
             )
         elif providers[key].logic is None and key not in scripted:
-            active = (providers[key].view.status or {}).get("active")
-            effect = (
-                "its stored status counts for the whole time"
-                if isinstance(active, bool)
-                else "it has no answer"
-            )
+            active = answer_in(providers[key].view.status)
+            effect = "it has no answer" if active is None else "its stored status counts for the whole time"
             found.append(
                 f"{label} cannot be computed, so {effect}; a script of `5spot simulate` can give its answers"
             )
