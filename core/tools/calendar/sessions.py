@@ -10,10 +10,10 @@ import attrs
 
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.schedule import CAPITAL_MARKETS
+from fivespot.core.schedule.grammar import DAY_NAMES
 from fivespot.core.tools.calendar.hours import DAY_MINUTES, Hours, Shape, change, minute_of, overrides, window
 from fivespot.core.tools.calendar.intervals import Interval, clipped, days, differences, merged, span
 
-_WEEKDAYS: Final = ("mon", "tue", "wed", "thu", "fri", "sat", "sun")
 _SHOWN: Final = 5
 
 
@@ -102,7 +102,7 @@ def hours_of(day: date, interval: Interval, zone: ZoneInfo) -> Hours:
 
 def _usual_week(shapes: Mapping[date, Shape]) -> list[Shape]:
     """Return the most common shape of each weekday. Of two that are equally common, take the open one."""
-    counted: list[Counter[Shape]] = [Counter() for _ in _WEEKDAYS]
+    counted: list[Counter[Shape]] = [Counter() for _ in DAY_NAMES]
     for day, shape in shapes.items():
         counted[day.weekday()][shape] += 1
     return [max(counts, key=lambda shape: (counts[shape], shape), default=()) for counts in counted]
@@ -120,4 +120,4 @@ def _windows(week: list[Shape]) -> list[dict[str, Any]]:
 def _ranges(weekdays: list[int]) -> list[str]:
     """Return weekdays as a spec writes them: `mon-fri`."""
     runs = merged((weekday, weekday + 1) for weekday in weekdays)
-    return ["-".join(dict.fromkeys((_WEEKDAYS[start], _WEEKDAYS[end - 1]))) for start, end in runs]
+    return ["-".join(dict.fromkeys((DAY_NAMES[start], DAY_NAMES[end - 1]))) for start, end in runs]
