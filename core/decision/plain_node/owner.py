@@ -1,6 +1,6 @@
 """What a plain Node reports about its owner, by its marks and its agent's answer (ADR/0065).
 
-With `spec.reclaim.awayFor`, only a living agent opens a Node. `_owner_waits` follows this table:
+With `spec.reclaim.awayFor`, only a living agent opens a Node. `_OWNER_WAITS` has a row for each state:
 
 | state         | the owner has the host                                                              |
 | ------------- | ----------------------------------------------------------------------------------- |
@@ -10,9 +10,10 @@ With `spec.reclaim.awayFor`, only a living agent opens a Node. `_owner_waits` fo
 | being drained | until the agent says "away" anew: that cancels the drain                            |
 """
 
+from collections.abc import Callable, Mapping
 from datetime import datetime, timedelta
 from enum import Enum, auto
-from typing import Final
+from typing import Final, NamedTuple
 
 from fivespot.core import names
 from fivespot.core.decision.knowledge import Unknown
@@ -40,6 +41,48 @@ class _State(Enum):
     DRAINING = auto()
 
 
+class _Seen(NamedTuple):
+    """`away`: the heartbeat answers the present question with it. `too_late`: the end of an opening."""
+
+    obs: Observation
+    node: NodeView
+    now: datetime
+    away: bool
+    too_late: datetime | None
+
+
+def _while_closed(it: _Seen) -> bool:
+    # No agent can be asked on a Node that is not Ready, or during a pause. The gate reports these.
+    paused = names.PAUSED in it.obs.machine.metadata.annotations and not is_asked(it.node, it.now)
+    return it.node.ready and not paused and not (it.away and has_taint(it.node))
+
+
+def _while_opening(it: _Seen) -> bool:
+    in_time = it.too_late is not None and it.now < it.too_late
+    return not (in_time and (it.away or keys.HEARTBEAT.on(it.node) is None))
+
+
+def _while_open(it: _Seen) -> bool:
+    return names.LENT_SINCE not in it.node.annotations
+
+
+def _while_draining(it: _Seen) -> bool:
+    beat, removal = it.obs.heartbeat, it.obs.machine.status.shutdown
+    if not it.away or beat is None or not beat.renewed or beat.age >= _ANSWER_COUNTS:
+        return True
+    # Only an answer after its start cancels a removal, and none starts during a pause.
+    answered_at = it.now - it.obs.clock_set_by - beat.age
+    return removal is not None and (removal.started_at is None or answered_at < removal.started_at)
+
+
+_OWNER_WAITS: Final[Mapping[_State, Callable[[_Seen], bool]]] = {
+    _State.CLOSED: _while_closed,
+    _State.OPENING: _while_opening,
+    _State.OPEN: _while_open,
+    _State.DRAINING: _while_draining,
+}
+
+
 def owner_of(
     obs: Observation, node: NodeView | None, since: datetime | None, now: datetime, policy: Policy
 ) -> HostReport:
@@ -57,7 +100,7 @@ def owner_of(
     check_at = min(
         filter(None, (too_late, asked_until and next_check_of(asked_until, now, policy))), default=None
     )
-    if not _owner_waits(state, obs, node, now, too_late, away=away):
+    if not _OWNER_WAITS[state](_Seen(obs, node, now, away, too_late)):
         return HostReport(is_read=True, is_away=away and state is _State.CLOSED, check_at=check_at)
     if answer is None or away:
         text = messages.awaits_agent(node.name, away_for.text)
@@ -65,27 +108,6 @@ def owner_of(
         unreported = answer.answer is Answer.LOCK_UNREPORTED
         text = messages.awaits_owner(node.name, away_for.text, lock_unreported=unreported)
     return HostReport(waiting=text, is_read=True, check_at=check_at)
-
-
-def _owner_waits(
-    state: _State, obs: Observation, node: NodeView, now: datetime, too_late: datetime | None, *, away: bool
-) -> bool:
-    """Whether the owner has the host. `too_late` ends an opening; `away` answers the present question."""
-    if state is _State.CLOSED:
-        # No agent can be asked on a Node that is not Ready, or during a pause. The gate reports these.
-        paused = names.PAUSED in obs.machine.metadata.annotations and not is_asked(node, now)
-        return node.ready and not paused and not (away and has_taint(node))
-    if state is _State.OPENING:
-        in_time = too_late is not None and now < too_late
-        return not (in_time and (away or keys.HEARTBEAT.on(node) is None))
-    if state is _State.OPEN:
-        return names.LENT_SINCE not in node.annotations
-    beat, removal = obs.heartbeat, obs.machine.status.shutdown
-    if not away or beat is None or not beat.renewed or beat.age >= _ANSWER_COUNTS:
-        return True
-    # Only an answer after its start cancels a removal, and none starts during a pause.
-    answered_at = now - obs.clock_set_by - beat.age
-    return removal is not None and (removal.started_at is None or answered_at < removal.started_at)
 
 
 def _state_of(machine: MachineView, node: NodeView, since: datetime | None) -> _State:
