@@ -8,9 +8,9 @@ import attrs
 
 from fivespot.core.api.machine_status import Decider, Manner, ScheduledMachineStatus, SpotScheduleStatus
 from fivespot.core.decision.actions import AdoptOwner
-from fivespot.core.decision.knowledge import CHILD_OUT_OF_REACH, Known, Unknown
+from fivespot.core.decision.knowledge import CHILD_OUT_OF_REACH, Known, Unknown, value_of
 from fivespot.core.decision.lending import is_lent
-from fivespot.core.decision.observation import MachineView, NodeView, Observation
+from fivespot.core.decision.observation import MachineView, NodeView, Observation, PodView
 from fivespot.core.decision.phase import Goal
 from fivespot.core.decision.policy import Policy
 from fivespot.core.decision.reclaim import request as reclaims
@@ -54,6 +54,11 @@ class ReconcileContext(ABC):
     def schedule(self) -> Effective:
         """The provider's answer that counts: the present one, else the last one."""
         return self.facts.schedule
+
+    @property
+    def pods(self) -> tuple[PodView, ...]:
+        """The pods on the Node. Empty also if they are unknown: `obs.pods` tells the difference."""
+        return value_of(self.obs.pods) or ()
 
     @property
     def removal_time(self) -> datetime:

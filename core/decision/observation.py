@@ -269,6 +269,11 @@ class PodView:
     succeeded: bool = False
     arrived_at: datetime | None = None
 
+    @property
+    def key(self) -> str:
+        """`namespace/name`."""
+        return f"{self.namespace}/{self.name}"
+
 
 @attrs.frozen(kw_only=True)
 class AgentConfigView:

@@ -115,7 +115,7 @@ def _blocked(
     protectors = {entry.uid: entry.by for entry in blocked}
     entries = []
     for pod in waited:
-        name = f"{pod.namespace}/{pod.name}"
+        name = pod.key
         if pod.deleting or pod.may_complete:
             continue
         if pod.uid in protectors:
@@ -151,7 +151,7 @@ def unstoppable_pods(pods: Sequence[PodView]) -> tuple[str, ...]:
         for pod in pods
         if not pod.finished and (pod.daemon or pod.mirror or (pod.deleting and not pod.forced))
     ]
-    return tuple(sorted(f"{pod.namespace}/{pod.name}" for pod in left)[:MOST_NAMED])
+    return tuple(sorted(pod.key for pod in left)[:MOST_NAMED])
 
 
 def forced_deletion(pod: PodView, node: NodeView) -> DeletePod:

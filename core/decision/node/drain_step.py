@@ -48,7 +48,7 @@ class DrainStep:
     @property
     def left(self) -> str:
         """What is still on the Node, for a message."""
-        pods = [f"{pod.namespace}/{pod.name}" for pod in self.drain.remaining]
+        pods = [pod.key for pod in self.drain.remaining]
         return messages.left_on_node(pods, len(self.drain.volumes))
 
 
@@ -95,7 +95,7 @@ def with_volumes(context: ReconcileContext, drain: Drain, node: NodeView) -> Dra
 
 def evictions(context: ReconcileContext, drain: Drain, node: NodeView) -> list[EvictPod]:
     """Return the next evictions of a drain."""
-    pods: tuple[PodView, ...] = value_of(context.obs.pods) or ()
+    pods = context.pods
     return explained(drain.evictions, cause_of_drain(context), node, pods)
 
 
@@ -117,7 +117,7 @@ def evict(context: ReconcileContext, step: DrainStep, node: NodeView, between: G
         node.name,
         step.left,
         protected=drain.blocked_by,
-        completing=[f"{pod.namespace}/{pod.name}" for pod in drain.remaining if is_completing(pod)],
+        completing=[pod.key for pod in drain.remaining if is_completing(pod)],
         recreated=[entry.owner for entry in drain.returning if entry.times > 1],
         volumes_unreadable=volumes.why if isinstance(volumes, Unknown) else None,
     )

@@ -6,7 +6,6 @@ from fivespot.core.api import reasons
 from fivespot.core.api.machine_spec import NodeTaint, TaintEffect
 from fivespot.core.decision.actions import Cause, DeletePod
 from fivespot.core.decision.context import ReconcileContext
-from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.node import messages
 from fivespot.core.decision.node.agent_readiness import agent_readiness
 from fivespot.core.decision.node.disruption import explained
@@ -37,7 +36,7 @@ def memory_deletions(context: ReconcileContext) -> list[DeletePod]:
     named = _heartbeat(node).pods_to_end
     pods = [
         pod
-        for pod in value_of(context.obs.pods) or ()
+        for pod in context.pods
         if (pod.uid in named or (pod.controller and pod.controller.kind == "DaemonSet" and not pod.finished))
         and not (pod.daemon or pod.mirror or pod.succeeded or pod.deleting)
     ]

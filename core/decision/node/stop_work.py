@@ -44,18 +44,17 @@ def pod_deletions(context: ReconcileContext, node: NodeView) -> list[DeletePod]:
     Without a reset, nothing else ends their containers. So each pod stays until its kubelet confirms its
     end, and the back-off of one that keeps coming back does not grow.
     """
-    pods: tuple[PodView, ...] = value_of(context.obs.pods) or ()
     if context.is_reset:
-        deletions = forced_deletions(node, pods, context.obs.returning, context.removal_time)
+        deletions = forced_deletions(node, context.pods, context.obs.returning, context.removal_time)
     else:
         due = [pod for pod, at in stop_times(context) if at <= context.removal_time]
         deletions = [confirmed_deletion(pod) for pod in due]
-    return explained(deletions, cause_of_stop(context, node), node, pods)
+    return explained(deletions, cause_of_stop(context, node), node, context.pods)
 
 
 def stop_times(context: ReconcileContext) -> list[tuple[PodView, datetime]]:
     """Return each pod that still runs on a host without a reset, and when to delete it."""
-    running = [pod for pod in value_of(context.obs.pods) or () if has_to_go(pod) and not pod.deleting]
+    running = [pod for pod in context.pods if has_to_go(pod) and not pod.deleting]
     waits = [[it.evicted_at for it in back_off(context, pod, FIRST_WAIT) if it.times > 1] for pod in running]
     return [(pod, min(ends, default=context.removal_time)) for pod, ends in zip(running, waits, strict=True)]
 

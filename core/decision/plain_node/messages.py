@@ -171,7 +171,7 @@ def left_open(node: str) -> str:
 
 
 def _named(pods: Sequence[PodView]) -> str:
-    return listed(sorted(f"{pod.namespace}/{pod.name}" for pod in pods))
+    return listed(sorted(pod.key for pod in pods))
 
 
 def node_shared(machine: str, other: str, node: str) -> str:

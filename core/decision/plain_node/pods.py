@@ -8,7 +8,7 @@ import attrs
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.decision.actions import NO_REQUEST, DeletePod, EvictPod
-from fivespot.core.decision.knowledge import Present, value_of
+from fivespot.core.decision.knowledge import Present
 from fivespot.core.decision.node.deadlines import drain_deadline
 from fivespot.core.decision.node.drain import (
     LONGEST_WAIT,
@@ -107,9 +107,8 @@ def need_us(context: PlainContext, node: NodeView) -> bool:
 
 def survivors(context: PlainContext) -> tuple[str, ...]:
     """Return the pods that a hold does not end, as `namespace/name`."""
-    spared = [_name(pod) for pod in _to_go(context) if _is_spared(context, pod)]
-    pods: tuple[PodView, ...] = value_of(context.obs.pods) or ()
-    return (*unstoppable_pods(pods), *sorted(spared))[:MOST_NAMED]
+    spared = [pod.key for pod in _to_go(context) if _is_spared(context, pod)]
+    return (*unstoppable_pods(context.pods), *sorted(spared))[:MOST_NAMED]
 
 
 def condition_of(context: PlainContext, node: NodeView) -> ConditionState | None:
@@ -134,7 +133,7 @@ def _arrived(context: PlainContext, node: NodeView, pods: list[PodView]) -> str:
     """Return a message about the pods that the taint has not kept out. Those of the last loan terminate."""
     # Pods that keep coming back go by their owner, or each of them would cause a new status and an Event.
     back = {entry.owner for entry in context.obs.returning if entry.times > 1}
-    names = {pod.uid: owner_of(pod) if owner_of(pod) in back else _name(pod) for pod in pods}
+    names = {pod.uid: owner_of(pod) if owner_of(pod) in back else pod.key for pod in pods}
     text = messages.pods_arrived(node.name, set(names.values()))
     before = condition(context.status.conditions, reasons.NODE_UNDISTURBED)
     if before is not None and before.message == text:
@@ -152,12 +151,8 @@ def _deadline(context: PlainContext, pod: PodView) -> datetime:
 
 
 def _to_go(context: PlainContext) -> list[PodView]:
-    return [pod for pod in value_of(context.obs.pods) or () if has_to_go(pod)]
+    return [pod for pod in context.pods if has_to_go(pod)]
 
 
 def _is_spared(context: PlainContext, pod: PodView) -> bool:
     return pod.skips_drain and not pod.deleting and not context.machine.intent.kill_switch
-
-
-def _name(pod: PodView) -> str:
-    return f"{pod.namespace}/{pod.name}"

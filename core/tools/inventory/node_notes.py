@@ -47,7 +47,7 @@ def drain_notes(working: Sequence[NodeView], pods: Mapping[str, Sequence[PodView
             command = f"kubectl get pods -A --field-selector spec.nodeName={node}"
             notes.append(f"  {node}: its pods could not be read; see `{command}`")
             continue
-        evicted = {f"{it.namespace}/{it.name}": it for it in found if has_to_go(it) and not it.skips_drain}
+        evicted = {it.key: it for it in found if has_to_go(it) and not it.skips_drain}
         bare = [name for name, pod in evicted.items() if not pod.owner]
         lost = f"; no controller replaces {listed(bare)}" if bare else ""
         notes.append(f"  {node} now has {listed(evicted, 5) or 'none'}{lost}")

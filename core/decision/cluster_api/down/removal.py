@@ -145,7 +145,7 @@ def _with_reclaim(context: CapiContext, plan: Plan) -> Plan:
 
 def _with_pod_count(context: CapiContext, shutdown: Shutdown) -> Shutdown:
     """Record the number of pods if they are listed already: a reclaim waits only if there were any."""
-    pods = [pod for pod in value_of(context.obs.pods) or () if has_to_go(pod)]
+    pods = [pod for pod in context.pods if has_to_go(pod)]
     stopping = any(not pod.deleting for pod in pods)
     return attrs.evolve(shutdown, remaining_pods=len(pods)) if stopping else shutdown
 
