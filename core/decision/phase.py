@@ -27,7 +27,6 @@ class Phase(TextEnum):
 
 RESTING: Final = frozenset({Phase.INACTIVE, Phase.DISABLED, Phase.TERMINATED})
 """Phases in which no object of the machine exists."""
-RESTING_VALUES: Final = frozenset(phase.value for phase in RESTING)
 
 
 class Goal(Enum):

@@ -31,7 +31,7 @@ from fivespot.core.decision.observation import (
     owned_by,
 )
 from fivespot.core.decision.owner.ends import is_released
-from fivespot.core.decision.phase import RESTING_VALUES, Phase, may_follow
+from fivespot.core.decision.phase import RESTING, Phase, may_follow
 from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
 from fivespot.core.names import AWAKE_UNTIL, FINALIZER, HOST_IN_USE, HOURS_LEFT, PAUSED
 from fivespot.core.reconcile.caps import Stage, begins
@@ -516,7 +516,7 @@ def what_cannot_be_read_stays_as_stored(seen: Seen) -> str | None:
     dependents = (seen.obs.infrastructure, seen.obs.bootstrap)
     exists = stored.shutdown is not None or any(isinstance(part, Present) for part in dependents)
     reported = seen.obs.failure is not None and status.phase == Phase.ERROR.value
-    wanted = status.phase == Phase.PENDING.value and stored.phase in RESTING_VALUES
+    wanted = status.phase == Phase.PENDING.value and stored.phase in RESTING
     fine = blindly or reported or wanted or (begins and exists) or status.phase == stored.phase
     return None if fine else f"phase becomes {status.phase}"
 

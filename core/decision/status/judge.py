@@ -13,7 +13,7 @@ from fivespot.core.api.common import Condition, condition
 from fivespot.core.api.machine_status import Decider, ScheduledMachineStatus
 from fivespot.core.api.reasons import Severity
 from fivespot.core.decision.lending import is_lent
-from fivespot.core.decision.phase import RESTING_VALUES, Phase
+from fivespot.core.decision.phase import RESTING, Phase
 from fivespot.core.decision.plan import ConditionState
 from fivespot.core.decision.status import messages
 from fivespot.core.decision.want.verdict import OVERDUE
@@ -70,7 +70,7 @@ def as_wanted(phase: str | None, conditions: Mapping[str, Condition]) -> Conditi
             return ConditionState("False", each.reason, each.message)
     ready = conditions[reasons.READY]
     wanted = conditions[reasons.SCHEDULED].status == "True"
-    arrived = ready.status == "True" if wanted else phase in RESTING_VALUES
+    arrived = ready.status == "True" if wanted else phase in RESTING
     agent = conditions.get(reasons.AGENT_READY)
     if arrived and agent is not None and agent.status != "True":
         # Otherwise a commit that adds killIfCommands would pass although no agent is installed.

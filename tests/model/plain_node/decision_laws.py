@@ -6,7 +6,7 @@ from fivespot.core.api.machine_spec import DrainTimeout
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.knowledge import Present, Unknown, value_of
 from fivespot.core.decision.node.drain import owner_of
-from fivespot.core.decision.phase import RESTING_VALUES
+from fivespot.core.decision.phase import RESTING
 from fivespot.core.names import CLAIMED_BY, CONSENT, CORDONED_BY, NODE_MACHINE
 from fivespot.core.protocol.keys import NodeStep
 from tests.model.plain_node import states
@@ -58,7 +58,7 @@ def status_says_whether_the_node_is_lent(seen: "Seen") -> str | None:
         return None  # no report; `node_laws.py` checks the status at rest
     if isinstance(seen.obs.node, Unknown):
         return None if status.lent_since == seen.stored.lent_since else "guesses"
-    if seen.lent and (status.lent_since is None or status.phase in RESTING_VALUES):
+    if seen.lent and (status.lent_since is None or status.phase in RESTING):
         return f"not lent, {status.phase}"
     lent = status.lent_since or status.node_ref or status.shutdown or status.ready
     return f"lent, {status.phase}" if lent and (node is None or states.is_closed(node)) else None

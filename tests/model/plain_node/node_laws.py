@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final
 from fivespot.core import names
 from fivespot.core.api.common import condition
 from fivespot.core.decision import actions as act
-from fivespot.core.decision.phase import RESTING_VALUES
+from fivespot.core.decision.phase import RESTING
 from fivespot.core.instant import parse_instant
 from tests.model.plain_node import pod_laws, states
 from tests.model.plain_node.pod_laws import unwanted
@@ -91,7 +91,7 @@ def an_unwanted_node_takes_no_pods(life: "Life") -> bool:
 
 def status_at_rest_says_whether_the_node_is_lent(life: "Life") -> bool:
     status = life.view.status
-    says_closed = status.lent_since is None or status.phase in RESTING_VALUES
+    says_closed = status.lent_since is None or status.phase in RESTING
     return says_closed if life.lent else status.lent_since is not None
 
 

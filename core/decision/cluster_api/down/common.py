@@ -18,7 +18,7 @@ from fivespot.core.decision.cluster_api.ownership import reference
 from fivespot.core.decision.knowledge import Absent, Unknown, value_of
 from fivespot.core.decision.node.leaving import leaving
 from fivespot.core.decision.observation import CapiMachineView, StepKind
-from fivespot.core.decision.phase import RESTING_VALUES
+from fivespot.core.decision.phase import RESTING
 from fivespot.core.decision.plan import Plan, ask, best_effort, required
 from fivespot.core.decision.reclaim.messages import running_until_reset
 from fivespot.core.decision.returned import drop_finalizer
@@ -92,7 +92,7 @@ def delete_machine(
 def unreadable(context: CapiContext, shutdown: Shutdown, unknown: Unknown) -> Plan:
     """Wait for an object that could not be read. References stay as stored, and a phase unless it rests."""
     plan = leaving(context, shutdown, unknown.reason, messages.unreadable(unknown.why))
-    if context.status.phase not in RESTING_VALUES:
+    if context.status.phase not in RESTING:
         plan = attrs.evolve(plan, state=None)
     return overdue(context, plan, shutdown.deadline, unknown)
 

@@ -29,7 +29,7 @@ from fivespot.core.decision.knowledge import Absent, Present, Unknown, value_of
 from fivespot.core.decision.messages import RUN_DOCTOR, host_in_use
 from fivespot.core.decision.node.deadlines import has_timed_out
 from fivespot.core.decision.observation import DependentView, Slot
-from fivespot.core.decision.phase import RESTING_VALUES, Phase, Presence
+from fivespot.core.decision.phase import RESTING, Phase, Presence
 from fivespot.core.decision.plan import ConditionState, Plan, ask, best_effort, groups_of, required
 from fivespot.core.decision.records import reclaim_record
 from fivespot.core.names import HOST_IN_USE
@@ -59,7 +59,7 @@ def _unreadable(context: CapiContext) -> Plan | None:
         return None
     text = messages.unreadable(unknown.why)
     # In a resting phase, no object existed.
-    state = Presence.JOINING if context.status.phase in RESTING_VALUES else None
+    state = Presence.JOINING if context.status.phase in RESTING else None
     ready = ConditionState("Unknown", unknown.reason, unknown.why)
     return _pending(context, unknown.reason, text, state=state, machine_ready=ready, if_stalled=RUN_DOCTOR)
 

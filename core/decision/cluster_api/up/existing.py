@@ -15,7 +15,7 @@ from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.messages import paused
 from fivespot.core.decision.observation import CapiMachineView, NodeView
-from fivespot.core.decision.phase import RESTING_VALUES, Presence
+from fivespot.core.decision.phase import RESTING, Presence
 from fivespot.core.decision.plan import ConditionState, Plan, best_effort
 from fivespot.core.decision.records import last_node, node_reference
 from fivespot.core.deprecated.removal import cancelled_shutdown
@@ -89,4 +89,4 @@ def _is_unrecorded(context: CapiContext, capi: CapiMachineView) -> bool:
     status = context.status
     if is_lent(status) or not capi.node_name:
         return False
-    return status.phase is None or status.phase in RESTING_VALUES
+    return status.phase is None or status.phase in RESTING
