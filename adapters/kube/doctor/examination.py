@@ -34,7 +34,6 @@ from fivespot.core.decision.messages import LEND_NODES
 from fivespot.core.decision.observation import MachineView, ProviderView
 from fivespot.core.errors import FivespotError
 from fivespot.core.names import CAPI_GROUP, CONTROLLER_ACCOUNT, PROVIDER_GROUP
-from fivespot.core.ports import Clock
 from fivespot.core.text import counted
 from fivespot.core.tools.doctor import admission, checks, fleet_health, plain_nodes
 from fivespot.core.tools.doctor.checks import Diagnosis, Grade, failed, ok, shortened
@@ -63,23 +62,14 @@ class Section:
 
 
 @attrs.frozen(kw_only=True)
-class Examination:
-    """One run of the checks.
+class Examination(Installation):
+    """One run of the checks, on an installation and all that it manages.
 
     Attributes:
-        gateway: the management cluster.
-        impersonating: check the permissions of the gateway's user, not those of the controller's account.
-        namespace: where 5-Spot runs and has its Lease.
-        lease: the Lease's name.
         allow_local: accept child clusters on loopback and link-local addresses.
         allowed: the API groups of the objects that machines may embed.
     """
 
-    gateway: Gateway
-    clock: Clock
-    namespace: str
-    lease: str
-    impersonating: bool = False
     allow_local: bool = False
     allowed: AllowedGroups = DEFAULT_GROUPS
 
@@ -99,7 +89,7 @@ class Examination:
             await examine_kind(self.gateway, kind, needed=kind.name in needed) for kind in kinds(self.allowed)
         ]
         here = [machine for machine in machines if machine.intent.in_own_cluster]
-        running = Running([_SANDBOX]) if in_sandbox else await self._installation.running(here)
+        running = Running([_SANDBOX]) if in_sandbox else await self.running(here)
         yield Section(title="management cluster", findings=(reached, *known, *running.findings))
         findings = [*problems, *checks.specs(machines)]
         if not findings:
@@ -145,23 +135,13 @@ class Examination:
         machines = (await self._all(machines_stream(self.allowed))).values()
         keys = [child_key(known.value) for known in machines if isinstance(known, Present)]
         try:
-            name = controller_account(await self._installation.deployments())
+            name = controller_account(await self.deployments())
         except Forbidden:
             name = None
         account = {"kind": "ServiceAccount", "name": name or CONTROLLER_ACCOUNT, "namespace": self.namespace}
         return kubeconfig_roles([(key.namespace, key.secret) for key in keys if key.secret], account)
 
-    # The installation, and the machines
-
-    @property
-    def _installation(self) -> Installation:
-        return Installation(
-            gateway=self.gateway,
-            clock=self.clock,
-            namespace=self.namespace,
-            lease=self.lease,
-            impersonating=self.impersonating,
-        )
+    # The machines
 
     async def _machines(self) -> tuple[list[MachineView], list[Diagnosis]]:
         try:
@@ -248,7 +228,7 @@ class Examination:
                 self.gateway,
                 admission.IN_CHILD,
                 admission.SUBJECT,
-                as_controller=await self._installation.is_controller(),
+                as_controller=await self.is_controller(),
                 # The policy comes with the manifests of the agent.
                 optional=running.outside and await lacks_agent_pods(self.gateway),
             )

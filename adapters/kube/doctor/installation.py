@@ -46,7 +46,10 @@ class Running:
 
 @attrs.frozen(kw_only=True)
 class Installation:
-    """The 5-Spot that has its Lease in `namespace`. The attributes are those of `Examination`."""
+    """The 5-Spot that has the Lease `lease` in `namespace`, in the management cluster of `gateway`.
+
+    With `impersonating`, the permissions of the gateway's user are checked, not those of the controller.
+    """
 
     gateway: Gateway
     clock: Clock
