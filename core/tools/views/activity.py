@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping
 from enum import Enum
-from typing import Final, assert_never
+from typing import Final
 
 from fivespot.core.api.machine_status import Decider
 from fivespot.core.decision.phase import Phase
@@ -24,31 +24,16 @@ class Activity(Enum):
 
 
 WANTED: Final = frozenset({Activity.JOINING, Activity.LENT})
-
-
-def _activity(phase: Phase) -> Activity:
-    match phase:
-        case Phase.ACTIVE:
-            return Activity.LENT
-        case Phase.PENDING:
-            return Activity.JOINING
-        case Phase.SHUTTING_DOWN:
-            return Activity.LEAVING
-        case Phase.INACTIVE:
-            return Activity.NOT_LENT
-        case Phase.EMERGENCY_REMOVE:
-            return Activity.RECLAIMED
-        case Phase.DISABLED:
-            return Activity.DISABLED
-        case Phase.TERMINATED:
-            return Activity.KILLED
-        case Phase.ERROR:
-            return Activity.ERROR
-        case _:
-            assert_never(phase)
-
-
-_OF_PHASE: Final = {phase.value: _activity(phase) for phase in Phase}
+_OF_PHASE: Final[Mapping[str, Activity]] = {
+    Phase.ACTIVE: Activity.LENT,
+    Phase.PENDING: Activity.JOINING,
+    Phase.SHUTTING_DOWN: Activity.LEAVING,
+    Phase.INACTIVE: Activity.NOT_LENT,
+    Phase.EMERGENCY_REMOVE: Activity.RECLAIMED,
+    Phase.DISABLED: Activity.DISABLED,
+    Phase.TERMINATED: Activity.KILLED,
+    Phase.ERROR: Activity.ERROR,
+}
 _BY_DECIDER: Final[Mapping[tuple[Activity, str | None], Activity]] = {
     (Activity.DISABLED, Decider.RECLAIM.value): Activity.RECLAIMED,
     (Activity.NOT_LENT, Decider.OWNER.value): Activity.WITH_OWNER,
