@@ -179,11 +179,9 @@ class Unavailable(ApiError):  # noqa: N818
 
     def advice(self) -> str:
         """Return a warning if a write may have been applied."""
-        return (
-            "the request may have succeeded: read the object before you try again"
-            if self.outcome_unknown
-            else ""
-        )
+        if self.outcome_unknown:
+            return "the request may have succeeded: read the object before you try again"
+        return ""
 
 
 class KindNotServed(FivespotError):  # noqa: N818

@@ -55,11 +55,9 @@ class SimulatedProvider:
     @property
     def seen(self) -> Known[ProviderView]:
         """The result of reading the provider now."""
-        return (
-            Unknown(reasons.PROVIDER_UNREADABLE, "an outage in the script")
-            if self.outages
-            else Present(self.view)
-        )
+        if self.outages:
+            return Unknown(reasons.PROVIDER_UNREADABLE, "an outage in the script")
+        return Present(self.view)
 
     @property
     def view(self) -> ProviderView:

@@ -128,10 +128,8 @@ class CacheObserver:
     def _host_users(
         self, machine: MachineView, ours: DependentView | None
     ) -> Known[tuple[DependentView, ...]]:
-        labelled, plain = (
-            streams.dependent_stream(machine, Role.INFRASTRUCTURE),
-            streams.plain_stream(machine),
-        )
+        labelled = streams.dependent_stream(machine, Role.INFRASTRUCTURE)
+        plain = streams.plain_stream(machine)
         if labelled is None or plain is None:
             return Absent()
         found: list[Known[DependentView]] = []

@@ -165,11 +165,8 @@ class _Reader:
         if verb in (Verb.RECLAIM, Verb.RELEASE, Verb.PRESENT):
             return "this is a provider; name a machine"
         if self._providers[key].logic is None:
-            return (
-                f"a simulation does not use the spec of this {key[0]}; use `answer`"
-                if verb is Verb.EDIT
-                else ""
-            )
+            unused = f"a simulation does not use the spec of this {key[0]}; use `answer`"
+            return unused if verb is Verb.EDIT else ""
         return f"the answer of a {key[0]} follows from its spec; use `edit`" if verb is Verb.ANSWER else ""
 
 
