@@ -7,6 +7,7 @@ from typing import Any, TypeAlias
 from fivespot.adapters.apiserver.errors import NotUnderstood, Object, Refused, bad_request
 from fivespot.adapters.apiserver.events import core_event
 from fivespot.adapters.apiserver.kinds import CORE_EVENT, ApiKind
+from fivespot.core.bodies import labels_of, value_at
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.tools.labels import Requirement, parse_selector
 
@@ -31,7 +32,7 @@ def matches_label_selector(wanted: Mapping[str, Any] | None, item: Object) -> bo
         return False
     if unknown := set(wanted) - {"matchLabels", "matchExpressions"}:
         raise NotUnderstood(f"a label selector with {unknown}")
-    labels = _labels_of(item)
+    labels = labels_of(item)
     if any(labels.get(key) != value for key, value in (wanted.get("matchLabels") or {}).items()):
         return False
     return all(
@@ -45,7 +46,7 @@ def _labels(text: str) -> list[Selector]:
         wanted = parse_selector(text) if text else []
     except InvalidSpec as error:
         raise bad_request(f"unable to parse requirement: {error.value}") from error
-    return [lambda item: all(one.holds(_labels_of(item)) for one in wanted)] if wanted else []
+    return [lambda item: all(one.holds(labels_of(item)) for one in wanted)] if wanted else []
 
 
 def _holds(labels: Mapping[str, str], key: str, operator: str, values: list[str]) -> bool:
@@ -74,11 +75,5 @@ def _no_such_field(kind: ApiKind, path: str) -> Refused:
 
 
 def _field(item: Object, path: str) -> str:
-    value: Any = item
-    for name in path.split("."):
-        value = value.get(name) if isinstance(value, dict) else None
+    value = value_at(item, *path.split("."))
     return "" if value is None else str(value)
-
-
-def _labels_of(item: Object) -> Mapping[str, str]:
-    return item["metadata"].get("labels") or {}

@@ -15,6 +15,7 @@ from fivespot.cli.options.selection import require_one_scope, selection_options
 from fivespot.cli.output import columns, echo_json, output_option
 from fivespot.cli.terminal import progress
 from fivespot.core.api.kinds import SCHEDULED_MACHINE
+from fivespot.core.bodies import name_of
 from fivespot.core.decision.plain_node.messages import open_command
 from fivespot.core.decision.reading.child_cluster import read_node
 from fivespot.core.text import counted, listed, one_line
@@ -93,7 +94,7 @@ def command(
 
     patience = timeout if yes else None
     machines, cleanups, summary = asyncio.run(_uninstall(cluster, selection.scope(), patience, open_nodes))
-    rows = [(_name(each), _phase(each), what_stays(each, open_nodes=open_nodes)) for each in machines]
+    rows = [(name_of(each), _phase(each), what_stays(each, open_nodes=open_nodes)) for each in machines]
     if output == "json":
         entries = [
             {"machine": name, "phase": phase, "stays": stays, "warning": reset_warning(machine)}
@@ -125,11 +126,11 @@ async def _uninstall(
             cleanups = await clean_nodes(gateway, namespace, (), (), dry_run=not yes)
             return [], cleanups, "\n".join([_NO_CRD, *cleanup_notes(cleanups, (), done=yes)])
         machines = list((await gateway.list(resource, namespace)).each())
-        count, keys = counted(len(machines), "ScheduledMachine"), set(map(_name, machines))
+        count, keys = counted(len(machines), "ScheduledMachine"), set(map(name_of, machines))
         # Before the deletion: it removes the conditions, also if the command fails afterwards.
         for machine in machines:
             if warning := reset_warning(machine) or node_warning(machine):
-                click.echo(f"warning: {_name(machine)}: {one_line(warning)}", err=True)
+                click.echo(f"warning: {name_of(machine)}: {one_line(warning)}", err=True)
         for note in left_on_nodes(machines):
             click.echo(f"note: {note}", err=True)
         # Also with --yes: a user who may not read Nodes learns that before the deletion.
@@ -255,7 +256,7 @@ async def _wait_for_nodes(
         raise click.ClickException(
             f"these Nodes may still be open: {listed(sorted(map(plain_node, left)), 20)}\n"
             "A machine also stays while its closed Node has pods.\n"
-            f"Only the controller closes them; {_START}. Otherwise see `5spot explain {_name(left[0])}`.\n"
+            f"Only the controller closes them; {_START}. Otherwise see `5spot explain {name_of(left[0])}`.\n"
             "Do not delete the CRDs; run this command again."
             + ("" if open_nodes else f" To open the Nodes for good after that:\n  {by_hand}")
         )
@@ -286,13 +287,9 @@ async def _wait_for_collector(
         return
     count = counted(len(left), "ScheduledMachine still exists", "ScheduledMachines still exist")
     raise click.ClickException(
-        f"{count}, such as {_name(left[0])}: Kubernetes' garbage collector has not released their machines. "
-        "Do not delete the CRDs before it has; run this command again"
+        f"{count}, such as {name_of(left[0])}: Kubernetes' garbage collector has not released their "
+        "machines. Do not delete the CRDs before it has; run this command again"
     )
-
-
-def _name(machine: "Object") -> str:
-    return f"{machine['metadata']['namespace']}/{machine['metadata']['name']}"
 
 
 def _phase(machine: "Object") -> str:

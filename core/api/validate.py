@@ -12,6 +12,7 @@ from typing import Any
 from fivespot.core.api import advice
 from fivespot.core.api.openapi import forbidden_rule
 from fivespot.core.api.schema import Bounds, Rule, Schema, Type, json_path
+from fivespot.core.bodies import value_at
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.instant import instant_or_none
 
@@ -84,13 +85,7 @@ def _properties(
 
 def _refused_by(rule: Rule, value: Any, path: str) -> InvalidSpec:
     field = ".".join(part for part in (path, rule.field) if part)
-    return InvalidSpec(field, _at(value, rule.field), rule.remedy)
-
-
-def _at(value: Any, field: str) -> Any:
-    for step in field.split(".") if field else ():
-        value = value.get(step) if isinstance(value, Mapping) else None
-    return value
+    return InvalidSpec(field, value_at(value, *filter(None, rule.field.split("."))), rule.remedy)
 
 
 def _repeated(bounds: Bounds, value: Any, path: str) -> Iterator[InvalidSpec]:

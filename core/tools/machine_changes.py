@@ -13,6 +13,7 @@ from fivespot.core.api.codec import encode
 from fivespot.core.api.common import condition
 from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.api.machine_status import Decider
+from fivespot.core.bodies import name_of
 from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.node.labels import NOT_LENT
@@ -128,7 +129,7 @@ def closed_node_notes(
     """
     closed: dict[str, set[str]] = {}
     opened: set[str] = set()
-    keys = {f"{each['metadata']['namespace']}/{each['metadata']['name']}" for each in machines}
+    keys = set(map(name_of, machines))
     for machine in filter(plain_node, machines):
         name, secret = plain_node(machine), secret_of(machine)
         if seen is None or secret:

@@ -4,7 +4,7 @@ import asyncio
 import contextlib
 import logging
 import math
-from collections.abc import Callable, Collection, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable
 from typing import Any, Final, Generic, TypeAlias
 
 import attrs
@@ -18,6 +18,7 @@ from fivespot.adapters.kube.runtime.reflector import Reflector
 from fivespot.adapters.kube.runtime.watch_state import Key, Read, Tokens, V, no_tokens
 from fivespot.adapters.telemetry.health import Check
 from fivespot.adapters.telemetry.metrics import Metrics
+from fivespot.core.bodies import labels_of
 from fivespot.core.errors import FivespotError
 from fivespot.core.ports import Clock
 
@@ -341,8 +342,3 @@ class Watches:
 
     def _report(self, stream: WatchSpec[Any], running: _Running) -> None:
         self._on_state(stream, frozenset(running.users))
-
-
-def labels_of(body: Object) -> Mapping[str, str]:
-    """Return an object's labels."""
-    return (body.get("metadata") or {}).get("labels") or {}

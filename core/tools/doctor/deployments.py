@@ -5,10 +5,11 @@ from typing import Any, Final
 
 import attrs
 
+from fivespot.core.bodies import labels_of, name_of
 from fivespot.core.names import CONSENT
 from fivespot.core.text import listed
 from fivespot.core.tools.doctor.checks import Diagnosis, failed, ok, warning
-from fivespot.core.tools.doctor.scheduling import Object, barriers, labels_of, name_of, selects, tolerates
+from fivespot.core.tools.doctor.scheduling import Object, barriers, selects, tolerates
 
 _CONTROLLER: Final = "5spot-controller"
 APPS: Final = (_CONTROLLER, "5spot-provider")

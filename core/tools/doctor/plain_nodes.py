@@ -7,6 +7,7 @@ from typing import Final, NamedTuple
 from fivespot.core.api import reasons
 from fivespot.core.api.machine_spec import ScheduledMachineSpec, TaintEffect
 from fivespot.core.api.machine_status import reason_of
+from fivespot.core.bodies import labels_of, name_of
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.node.taints import applied_taints
 from fivespot.core.decision.observation import MachineView
@@ -24,15 +25,7 @@ from fivespot.core.names import (
 from fivespot.core.text import counted, listed
 from fivespot.core.tools.doctor.checks import Diagnosis, ok, warning
 from fivespot.core.tools.doctor.deployments import APPS
-from fivespot.core.tools.doctor.scheduling import (
-    Barrier,
-    Object,
-    barriers,
-    labels_of,
-    name_of,
-    selects,
-    tolerates,
-)
+from fivespot.core.tools.doctor.scheduling import Barrier, Object, barriers, selects, tolerates
 
 _PASSING: Final = frozenset({CLOSED_TAINT, LEAVING_TAINT, AGENT_TAINT, MEMORY_TAINT})
 """The keys of our taints that come and go. The others stay all day."""

@@ -6,6 +6,8 @@ Objects are as the API server returns them. `pod` is the spec of a pod or of its
 from collections.abc import Mapping
 from typing import Any, Final, NamedTuple
 
+from fivespot.core.bodies import labels_of, name_of
+
 Object = Mapping[str, Any]
 
 _OF_CONDITIONS: Final = "node.kubernetes.io/"
@@ -18,17 +20,6 @@ class Barrier(NamedTuple):
     key: str
     value: str = ""
     effect: str = "NoSchedule"
-
-
-def name_of(found: Object) -> str:
-    """Return `namespace/name`, or the name of an object without a namespace."""
-    metadata = found["metadata"]
-    return "/".join(filter(None, (metadata.get("namespace"), metadata["name"])))
-
-
-def labels_of(found: Object) -> Mapping[str, str]:
-    """Return the labels of an object."""
-    return found["metadata"].get("labels") or {}
 
 
 def barriers(node: Object) -> list[Barrier]:

@@ -5,9 +5,10 @@ from typing import Final
 
 import attrs
 
+from fivespot.core.bodies import labels_of, name_of
 from fivespot.core.text import listed
 from fivespot.core.tools.doctor.checks import Diagnosis, shortened, warning
-from fivespot.core.tools.doctor.scheduling import Object, labels_of, matches, name_of
+from fivespot.core.tools.doctor.scheduling import Object, matches
 
 _UNUSED: Final = ("Released", "Failed")
 """The claim of such a volume is gone, and no other can bind it."""

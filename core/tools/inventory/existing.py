@@ -15,12 +15,12 @@ import attrs
 from fivespot.core.api.codec import decode, encode
 from fivespot.core.api.kinds import COMPOSITE, kind_of
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
+from fivespot.core.bodies import name_of, value_at
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.errors import FivespotError, InvalidSpec
 from fivespot.core.names import CLAIMED_BY, CONSENT, MACHINE_KIND
 from fivespot.core.provider.composite import read_composite
 from fivespot.core.text import listed
-from fivespot.core.tools.inventory.pattern import value_at
 from fivespot.core.tools.views.apply_patch import last_applied
 
 Manifest: TypeAlias = Mapping[str, Any]
@@ -159,7 +159,7 @@ def _lent_by(machine: Manifest, node: NodeView, naming: Sequence[Manifest], *, a
     for other in naming:
         meta = other["metadata"]
         # With a kubeconfig, the name may mean a Node of another cluster.
-        is_same = _cluster(other) == _cluster(machine) or node.annotations.get(CLAIMED_BY) == _name(other)
+        is_same = _cluster(other) == _cluster(machine) or node.annotations.get(CLAIMED_BY) == name_of(other)
         # A machine without the consent must not keep the namespace that has it from its Node.
         if is_same and (meta["namespace"] == namespace or consent != namespace):
             return f"Node {node.name} has {_label(other)} already; to change it: {_edit(other)}"
@@ -206,12 +206,8 @@ def _key(body: Manifest) -> _Key:
     return body["kind"], body["metadata"]["name"]
 
 
-def _name(body: Manifest) -> str:
-    return f"{body['metadata']['namespace']}/{body['metadata']['name']}"
-
-
 def _label(body: Manifest) -> str:
-    return f"{body['kind']} {_name(body)}"
+    return f"{body['kind']} {name_of(body)}"
 
 
 def _edit(body: Manifest) -> str:

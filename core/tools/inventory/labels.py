@@ -7,9 +7,10 @@ from typing import Final
 
 import attrs
 
+from fivespot.core.bodies import value_at
 from fivespot.core.text import listed
 from fivespot.core.tools.inventory.columns import COLUMNS, label_pairs
-from fivespot.core.tools.inventory.pattern import FleetPattern, value_at, without
+from fivespot.core.tools.inventory.pattern import FleetPattern, without
 from fivespot.core.tools.inventory.sheet import SheetRow, column_name, filled_columns
 from fivespot.core.tools.inventory.spelling import as_label, is_placeholder, label_key
 

@@ -6,6 +6,7 @@ from typing import Any
 import attrs
 
 from fivespot.core.api.common import Metadata
+from fivespot.core.bodies import value_at
 from fivespot.core.decision.node.drain import has_to_go
 from fivespot.core.decision.observation import NodeView, PodView
 from fivespot.core.decision.plain_node import messages
@@ -13,7 +14,6 @@ from fivespot.core.decision.plain_node.consent import refusal
 from fivespot.core.names import CLOSED_TAINT, CONSENT
 from fivespot.core.text import counted, listed
 from fivespot.core.tools.inventory.nodes import machine_name
-from fivespot.core.tools.inventory.pattern import value_at
 
 
 def system_notes(nodes: Iterable[Mapping[str, Any]]) -> list[str]:

@@ -8,6 +8,7 @@ import attrs
 
 from fivespot.core import zones
 from fivespot.core.api.kinds import COMPOSITE, SCHEDULED_MACHINE, TIME_BASED
+from fivespot.core.bodies import value_at
 from fivespot.core.errors import FivespotError
 from fivespot.core.names import CALENDAR, OVERRIDE_OF
 from fivespot.core.provider.composite import read_composite
@@ -208,13 +209,6 @@ def with_value(body: Mapping[str, Any], path: str, value: Any) -> dict[str, Any]
     """Return a manifest with a value at a path such as `spec.priority`."""
     key, _, rest = path.partition(".")
     return {**body, key: with_value(body.get(key) or {}, rest, value) if rest else value}
-
-
-def value_at(body: Any, *keys: str) -> Any:
-    """Return the value below these keys; None if it is missing."""
-    for key in keys:
-        body = body.get(key) if isinstance(body, Mapping) else None
-    return body
 
 
 def without(body: Mapping[str, Any], key: str, *below: str) -> dict[str, Any]:

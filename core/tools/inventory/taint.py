@@ -4,9 +4,10 @@ import re
 from collections.abc import Mapping
 from typing import Any, Final
 
+from fivespot.core.bodies import value_at
 from fivespot.core.errors import FivespotError
 from fivespot.core.names import LENT, LENT_VALUE
-from fivespot.core.tools.inventory.pattern import list_at, value_at, with_value
+from fivespot.core.tools.inventory.pattern import list_at, with_value
 from fivespot.core.tools.linting.startup_taint import KUBELET_TAINTS, has_taint
 
 TAINT: Final = f"{LENT}={LENT_VALUE}:NoSchedule"
