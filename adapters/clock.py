@@ -26,13 +26,15 @@ class SystemClock:
     async def sleep_until(self, when: datetime | float) -> None:
         """Sleep until `now()` or `monotonic()` has reached `when`."""
         # No event says that a clock was set.
-        while (left := self._left(when)) > 0:  # noqa: ASYNC110
+        while (left := seconds_until(self, when)) > 0:  # noqa: ASYNC110
             await asyncio.sleep(min(left, SLICE))
 
-    def _left(self, when: datetime | float) -> float:
-        if isinstance(when, datetime):
-            return (when - self.now()).total_seconds()
-        return when - self.monotonic()
+
+def seconds_until(clock: Clock, when: datetime | float) -> float:
+    """Return the seconds until an instant, or until a reading of `monotonic()`."""
+    if isinstance(when, datetime):
+        return (when - clock.now()).total_seconds()
+    return when - clock.monotonic()
 
 
 class BootClock(SystemClock):

@@ -21,6 +21,7 @@ from typing import Any, Final, ParamSpec, TypeVar
 import anyio.to_thread
 from anyio import CapacityLimiter
 
+from fivespot.adapters.clock import seconds_until
 from fivespot.core.instant import require_aware
 
 P = ParamSpec("P")
@@ -62,7 +63,7 @@ class VirtualClock:
 
     async def sleep_until(self, when: datetime | float) -> None:
         """Return when the clock reaches or passes `when`."""
-        if self._left(when) <= 0:
+        if seconds_until(self, when) <= 0:
             return
         sleeper = (when, asyncio.get_running_loop().create_future())
         self._sleepers.append(sleeper)
@@ -73,19 +74,14 @@ class VirtualClock:
 
     def until_next(self) -> float | None:
         """Return the seconds until the next sleeper's deadline, or None without a sleeper."""
-        left = [self._left(when) for when, sleeper in self._sleepers if not sleeper.done()]
+        left = [seconds_until(self, when) for when, sleeper in self._sleepers if not sleeper.done()]
         return min(left, default=None)
 
     def _wake(self) -> None:
-        due = [(self._left(when), sleeper) for when, sleeper in self._sleepers if self._left(when) <= 0]
+        due = [(left, it) for when, it in self._sleepers if (left := seconds_until(self, when)) <= 0]
         for _, sleeper in sorted(due, key=lambda entry: entry[0]):
             if not sleeper.done():
                 sleeper.set_result(None)
-
-    def _left(self, when: datetime | float) -> float:
-        if isinstance(when, datetime):
-            return (when - self._now).total_seconds()
-        return when - self._monotonic
 
 
 class IdleSelector(selectors.DefaultSelector):
