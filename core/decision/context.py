@@ -133,8 +133,3 @@ class ReconcileContext(ABC):
     def mark(self) -> str:
         """The value of our cordon mark on a Node."""
         return self.machine.metadata.key
-
-
-def decided_by_override(status: ScheduledMachineStatus) -> bool:
-    """Whether an override decided when status was last written."""
-    return status.decided_by == Decider.OVERRIDE.value

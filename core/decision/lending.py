@@ -10,7 +10,7 @@
 The last is a property of the context, because it needs the target.
 """
 
-from fivespot.core.api.machine_status import Manner, ScheduledMachineStatus
+from fivespot.core.api.machine_status import Decider, Manner, ScheduledMachineStatus
 from fivespot.core.decision.observation import MachineView, NodeView
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.names import FINALIZER
@@ -19,6 +19,11 @@ from fivespot.core.names import FINALIZER
 def is_lent(status: ScheduledMachineStatus) -> bool:
     """Whether status records that the host is lent: it has a Machine, or its plain Node is not drained."""
     return status.machine_ref is not None or status.lent_since is not None
+
+
+def decided_by_override(status: ScheduledMachineStatus) -> bool:
+    """Whether an override decided when status was last written."""
+    return status.decided_by == Decider.OVERRIDE.value
 
 
 def is_let_go(machine: MachineView) -> bool:

@@ -9,9 +9,8 @@ from fivespot.core.decision.cluster_api import ownership
 from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.nodes import joined_node, our_node
 from fivespot.core.decision.cluster_api.spec_check import current_check, next_check
-from fivespot.core.decision.context import decided_by_override
 from fivespot.core.decision.knowledge import Absent, Known, T, Unknown, value_of
-from fivespot.core.decision.lending import is_lent
+from fivespot.core.decision.lending import decided_by_override, is_lent
 from fivespot.core.decision.messages import PAUSED_ITSELF
 from fivespot.core.decision.observation import (
     CapiMachineView,

@@ -115,13 +115,12 @@ def _blocked(
     protectors = {entry.uid: entry.by for entry in blocked}
     entries = []
     for pod in waited:
-        name = pod.key
         if pod.deleting or pod.may_complete:
             continue
         if pod.uid in protectors:
-            entries.append(f"{name}: {protectors[pod.uid]}")
-        elif name in before:
-            entries.append(before[name])
+            entries.append(f"{pod.key}: {protectors[pod.uid]}")
+        elif pod.key in before:
+            entries.append(before[pod.key])
     return tuple(sorted(entries))
 
 

@@ -95,8 +95,7 @@ def with_volumes(context: ReconcileContext, drain: Drain, node: NodeView) -> Dra
 
 def evictions(context: ReconcileContext, drain: Drain, node: NodeView) -> list[EvictPod]:
     """Return the next evictions of a drain."""
-    pods = context.pods
-    return explained(drain.evictions, cause_of_drain(context), node, pods)
+    return explained(drain.evictions, cause_of_drain(context), node, context.pods)
 
 
 def after_timeout(drain: Drain, node: NodeView) -> list[DeletePod]:

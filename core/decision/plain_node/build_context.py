@@ -2,9 +2,8 @@
 
 from datetime import datetime
 
-from fivespot.core.decision.context import decided_by_override
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, value_of
-from fivespot.core.decision.lending import is_lent, owner_waits
+from fivespot.core.decision.lending import decided_by_override, is_lent, owner_waits
 from fivespot.core.decision.messages import PAUSED_ITSELF
 from fivespot.core.decision.node.memory import asks_to_end_pods
 from fivespot.core.decision.observation import MachineView, Nodes, NodeView, Observation

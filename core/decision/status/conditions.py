@@ -10,8 +10,9 @@ from fivespot.core.api import reasons
 from fivespot.core.api.common import MOST_CONDITIONS, Condition, condition, in_brief
 from fivespot.core.api.machine_status import Decider
 from fivespot.core.decision.actions import Event
-from fivespot.core.decision.context import ReconcileContext, decided_by_override
+from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import CHILD_OUT_OF_REACH, Absent, Present, Unknown
+from fivespot.core.decision.lending import decided_by_override
 from fivespot.core.decision.node.agent_readiness import AGENT_PROBLEMS, Readiness
 from fivespot.core.decision.node.agent_setup import agent_condition
 from fivespot.core.decision.node.memory import memory_condition

@@ -9,8 +9,9 @@ from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.api.kinds import COMPOSITE
 from fivespot.core.api.machine_status import Manner
-from fivespot.core.decision.context import ReconcileContext, decided_by_override
+from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import value_of
+from fivespot.core.decision.lending import decided_by_override
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.want.override import Override
 from fivespot.core.decision.want.verdict import is_punctual

@@ -10,9 +10,9 @@ from typing import Final, NamedTuple
 
 from fivespot.core.api import reasons
 from fivespot.core.api.common import Condition, condition
-from fivespot.core.api.machine_status import Decider, ScheduledMachineStatus
+from fivespot.core.api.machine_status import ScheduledMachineStatus
 from fivespot.core.api.reasons import Severity
-from fivespot.core.decision.lending import is_lent
+from fivespot.core.decision.lending import decided_by_override, is_lent
 from fivespot.core.decision.phase import RESTING, Phase
 from fivespot.core.decision.plan import ConditionState
 from fivespot.core.decision.status import messages
@@ -141,6 +141,6 @@ def due_back(status: ScheduledMachineStatus) -> datetime | None:
         end, spot = status.next_cleanup, status.spot_schedule
         began = spot.last_transition_time if spot is not None else None
         # A provider may leave an announcement in the past, after the change that it announced.
-        if status.decided_by == Decider.OVERRIDE.value or (end and began and began >= end):
+        if decided_by_override(status) or (end and began and began >= end):
             return None
     return later(end, OVERDUE) if end is not None else None

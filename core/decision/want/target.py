@@ -11,7 +11,7 @@ import attrs
 
 from fivespot.core.api.machine_status import Decider, Manner, SpotScheduleStatus
 from fivespot.core.decision.knowledge import value_of
-from fivespot.core.decision.lending import is_lent, must_leave_now
+from fivespot.core.decision.lending import decided_by_override, is_lent, must_leave_now
 from fivespot.core.decision.observation import Observation
 from fivespot.core.decision.owner.ends import is_released
 from fivespot.core.decision.owner.host import SILENT, HostReport
@@ -117,7 +117,7 @@ def facts_of(
     spot = spot_schedule(
         verdict, status.spot_schedule, reference, now, begun=begun, due=due, window=policy.unsteady_window
     )
-    stays = lent and status.shutdown is None and status.decided_by != Decider.OVERRIDE.value
+    stays = lent and status.shutdown is None and not decided_by_override(status)
     schedule = effective(verdict, spot, machine_exists=stays)
     override = override_of(obs.machine.metadata.annotations)
     need = need_of(obs.machine, host, requested, now)

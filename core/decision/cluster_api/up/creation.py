@@ -23,9 +23,9 @@ from fivespot.core.decision.cluster_api.machine_annotations import unpause
 from fivespot.core.decision.cluster_api.manifest import creations, drift
 from fivespot.core.decision.cluster_api.ownership import has_capi_owner
 from fivespot.core.decision.cluster_api.spec_check import blocks_creation, needs_check_first
-from fivespot.core.decision.context import decided_by_override
 from fivespot.core.decision.gate import obstacle_to_loan
 from fivespot.core.decision.knowledge import Absent, Present, Unknown, value_of
+from fivespot.core.decision.lending import decided_by_override
 from fivespot.core.decision.messages import RUN_DOCTOR, host_in_use
 from fivespot.core.decision.node.deadlines import has_timed_out
 from fivespot.core.decision.observation import DependentView, Slot
