@@ -76,4 +76,6 @@ def _no_such_field(kind: ApiKind, path: str) -> Refused:
 
 def _field(item: Object, path: str) -> str:
     value = value_at(item, *path.split("."))
+    if path == "spec.unschedulable":
+        return "true" if value else "false"
     return "" if value is None else str(value)

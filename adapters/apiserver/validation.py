@@ -137,14 +137,16 @@ def completed(kind: ApiKind, item: Object) -> Object:
         return {**item, "status": counts}
     if kind is CRD:
         return {**item, "status": {"conditions": None, "acceptedNames": {"plural": "", "kind": ""}}}
-    if kind.label == "secrets":
-        plain = {
-            name: base64.b64encode(v.encode()).decode() for name, v in item.get("stringData", {}).items()
-        }
-        data = {**(item.get("data") or {}), **plain}
-        rest = {key: value for key, value in item.items() if key not in ("stringData", "data")}
-        return {"type": "Opaque", **rest, **({"data": data} if data else {})}
     return item
+
+
+def stored_secret(item: Object) -> Object:
+    """Return a Secret as each write stores it: with a type, and with `stringData` encoded in `data`."""
+    texts = item.get("stringData") or {}
+    encoded = {name: base64.b64encode(text.encode()).decode() for name, text in texts.items()}
+    data = (item.get("data") or {}) | encoded
+    rest = {key: value for key, value in item.items() if key not in ("stringData", "data")}
+    return {"type": "Opaque", **rest, **({"data": data} if data else {})}
 
 
 def check(kind: ApiKind, item: Object) -> None:

@@ -89,6 +89,7 @@ def typed(target: ApiTarget, body: Object) -> Object:
         )
     item = {**body, "apiVersion": version, "kind": name}
     validation.decodes(kind, item)
+    item = validation.stored_secret(item) if kind.label == "secrets" else item
     metadata = dict(item.get("metadata") or {})
     if kind.namespaced:
         if (metadata.get("namespace") or target.namespace) != target.namespace:

@@ -303,6 +303,11 @@ async def test_new_node_has_the_not_ready_taint(given: Given) -> None:
 async def test_string_data_of_a_secret_is_encoded(given: Given) -> None:
     made = await given.create(SECRETS, "a", stringData={"k": "v"})
     assert (made["data"], made["type"], "stringData" in made) == ({"k": "dg=="}, "Opaque", False)
+    patched = await given.gateway.merge_patch(SECRETS, given.namespace, "a", {"stringData": {"l": "v"}})
+    assert (patched["data"], "stringData" in patched) == ({"k": "dg==", "l": "dg=="}, False)
+    replaced = await given.asked("PUT", given.path(SECRETS, "a"), {**patched, "stringData": {"k": "w"}})
+    assert replaced.json()["data"] == {"k": "dw==", "l": "dg=="}
+    assert "data" not in await given.create(SECRETS, "b", stringData=None)
 
 
 def _event(given: Given) -> dict[str, Any]:

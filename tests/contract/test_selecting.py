@@ -80,6 +80,19 @@ async def test_pods_are_selected_by_their_node(given: Given) -> None:
 
 
 @contract
+async def test_nodes_are_selected_by_their_cordon(given: Given) -> None:
+    for name, spec in (("a", {"unschedulable": True}), ("b", {})):
+        await given.create(
+            NODES, f"{given.unique}-{name}", spec=spec, metadata={"labels": {given.unique: ""}}
+        )
+    for value, expected in (("true", "a"), ("false", "b")):
+        found = await given.gateway.list(
+            NODES, None, given.unique, field_selector=f"spec.unschedulable={value}"
+        )
+        assert [item["metadata"]["name"] for item in found.items] == [f"{given.unique}-{expected}"]
+
+
+@contract
 async def test_unsupported_field_selector_is_refused(given: Given) -> None:
     unknown = "field label not supported: spec.x"
     for resource, selector, said in (
