@@ -59,11 +59,9 @@ def _same_cel(field: str) -> str:
 
 def _value(machine: Mapping[str, Any], field: str, defaults: Mapping[str, Any] | None = None) -> Any:
     value = (machine.get("spec") or {}).get(field)
-    return {**defaults, **_given(value)} if defaults and value is not None else value
-
-
-def _given(value: Mapping[str, Any]) -> dict[str, Any]:
-    return {key: item for key, item in value.items() if item is not None}
+    if not defaults or value is None:
+        return value
+    return {**defaults, **{key: item for key, item in value.items() if item is not None}}
 
 
 @rules(
