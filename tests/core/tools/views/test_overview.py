@@ -5,7 +5,8 @@ from datetime import timedelta
 import pytest
 
 from fivespot.core import Fleet
-from fivespot.core.tools.views.activity import Activity
+from fivespot.core.decision.phase import Phase
+from fivespot.core.tools.views.activity import Activity, activity_of
 from fivespot.core.tools.views.overview import Overview, of_cluster
 from tests.support import builders
 from tests.support.desks import EVENING, desks, nights, reclaimed, stored
@@ -13,6 +14,10 @@ from tests.support.desks import EVENING, desks, nights, reclaimed, stored
 
 def overview_of(*documents: builders.Manifest) -> Overview:
     return of_cluster(Fleet.from_documents(stored([nights(), *documents])), EVENING)
+
+
+def test_each_phase_has_an_activity() -> None:
+    assert Activity.UNKNOWN not in {activity_of(phase.value, None) for phase in Phase}
 
 
 def test_reclaims_for_different_reasons_are_not_merged() -> None:
