@@ -227,11 +227,8 @@ def admit(waiting: Iterable[Claim], under_way: Iterable[Claim], caps: Caps) -> t
 
 def begins(stored: ScheduledMachineStatus, decision: Decision) -> Stage | None:
     """Return the stage that a decision would begin; None if it begins none."""
-    if any(
-        isinstance(action, Create) and action.role is Role.MACHINE
-        for group in decision.groups
-        for action in group.actions
-    ):
+    actions = (action for group in decision.groups for action in group.actions)
+    if any(isinstance(action, Create) and action.role is Role.MACHINE for action in actions):
         return Stage.PROVISIONING
     before, after = stored.shutdown, decision.status.shutdown
     began = before is not None and before.started_at is not None

@@ -19,12 +19,8 @@ def with_stray_nodes_cordoned(context: CapiContext, plan: Plan) -> Plan:
     """Extend a plan by the cordons that it lacks."""
     if not context.obs.unclaimed_nodes or context.paused_by is not None or Role.MACHINE in context.foreign:
         return plan
-    handled = {
-        action.node
-        for group in plan.groups
-        for action in group.actions
-        if isinstance(action, Cordon | DeleteNode)
-    }
+    actions = (action for group in plan.groups for action in group.actions)
+    handled = {action.node for action in actions if isinstance(action, Cordon | DeleteNode)}
     cordons = [
         Cordon(node=node.name, resource_version=node.resource_version, mark=context.mark)
         for node in context.obs.unclaimed_nodes
