@@ -21,7 +21,7 @@ import pytest
 from fivespot._version import VERSION
 from fivespot.core.agent.owner.power import Sleep
 from fivespot.core.api import reasons
-from fivespot.core.names import AGENT_HEARTBEAT, CLOSED_TAINT, CORDONED_BY, RECLAIM_REQUESTED
+from fivespot.core.names import AGENT_HEARTBEAT, CLOSED_TAINT, CORDONED_BY, HAS_PODS, RECLAIM_REQUESTED
 from tests.docs import pages, sections
 from tests.live import product
 from tests.live.office import (
@@ -160,7 +160,9 @@ def owners_day(office: Office) -> None:
     office.agent_says("is not lent")
     for node in office.versions()[begun:]:
         assert is_closed(node), node
-        assert RECLAIM_REQUESTED not in annotations(node)
+        # The agent asks for the host only if it reads the Node while the intruder runs.
+        assert RECLAIM_REQUESTED not in annotations(node) or HAS_PODS in annotations(node)
+    assert HAS_PODS not in annotations(office.plane.get("node", NAME))
     assert (office.status()["phase"], office.status().get("reclaim")) == ("Inactive", None)
 
 
