@@ -28,8 +28,8 @@ def evict(world: ApiWorld, target: ApiTarget, body: Object) -> Object:
     if metadata.get("name") != target.name:
         raise bad_request("name in URL does not match name in Eviction object")
     pod = world.current(target)
-    idle = pod["status"].get("phase") in ("Pending", "Succeeded", "Failed")
-    if not idle and not pod["metadata"].get("deletionTimestamp"):
+    may_run = pod["status"].get("phase") not in ("Pending", "Succeeded", "Failed")
+    if may_run and not pod["metadata"].get("deletionTimestamp"):
         _ask_budgets(world, target, pod)
     remove_pod(world, target, body.get("deleteOptions") or {})
     return {"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Success", "code": 201}

@@ -15,7 +15,7 @@ _INSTANT = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}(Z|[+-]\d\d:\d\d)")
 _LONGEST_NAME, _LONGEST_NOTE = 253, 1024
 _DATA_KEY = re.compile(r"[-._a-zA-Z0-9]{1,253}")
 
-NO_NODE_INFO = dict.fromkeys(
+EMPTY_NODE_INFO = dict.fromkeys(
     (
         "machineID",
         "systemUUID",
@@ -30,7 +30,7 @@ NO_NODE_INFO = dict.fromkeys(
     ),
     "",
 )
-_NO_NODE = {"daemonEndpoints": {"kubeletEndpoint": {"Port": 0}}, "nodeInfo": NO_NODE_INFO}
+_NO_NODE = {"daemonEndpoints": {"kubeletEndpoint": {"Port": 0}}, "nodeInfo": EMPTY_NODE_INFO}
 
 _SUBDOMAIN_RULE = (
     "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', and must "

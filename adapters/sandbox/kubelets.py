@@ -4,7 +4,7 @@ import contextlib
 from typing import Final, Protocol
 
 from fivespot.adapters.apiserver.evicting import is_ready
-from fivespot.adapters.apiserver.validation import NO_NODE_INFO
+from fivespot.adapters.apiserver.validation import EMPTY_NODE_INFO
 from fivespot.adapters.kube.client.errors import AlreadyExists, NotFound
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import NODES, PODS, Object, Resource
@@ -84,5 +84,5 @@ class Kubelets(Worker):
     async def _say_ready(self, name: str, ready: str) -> None:
         condition = {"type": "Ready", "status": ready, "reason": "StandIn", "message": ""}
         known = {"kubeletVersion": VERSION, "machineID": f"machine-{name}", "systemUUID": f"system-{name}"}
-        status = {"nodeInfo": NO_NODE_INFO | known, "conditions": [condition]}
+        status = {"nodeInfo": EMPTY_NODE_INFO | known, "conditions": [condition]}
         await self._child.merge_patch(NODES, None, name, {"status": status}, subresource="status")

@@ -66,8 +66,10 @@ def foreign_roles(obs: Observation) -> tuple[Role, ...]:
     ):
         if (view := value_of(known)) is None:
             continue
-        together = named is not None and (named.kind, named.name) == (view.kind, view.metadata.name)
-        ours = Role.MACHINE not in foreign if together else is_ours(view.metadata, machine.metadata, recorded)
+        if named is not None and (named.kind, named.name) == (view.kind, view.metadata.name):
+            ours = Role.MACHINE not in foreign
+        else:
+            ours = is_ours(view.metadata, machine.metadata, recorded)
         if not ours:
             foreign.append(role)
     return tuple(foreign)

@@ -126,6 +126,7 @@ class MachineController:
             return reconciler.reconcile(key, self._views[key], self._memory.setdefault(key, Memory()))
 
         def stop_work(key: str, **_: bool) -> Awaitable[Result]:
+            # The loop passes `urgent`, which is always true here: it has only urgent workers.
             return reserved.stop_work(self._views[key], self._memory.setdefault(key, Memory()))
 
         async def check_spec(key: str) -> None:
