@@ -15,6 +15,7 @@ from fivespot.adapters.node.procfs import Procfs
 from fivespot.agent.reporter import Reporter
 from fivespot.agent.sleep_lock import SleepLock
 from fivespot.agent.status import Status
+from fivespot.agent.wake_alarm import WakeAlarm
 from fivespot.agent.watcher import Watcher
 from fivespot.core.agent.owner import by_hand
 from fivespot.core.agent.owner.by_hand import Answer
@@ -42,6 +43,7 @@ class Answers:
     _reporter: Reporter
     _watcher: Watcher
     _sleep_lock: SleepLock
+    _alarm: WakeAlarm
     _procfs: Procfs
 
     def serve(self, path: Path, status: Status) -> None:
@@ -108,14 +110,20 @@ class Answers:
         signs, away = self._watcher.presence.now()
         running = loan.node is None and bool(self._procfs.kubernetes_process())
         return attrs.evolve(
-            loan, runs_kubernetes=running, signs=signs, away=away, sleep=self._sleep_lock.state
+            loan,
+            runs_kubernetes=running,
+            signs=signs,
+            away=away,
+            sleep=self._sleep_lock.state,
+            alarm=self._alarm.armed,
         )
 
 
 def _is_at_desk(uid: int) -> bool:
-    from fivespot.adapters.node.logind import LogindUnavailable, sessions  # noqa: PLC0415 - saves memory
+    from fivespot.adapters.node.bus import BusError  # noqa: PLC0415 - saves memory
+    from fivespot.adapters.node.logind import sessions  # noqa: PLC0415
 
     try:
         return is_at_desk(uid, sessions())
-    except LogindUnavailable:
+    except BusError:
         return False

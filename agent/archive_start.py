@@ -81,8 +81,8 @@ def _run() -> None:
     _Importer.forks = True
     import click  # noqa: PLC0415 - from the pinned file
 
-    # Now it takes 0.4 MB. A thread that imports it later would also keep the compiler's memory.
-    from fivespot.adapters.node import logind  # noqa: F401, PLC0415
+    # Now they take 0.4 MB. A thread that imports them later would also keep the compiler's memory.
+    from fivespot.adapters.node import logind, sleep, wake_timer  # noqa: F401, PLC0415
     from fivespot.agent import exits, run  # noqa: PLC0415
 
     _Importer.forks = False

@@ -24,7 +24,10 @@ from fivespot.core.agent.install.installation import kept_options
 from fivespot.core.agent.install.units import follows_node, options_in
 from fivespot.core.agent.matching.match import Hit
 from fivespot.core.agent.node import NodeState, identity_problem
+from fivespot.core.agent.owner.obstacles import obstacles, session_count
 from fivespot.core.agent.owner.power import is_on_battery
+from fivespot.core.agent.owner.sleep import lock_end
+from fivespot.core.agent.owner.waking import alarms_of
 from fivespot.core.errors import FivespotError
 from fivespot.core.protocol.duties import UNLOCK
 from fivespot.core.protocol.marks import node_patch
@@ -38,6 +41,8 @@ def command(options: Options) -> None:
     """Test everything that `run` needs.
 
     If a test fails, the command says what to do, and exits with status 1. It changes nothing.
+    Warnings name what would keep this host from being lent or given back, such as a locker that reports
+    no lock, or a desktop that suspends too early.
     Without --config, it tests the list that the installed agent uses. It also takes the other options of
     that agent, such as --kubeconfig, unless you give them.
     """
@@ -50,13 +55,14 @@ def command(options: Options) -> None:
         config = error
     # The test of the configuration reports its problem. The others go on with the defaults.
     usable = config if isinstance(config, AgentConfig) else AgentConfig()
+    node, matches = _read_node(options), list[str]()
     tests = (
         ("configuration", _configuration(options, config)),
-        ("processes", _processes(options, usable)),
+        ("processes", _processes(options, usable, node, matches)),
         ("detector", _detector(options, usable)),
         ("logind", _logind(usable)),
         ("node", _node(options)),
-        ("sleep lock", _sleep_lock(options)),
+        ("sleep lock", _sleep_lock(node)),
     )
     failed = False
     for name, lines in tests:
@@ -66,7 +72,7 @@ def command(options: Options) -> None:
         except FivespotError as error:
             failed = True
             click.echo(f"FAILED  {name:<14} {error}")
-    for text in config_mistakes(usable):
+    for text in (*config_mistakes(usable), *_obstacles(options, usable, node, matches)):
         click.echo(f"Warning: {text}", err=True)
     sys.exit(1 if failed else 0)
 
@@ -101,25 +107,23 @@ def _configuration(options: Options, config: AgentConfig | FivespotError) -> Ite
     yield f"{source} looks for {', '.join(config.causes)}"
 
 
-def _processes(options: Options, config: AgentConfig) -> Iterator[str]:
+def _processes(
+    options: Options, config: AgentConfig, node: NodeState | None, matches: list[str]
+) -> Iterator[str]:
+    """Yield the lines of the test, and add the entries that match to `matches`."""
     if problem := options.procfs.hidden_problem():
         raise FivespotError(problem)
     surveyed = survey(config, options.procfs)
     yield f"{counted(surveyed.processes, 'process', 'processes')} can be read"
-    closed = any(isinstance(each.answer, Hit) for each in surveyed.found) and _is_closed(options)
-    when = "when a loan begins" if closed else "at once"
+    when = "when a loan begins" if node is not None and node.closed else "at once"
     for each in surveyed.found:
         if isinstance(each.answer, Hit):
+            matches.append(str(each.answer.pattern))
             by = f" of {each.details.user}" if each.details else ""
             yield (
                 f"{each.answer.pattern} runs now (process {each.facts.pid}{by}): "
                 f"`run` would request the machine back {when}"
             )
-
-
-def _is_closed(options: Options) -> bool:
-    node = _read_node(options)
-    return node is not None and node.closed
 
 
 def _read_node(options: Options) -> NodeState | None:
@@ -143,17 +147,23 @@ def _logind(config: AgentConfig) -> Iterator[str]:
         return
     from fivespot.adapters.node.logind import sessions  # noqa: PLC0415 - saves memory in `run`
 
-    desktops = [session for session in sessions() if session.is_desktop]
-    yield f"{counted(len(desktops), 'desktop session')}, {sum(it.locked for it in desktops)} locked"
+    yield session_count(sessions())
 
 
-def _sleep_lock(options: Options) -> Iterator[str]:
-    node = _read_node(options)
-    if node is None or node.closed or node.awake_until is None:
+def _obstacles(
+    options: Options, config: AgentConfig, node: NodeState | None, matches: list[str]
+) -> list[str]:
+    from fivespot.agent.check_desk import read_desk  # noqa: PLC0415 - saves memory in `run`
+
+    return obstacles(read_desk(options.procfs, node, matches, on_unlock=UNLOCK in config.triggers))
+
+
+def _sleep_lock(node: NodeState | None) -> Iterator[str]:
+    if not (lock_end(node) or alarms_of(node)):
         return
-    from fivespot.adapters.node.logind import block_sleep  # noqa: PLC0415 - saves memory in `run`
+    from fivespot.adapters.node.sleep import block_sleep  # noqa: PLC0415 - saves memory in `run`
 
-    block_sleep("5-Spot", "5spot-agent check").close()
+    block_sleep("5spot-agent check").close()
     battery = "; the host runs on battery, so it may sleep now" * is_on_battery(power_supplies())
     yield f"logind grants it{battery}"
 

@@ -30,6 +30,7 @@ from fivespot.agent.reporter import Reporter
 from fivespot.agent.settings import UnusableConfig, load_armed
 from fivespot.agent.sleep_lock import SleepLock
 from fivespot.agent.status import Status
+from fivespot.agent.wake_alarm import WakeAlarm
 from fivespot.agent.watcher import Watcher
 from fivespot.core.agent.config.node_list import COPY_PATH, FLAG
 from fivespot.core.agent.install.units import REMOVED, is_old_by_hand
@@ -133,7 +134,8 @@ def command(
         _copy_from_cluster(options, status)
     source = NodeList(list_copy, status) if options.from_node else FileList(options.config)
     listed = source.take if isinstance(source, NodeList) else lambda _: False
-    presence, sleep_lock, reporter = OwnerPresence(), SleepLock(status), None
+    presence, alarm, reporter = OwnerPresence(), WakeAlarm(status), None
+    sleep_lock = SleepLock(status, presence)
     if not dry_run:
         memory = MemoryDuty(options.client(), owner_first_dir, socket.with_name(OWN_PODS_NAME), status)
         reporter = Reporter(
@@ -141,7 +143,7 @@ def command(
             options.host(),
             status,
             listed=listed,
-            duties=(presence, sleep_lock, memory),
+            duties=(presence, sleep_lock, alarm, memory),
             keeper=Keeper(list_copy.parent, status),
             unit=owner_first_dir,
         )
@@ -167,7 +169,7 @@ def command(
     if metrics_port:
         status.serve(bind_address, metrics_port)
     if reporter:
-        Answers(reporter, watcher, sleep_lock, options.procfs).serve(socket, status)
+        Answers(reporter, watcher, sleep_lock, alarm, options.procfs).serve(socket, status)
         watchdog = functools.partial(_end_if_hung, watcher, status)
         Thread(target=reporter.run, args=(watchdog,), name="reporter", daemon=True).start()
     notify_ready()

@@ -37,7 +37,7 @@ def read(path: str) -> bytes:
     except FileNotFoundError:
         raise NothingToMatch(
             f"there is no configuration at {path}; write one there, such as\n"
-            f'  match_commands = ["java", "steam"]\n'
+            f'  match_commands = ["java", "blender"]\n'
             f"or name another file with --config"
         ) from None
     except (OSError, ValueError) as error:

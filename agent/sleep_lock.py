@@ -1,35 +1,45 @@
-"""Holds logind's sleep lock for `spec.reclaim.keepAwake`, in a thread of its own."""
+"""Holds logind's sleep lock for `spec.reclaim.keepAwake` and `wakeUp`, in a thread of its own."""
 
+from contextlib import suppress
 from datetime import UTC, datetime
 from threading import Event, Thread
 from typing import TYPE_CHECKING, Final
 
 from fivespot.adapters.node.power import power_supplies
+from fivespot.agent.presence import OwnerPresence
 from fivespot.agent.status import Status
 from fivespot.core.agent.node import NodeState
-from fivespot.core.agent.owner.power import Sleep, wanted_sleep
+from fivespot.core.agent.owner import sleep
+from fivespot.core.agent.owner.power import Lid, is_on_battery
+from fivespot.core.agent.owner.sleep import LOCK_REASONS, Sleep, lock_end
+from fivespot.core.agent.owner.waking import alarms_of, was_woken
+from fivespot.core.errors import FivespotError
 from fivespot.core.protocol.duties import KEEP_AWAKE
 from fivespot.core.protocol.heartbeat import Heartbeat, of_duty
 
 if TYPE_CHECKING:
-    from fivespot.adapters.node.logind import Inhibitor
+    from fivespot.adapters.node.sleep import Inhibitor
 
 _CHECK: Final = 5.0
-"""Seconds between two checks of the battery, of the lock, and of its end."""
+"""Seconds between two checks of the battery, the lid, the lock, and its end."""
 _PART: Final = "sleep lock"
 
 
 class SleepLock:
-    """The lock ends with the loan, at the time in the Node's label, on battery, and with this process.
+    """The lock ends with the loan, at the time in the Node's label, by lid or battery, and with this process.
 
     Args:
         status: gets the changes, and the problem.
+        presence: says whether the owner is there.
     """
 
-    def __init__(self, status: Status) -> None:
+    def __init__(self, status: Status, presence: OwnerPresence) -> None:
         self._status = status
-        self._until: datetime | None = None
+        self._presence = presence
+        self._node: NodeState | None = None
         self._lock: Inhibitor | None = None
+        self._owed_since: datetime | None = None
+        self._checked = datetime.now(UTC)
         self._thread: Thread | None = None
         self._wake = Event()
         self.state = Sleep.ALLOWED
@@ -37,41 +47,84 @@ class SleepLock:
 
     def see(self, node: NodeState | None) -> None:
         """Take the Node of this host after a read."""
-        before, self._until = self._until, None if node is None or node.closed else node.awake_until
-        if self._until is not None and self._thread is None:
+        before, self._node = self._node, node
+        if self._is_asked and self._thread is None:
             self._thread = Thread(target=self._run, name="sleep lock", daemon=True)
             self._thread.start()
-        if before != self._until:
+        if (lock_end(before), alarms_of(before)) != (lock_end(node), alarms_of(node)):
             self._wake.set()
 
     def report(self) -> Heartbeat | None:
         """Return its part of a heartbeat; None while logind has yet to answer."""
         state = self.state
-        if self._until is None:
+        if lock_end(self._node) is None:
             return Heartbeat()
         return None if state is Sleep.ALLOWED else of_duty(KEEP_AWAKE, works=state is not Sleep.REFUSED)
+
+    @property
+    def _is_asked(self) -> bool:
+        return bool(lock_end(self._node) or alarms_of(self._node))
 
     def _run(self) -> None:
         while True:
             self._wake.clear()
-            before, self.state = self.state, self._check()
-            if self.state is not before and self.state is not Sleep.REFUSED:
-                self._status.log("info", f"{_PART}: {self.state.name.lower().replace('_', ' ')}")
-            self._wake.wait(None if self.state is Sleep.ALLOWED else _CHECK)
+            self._check(self._node, datetime.now(UTC))
+            if self._is_asked or self._owed_since is not None:
+                self._wake.wait(_CHECK)
+            else:
+                self._wake.wait()
+                self._checked = datetime.now(UTC)
 
-    def _check(self) -> Sleep:
-        from fivespot.adapters.node import logind  # noqa: PLC0415 - saves memory
+    def _check(self, node: NodeState | None, now: datetime) -> None:
+        wanted = sleep.wanted_sleep(node, now, owner_there=bool(self._presence.now()[0]))
+        kept_awake = self._lock is not None or was_woken(node, self._checked, now)
+        self._checked, lid, needed = now, Lid.OPEN, None
+        # By day, neither logind nor the battery is asked.
+        if wanted in LOCK_REASONS or kept_awake or self._owed_since is not None:
+            lid = _lid()
+            needed = sleep.needed_sleep(lid, on_battery=is_on_battery(power_supplies()))
+        self._enter((needed or wanted) if wanted in LOCK_REASONS else wanted)
+        self._owed_since = sleep.owed_since(self._owed_since, needed, now, kept_awake=kept_awake)
+        if sleep.is_due(self._owed_since, lid, now):
+            self._owed_since = None
+            self._make_up(lid)
 
-        state = wanted_sleep(self._until, datetime.now(UTC), power_supplies())
+    def _enter(self, state: Sleep) -> None:
+        """Take or end the lock. A new one begins before the old one ends."""
         old, problem = self._lock, ""
-        if state is not Sleep.BLOCKED:
+        if state not in LOCK_REASONS:
             self._lock = None
-        elif old is None or not old.is_held():
+        elif old is None or state is not self.state or not old.is_held():
+            from fivespot.adapters.node.sleep import block_sleep  # noqa: PLC0415 - saves memory
+
             try:
-                self._lock = logind.block_sleep("5-Spot", "This machine is lent to a cluster")
-            except logind.LogindUnavailable as error:
+                self._lock = block_sleep(LOCK_REASONS[state])
+            except FivespotError as error:
                 self._lock, state, problem = None, Sleep.REFUSED, str(error)
         if old is not None and old is not self._lock:
             old.close()
         self._status.problem(_PART, problem)
-        return state
+        before, self.state = self.state, state
+        if state is not before and state is not Sleep.REFUSED:
+            self._status.log("info", f"{_PART}: {state.name.lower().replace('_', ' ')}")
+
+    def _make_up(self, lid: Lid) -> None:
+        from fivespot.adapters.node.logind import sessions  # noqa: PLC0415 - saves memory
+        from fivespot.adapters.node.sleep import suspend  # noqa: PLC0415
+
+        why = "it runs on battery" if lid is Lid.OPEN else "its lid is closed"
+        try:
+            if sleep.has_to_suspend(lid, sessions()):
+                self._status.log("info", f"suspending the host: {why}, and 5-Spot has kept it awake")
+                suspend()
+        except FivespotError as error:
+            self._status.log("warning", f"the host may stay awake although {why}: {error}")
+
+
+def _lid() -> Lid:
+    from fivespot.adapters.node.sleep import lid  # noqa: PLC0415 - saves memory
+
+    # Without logind there is no lock either, and that is reported.
+    with suppress(FivespotError):
+        return lid()
+    return Lid.OPEN

@@ -39,7 +39,7 @@ class Unlocks:
 
     @property
     def sign(self) -> Sign | None:
-        """Why the owner does not count as away now; None if each desktop is locked, or if this is off."""
+        """Why the owner does not count as away now; None if nobody is at the desk, or if this is off."""
         if not self._wanted:
             return None
         return self._follower.sign if self._follower is not None and self._problem == "" else Sign.UNKNOWN
@@ -59,13 +59,14 @@ class Unlocks:
             self._status.problem("logind", self.problem or "")
 
     def _run(self) -> None:
-        from fivespot.adapters.node.logind import Follower, LogindUnavailable  # noqa: PLC0415 - saves memory
+        from fivespot.adapters.node.bus import BusError  # noqa: PLC0415 - saves memory
+        from fivespot.adapters.node.logind import Follower  # noqa: PLC0415
 
         follower = self._follower = Follower(self._returned, self._set_problem)
         while True:
             try:
                 follower.follow()
-            except LogindUnavailable as error:
+            except BusError as error:
                 self._set_problem(str(error))
             time.sleep(_RETRY)
 

@@ -85,6 +85,8 @@ class Watcher:
         self.sources = {trigger: source(self._report, self._status) for trigger, source in _SOURCES.items()}
         self._working: dict[Trigger, bool] = {}
         """Whether each trigger's source worked at the last tick. One that is off, or starts, is missing."""
+        self._lasting: list[str] = []
+        """The states that counted like a running program at the last tick."""
         self._next_tick = self._next_scan = 0.0
         self._stepped_at = time.monotonic()
 
@@ -167,13 +169,14 @@ class Watcher:
         for trigger, source in self.sources.items():
             source.turn(on=trigger in self.config.triggers)
         problems = {trigger: source.problem for trigger, source in self.sources.items()}
-        before = self._working
+        before = self._working, self._lasting
         self._working = {it: not why for it, why in problems.items() if why is not None}
+        self._lasting = [it.lasting_reason for it in self.sources.values() if self.presence.is_asked]
         if self._newly_armed.is_set():
             self._newly_armed.clear()
             self._reported.clear()
             self._begin_scan()
-        elif now >= self._next_scan or self._working != before:
+        elif now >= self._next_scan or (self._working, self._lasting) != before:
             # The end of a scan renews the heartbeat.
             self._begin_scan()
         self._check_presence()

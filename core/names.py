@@ -63,6 +63,7 @@ WANTED_UNTIL: Final = f"{MACHINE_GROUP}/wanted-until"
 KEPT_UNTIL: Final = f"{MACHINE_GROUP}/kept-until"
 HAS_PODS: Final = f"{MACHINE_GROUP}/has-pods"
 AWAKE_UNTIL: Final = f"{MACHINE_GROUP}/awake-until"
+WAKE_AT: Final = f"{MACHINE_GROUP}/wake-at"
 
 # Annotations on a schedule that was generated from a calendar
 CALENDAR: Final = f"{MACHINE_GROUP}/calendar"

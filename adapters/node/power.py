@@ -1,4 +1,4 @@
-"""Reads the power supplies of this host."""
+"""Reads the power supplies and the alarm clock of this host."""
 
 from collections.abc import Iterator
 from contextlib import suppress
@@ -12,7 +12,12 @@ def power_supplies() -> Iterator[dict[str, str]]:
     """Yield the attributes of each supply that `is_on_battery` needs, as far as it has them."""
     for supply in Path(SUPPLIES).glob("*"):
         found = {}
-        for name in ("type", "scope", "status", "online"):
+        for name in ("type", "scope", "status", "online", "capacity"):
             with suppress(OSError):
                 found[name] = (supply / name).read_text(errors="replace").strip()
         yield found
+
+
+def has_alarm_clock() -> bool:
+    """Whether the kernel has a clock that can end a suspend."""
+    return any(Path("/sys/class/rtc").glob("*/wakealarm"))

@@ -29,7 +29,7 @@ from fivespot.core.decision.reclaim.request import repeats_of
 from fivespot.core.folding import rows_of
 from fivespot.core.instant import NO_END, format_instant
 from fivespot.core.names import LEADER_LEASE, OVERRIDE
-from fivespot.core.protocol.duties import AWAY_FOR, KEEP_AWAKE, events_of
+from fivespot.core.protocol.duties import AWAY_FOR, KEEP_AWAKE, WAKE_UP, events_of
 from fivespot.core.text import counted, listed, one_line
 from fivespot.core.tools.explanation import Explanation, explain
 from fivespot.core.tools.fleet import Fleet
@@ -189,6 +189,8 @@ def _agent(explained: Explanation) -> Iterator[str]:
         yield f"awayFor: the Node opens only when the owner has been away for {explained.away_for.text}"
     if explained.keep_awake:
         yield "keepAwake: while the host is lent, it does not sleep, unless it runs on battery"
+    if explained.wake_up:
+        yield "wakeUp: if the host sleeps, a timer of its own wakes it for the next loan"
 
 
 def _provider(explained: Explanation) -> str:
@@ -336,6 +338,7 @@ def _as_json(explained: Explanation) -> dict[str, object]:
         **{trigger.field: True for trigger in explained.triggers},
         **({AWAY_FOR.field: explained.away_for.text} if explained.away_for else {}),
         **({KEEP_AWAKE.field: True} if explained.keep_awake else {}),
+        **({WAKE_UP.field: True} if explained.wake_up else {}),
         **({"holdEnds": explained.hold_ends} if explained.hold_ends else {}),
         **({"keptUntil": format_instant(explained.kept_until)} if explained.kept_until else {}),
         **({"agentReport": explained.agent_report} if explained.agent_report else {}),

@@ -23,7 +23,7 @@ from fivespot.cli.terminal import progress
 from fivespot.core import zones
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.protocol.duties import AWAY_FOR, KEEP_AWAKE, TRIGGERS
+from fivespot.core.protocol.duties import AWAY_FOR, KEEP_AWAKE, TRIGGERS, WAKE_UP
 from fivespot.core.text import counted, listed
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.inventory.choice import names_in
@@ -58,6 +58,7 @@ _ONLY_WITH_SHEET: Final = {
 _ONLY_WITH_NODES: Final = {
     "programs": "a sheet has the column programs",
     "away_for": "with Cluster API, no agent can report between two loans; use --nodes, or --rejoin instead",
+    "wake_up": "with Cluster API, no agent can set a timer between two loans; use --nodes, or --keep-awake",
     **dict.fromkeys(
         ("overwrite", "kubeconfig", "context", "acting_as", "as_group"), "a sheet is read without a cluster"
     ),
@@ -149,6 +150,12 @@ def _mapping(_context: click.Context, _option: click.Parameter, texts: Sequence[
     help="Do not let a lent host sleep. Needs a program or --on-unlock.  [default: that of --like; else no]",
 )
 @click.option(
+    "--wake-up",
+    is_flag=True,
+    help="With --nodes: let a sleeping host wake itself for each window of its schedule. "
+    "Includes --keep-awake.  [default: that of --like; else no]",
+)
+@click.option(
     "--rejoin",
     metavar="WHEN",
     callback=_rejoin,
@@ -233,6 +240,7 @@ def command(
     programs: tuple[str, ...],
     away_for: str | None,
     keep_awake: bool,
+    wake_up: bool,
     rejoin: Mapping[str, str],
     overwrite: bool,
     cluster_name: str | None,
@@ -271,8 +279,8 @@ def command(
     standard error, it prints the command by which the Nodes consent to be lent.
 
     \b
-      5spot init --nodes desk-7 --program steam --taint --away-for 10m \\
-        | kubectl apply -f -
+      5spot init --nodes desk-7 --program blender --on-unlock \\
+        --away-for 5m --wake-up --taint | kubectl apply -f -
 
     Exit status: 1 if a row or a name is wrong, or if there is nothing to print.
     """  # noqa: D301 - \b is click's mark for a block
@@ -295,7 +303,8 @@ def command(
         pattern = attrs.evolve(pattern, machine=with_taint(pattern.machine))
     asked = {it.field: triggers[it.key] for it in TRIGGERS} | {
         AWAY_FOR.field: away_for,
-        KEEP_AWAKE.field: keep_awake,
+        KEEP_AWAKE.field: keep_awake or wake_up,
+        WAKE_UP.field: wake_up,
     }
     if fields := {name: value for name, value in {**rejoin, **asked}.items() if value}:
         pattern = attrs.evolve(pattern, machine=with_reclaim(pattern.machine, fields))
@@ -355,8 +364,8 @@ def _require_one_source(sheet: BinaryIO | None, nodes: Sequence[str]) -> None:
 def _require_agent(pattern: FleetPattern, *, has_programs: bool, give: str) -> None:
     """Refuse the options that need the node agent, if the machines get none."""
     given = click.get_current_context().params
-    for option, name in (("--away-for", "away_for"), ("--keep-awake", "keep_awake")):
-        if given[name] and not agent_note(pattern.machine, has_programs=has_programs):
+    for option in ("--away-for", "--keep-awake", "--wake-up"):
+        if given[option[2:].replace("-", "_")] and not agent_note(pattern.machine, has_programs=has_programs):
             others = " or ".join(it.option for it in TRIGGERS)
             raise click.UsageError(
                 f"{option} needs the node agent, which watches for the owner: add {give} or {others}"

@@ -58,7 +58,7 @@ class NodeState:
         has_pods: whether pods of borrowers run there although it is closed.
         away_for: `spec.reclaim.awayFor` of its machine.
         skew: how far the API server's clock is ahead of the host's.
-        wanted_until, kept_until, awake_until: the instants in these marks, by the host's clock.
+        wanted_until, kept_until, awake_until, wake_at: the instants in these marks, by the host's clock.
     """
 
     uid: str
@@ -82,6 +82,7 @@ class NodeState:
     wanted_until: datetime | None = None
     kept_until: datetime | None = None
     awake_until: datetime | None = None
+    wake_at: datetime | None = None
 
     @property
     def is_plain(self) -> bool:
@@ -148,6 +149,7 @@ def node_state(
         wanted_until=on_host(keys.WANTED_UNTIL.on(marks)),
         kept_until=on_host(keys.KEPT_UNTIL.on(marks)),
         awake_until=on_host(keys.AWAKE_UNTIL.on(marks)),
+        wake_at=on_host(keys.WAKE_AT.on(marks)),
         identity=HostIdentity(
             machine_id=info.get("machineID", ""),
             system_uuid=info.get("systemUUID", ""),

@@ -198,7 +198,14 @@ class Rejoin(TextEnum):
         states="not together with `rejoinAfter`",
         remedy="rejoin and rejoinAfter exclude each other; remove one of them",
         field="rejoin",
-    )
+    ),
+    Rule(
+        cel="!(has(self.wakeUp) && self.wakeUp) || (has(self.keepAwake) && self.keepAwake)",
+        holds=lambda value: not value.get("wakeUp") or bool(value.get("keepAwake")),
+        states="needs `keepAwake`",
+        remedy="the host would fall asleep again under its pods; set keepAwake: true, or remove wakeUp",
+        field="wakeUp",
+    ),
 )
 @attrs.frozen(kw_only=True)
 class ReclaimPolicy:
@@ -238,7 +245,12 @@ class ReclaimPolicy:
     )
     keep_awake: bool | None = prop(
         "true: the host does not sleep from the beginning of a loan to the end of its drain, unless it runs "
-        "on battery. The host needs logind. Needs killIfCommands or onUnlock.",
+        "on battery or its lid is closed. The host needs logind. Needs killIfCommands or onUnlock.",
+        default=None,
+    )
+    wake_up: bool | None = prop(
+        "true: a timer on the host ends its sleep in time for the next loan, and the host stays awake until "
+        "its Node opens. Needs spec.node and keepAwake.",
         default=None,
     )
 
@@ -274,6 +286,14 @@ _AWAY_NEEDS_NODE: Final = Rule(
     "lend the host with spec.node, or use spec.reclaim.rejoin instead of awayFor",
     field="reclaim.awayFor",
 )
+_WAKE_NEEDS_NODE: Final = Rule(
+    cel="!(has(self.reclaim) && has(self.reclaim.wakeUp) && self.reclaim.wakeUp) || has(self.node)",
+    holds=lambda spec: not (spec.get("reclaim") or {}).get("wakeUp") or spec.get("node") is not None,
+    states="needs `node`",
+    remedy="with Cluster API, no agent can set a timer between two loans; "
+    "lend the host with spec.node, or remove wakeUp",
+    field="reclaim.wakeUp",
+)
 
 
 def _required_without_node(field: str) -> Rule:
@@ -306,6 +326,7 @@ _TO_CREATE: Final = ("clusterName", "bootstrapSpec", "infrastructureSpec")
     _needs_agent("keepAwake"),
     _needs_agent("awayFor", is_flag=False),
     _AWAY_NEEDS_NODE,
+    _WAKE_NEEDS_NODE,
     *map(_required_without_node, _TO_CREATE),
     *map(_refused_with_node, (*_TO_CREATE, "machineTemplate", "version", "failureDomain")),
 )

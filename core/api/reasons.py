@@ -239,8 +239,8 @@ FOREIGN_CORDON: Final = _reason("ForeignCordon", _WARNING,
     "the Node of `spec.node` is open, but has a cordon that 5-Spot did not set",
     "when the cordon is no longer needed, run `kubectl uncordon`")
 LOCK_NOT_REPORTED: Final = _reason("LockNotReported", _WARNING,
-    "`spec.reclaim.awayFor` has waited four hours for a desktop that has never reported a lock",
-    "if the screen is locked, its locker does not tell logind: log out instead, or remove `reclaim.onUnlock`")
+    "`spec.reclaim.awayFor` has waited four hours for a desktop or console that has never reported a lock",
+    "run `5spot-agent check` on the host; log out there, or see docs/reclaim.md#desktops-and-lockers")
 OWNER_NOT_FIRST: Final = _reason("OwnerNotFirst", _WARNING,
     "`spec.reclaim.ownerFirst` is set, but the pods on the host lack the low weight or the memory limit",
     "if the agent was installed by hand, run `5spot-agent install --owner-first`; see docs/owner-first.md")
@@ -269,7 +269,7 @@ AGENT_OUTDATED: Final = _reason("AgentOutdated", _FAULT,
     "on the host, `5spot-agent status` says where the list is from; update or delete an own `reclaim.toml`, "
     "and run `5spot-agent install`; with a DaemonSet, read the log of its pod")
 AGENT_WITHOUT_LOGIND: Final = _reason("AgentWithoutLogind", _FAULT,
-    "the node agent cannot reach logind, or gets no sleep lock from it; the message names the field",
+    "the node agent cannot reach logind, or gets no sleep lock or timer; the message names the field",
     "on the host, run `systemctl status dbus systemd-logind` and `5spot-agent check`")
 
 # `doctor` repeats the dry run, and fails if its own result keeps the machine from joining.

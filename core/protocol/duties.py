@@ -9,6 +9,7 @@ from typing import Final
 import attrs
 
 _LOGIND: Final = "on the host, run: systemctl status dbus systemd-logind"
+_NOT_ROOT: Final = "the agent of deploy/node-agent-pod is not root, so use deploy/node-agent"
 
 
 @attrs.frozen(kw_only=True, cache_hash=True)
@@ -70,13 +71,19 @@ UNLOCK: Final = Trigger(
 )
 TRIGGERS: Final = (UNLOCK,)
 
-# These two have no key. The controller asks for them on the Node, so an agent with its own list obeys, too.
+# These have no key. The controller asks for them on the Node, so an agent with its own list obeys, too.
 AWAY_FOR: Final = Duty(field="awayFor", word="away-for")
 KEEP_AWAKE: Final = Duty(
     field="keepAwake",
     word="keep-awake",
     failure="gets no sleep lock from logind",
-    remedy=f"the agent of deploy/node-agent-pod is not root, so use deploy/node-agent; else, {_LOGIND}",
+    remedy=f"{_NOT_ROOT}; else, {_LOGIND}",
+)
+WAKE_UP: Final = Duty(
+    field="wakeUp",
+    word="wake-up",
+    failure="gets no timer from systemd",
+    remedy=f"{_NOT_ROOT}; else, read the agent's log",
 )
 
 AGENT_FIELDS: Final = " or ".join(("killIfCommands", *(f"reclaim.{it.field}" for it in TRIGGERS)))

@@ -13,11 +13,11 @@ from typing import Final
 import attrs
 
 from fivespot.core.instant import format_instant
-from fivespot.core.protocol.duties import AWAY_FOR, KEEP_AWAKE, TRIGGERS, Duty
+from fivespot.core.protocol.duties import AWAY_FOR, KEEP_AWAKE, TRIGGERS, WAKE_UP, Duty
 
 RENEW_AFTER: Final = 120.0
 """Seconds between two heartbeats."""
-_DUTIES: Final = (*TRIGGERS, AWAY_FOR, KEEP_AWAKE)
+_DUTIES: Final = (*TRIGGERS, AWAY_FOR, KEEP_AWAKE, WAKE_UP)
 _OWNER_FIRST: Final = "owner-first"
 _MEMORY_SHORT: Final = "memory-short"
 _END: Final = "end="
@@ -80,6 +80,7 @@ class Heartbeat:
             self._word_for(AWAY_FOR),
             self.answer.value if self.answer else "",
             self._word_for(KEEP_AWAKE),
+            self._word_for(WAKE_UP),
             _MEMORY_SHORT * self.memory_short,
             *(f"{_END}{uid}" for uid in sorted(self.pods_to_end)),
         )

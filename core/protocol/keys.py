@@ -113,6 +113,8 @@ HAS_PODS: Final = Key(names.HAS_PODS, _ANNOTATION, _CONTROLLER, str, _LEND | _LE
     "a closed Node has pods of borrowers, so its agent writes requests as during a loan")
 AWAKE_UNTIL: Final = Key(names.AWAKE_UNTIL, _LABEL, _CONTROLLER, _unix_time, _RETURN | _LEAVE,
     "the agent of a lent Node holds the sleep lock until then, in Unix seconds")
+WAKE_AT: Final = Key(names.WAKE_AT, _ANNOTATION, _CONTROLLER, instant_or_none, _LEAVE,
+    "with `spec.reclaim.wakeUp`, the plain Node is wanted from then on, so its agent sets a timer")
 REQUEST: Final = (
     Key(names.RECLAIM_REQUESTED, _ANNOTATION, _REQUESTER, str, _LEND | _RETURN | _LEAVE,
         '`"true"` requests a reclaim: the machine leaves the cluster at once'),
@@ -122,7 +124,7 @@ REQUEST: Final = (
         "the time of the request"),
 )
 TABLE: Final[tuple[Key[Any], ...]] = (
-    HEARTBEAT, *REQUEST, KEPT_UNTIL, LENT_SINCE, AWAY_FOR, WANTED_UNTIL, HAS_PODS, AWAKE_UNTIL,
+    HEARTBEAT, *REQUEST, KEPT_UNTIL, LENT_SINCE, AWAY_FOR, WANTED_UNTIL, HAS_PODS, AWAKE_UNTIL, WAKE_AT,
     Key(names.AGENT_LABEL, _LABEL, _CONTROLLER, str, _LEAVE,
         f"with the value `{names.AGENT_LABEL_VALUE}`, the node agent runs here"),
     Key(names.AGENT_CONFIG, _ANNOTATION, _CONTROLLER, str, _LEAVE,

@@ -73,7 +73,7 @@ class Explanation:
         next_transition: when the provider says its answer changes, None when it does not say.
         programs: how the node agent matches each entry of `killIfCommands`.
         triggers: what else makes the agent request the machine back.
-        on_unlock, away_for, keep_awake: the fields of `spec.reclaim`.
+        on_unlock, away_for, keep_awake, wake_up: the fields of `spec.reclaim`.
         hold_ends: when the owner's side ends the hold, in words; empty if it does not.
         notice: the announced end; None without `spec.notice`, or if the machine is not wanted.
         rejoin: `spec.reclaim.rejoin`.
@@ -103,6 +103,7 @@ class Explanation:
     on_unlock: bool = False
     away_for: Duration | None = None
     keep_awake: bool = False
+    wake_up: bool = False
     hold_ends: str = ""
     notice: Notice | None = None
     rejoin: Rejoin | None = None
@@ -210,6 +211,7 @@ def explain_observation(obs: Observation, now: datetime) -> Explanation:
         on_unlock=UNLOCK in triggers,
         away_for=obs.machine.intent.away_for,
         keep_awake=bool(spec and spec.reclaim and spec.reclaim.keep_awake),
+        wake_up=bool(spec and spec.reclaim and spec.reclaim.wake_up),
         hold_ends=hold.ends if (hold := reclaimed(obs.machine)) is not None else "",
         node=node,
         kept_until=context.facts.need.host.kept_until,

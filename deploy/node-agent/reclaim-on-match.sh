@@ -1,7 +1,7 @@
 #!/bin/sh
 # Request a machine back when one of the named programs runs, with pgrep and kubectl. It ends when it has written the request.
 #
-#     NODE_NAME=desk-7 deploy/node-agent/reclaim-on-match.sh java steam
+#     NODE_NAME=desk-7 deploy/node-agent/reclaim-on-match.sh java blender
 #
 # This is for a first try on one node. 5spot-agent writes the same annotations, without these races:
 #

@@ -26,7 +26,7 @@ from tests.live.test_agent_request import kubelet
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.controlplane.waiting import wait_until
-from tests.support.desktop import SLEEP_LOCK, Desktop
+from tests.support.desktop import OLD_SLEEP_LOCK, Desktop
 from tests.support.nodeagent.systemd_host import SystemdHost
 
 NAME = "desk-7"
@@ -70,7 +70,7 @@ def test_absence_to_open_node(
             plane.kubectl("wait", "--for=jsonpath={.status.phase}=Active", "sm", NAME, "--timeout=300s")
             took[after].append(time.monotonic() - begun - wait)
             assert CLOSED_TAINT not in plane.kubectl("get", "node", NAME, "-o=jsonpath={.spec.taints}")
-            assert desktop.inhibitors() == [SLEEP_LOCK]
+            assert desktop.inhibitors() == [OLD_SLEEP_LOCK]
 
         def closes(turn: int) -> None:
             wait_until(lambda: admin.read().closed, seconds=120, what="the Node is closed", every=0.2)

@@ -35,7 +35,9 @@ from tests.support.nodeagent.systemd_host import SystemdHost
 from tests.support.shipped import copy_sources
 
 NAME = "desk-7"
-STEAM = "/usr/games/steam"
+_REAPER = "/usr/games/reaper"
+_GAME = (_REAPER, "-c", "sleep infinity; :", "SteamLaunch", "AppId=440", "--", "game")
+"""A shell, with the name and the arguments of the parent that Steam gives each game."""
 Object = dict[str, Any]
 
 
@@ -129,7 +131,7 @@ class Office:
     @contextlib.contextmanager
     def steam(self) -> Iterator[None]:
         """Run the owner's program during the block."""
-        self.host.run("systemd-run", "--service-type=exec", "--unit=steam", "--uid=owner", STEAM, "infinity")
+        self.host.run("systemd-run", "--service-type=exec", "--unit=steam", "--uid=owner", *_GAME)
         yield
         self.host.run("systemctl", "stop", "steam")
 
@@ -170,7 +172,7 @@ def prepare_desk(host: SystemdHost, node: Node) -> None:
     """Give the desk its owner, the owner's program, and what a join leaves there."""
     host.run("useradd", "--create-home", "owner")
     (host.root / "etc/sudoers.d/owner").write_text("owner ALL=(ALL) NOPASSWD: ALL\n")
-    host.run("install", "-D", "/usr/bin/sleep", STEAM)
+    host.run("install", "-D", "/usr/bin/dash", _REAPER)
     (host.root / "etc/kubernetes").mkdir()
     shutil.copy(node.kubeconfig, host.root / "etc/kubernetes/kubelet.conf")
 

@@ -3,7 +3,7 @@
 There is no Cluster API. `office.py` says how the desk differs from a user's. Besides:
 
 * Evenings and mornings are edits of the schedule. The first precedes the controller, so any hour will do.
-* The owner has to be away for ten seconds instead of ten minutes. The machine also gets `keepAwake`.
+* The owner has to be away for ten seconds instead of five minutes.
 * The Job has two short indexes, and a folder as its volume. The machine gets the `notice` that it needs.
 """
 
@@ -19,7 +19,7 @@ from pathlib import Path
 import pytest
 
 from fivespot._version import VERSION
-from fivespot.core.agent.owner.power import Sleep
+from fivespot.core.agent.owner.sleep import Sleep
 from fivespot.core.api import reasons
 from fivespot.core.names import AGENT_HEARTBEAT, CLOSED_TAINT, CORDONED_BY, HAS_PODS, RECLAIM_REQUESTED
 from tests.docs import pages, sections
@@ -108,7 +108,7 @@ def trial(office: Office) -> Iterator[None]:
         office.plane.kubectl(*consent.split()[1:], kubeconfig=office.node.kubeconfig)
     for command in (consent, *agent):
         office.type(command)
-    office.change(reclaim={"awayFor": "10s", "keepAwake": True})
+    office.change(reclaim={"awayFor": "10s"})
     office.set_schedule(night=False)
     controller = office.keep_running(run)
     assert controller.popen is not None
@@ -238,7 +238,7 @@ def game(office: Office) -> None:
         until("no container runs", lambda: not office.job_process())
         office.event("PodsDisrupted", "its owner has reclaimed it")
         held = office.status()["reclaim"]
-        assert (held["state"], held["reason"]) == ("Held", "process-match: steam")
+        assert (held["state"], held["reason"]) == ("Held", "process-match: SteamLaunch AppId=")
         (office.work / "sums-0.go").touch()
         outage(office)
         office.agent_says("one of your programs runs")

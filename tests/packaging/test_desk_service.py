@@ -19,12 +19,12 @@ from fivespot.adapters.node.power import SUPPLIES
 from fivespot.adapters.node.service import PROGRAM, UNIT_NAME
 from fivespot.agent.answers import STATUS
 from fivespot.core import names
-from fivespot.core.agent.owner.power import Sleep
 from fivespot.core.agent.owner.presence import Sign
+from fivespot.core.agent.owner.sleep import Sleep
 from tests.agent.nodes import Scene, node, run
 from tests.agent.running import AGENT
 from tests.support.controlplane.waiting import wait_until
-from tests.support.desktop import SLEEP_LOCK, Desktop
+from tests.support.desktop import OLD_SLEEP_LOCK, Desktop
 from tests.support.nodeagent.systemd_host import SystemdHost
 
 _ARCHIVE = "/usr/local/5spot-agent.pyz"
@@ -93,12 +93,12 @@ def stays_awake(desk: Desk) -> None:
     assert desk.desktop.inhibitors() == []
     desk.awake_for(3600)
     desk.says(Sleep.BLOCKED.value)
-    assert desk.desktop.inhibitors() == [SLEEP_LOCK]
+    assert desk.desktop.inhibitors() == [OLD_SLEEP_LOCK]
     assert Sleep.BLOCKED.value in desk.ask(PROGRAM, "status", user="daemon")[1]
 
     desk.host.run("systemctl", "restart", UNIT_NAME)
     desk.says(Sleep.BLOCKED.value)
-    desk.await_locks(SLEEP_LOCK)
+    desk.await_locks(OLD_SLEEP_LOCK)
 
     desk.host.run("systemctl", "stop", "systemd-logind")
     desk.awake_for(4000)
@@ -106,7 +106,7 @@ def stays_awake(desk: Desk) -> None:
     desk.host.run("systemctl", "start", "systemd-logind")
     desk.awake_for(4500)
     desk.says(Sleep.BLOCKED.value)
-    desk.await_locks(SLEEP_LOCK)
+    desk.await_locks(OLD_SLEEP_LOCK)
 
     battery = desk.host.root / "run/supplies/BAT0/status"
     battery.write_text("Discharging\n")

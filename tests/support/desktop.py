@@ -6,8 +6,9 @@ import json
 from tests.support.controlplane.waiting import wait_until
 from tests.support.nodeagent.systemd_host import SystemdHost
 
-SLEEP_LOCK = ("sleep", "5-Spot", "block")
-"""The agent's entry in `Desktop.inhibitors`."""
+SLEEP_LOCK = ("sleep", "5-Spot", "block-weak")
+OLD_SLEEP_LOCK = ("sleep", "5-Spot", "block")
+"""The agent's entry in `Desktop.inhibitors`, with logind 257 and before it."""
 _LOGIND = "org.freedesktop.login1"
 _MANAGER = ("/org/freedesktop/login1", f"{_LOGIND}.Manager")
 _PAM = "account required pam_permit.so\nauth required pam_permit.so\nsession required pam_systemd.so\n"

@@ -1,37 +1,57 @@
-"""`spec.reclaim.keepAwake` on the host: whether the agent blocks its sleep now (ADR/0066)."""
+"""What the power supplies and the lid of a host say about its sleep."""
 
 from collections.abc import Iterable, Mapping
-from datetime import datetime
 from enum import Enum
+from typing import Any, Final
+
+LID_PROPERTIES: Final = (
+    "Docked",
+    "OnExternalPower",
+    "HandleLidSwitch",
+    "HandleLidSwitchDocked",
+    "HandleLidSwitchExternalPower",
+    "BlockInhibited",
+)
+"""Of logind's manager, for `lid_of`."""
+_NEARLY_EMPTY: Final = 10
+"""Percent. UPower acts at 2."""
 
 
-class Sleep(Enum):
-    """The state of the sleep lock. The value is what the owner reads."""
+class Lid(Enum):
+    """The lid of a laptop. One that may be closed without a sleep, as in a dock, counts as open."""
 
-    ALLOWED = ""
-    BLOCKED = "It does not go to sleep by itself until the loan has ended."
-    ON_BATTERY = "It may sleep, because it runs on battery."
-    EXPIRED = "It may sleep, because the cluster has stopped asking to keep it awake."
-    REFUSED = "It should stay awake, but may sleep: the agent gets no sleep lock."
+    OPEN = "open"
+    CLOSED = "closed"
+    """logind suspends the host, and tries until that works."""
+    CLOSED_FOR_DESKTOP = "closed for the desktop"
+    """The desktop has taken the lid from logind. Plasma then asks only once for a suspend."""
 
 
-def wanted_sleep(until: datetime | None, now: datetime, supplies: Iterable[Mapping[str, str]]) -> Sleep:
-    """Return the state for a host whose lent Node has a label with this end; `until` is None without one."""
-    if until is None:
-        return Sleep.ALLOWED
-    if now >= until:
-        return Sleep.EXPIRED
-    return Sleep.ON_BATTERY if is_on_battery(supplies) else Sleep.BLOCKED
+def lid_of(logind: Mapping[str, Any]) -> Lid:
+    """Return the state of a closed lid, by the rules of logind.conf(5). A missing property is None."""
+    if logind["Docked"]:
+        action = logind["HandleLidSwitchDocked"] or "ignore"
+    else:
+        on_mains = logind["HandleLidSwitchExternalPower"] if logind["OnExternalPower"] else None
+        action = on_mains or logind["HandleLidSwitch"]
+    if action in {"ignore", "lock"}:
+        return Lid.OPEN
+    taken = "handle-lid-switch" in (logind["BlockInhibited"] or "").split(":")
+    return Lid.CLOSED_FOR_DESKTOP if taken else Lid.CLOSED
 
 
 def is_on_battery(supplies: Iterable[Mapping[str, str]]) -> bool:
-    """Whether a battery of the host discharges, and no other supply is online.
+    """Whether a battery of the host discharges, and no charger is online or all batteries are nearly empty.
 
-    `supplies` has the attributes `type`, `scope`, `status` and `online` of each, as in the kernel's
-    sysfs-class-power. The battery of a mouse has the scope Device.
+    `supplies` has the attributes `type`, `scope`, `status`, `online` and `capacity` of each, as in the
+    kernel's sysfs-class-power. The battery of a mouse has the scope Device.
     A laptop on mains may discharge, to spare its battery.
     """
     own = [it for it in supplies if it.get("scope") != "Device"]
     batteries = [it for it in own if it.get("type") in {"Battery", "UPS"}]
-    on_mains = any(it.get("online", "0") != "0" for it in own if it not in batteries)
-    return not on_mains and any(it.get("status") == "Discharging" for it in batteries)
+    if not any(it.get("status") == "Discharging" for it in batteries):
+        return False
+    # A USB port may stay online without a charger. So ports count only on a host that has nothing else.
+    chargers = [it for it in own if it.get("type") == "Mains"] or [it for it in own if it not in batteries]
+    levels = [int(it["capacity"]) for it in batteries if it.get("capacity", "").isdecimal()]
+    return all(it.get("online", "0") == "0" for it in chargers) or max(levels, default=100) <= _NEARLY_EMPTY

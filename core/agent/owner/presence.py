@@ -24,6 +24,7 @@ class Sign(Enum):
     """Why the owner does not count as away. The first one that applies is shown to the owner."""
 
     LOCK_UNREPORTED = "your desktop has not reported a lock yet; some desktops never do, then log out instead"
+    CONSOLE = "a user is logged in at the text console, or at a desktop that was started there"
     UNLOCKED = "your desktop is unlocked"
     PROGRAM = "one of your programs runs"
     UNKNOWN = "the agent cannot tell now whether you are there"
@@ -59,7 +60,7 @@ class Presence:
         if not node.is_asked(at):
             return answer(away=False)
         away = self.absence(now) >= needed_absence(node.away_for.seconds)
-        return answer(away=away, lock_unreported=Sign.LOCK_UNREPORTED in self.signs)
+        return answer(away=away, lock_unreported=bool(self.signs & {Sign.LOCK_UNREPORTED, Sign.CONSOLE}))
 
 
 def needed_absence(away_for: int) -> int:

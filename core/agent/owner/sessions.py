@@ -1,6 +1,6 @@
-"""Which changes of logind's sessions show that a person is back (ADR/0057), and who is at the desk."""
+"""The one rule for "somebody is at this desk", and which changes show that a person is back (ADR/0057)."""
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from typing import Any, Final
 
 import attrs
@@ -15,6 +15,8 @@ UNLOCKED: Final = reason_of_trigger(duties.UNLOCK, "not locked")
 """The reasons of a request. They name no user, since everyone who can read the Node sees them."""
 
 _GRAPHICAL: Final = frozenset({"x11", "wayland", "mir"})
+_SHORT_OUTAGE: Final = 10.0
+"""Seconds without logind after which a lock that it has forgotten may have ended."""
 _FIELDS: Final = {
     "TimestampMonotonic": "started",
     "Type": "type",
@@ -35,7 +37,7 @@ class Session:
         type: `tty` for SSH and the text console, `unspecified` for cron.
         role: its class, such as `user`, `user-early` or `greeter`.
         locked: what the desktop has reported. It stays False on a desktop that reports nothing.
-        has_locked: whether it has ever reported a lock, as far as this agent knows.
+        has_locked: whether it has ever reported a lock or lost its seat, as far as this agent knows.
         state: `closing` after a logout, while some of its processes remain.
         active, remote, uid, seat: whether it has the screen of its seat, and whose it is.
     """
@@ -57,23 +59,67 @@ class Session:
         return self.role.partition("-")[0] == "user"
 
     @property
+    def is_local(self) -> bool:
+        """Whether it uses the screen and keyboard of this host."""
+        return bool(self.seat) and not self.remote
+
+    @property
+    def is_graphical(self) -> bool:
+        """Whether logind knows it as a desktop or a greeter."""
+        return self.type in _GRAPHICAL
+
+    @property
+    def has_ended(self) -> bool:
+        """Whether its user has logged out."""
+        return self.state == "closing"
+
+    @property
     def is_desktop(self) -> bool:
-        """Whether it is the graphical session of a person, at the desk or remote."""
-        return self.type in _GRAPHICAL and self.is_of_person
+        """Whether it is a person's desktop, local or remote. One from `startx` shows only by its lock."""
+        return self.is_of_person and (self.is_graphical or (self.is_local and self.has_locked))
+
+    @property
+    def is_console(self) -> bool:
+        """Whether it is a login at the text console, from which a desktop may have been started."""
+        return self.is_of_person and self.is_local and not self.is_desktop
 
     @property
     def is_unlocked(self) -> bool:
-        """Whether it is a desktop that a person may be using."""
-        return self.is_desktop and not self.locked and self.state != "closing"
+        """Whether it is a desktop or console that a person may be using."""
+        return (self.is_desktop or self.is_console) and not self.locked and not self.has_ended
 
     def after(self, before: "Session | None") -> "Session":
         """Return the session with what an earlier reading of it has shown."""
-        known = before is not None and before.started == self.started and before.has_locked
-        return attrs.evolve(self, has_locked=self.locked or known)
+        if before is None or before.started != self.started:
+            return attrs.evolve(self, has_locked=self.locked)
+        lost_seat = before.is_desktop and before.is_local and before.active and not self.active
+        return attrs.evolve(self, has_locked=self.locked or before.has_locked or lost_seat)
 
     def updated(self, properties: Mapping[str, Any]) -> "Session":
         """Return the session with these properties of logind."""
         return attrs.evolve(self, **{_FIELDS[key]: it for key, it in properties.items() if key in _FIELDS})
+
+
+def sign_at(session: Session, sessions: Iterable[Session]) -> Sign | None:
+    """Return why somebody may be at one of the sessions; None if nobody is.
+
+    Somebody is at each unlocked session, unless it is local and another one has its seat. That other one
+    counts instead. So light-locker, which only shows a greeter, has locked the desk.
+    """
+    if not session.is_unlocked:
+        return None
+    if session.is_local and not session.active:
+        taken = any(it.seat == session.seat and it.active for it in sessions)
+        return None if taken or session.is_console else Sign.UNKNOWN
+    if session.is_console:
+        return Sign.CONSOLE
+    return Sign.UNLOCKED if session.has_locked else Sign.LOCK_UNREPORTED
+
+
+def sign_of(sessions: Collection[Session]) -> Sign | None:
+    """Return why somebody may be at the desk; None if nobody is."""
+    signs = {sign_at(it, sessions) for it in sessions}
+    return next((it for it in Sign if it in signs), None)
 
 
 def request_reason(before: Session | None, after: Session, *, announced: bool) -> str:
@@ -83,24 +129,27 @@ def request_reason(before: Session | None, after: Session, *, announced: bool) -
         before: the session before the change; None for a new session.
         after: the session now.
         announced: whether logind has reported this change. Otherwise a lock that is gone proves nothing:
-            logind 252 forgets all locks when it restarts.
+            logind forgets all locks when it restarts.
     """
     if not after.is_desktop:
         return ""
-    if before is None or before.started != after.started or not before.is_desktop:
+    if before is None or before.started != after.started or (after.is_graphical and not before.is_graphical):
         return LOGIN
-    return UNLOCK if announced and before.locked and not after.locked else ""
+    has_seat_again = after.is_local and after.active and not before.active
+    return UNLOCK if after.is_unlocked and ((announced and before.locked) or has_seat_again) else ""
 
 
-def sign_of(sessions: Iterable[Session]) -> Sign | None:
-    """Return why the sessions show that the owner may be there; None if each desktop is locked."""
-    unlocked = [it for it in sessions if it.is_unlocked]
-    if not unlocked:
-        return None
-    return Sign.UNLOCKED if all(it.has_locked for it in unlocked) else Sign.LOCK_UNREPORTED
+def has_lost_lock(before: Session | None, after: Session) -> bool:
+    """Whether a session was locked before a restart of logind, and is not after it."""
+    return before is not None and before.started == after.started and before.locked and not after.locked
+
+
+def lock_has_lasted(outage: float) -> bool:
+    """Whether a lock counts as unchanged after so many seconds without logind."""
+    return outage < _SHORT_OUTAGE
 
 
 def is_at_desk(uid: int, sessions: Iterable[Session]) -> bool:
     """Whether a user has the active session of a local seat. After a logout, it can stay active."""
-    own = [it for it in sessions if it.uid == uid and it.is_of_person and it.state != "closing"]
-    return any(it.seat and it.active and not it.remote for it in own)
+    own = [it for it in sessions if it.uid == uid and it.is_of_person and not it.has_ended]
+    return any(it.is_local and it.active for it in own)

@@ -10,8 +10,8 @@ from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.config.node_list import SOURCE
 from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.owner.delivery import Match
-from fivespot.core.agent.owner.power import Sleep
 from fivespot.core.agent.owner.presence import Sign, needed_absence
+from fivespot.core.agent.owner.sleep import Sleep
 from fivespot.core.names import AGENT_PROGRAM
 from fivespot.core.protocol.duties import Trigger
 from fivespot.core.protocol.request import Cause, cause_in
@@ -49,6 +49,7 @@ class Loan:
         runs_kubernetes: whether a kubelet or a pod runs although the agent has no Node.
         signs, away: why the owner counts as there, and for how many seconds the owner has been away.
         sleep: the state of the sleep lock.
+        alarm: when the timer of `wakeUp` ends a sleep; None without a timer.
     """
 
     name: str
@@ -66,6 +67,7 @@ class Loan:
     signs: Collection[Sign] = ()
     away: float = 0.0
     sleep: Sleep = Sleep.ALLOWED
+    alarm: datetime | None = None
 
     @property
     def is_closed(self) -> bool:
@@ -139,6 +141,10 @@ def status_lines(
     if source and config.armed:
         yield f"The agent has its list from {source}."
     yield from causes
+    if loan.is_closed and loan.sleep.value:
+        yield loan.sleep.value
+    if loan.alarm is not None:
+        yield f"If it sleeps, it wakes itself on {_shown(loan.alarm, zone)} for the next loan."
 
 
 def lent_line(loan: Loan) -> str:

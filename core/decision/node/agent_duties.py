@@ -6,9 +6,9 @@ from fivespot.core.agent.config.digest import confirmation
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
 from fivespot.core.decision.node.agent_setup import agent_file
 from fivespot.core.decision.observation import NodeView
-from fivespot.core.names import AWAKE_UNTIL, WANTED_UNTIL
+from fivespot.core.names import AWAKE_UNTIL, WAKE_AT, WANTED_UNTIL
 from fivespot.core.protocol import keys
-from fivespot.core.protocol.duties import AWAY_FOR, KEEP_AWAKE, Duty
+from fivespot.core.protocol.duties import AWAY_FOR, KEEP_AWAKE, WAKE_UP, Duty
 from fivespot.core.protocol.heartbeat import Heartbeat
 
 
@@ -20,7 +20,11 @@ def is_asked(node: NodeView, now: datetime) -> bool:
 
 def duties_on(spec: ScheduledMachineSpec, node: NodeView) -> tuple[Duty, ...]:
     """Return the triggers of the spec, and the duties that the Node asks for."""
-    asked = ((AWAY_FOR, WANTED_UNTIL in node.annotations), (KEEP_AWAKE, AWAKE_UNTIL in node.labels))
+    asked = (
+        (AWAY_FOR, WANTED_UNTIL in node.annotations),
+        (KEEP_AWAKE, AWAKE_UNTIL in node.labels),
+        (WAKE_UP, WAKE_AT in node.annotations),
+    )
     return (*spec.triggers, *(duty for duty, is_on in asked if is_on))
 
 

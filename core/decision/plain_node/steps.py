@@ -12,6 +12,7 @@ from fivespot.core.decision.observation import FoundTaint, NodeView
 from fivespot.core.decision.plain_node.context import PlainContext
 from fivespot.core.decision.plain_node.pods import marks_of_pods
 from fivespot.core.decision.plain_node.question import marks_for
+from fivespot.core.decision.plain_node.waking import wake_mark
 from fivespot.core.decision.reclaim.hold_copy import copy_for_host
 from fivespot.core.decision.records import reclaim_record
 from fivespot.core.instant import format_instant
@@ -144,6 +145,7 @@ def _change(
     claimed = {
         **marks_for(context, node, step),
         **({} if context.keeps_host else marks_of_pods(context, node)),
+        names.WAKE_AT: wake_mark(context, node),
         names.CLAIMED_BY: context.mark,
         names.LENT_SINCE: since,
         names.CORDONED_BY: context.mark if marked else None,

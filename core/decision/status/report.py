@@ -21,6 +21,7 @@ from fivespot.core.decision.status.conditions import Sources, conditions_of
 from fivespot.core.decision.status.progress import stalls_at
 from fivespot.core.decision.status.return_deadline import return_of
 from fivespot.core.decision.want import verdict as verdicts
+from fivespot.core.decision.want.verdict import announced_start
 from fivespot.core.instant import later
 
 _AT_ONCE: Final = frozenset({"Forbidden", "Invalid", reasons.REFERENCES_INVALID})
@@ -170,12 +171,12 @@ def _next_changes(context: ReconcileContext) -> tuple[datetime | None, datetime 
 
     The latter two stay as stored while the provider cannot be read.
     """
-    verdict, due = context.verdict, context.verdict.next_transition
+    verdict, target = context.verdict, context.target
+    opens = announced_start(verdict, context.status)
     if verdict.active is None:
-        opens, closes = context.status.next_activation, context.status.next_cleanup
+        closes = context.status.next_cleanup
     else:
-        opens, closes = (None, due) if verdict.active else (due, None)
-    target = context.target
+        closes = verdict.next_transition if verdict.active else None
     # If a stronger rule decides, the provider's next change moves nothing.
     change = (closes if target.up else opens) if target.decider is context.schedule.decider else target.until
     return change if target.up else not_before(context.facts.need.host.kept_until, change), opens, closes

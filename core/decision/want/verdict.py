@@ -136,6 +136,13 @@ def overdue_at(verdict: Verdict) -> datetime | None:
     return later(due, OVERDUE)
 
 
+def announced_start(verdict: Verdict, status: ScheduledMachineStatus) -> datetime | None:
+    """Return when an inactive answer ends, as its provider announces, or did when it could last be read."""
+    if verdict.active is None:
+        return status.next_activation
+    return None if verdict.active else verdict.next_transition
+
+
 def announced_end(verdict: Verdict, status: ScheduledMachineStatus) -> datetime | None:
     """Return when an active answer ends, as its provider announces, or did when it could last be read."""
     if verdict.active is None:

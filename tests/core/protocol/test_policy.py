@@ -30,6 +30,7 @@ OF_CLOSING = {
     names.AWAY_FOR,
     names.WANTED_UNTIL,
     names.HAS_PODS,
+    names.WAKE_AT,
 }
 """Open in a patch that closes the Node: a controller that has lost its other permissions sends them there."""
 OF_KUBELET = {names.LENT, names.AGENT_LABEL}

@@ -609,6 +609,11 @@ _accepts("awayFor", _AWAY, "0s", "10m", "24h", None, also=_WITH_GAME)
 _accepts("awayFor with onUnlock", _AWAY, "10m", also={**WITH_NODE, "spec.reclaim.onUnlock": True})
 _accepts("awayFor is null with Cluster API", _AWAY, None)
 _accepts("keepAwake with a Node", "spec.reclaim.keepAwake", True, also=_WITH_GAME)
+_WAKE, _AWAKE = "spec.reclaim.wakeUp", {"spec.reclaim.keepAwake": True}
+_accepts("wakeUp", _WAKE, True, False, also={**_WITH_GAME, **_AWAKE})
+_accepts("wakeUp turned off", _WAKE, False)
+_refuses("wakeUp without keepAwake", _WAKE, True, also=_WITH_GAME)
+_refuses("wakeUp with Cluster API", _WAKE, True, also={"spec.killIfCommands": ["steam"], **_AWAKE})
 _refuses("awayFor that is none", _AWAY, "", "10", "25h", "1h30m", 600, True, also=_WITH_GAME)
 _refuses("awayFor with Cluster API", _AWAY, "10m", "0s", also={"spec.killIfCommands": ["steam"]})
 for _what, _agent in (

@@ -384,12 +384,18 @@ spec:
                     - rule: '!self.matches(''^[0-9]{1,8}[smh]$'') || duration(self) <= duration(''24h'')'
                       message: write a whole number and one of s, m, h, at most 24h, such as 90s, 5m or 2h
                   keepAwake:
-                    description: 'true: the host does not sleep from the beginning of a loan to the end of its drain, unless it runs on battery. The host needs logind. Needs killIfCommands or onUnlock.'
+                    description: 'true: the host does not sleep from the beginning of a loan to the end of its drain, unless it runs on battery or its lid is closed. The host needs logind. Needs killIfCommands or onUnlock.'
+                    type: boolean
+                  wakeUp:
+                    description: 'true: a timer on the host ends its sleep in time for the next loan, and the host stays awake until its Node opens. Needs spec.node and keepAwake.'
                     type: boolean
                 x-kubernetes-validations:
                 - rule: '!(has(self.rejoin) && has(self.rejoinAfter))'
                   message: rejoin and rejoinAfter exclude each other; remove one of them
                   fieldPath: .rejoin
+                - rule: '!(has(self.wakeUp) && self.wakeUp) || (has(self.keepAwake) && self.keepAwake)'
+                  message: 'the host would fall asleep again under its pods; set keepAwake: true, or remove wakeUp'
+                  fieldPath: .wakeUp
               notice:
                 description: This long before its announced end, the Node gets the taint 5spot.finos.org/leaving:NoSchedule. From its join, it has that end in the label 5spot.finos.org/leaves-at.
                 type: string
@@ -495,6 +501,9 @@ spec:
             - rule: '!(has(self.reclaim) && has(self.reclaim.awayFor)) || has(self.node)'
               message: with Cluster API, no agent can report between two loans; lend the host with spec.node, or use spec.reclaim.rejoin instead of awayFor
               fieldPath: .reclaim.awayFor
+            - rule: '!(has(self.reclaim) && has(self.reclaim.wakeUp) && self.reclaim.wakeUp) || has(self.node)'
+              message: with Cluster API, no agent can set a timer between two loans; lend the host with spec.node, or remove wakeUp
+              fieldPath: .reclaim.wakeUp
             - rule: has(self.node) || has(self.clusterName)
               message: set clusterName; only a machine with spec.node has none
               fieldPath: .clusterName

@@ -1,29 +1,52 @@
-"""When the agent holds the sleep lock."""
-
-from datetime import UTC, datetime, timedelta
+"""What the supplies and the lid say about the sleep of a host."""
 
 import pytest
 
-from fivespot.core.agent.owner.power import Sleep, wanted_sleep
+from fivespot.core.agent.owner.power import LID_PROPERTIES, Lid, is_on_battery, lid_of
 
-NOW = datetime(2027, 3, 23, 19, tzinfo=UTC)
 DRAINING = {"type": "Battery", "status": "Discharging"}
-
-
-@pytest.mark.parametrize(
-    ("supplies", "state"),
-    [
-        ([], Sleep.BLOCKED),
-        ([DRAINING | {"scope": "Device"}], Sleep.BLOCKED),
-        ([DRAINING, {"type": "USB", "online": "2"}], Sleep.BLOCKED),
-        ([{"type": "Battery", "status": "Full"}, {"type": "USB", "online": "0"}], Sleep.BLOCKED),
-        ([DRAINING, {"type": "Mains", "online": "0"}], Sleep.ON_BATTERY),
-        ([DRAINING | {"type": "UPS", "online": "1"}], Sleep.ON_BATTERY),
-    ],
+MAINS, UNPLUGGED, PORT = (
+    {"type": kind, "online": on} for kind, on in (("Mains", "1"), ("Mains", "0"), ("USB", "2"))
 )
-def test_only_a_battery_of_the_host_ends_the_lock(supplies: list, state: Sleep) -> None:
-    assert wanted_sleep(NOW + timedelta(hours=1), NOW, supplies) is state
+EMPTY = DRAINING | {"capacity": "4"}
 
 
-def test_lock_needs_an_end_in_the_future() -> None:
-    assert [wanted_sleep(until, NOW, []) for until in (None, NOW)] == [Sleep.ALLOWED, Sleep.EXPIRED]
+def test_only_a_battery_of_the_host_counts(subtests: pytest.Subtests) -> None:
+    for name, supplies, on_battery in (
+        ("desktop", [], False),
+        ("mouse", [EMPTY | {"scope": "Device"}], False),
+        ("only USB-C charges", [DRAINING, PORT], False),
+        ("battery is spared", [DRAINING | {"capacity": "80"}, MAINS], False),
+        (
+            "one of two is empty",
+            [EMPTY, {"type": "Battery", "status": "Full", "capacity": "99"}, MAINS],
+            False,
+        ),
+        ("empty, but charging", [EMPTY | {"status": "Charging"}, MAINS], False),
+        ("no number", [DRAINING | {"capacity": ""}, MAINS], False),
+        ("full", [{"type": "Battery", "status": "Full"}, PORT | {"online": "0"}], False),
+        ("pulled plug", [DRAINING, UNPLUGGED], True),
+        ("stale port", [DRAINING, UNPLUGGED, PORT], True),
+        ("weak charger", [EMPTY, MAINS], True),
+        ("stale port is the only supply", [EMPTY, PORT], True),
+        ("UPS", [DRAINING | {"type": "UPS", "online": "1"}], True),
+    ):
+        with subtests.test(name):
+            assert is_on_battery(supplies) is on_battery
+
+
+def test_closed_lid_follows_the_rules_of_logind(subtests: pytest.Subtests) -> None:
+    stock = dict.fromkeys(LID_PROPERTIES) | {"HandleLidSwitch": "suspend", "BlockInhibited": "sleep"}
+    plasma = {"BlockInhibited": "sleep:handle-power-key:handle-lid-switch"}
+    spared = {"HandleLidSwitchExternalPower": "ignore"}
+    for name, properties, lid in (
+        ("GNOME", {}, Lid.CLOSED),
+        ("Plasma", plasma, Lid.CLOSED_FOR_DESKTOP),
+        ("second screen", plasma | {"Docked": True}, Lid.OPEN),
+        ("dock that sleeps", {"Docked": True, "HandleLidSwitchDocked": "suspend"}, Lid.CLOSED),
+        ("laptop as a server", plasma | {"HandleLidSwitch": "ignore"}, Lid.OPEN),
+        ("spared on mains", spared | {"OnExternalPower": True}, Lid.OPEN),
+        ("not spared on battery", spared | {"OnExternalPower": False}, Lid.CLOSED),
+    ):
+        with subtests.test(name):
+            assert lid_of(stock | properties) is lid

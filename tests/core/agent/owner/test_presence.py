@@ -74,7 +74,8 @@ def test_only_locked_or_ended_desktops_are_no_sign() -> None:
     locked = attrs.evolve(DESKTOP, locked=True).after(None)
     unlocked = DESKTOP.after(locked)
     others = [
-        attrs.evolve(DESKTOP, **it) for it in ({"type": "tty"}, {"role": "greeter"}, {"state": "closing"})
+        attrs.evolve(DESKTOP, **it)
+        for it in ({"type": "tty", "seat": ""}, {"role": "greeter"}, {"state": "closing"})
     ]
     assert sign_of([locked, *others]) is None
     assert sign_of([locked, unlocked]) is Sign.UNLOCKED

@@ -19,8 +19,8 @@ from fivespot.core.agent.owner.keeping import (
     why_not_until,
     with_keeping,
 )
-from fivespot.core.agent.owner.power import Sleep
 from fivespot.core.agent.owner.presence import Sign
+from fivespot.core.agent.owner.sleep import Sleep
 from fivespot.core.agent.owner.status import LAST_RESORT, Loan, status_lines
 from fivespot.core.protocol.request import KEEP_REASON, PRESENCE_REASON, Cause
 from tests.core.agent.owner.test_presence import ASKED, CLOSED, NOW

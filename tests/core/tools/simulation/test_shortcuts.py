@@ -56,6 +56,7 @@ SAMPLES = {
     "reclaim.requireAgent": [True],
     "reclaim.awayFor": ["10m", "0s", "3h"],
     "reclaim.keepAwake": [True],
+    "reclaim.wakeUp": [True],
     "reclaim.onUnlock": [True],
     "notice": ["30m", "20h"],
     "nodeTaints.key": ["example.com/desk"],
@@ -70,6 +71,7 @@ NEEDS = {
     "reclaim.requireAgent": AGENT,
     "reclaim.awayFor": AGENT,
     "reclaim.keepAwake": AGENT,
+    "reclaim.wakeUp": AGENT | {"reclaim": {"keepAwake": True}},
     "kubeconfigSecretRef.key": {"kubeconfigSecretRef": {"name": "grid"}},
     **{name: {"nodeTaints": [TAINT]} for name in FIELDS if name.startswith("nodeTaints.")},
 }

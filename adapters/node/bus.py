@@ -1,0 +1,61 @@
+"""Calls on the system bus.
+
+Import it only when it is needed: the agent's memory is limited.
+"""
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import Any, Final
+
+from jeepney import DBusAddress, DBusErrorResponse, new_method_call
+from jeepney.bus import find_system_bus
+from jeepney.io.blocking import DBusConnection, open_dbus_connection
+from jeepney.wrappers import unwrap_msg
+
+from fivespot.core.errors import FivespotError
+
+BUS: Final = "org.freedesktop.DBus"
+PROPERTIES: Final = f"{BUS}.Properties"
+PATIENCE: Final = 10.0
+"""Seconds for one answer."""
+
+
+class BusError(FivespotError):
+    """The bus or one of its services cannot be used. The message has the remedy."""
+
+
+@contextmanager
+def connected(service: str, *, descriptors: bool = False) -> Iterator[DBusConnection]:
+    """Connect for the block, and raise each of its errors as a BusError that names the `service`."""
+    address = "$DBUS_SYSTEM_BUS_ADDRESS"
+    try:
+        address = find_system_bus()
+        with open_dbus_connection("SYSTEM", enable_fds=descriptors, auth_timeout=PATIENCE) as bus:
+            yield bus
+    except BusError:
+        raise
+    # jeepney has no common class of errors. None of them may end the agent, which also watches programs.
+    except Exception as error:
+        why = getattr(error, "strerror", "") or str(error) or type(error).__name__
+        raise BusError(
+            f"{service} cannot be reached at {address}: {why}; check `systemctl status dbus systemd-logind`"
+        ) from error
+
+
+def call(bus: DBusConnection, to: DBusAddress, method: str, signature: str = "", *arguments: Any) -> Any:
+    """Return the values of the answer, or raise DBusErrorResponse."""
+    question = new_method_call(to, method, signature or None, arguments)
+    return unwrap_msg(bus.send_and_get_reply(question, timeout=PATIENCE))
+
+
+def value_of(bus: DBusConnection, owner: DBusAddress, name: str) -> Any:
+    """Return a property; None if the service lacks it, or its object."""
+    try:
+        return call(bus, owner.with_interface(PROPERTIES), "Get", "ss", owner.interface, name)[0][1]
+    except DBusErrorResponse:
+        return None
+
+
+def is_error(error: DBusErrorResponse, name: str) -> bool:
+    """Whether the last part of the error's name is this one."""
+    return str(error.name).endswith(f".{name}")

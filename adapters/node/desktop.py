@@ -1,0 +1,58 @@
+"""Reads which desktop programs run, and GNOME's idle times. It changes no setting."""
+
+import os
+import subprocess
+from collections.abc import Collection
+from contextlib import suppress
+from pathlib import Path
+from typing import Final
+
+from fivespot.adapters.node.procfs import Procfs
+from fivespot.core.agent.owner.obstacles import GNOME, IdleTimes, idle_times
+
+_CHOOSE_SETTINGS: Final = (
+    "HOME",
+    "XDG_CONFIG_HOME",
+    "XDG_RUNTIME_DIR",
+    "XDG_CURRENT_DESKTOP",
+    "DCONF_PROFILE",
+)
+_PATIENCE: Final = 10.0
+"""Seconds for `gsettings`. The user's home may be on a server that does not answer."""
+
+
+def desktop_programs(procfs: Procfs, uids: Collection[int]) -> tuple[set[str], dict[int, IdleTimes | None]]:
+    """Return the kernel's names of the processes of these users, and the idle times of those with a GNOME."""
+    names, gnome = set(), {}
+    for pid in procfs.pids():
+        folder = Path(procfs.root, str(pid))
+        with suppress(OSError):
+            if (owner := folder.stat()).st_uid in uids:
+                names.add(name := (folder / "comm").read_text(errors="replace").strip())
+                if name == GNOME and owner.st_uid not in gnome:
+                    gnome[owner.st_uid] = _times_of(folder, owner.st_uid, owner.st_gid)
+    return names, gnome
+
+
+def _times_of(process: Path, uid: int, gid: int) -> IdleTimes | None:
+    """Ask as the user of a GNOME, with the variables that choose its settings. None if that fails."""
+    is_root = os.geteuid() == 0
+    try:
+        pairs = (it.partition("=") for it in os.fsdecode((process / "environ").read_bytes()).split("\0"))
+        done = subprocess.run(
+            ["/usr/bin/gsettings", "list-recursively"],
+            env={name: value for name, _, value in pairs if name in _CHOOSE_SETTINGS},
+            user=uid if is_root else None,
+            group=gid if is_root else None,
+            extra_groups=[] if is_root else None,
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            start_new_session=True,
+            cwd="/",
+            timeout=_PATIENCE,
+            check=True,
+        )
+        lines = (line.split(maxsplit=2) for line in done.stdout.decode(errors="replace").splitlines())
+        return idle_times({" ".join(words[:2]): words[-1] for words in lines if words})
+    except (OSError, LookupError, ValueError, subprocess.SubprocessError):
+        return None

@@ -1,0 +1,93 @@
+"""Sets the transient timer of systemd that ends a suspend.
+
+Import it only when it is needed: the agent's memory is limited.
+"""
+
+import time
+from collections.abc import Callable
+from datetime import UTC, datetime
+from typing import Final
+
+from jeepney import DBusAddress, DBusErrorResponse
+from jeepney.io.blocking import DBusConnection
+
+from fivespot.adapters.node.bus import PATIENCE, BusError, call, connected, is_error, value_of
+from fivespot.adapters.node.service import UNIT_NAME
+
+TIMER: Final = "5spot-wake.timer"
+_SERVICE: Final = "5spot-wake.service"
+_SYSTEMD: Final = "org.freedesktop.systemd1"
+_MANAGER: Final = DBusAddress("/org/freedesktop/systemd1", _SYSTEMD, f"{_SYSTEMD}.Manager")
+_COMMON: Final = (
+    ("Description", ("s", "5-Spot: wakes this machine for its next loan")),
+    ("CollectMode", ("s", "inactive-or-failed")),
+)
+
+
+def set_timer(at: datetime | None) -> None:
+    """Replace the timer by one for this time; None only removes it. It ends with the agent's service.
+
+    Raises:
+        BusError: systemd cannot be reached, refuses, or cannot start the timer.
+    """
+    with connected("systemd") as bus:
+        try:
+            if _state(bus, TIMER):
+                call(bus, _MANAGER, "StopUnit", "ss", TIMER, "replace")
+            _await(lambda: not (_state(bus, TIMER) or _state(bus, _SERVICE)), "has not removed the old")
+            if at is not None:
+                _start(bus, at)
+        except DBusErrorResponse as error:
+            raise BusError(f"systemd refuses {TIMER}: {error}; run the agent as root") from error
+
+
+def has_timer() -> bool:
+    """Whether systemd is known to have the timer."""
+    try:
+        with connected("systemd") as bus:
+            return _state(bus, TIMER) == "active"
+    except BusError:
+        return False
+
+
+def _start(bus: DBusConnection, at: datetime) -> None:
+    timer = [
+        *_COMMON,
+        ("TimersCalendar", ("a(ss)", [("OnCalendar", f"{at.astimezone(UTC):%Y-%m-%d %H:%M:%S} UTC")])),
+        ("WakeSystem", ("b", True)),
+        ("AccuracyUSec", ("t", 1_000_000)),
+        ("PartOf", ("as", [UNIT_NAME])),
+    ]
+    # A timer needs a service. The agent notices the waking by the clock.
+    service = [*_COMMON, ("ExecStart", ("a(sasb)", [("true", ["true"], False)]))]
+    call(
+        bus,
+        _MANAGER,
+        "StartTransientUnit",
+        "ssa(sv)a(sa(sv))",
+        TIMER,
+        "replace",
+        timer,
+        [(_SERVICE, service)],
+    )
+    _await(lambda: _state(bus, TIMER) == "active", "has not started")
+
+
+def _state(bus: DBusConnection, name: str) -> str:
+    """Return the state of a unit; empty if systemd has none of this name."""
+    try:
+        (path,) = call(bus, _MANAGER, "GetUnit", "s", name)
+    except DBusErrorResponse as error:
+        if not is_error(error, "NoSuchUnit"):
+            raise
+        return ""
+    unit = DBusAddress(path, _SYSTEMD, f"{_SYSTEMD}.Unit")
+    return "" if value_of(bus, unit, "LoadState") == "not-found" else value_of(bus, unit, "ActiveState") or ""
+
+
+def _await(done: Callable[[], bool], failure: str) -> None:
+    deadline = time.monotonic() + PATIENCE
+    while not done():
+        if time.monotonic() > deadline:
+            raise BusError(f"systemd {failure} {TIMER}; read `journalctl --unit {TIMER}`")
+        time.sleep(0.1)

@@ -1,0 +1,39 @@
+"""Collects what the host shows for the warnings of `5spot-agent check`."""
+
+from collections.abc import Collection
+from contextlib import suppress
+from datetime import UTC, datetime
+
+from fivespot.adapters.node.bus import BusError
+from fivespot.adapters.node.desktop import desktop_programs
+from fivespot.adapters.node.logind import sessions
+from fivespot.adapters.node.power import has_alarm_clock, power_supplies
+from fivespot.adapters.node.procfs import Procfs
+from fivespot.adapters.node.sleep import lid
+from fivespot.adapters.node.wake_timer import has_timer
+from fivespot.core.agent.node import NodeState
+from fivespot.core.agent.owner.obstacles import Desk
+from fivespot.core.agent.owner.power import Lid, is_on_battery
+from fivespot.core.agent.owner.sleep import needed_sleep
+from fivespot.core.agent.owner.waking import next_alarm
+
+
+def read_desk(procfs: Procfs, node: NodeState | None, matches: Collection[str], *, on_unlock: bool) -> Desk:
+    """Return the desk. Without logind it has no sessions: the tests of `check` report that."""
+    now, found, closed = datetime.now(UTC), [], Lid.OPEN
+    with suppress(BusError):
+        found, closed = sessions(), lid()
+    at_screen = {it.uid for it in found if (it.is_graphical or it.is_local) and not it.has_ended}
+    programs, gnome = desktop_programs(procfs, at_screen)
+    return Desk(
+        now=now,
+        node=node,
+        on_unlock=on_unlock,
+        sessions=found,
+        programs=programs,
+        gnome=gnome,
+        matches=matches,
+        needed=needed_sleep(closed, on_battery=is_on_battery(power_supplies())),
+        has_alarm_clock=has_alarm_clock(),
+        has_timer=next_alarm(node, now) is None or has_timer(),
+    )

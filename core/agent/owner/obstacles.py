@@ -1,0 +1,181 @@
+"""What would keep a desk from being lent or given back, as far as its host shows it."""
+
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from datetime import datetime
+from typing import Final
+
+import attrs
+
+from fivespot.core.agent.node import NodeState
+from fivespot.core.agent.owner.presence import Sign, needed_absence
+from fivespot.core.agent.owner.sessions import Session, sign_at
+from fivespot.core.agent.owner.sleep import Sleep, lock_end
+from fivespot.core.protocol.duties import AWAY_FOR, KEEP_AWAKE, WAKE_UP
+from fivespot.core.protocol.request import Cause
+from fivespot.core.text import counted
+
+GNOME: Final = "gnome-shell"
+_SILENT_LOCKERS: Final = (
+    # The kernel's name of a process, the locker, and a process with which it does report.
+    ("xfce4-screensav", "xfce4-screensaver", None),
+    ("sway", "swaylock", None),
+    ("i3", "i3lock", "xss-lock"),
+)
+_REPORTING: Final = frozenset({GNOME, "plasmashell", "light-locker", "xss-lock"})
+_PAGE: Final = "see docs/reclaim.md#desktops-and-lockers"
+
+
+@attrs.frozen(kw_only=True)
+class IdleTimes:
+    """The idle seconds after which a GNOME locks, and suspends on mains. None is never."""
+
+    lock: int | None
+    suspend: int | None
+
+
+def idle_times(settings: Mapping[str, str]) -> IdleTimes:
+    """Return the times in GNOME's settings, as `gsettings` prints them, by "schema key".
+
+    Raises:
+        LookupError, ValueError: a setting is missing, or is no number.
+    """
+
+    def number(key: str) -> int:
+        return int(settings[f"org.gnome.{key}"].split()[-1])
+
+    blank, sleep = number("desktop.session idle-delay"), "settings-daemon.plugins.power sleep-inactive-ac"
+    locks = (
+        settings["org.gnome.desktop.screensaver lock-enabled"] == "true"
+        and settings["org.gnome.desktop.lockdown disable-lock-screen"] == "false"
+    )
+    suspends = settings[f"org.gnome.{sleep}-type"] in {"'suspend'", "'hibernate'"}
+    return IdleTimes(
+        lock=blank + number("desktop.screensaver lock-delay") if locks and blank else None,
+        suspend=(number(f"{sleep}-timeout") or None) if suspends else None,
+    )
+
+
+@attrs.frozen(kw_only=True)
+class Desk:
+    """What a host shows.
+
+    Attributes:
+        node: None if it cannot be read.
+        on_unlock: whether the agent follows the sessions.
+        programs: the kernel's names of the processes.
+        gnome: by the uid of each user and greeter whose GNOME runs; None if its settings cannot be read.
+        matches: the listed programs that run.
+        needed: why lid or battery allow no sleep lock now.
+        has_alarm_clock: whether the kernel has a clock that ends a suspend.
+        has_timer: whether systemd lacks no timer that the Node asks for.
+    """
+
+    now: datetime
+    node: NodeState | None = None
+    on_unlock: bool = False
+    sessions: Sequence[Session] = ()
+    programs: Collection[str] = ()
+    gnome: Mapping[int, IdleTimes | None] = attrs.Factory(dict)
+    matches: Collection[str] = ()
+    needed: Sleep | None = None
+    has_alarm_clock: bool = True
+    has_timer: bool = True
+
+    @property
+    def waits(self) -> bool:
+        """Whether the Node opens only when its owner is away."""
+        return self.node is not None and self.node.away_for is not None
+
+
+def session_count(sessions: Sequence[Session]) -> str:
+    """Return how many desktops there are, and at how many nobody is."""
+    desktops = [it for it in sessions if it.is_desktop and not it.has_ended]
+    locked = sum(sign_at(it, sessions) is None for it in desktops)
+    return f"{counted(len(desktops), 'desktop session')}, {locked} locked"
+
+
+def obstacles(desk: Desk) -> list[str]:
+    """Return a sentence for each obstacle, with its remedy."""
+    found = (*_of_owner(desk), *(_of_sessions(desk) if desk.on_unlock else ()), *_of_sleep(desk))
+    return list(dict.fromkeys(found))
+
+
+def _of_owner(desk: Desk) -> Iterator[str]:
+    if (node := desk.node) is None:
+        return
+    if node.is_kept(desk.now):
+        yield "the owner keeps this host, so it is not lent; `5spot-agent request --cancel` ends that"
+    elif node.hold is not None and not (node.hold is Cause.PRESENCE and desk.waits):
+        yield "this host was taken back, so it is not lent; `5spot reclaim status` says until when"
+    if desk.waits:
+        for entry in desk.matches:
+            yield f"the host is not lent while {entry} runs; if that is all day, list a narrower entry"
+
+
+def _of_sessions(desk: Desk) -> Iterator[str]:
+    so = "the host is lent only after a logout" if desk.waits else "an unlock does not give the host back"
+    silent = [
+        locker
+        for process, locker, helper in _SILENT_LOCKERS
+        if process in desk.programs and helper not in desk.programs
+    ]
+    for it in desk.sessions:
+        sign, desktop = sign_at(it, desk.sessions), f"the desktop of uid {it.uid}"
+        times = desk.gnome.get(it.uid)
+        if sign is Sign.CONSOLE:
+            until = "is not lent before that user logs out" if desk.waits else "stays lent under that user"
+            yield (
+                f"uid {it.uid} is logged in at the text console, so the host {until}, "
+                f"unless a desktop that was started there reports a lock; {_PAGE}"
+            )
+        elif it.is_desktop and not it.has_ended and times is not None and times.lock is None:
+            yield (
+                f"{desktop} does not lock by itself; unless its user locks it, {so}; "
+                "turn on Blank Screen and Automatic Screen Lock in GNOME's settings"
+            )
+        elif sign is None:
+            continue
+        elif silent:
+            yield f"{silent[0]} does not tell logind of its lock, so {so}; {_PAGE}"
+        elif not _REPORTING.intersection(desk.programs):
+            yield (
+                f"{desktop} reports no lock now; lock it, and repeat this command over SSH: "
+                f"if this warning stays, {so}; {_PAGE}"
+            )
+
+
+def _of_sleep(desk: Desk) -> Iterator[str]:
+    if (node := desk.node) is None:
+        return
+    for uid, times in desk.gnome.items():
+        if times is None:
+            yield f"GNOME's settings of uid {uid} cannot be read, so its idle times are unknown; use sudo"
+        elif times.suspend is not None and node.wake_at is None:
+            greeter = not any(it.uid == uid and it.is_of_person for it in desk.sessions)
+            yield from _of_idle_suspend(
+                node, times.suspend, 0 if greeter or not desk.on_unlock else times.lock
+            )
+    if desk.needed is not None and (node.wake_at or lock_end(node)):
+        why = "its lid is closed" if desk.needed is Sleep.LID_CLOSED else "it runs on battery"
+        yield f"the host is not kept awake now, because {why}"
+    if node.wake_at is not None and not desk.has_alarm_clock:
+        yield f"the kernel has no alarm clock in /sys/class/rtc, so {WAKE_UP.path} cannot end a suspend"
+    if not desk.has_timer:
+        yield f"systemd has no timer for {WAKE_UP.path}; check that the agent runs, and read its log"
+
+
+def _of_idle_suspend(node: NodeState, suspend: int, lock: int | None) -> Iterator[str]:
+    """Yield what an idle suspend does to a host that sets no timer. The absence counts from the `lock`."""
+    after = f"GNOME suspends this host after {_time(suspend)} without input"
+    if not node.closed and node.awake_until is None:
+        yield f"{after}, also under its pods; set {KEEP_AWAKE.path}"
+    if node.is_plain:
+        yield f"{after}, and the Node names no time to wake it for a loan; set {WAKE_UP.path}"
+    if node.away_for is not None and lock is not None:
+        lent = lock + needed_absence(node.away_for.seconds)
+        if lent >= suspend:
+            yield f"{after}, but it is lent only after {_time(lent)}; shorten {AWAY_FOR.path}"
+
+
+def _time(seconds: int) -> str:
+    return counted(seconds, "second") if seconds % 60 else counted(seconds // 60, "minute")

@@ -1,0 +1,83 @@
+"""When the agent blocks the sleep of its host, and when it makes up for a sleep that it has prevented.
+
+`spec.reclaim.keepAwake` and `spec.reclaim.wakeUp` ask for the lock (ADR/0066).
+"""
+
+from collections.abc import Collection
+from datetime import datetime, timedelta
+from enum import Enum
+from typing import Final
+
+from fivespot.core.agent.node import NodeState
+from fivespot.core.agent.owner.power import Lid
+from fivespot.core.agent.owner.sessions import Session, sign_of
+from fivespot.core.agent.owner.waking import awaits_loan
+
+_UNPLUGGED: Final = timedelta(seconds=20)
+"""An owner who has pulled the plug gets so long to unlock the screen."""
+
+
+class Sleep(Enum):
+    """The state of the sleep lock. The value is what the owner reads."""
+
+    ALLOWED = ""
+    BLOCKED = "It does not go to sleep by itself until the loan has ended."
+    AWAITS_LOAN = "It does not go to sleep by itself, because a loan is about to begin."
+    ON_BATTERY = "It may sleep, because it runs on battery."
+    LID_CLOSED = "It may sleep, because its lid is closed."
+    EXPIRED = "It may sleep, because the cluster has stopped asking to keep it awake."
+    REFUSED = "It should stay awake, but may sleep: the agent gets no sleep lock."
+
+
+LOCK_REASONS: Final = {
+    Sleep.BLOCKED: "This machine is lent to a cluster",
+    Sleep.AWAITS_LOAN: "This machine is about to be lent to a cluster",
+}
+"""The states with a lock, and what a desktop shows as its reason."""
+
+
+def lock_end(node: NodeState | None) -> datetime | None:
+    """Return until when a lent Node asks for the lock; None if it does not."""
+    return None if node is None or node.closed else node.awake_until
+
+
+def wanted_sleep(node: NodeState | None, now: datetime, *, owner_there: bool) -> Sleep:
+    """Return what the cluster asks for. Before a loan, the lock is only for a host without its owner."""
+    if (until := lock_end(node)) is not None:
+        return Sleep.BLOCKED if now < until else Sleep.EXPIRED
+    return Sleep.AWAITS_LOAN if awaits_loan(node, now) and not owner_there else Sleep.ALLOWED
+
+
+def needed_sleep(lid: Lid, *, on_battery: bool) -> Sleep | None:
+    """Return why the host has to be free to sleep, whatever the cluster asks for; None if it need not."""
+    if lid is not Lid.OPEN:
+        return Sleep.LID_CLOSED
+    return Sleep.ON_BATTERY if on_battery else None
+
+
+def owed_since(
+    since: datetime | None, needed: Sleep | None, now: datetime, *, kept_awake: bool
+) -> datetime | None:
+    """Return since when the agent owes the host a sleep; None if it owes none.
+
+    A desktop does not repeat a suspend that logind has refused. So the agent owes one if the host needs it,
+    and the agent's lock or timer has `kept_awake` the host until now.
+    """
+    return None if needed is None else since or (now if kept_awake else None)
+
+
+def is_due(since: datetime | None, lid: Lid, now: datetime) -> bool:
+    """Whether it is time to settle an owed sleep."""
+    return since is not None and (lid is not Lid.OPEN or now - since >= _UNPLUGGED)
+
+
+def has_to_suspend(lid: Lid, sessions: Collection[Session]) -> bool:
+    """Whether an owed sleep needs the agent's own call.
+
+    It does not if logind handles the lid, if a person uses the host, or if there is no desktop or greeter
+    that would have asked for a suspend.
+    """
+    if lid is not Lid.OPEN:
+        return lid is Lid.CLOSED_FOR_DESKTOP
+    screens = [it for it in sessions if it.is_local and not it.has_ended]
+    return any(it.is_graphical or it.is_desktop for it in screens) and sign_of(sessions) is None

@@ -1,0 +1,52 @@
+"""`spec.reclaim.wakeUp`: an annotation tells the agent from when its Node is wanted (ADR/0066)."""
+
+from datetime import datetime
+
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.observation import NodeView
+from fivespot.core.decision.owner.ends import Ends
+from fivespot.core.decision.want.target import Facts, offer_of
+from fivespot.core.decision.want.verdict import announced_start
+from fivespot.core.instant import format_instant
+from fivespot.core.names import WAKE_AT
+from fivespot.core.protocol import keys
+
+
+def wake_mark(context: ReconcileContext, node: NodeView) -> str | None:
+    """Return the value of `wake-at`; None if no loan is announced. A time in the past stays as it is."""
+    spec, now = context.machine.spec, context.now
+    if spec is None or spec.reclaim is None or not spec.reclaim.wake_up:
+        return None
+    if (start := _earliest_loan(context)) is None:
+        return None
+    if start <= now and (present := keys.WAKE_AT.on(node)) is not None and present <= now:
+        return node.annotations[WAKE_AT]
+    return format_instant(start.replace(microsecond=0))
+
+
+def _earliest_loan(context: ReconcileContext) -> datetime | None:
+    """Return when a loan can begin if the owner is away; None if only a person or a provider knows."""
+    facts, now = context.facts, context.now
+    opens, hold = announced_start(context.verdict, context.status), facts.need.reclaim
+    waits = (
+        *_waits_of_offer(facts, opens),
+        now if hold is None else _end_of_hold(hold.ends, opens, now),
+        facts.need.host.kept_until or now,
+    )
+    return None if None in waits else max(filter(None, waits))
+
+
+def _waits_of_offer(facts: Facts, opens: datetime | None) -> tuple[datetime | None, ...]:
+    """Return the ends of all that keeps the machine out beside its owner. None is an unknown end."""
+    offer = offer_of(facts)
+    if offer.up:
+        return ()
+    schedule = () if facts.schedule.active else (opens,)
+    # A provider announces only its next change. So an override may end outside a window.
+    return schedule if offer.decider is facts.schedule.decider else (*schedule, offer.until)
+
+
+def _end_of_hold(ends: Ends, opens: datetime | None, now: datetime) -> datetime | None:
+    if ends.absence or ends.keeping:
+        return now
+    return opens if ends.next_window else ends.at
