@@ -24,6 +24,7 @@ pytest_plugins = [
     "tests.support.clusterapi.pytest_plugin",
     "tests.support.node.pytest_plugin",
     "tests.support.nodeagent.pytest_plugin",
+    "tests.support.kubeadm.pytest_plugin",
     "tests.support.prometheus.pytest_plugin",
     "tests.support.provider_crds",
     "tests.support.shipped",

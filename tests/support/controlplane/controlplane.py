@@ -4,12 +4,9 @@ from __future__ import annotations
 
 import itertools
 import json
-import os
-import shlex
 import shutil
 import signal
 import ssl
-import subprocess
 from collections.abc import Callable, Mapping, Sequence
 from http import HTTPStatus
 from http.client import HTTPConnection
@@ -18,9 +15,10 @@ from typing import Any
 
 from tests.support.certs import CertificateAuthority
 from tests.support.controlplane.commands import DEFAULT_CONTROLLERS, Commands, Ports
-from tests.support.controlplane.errors import ControlPlaneFailed, KubectlFailed
+from tests.support.controlplane.errors import ControlPlaneFailed
 from tests.support.controlplane.health import answers
 from tests.support.controlplane.kubeconfig import render
+from tests.support.controlplane.kubectl import run_kubectl
 from tests.support.controlplane.ports import free_ports
 from tests.support.controlplane.processes import StoppedAtTheEnd, SupervisedProcesses
 from tests.support.controlplane.reading import Reader
@@ -29,7 +27,6 @@ from tests.support.controlplane.waiting import wait_until
 _START_SECONDS = 90.0
 """The time for one program to become ready. It takes three seconds; the limit allows for a busy machine."""
 
-_KUBECTL_SECONDS = 400.0
 
 # The first object that each controller creates.
 # It proves that the controller works; the health check does not.
@@ -128,23 +125,8 @@ class ControlPlane(StoppedAtTheEnd):
         Raises:
             KubectlFailed: kubectl failed, and `check` is true.
         """
-        done = subprocess.run(
-            [str(self._programs / "kubectl"), *args],
-            # Keep kubectl's caches in our folder, and ignore the settings of this machine's user.
-            env={
-                "KUBECONFIG": str(kubeconfig or self.admin_kubeconfig),
-                "HOME": str(self.folder),
-                "PATH": os.environ.get("PATH", ""),
-            },
-            input=input or "",
-            capture_output=True,
-            text=True,
-            check=False,
-            timeout=_KUBECTL_SECONDS,
-        )
-        if check and done.returncode != 0:
-            raise KubectlFailed(shlex.join(["kubectl", *args]), done.stderr)
-        return done.stdout
+        program, chosen = [str(self._programs / "kubectl")], kubeconfig or self.admin_kubeconfig
+        return run_kubectl(program, args, chosen, self.folder, text=input or "", check=check)
 
     def get(self, kind: str, name: str | None = None, *, namespace: str = "default", fields: str = "") -> Any:
         """Return an object, or None if it does not exist. Without a name, return all objects of a kind.

@@ -1,4 +1,4 @@
-"""Find or build the programs of every live tier. Otherwise all test workers would wait for one build."""
+"""Find or build the programs of CI's live tiers. Otherwise all test workers would wait for one build."""
 
 import os
 import sys
@@ -12,7 +12,7 @@ for plugin in pytest_plugins:
     import_module(plugin)
 
 unavailable = False
-for programs in EVERY:
+for programs in (it for it in EVERY if it.in_ci):
     try:
         programs.find(programs.report)
     except ProgramsUnavailable as reason:

@@ -35,12 +35,14 @@ class Programs(Generic[T]):
         how: the preposition before `what`: "on" a real node.
         find: finds or builds the programs, and reports progress; raises ProgramsUnavailable.
         fixtures: the fixtures that need the programs.
+        in_ci: whether CI runs such tests. If not, `make programs` leaves the build to the first of them.
     """
 
     what: str
     how: str = "against"
     find: Callable[[Report], T]
     fixtures: Collection[str]
+    in_ci: bool = True
     _key: pytest.StashKey[T | ProgramsUnavailable] = attrs.field(factory=pytest.StashKey, init=False)
 
     def __attrs_post_init__(self) -> None:

@@ -1,4 +1,4 @@
-"""The only container image of the tests. It is packed here, so that no test needs a registry."""
+"""The container images of the tests. They are packed here, so that no test needs a registry."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ import io
 import json
 import platform
 import tarfile
+from collections.abc import Sequence
 from pathlib import Path
 
 NAME = "localhost/busybox:test"
@@ -18,13 +19,15 @@ _ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
 _ENDLESS = ["/bin/sleep", "1000000000"]
 
 
-def pack(busybox: Path, archive: Path) -> None:
-    """Write an image that contains a static busybox, as an archive for `ctr images import`."""
+def pack(busybox: Path, archive: Path, name: str = NAME, programs: Sequence[Path] = ()) -> None:
+    """Write an image with a static busybox and further programs, as an archive for `ctr images import`."""
     layer = io.BytesIO()
     with tarfile.open(fileobj=layer, mode="w") as content:
         content.add(busybox, "bin/busybox")
-        for name in ("sh", "sleep"):
-            link = tarfile.TarInfo(f"bin/{name}")
+        for program in programs:
+            content.add(program, f"bin/{program.name}")
+        for applet in ("sh", "sleep"):
+            link = tarfile.TarInfo(f"bin/{applet}")
             link.type, link.linkname = tarfile.SYMTYPE, "busybox"
             content.addfile(link)
     diff = f"sha256:{hashlib.sha256(layer.getvalue()).hexdigest()}"
@@ -35,13 +38,13 @@ def pack(busybox: Path, archive: Path) -> None:
         "config": {"Cmd": _ENDLESS, "Env": ["PATH=/bin"]},
         "rootfs": {"type": "layers", "diff_ids": [diff]},
     }
-    manifest = [{"Config": "config.json", "RepoTags": [NAME], "Layers": ["layer.tar"]}]
+    manifest = [{"Config": "config.json", "RepoTags": [name], "Layers": ["layer.tar"]}]
     with tarfile.open(archive, mode="w") as whole:
-        for name, body in (
+        for file, body in (
             ("layer.tar", layer.getvalue()),
             ("config.json", json.dumps(config).encode()),
             ("manifest.json", json.dumps(manifest).encode()),
         ):
-            entry = tarfile.TarInfo(name)
+            entry = tarfile.TarInfo(file)
             entry.size = len(body)
             whole.addfile(entry, io.BytesIO(body))

@@ -13,7 +13,6 @@ from pathlib import Path
 from tests.support.controlplane import supervisor
 from tests.support.node.host import cgroup
 
-_HIERARCHIES = frozenset({"cgroup", "systemd", "unified", "cpu", "cpuacct", "cpu,cpuacct", "blkio", "memory"})
 _MEMORY = 2**31
 """The bytes that a host may use."""
 
@@ -22,17 +21,18 @@ _MEMORY = 2**31
 def surroundings(folder: Path) -> Iterator[None]:
     """Enter a new cgroup, because systemd-nspawn leaves its cgroups behind in the current one."""
     with cgroup(folder.name) as folders:
-        # Only move into the hierarchies that systemd uses, and those with weights or limits.
-        # Others would refuse the process.
-        own = [path for path in folders if path.parent.name in _HIERARCHIES]
-        for file in (path / name for path in own for name in ("memory.max", "memory.limit_in_bytes")):
+        # A new cpuset of cgroup v1 is empty, and refuses processes.
+        for path in (path for path in folders if path.parent.name == "cpuset"):
+            for name in ("cpuset.cpus", "cpuset.mems"):
+                (path / name).write_text((path.parent / name).read_text())
+        for file in (path / name for path in folders for name in ("memory.max", "memory.limit_in_bytes")):
             if file.exists():
                 file.write_text(str(_MEMORY))
-        _move(own)
+        _move(folders)
         try:
             yield
         finally:
-            _move([path.parent for path in own])
+            _move([path.parent for path in folders])
 
 
 def _move(cgroups: list[Path]) -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import shutil
 import subprocess
+from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 
 import psutil
@@ -16,18 +17,20 @@ _ROOT = Path(__file__).parents[3]
 _PARENT = (
     f"import sys; sys.path.append({str(_ROOT)!r}); from tests.support.nodeagent import nspawn; nspawn.main()"
 )
+Prepare = Callable[[Path], Sequence[str]]
 
 
 class SystemdHost(StoppedAtTheEnd):
     """A systemd that runs from now until `stop`.
 
     It has a copy of the root folder `system`. Without one, it has this machine's programs, but own files.
+    `prepare` may change the copy before the boot. It returns further options for systemd-nspawn.
     """
 
-    def __init__(self, system: Path | None = None) -> None:
+    def __init__(self, system: Path | None = None, prepare: Prepare = lambda _root: ()) -> None:
         self._processes = SupervisedProcesses(("-I", "-c", _PARENT))
         try:
-            self._boot(self._processes.folder / "root", system)
+            self._boot(self._processes.folder / "root", system, prepare)
         except BaseException:
             self.stop()
             raise
@@ -36,7 +39,7 @@ class SystemdHost(StoppedAtTheEnd):
         """Stop the host. A second call does nothing."""
         self._processes.close()
 
-    def _boot(self, root: Path, system: Path | None) -> None:
+    def _boot(self, root: Path, system: Path | None, prepare: Prepare) -> None:
         command = ["systemd-nspawn", f"--directory={root}", "--boot", "--register=no", "--keep-unit"]
         command += ["--console=read-only"]
         if system is None:
@@ -48,7 +51,7 @@ class SystemdHost(StoppedAtTheEnd):
             shutil.copy("/etc/machine-id", root / "etc")
             # Since version 256, systemd refuses cgroup v1.
             command = ["env", "SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1", *command]
-        self._processes.start("systemd", command)
+        self._processes.start("systemd", [*command, *prepare(root)])
         wait_until(self._is_running, seconds=60, what="systemd runs")
         # The host's kubelet runs outside the container and reports the machine's boot id.
         # Show the host the same id.
@@ -77,6 +80,15 @@ class SystemdHost(StoppedAtTheEnd):
         entered = ["nsenter", f"--target={self.pid}", "--all", "--", *command]
         return subprocess.run(entered, check=check, capture_output=True, text=True).stdout
 
+    def run_as_service(self, *command: str, options: Sequence[str] = ()) -> str:
+        """Run a command in the host's cgroups and environment. `options` are those of systemd-run."""
+        waiting = ("systemd-run", "--quiet", "--pipe", "--wait", "--collect")
+        try:
+            return self.run(*waiting, *options, "--", *command)
+        except subprocess.CalledProcessError as error:
+            error.add_note(error.stdout + error.stderr)
+            raise
+
     def allow_controller(self, controller: str) -> Path:
         """Let the host use `cpu` or `memory` below its own control group. Return the host's name for it."""
         top = self.root / "sys/fs/cgroup"
@@ -100,6 +112,14 @@ class SystemdHost(StoppedAtTheEnd):
         units = self.run("systemctl", "list-units", "--all", "--plain", "--no-legend", "*5spot*")
         processes = self.run("pgrep", "--list-full", "--exact", "5spot-agent", check=False)
         return [*files.splitlines(), *units.splitlines(), *processes.splitlines()]
+
+
+def write_files(root: Path, files: Mapping[str, str]) -> None:
+    """Write texts to paths below a host's root folder. Scripts become executable."""
+    for name, text in files.items():
+        (root / name).parent.mkdir(parents=True, exist_ok=True)
+        (root / name).write_text(text)
+        (root / name).chmod(0o755 if text.startswith("#!") else 0o644)
 
 
 def _make_empty_root(root: Path) -> None:
